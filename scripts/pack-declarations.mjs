@@ -9,6 +9,7 @@ import ts from 'typescript';
 const bundled = {
   '@conclave/protocol': 'libs/protocol/dist/index.d.ts',
   '@conclave/grpc': 'libs/grpc/dist/index.d.ts',
+  '@conclave/grpc/pieces': 'libs/grpc/dist/pieces.d.ts',
   '@conclave/grpc/status': 'libs/grpc/dist/status.d.ts',
   '@conclave/config-model': 'libs/config-model/dist/index.d.ts',
   '@conclave/center-api': 'libs/center-api/dist/index.d.ts',

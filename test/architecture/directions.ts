@@ -177,7 +177,7 @@ export const directions: readonly Direction[] = [
   {
     folder: 'libs/protocol/src',
     mayImport: [],
-    packages: ['@conclave/grpc/status', '@bufbuild/protobuf', buffer],
+    packages: ['@conclave/grpc/pieces', '@conclave/grpc/status', '@bufbuild/protobuf', buffer],
   },
   { folder: 'libs/grpc/src', mayImport: [], packages: ['node:'] },
   {

@@ -1,4 +1,5 @@
 export * from './status.js';
+export * from './pieces.js';
 export * from './runtime.js';
 export * from './node-runtime.js';
 export * from './transport/pipe.js';

@@ -15,6 +15,7 @@ import {
   type ServerTlsOptions,
   type Timer,
 } from './runtime.js';
+import { writeDirectly } from './transport/direct-write.js';
 import { Handshakes } from './transport/handshakes.js';
 import { SilentSockets } from './transport/silent-sockets.js';
 import { shareReads } from './transport/shared-reads.js';
@@ -335,11 +336,12 @@ class SocketPipe implements Pipe {
   write(chunks: readonly Uint8Array[]): boolean {
     const socket = this.socket;
     if (socket.destroyed || socket.writableEnded) return true;
-    if (chunks.length === 1) {
-      socket.write(chunks[0] as Uint8Array);
-    } else {
+    const rest = this.isTls ? chunks : writeDirectly(socket, chunks);
+    if (rest.length === 1) {
+      socket.write(rest[0]);
+    } else if (rest.length > 1) {
       socket.cork();
-      for (const chunk of chunks) socket.write(chunk);
+      for (const chunk of rest) socket.write(chunk);
       socket.uncork();
     }
     // Bytes that the kernel took at once are not in `writableLength` any more. Node's own high-water mark is

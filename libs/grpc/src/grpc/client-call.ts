@@ -48,7 +48,7 @@ export abstract class ClientCall implements Expiring {
   isEnded = false;
   protected stream: Stream | undefined;
   protected connection: ClientConnection | undefined;
-  private reader: MessageReader | undefined;
+  protected reader: MessageReader | undefined;
   private receivedMetadata: IncomingMetadata | undefined;
   private isResponseGzip = false;
   private isPaused = false;

@@ -92,6 +92,11 @@ export class ClientConnection extends DrivenConnection {
     this.owner.connectionHasRoom(this);
   }
 
+  override onOpen(): void {
+    this.pipe.shareReads();
+    super.onOpen();
+  }
+
   protected override received(): void {
     if (this.isReady) this.owner.connectionHasRoom(this);
   }

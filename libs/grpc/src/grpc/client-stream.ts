@@ -1,3 +1,4 @@
+import { Buffer } from 'node:buffer';
 import { type CallPlan, ClientCall, type ClientCallOwner } from './client-call.js';
 import { type GrpcError } from './error.js';
 import { type IncomingMetadata } from './metadata.js';
@@ -9,7 +10,7 @@ export interface ClientStream {
    * trailers.
    */
   onHeaders: ((metadata: IncomingMetadata) => void) | undefined;
-  /** Delivers one message of the response. Its bytes are valid only during the call. */
+  /** Delivers one message of the response. Its bytes are never overwritten. */
   onMessage: ((message: Uint8Array) => void) | undefined;
   /**
    * The call has ended. `error` is undefined when the status was OK. Called exactly once, even after
@@ -70,6 +71,11 @@ export class ClientStreamCall extends ClientCall implements ClientStream {
     if (this.isHalfClosed) return;
     this.isHalfClosed = true;
     this.sendEnd();
+  }
+
+  /** The frame is copied, because the next read overwrites it, and receivers decode messages into views. */
+  override data(buffer: Buffer, start: number, end: number, endStream: boolean): void {
+    super.data(Buffer.from(buffer.subarray(start, end)), 0, end - start, endStream);
   }
 
   override writable(): void {

@@ -1,3 +1,5 @@
+import { Buffer } from 'node:buffer';
+
 /** Why received bytes cannot be read as gRPC messages. */
 export type MessageFault = 'too-large' | 'bad-flag';
 
@@ -17,10 +19,10 @@ export class MessageReadError extends Error {
 export const prefixBytes = 5;
 
 /**
- * The first buffer of an incomplete message. It doubles as data arrives, so a claimed length alone takes no
- * memory.
+ * The buffer of an incomplete message is at most so many times as large as what has arrived. So a claimed length alone
+ * takes no memory, and most messages get their whole buffer with their first frame.
  */
-const firstBodyBytes = 16_384;
+const bodyGrowth = 8;
 
 /**
  * Splits the DATA of one stream into messages. Each has a prefix of five bytes, with a flag for compression
@@ -98,10 +100,15 @@ export class MessageReader {
         this.offset += this.length;
         return message;
       }
-      this.body = new Uint8Array(Math.min(this.length, firstBodyBytes));
+      this.body = empty;
       this.bodyFilled = 0;
     }
     return this.fillBody();
+  }
+
+  /** The last message in memory that the caller may keep. It is copied only if it is a part of the pushed bytes. */
+  owned(message: Uint8Array): Uint8Array {
+    return message.buffer === this.chunk.buffer ? new Uint8Array(message) : message;
   }
 
   private readPrefix(): boolean {
@@ -140,7 +147,10 @@ export class MessageReader {
     const taken = Math.min(this.chunk.length - this.offset, this.length - this.bodyFilled);
     const filled = this.bodyFilled + taken;
     if (filled > body.length) {
-      const larger = new Uint8Array(Math.min(this.length, Math.max(body.length * 2, filled)));
+      // Every byte is written before the message is returned.
+      const larger = new Uint8Array(
+        Buffer.allocUnsafeSlow(Math.min(this.length, filled * bodyGrowth)).buffer,
+      );
       larger.set(body.subarray(0, this.bodyFilled));
       body = larger;
       this.body = larger;

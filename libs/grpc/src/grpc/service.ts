@@ -1,4 +1,5 @@
 import { type Lender } from '../http2/lender.js';
+import { type Pieces } from '../pieces.js';
 import { type GrpcStatus } from '../status.js';
 import { type Endpoint, type TlsPeer } from '../transport/pipe.js';
 import { type IncomingMetadata, type MetadataEntries } from './metadata.js';
@@ -38,7 +39,7 @@ export interface UnaryCall extends ServerCall {
    * Ends the call with one message and status OK. The bytes must not change afterwards. Does nothing when the
    * call has ended.
    */
-  respond(message: Uint8Array): void;
+  respond(message: Pieces): void;
 }
 
 /** A call in which the request, the response or both are streams of messages. */

@@ -40,7 +40,7 @@ export class UnaryClientCall extends ClientCall {
   protected override notifyHeaders(): void {}
 
   protected override notifyMessage(message: Uint8Array): void {
-    if (this.answer === undefined) this.answer = new Uint8Array(message);
+    if (this.answer === undefined) this.answer = this.reader?.owned(message);
     else
       this.abort(
         new GrpcError(GrpcStatus.Internal, 'cardinality violation: received more than one answer message'),

@@ -1,4 +1,5 @@
 import { type Buffer } from 'node:buffer';
+import { joined, lengthOf, type Pieces } from '../pieces.js';
 import { GrpcStatus } from '../status.js';
 import { gzip } from './compression.js';
 import { prefixBytes, writePrefix } from './message-reader.js';
@@ -43,25 +44,27 @@ export class UnaryServerCall extends BaseServerCall implements UnaryCall {
     }
   }
 
-  respond(message: Uint8Array): void {
+  respond(message: Pieces): void {
     if (this.isDone) return;
-    if (message.length > this.host.maxSendBytes) {
-      const text = `grpc: trying to send message larger than max (${message.length} vs. ${this.host.maxSendBytes})`;
+    const length = lengthOf(message);
+    if (length > this.host.maxSendBytes) {
+      const text = `grpc: trying to send message larger than max (${length} vs. ${this.host.maxSendBytes})`;
       this.fail(GrpcStatus.ResourceExhausted, text);
       return;
     }
-    if (!this.host.connection.mayQueue(message.length)) {
+    if (!this.host.connection.mayQueue(length)) {
       this.fail(GrpcStatus.ResourceExhausted, unreadAnswers);
       return;
     }
-    const isCompressed = this.route.isGzip && message.length >= this.host.gzipMinBytes;
-    const sent = isCompressed ? gzip(message) : message;
-    writePrefix(prefix, 0, isCompressed, sent.length);
+    const isCompressed = this.route.isGzip && length >= this.host.gzipMinBytes;
+    const sent = isCompressed ? gzip(joined(message)) : message;
+    const sentLength = isCompressed ? lengthOf(sent) : length;
+    writePrefix(prefix, 0, isCompressed, sentLength);
     const headers = isCompressed ? gzipResponseHeaders : responseHeaders;
     this.host.connection.respondUnary(this.stream, headers, prefix, sent, okTrailers);
     const { stats } = this.route;
     stats.messagesSent++;
-    stats.bytesSent += sent.length;
+    stats.bytesSent += sentLength;
     this.finish(GrpcStatus.OK);
   }
 
@@ -100,7 +103,7 @@ export class UnaryServerCall extends BaseServerCall implements UnaryCall {
       }
       // The message may be a view of the received bytes, which are valid only during this call. So it is
       // copied if it must wait.
-      this.request = endStream ? message : new Uint8Array(message);
+      this.request = endStream ? message : reader.owned(message);
     }
     if (this.isDone) return;
     reader.settle();

@@ -1,4 +1,5 @@
 import { type PreparedHeaders } from '../hpack/prepared-headers.js';
+import { type Pieces } from '../pieces.js';
 import { ConnectionCore, type Role } from './core.js';
 import { type ConnectionEvents } from './events.js';
 import { type ConnectionOptions } from './options.js';
@@ -108,7 +109,7 @@ export class Connection {
     stream: Stream,
     headers: PreparedHeaders,
     prefix: Uint8Array,
-    message: Uint8Array,
+    message: Pieces,
     trailers: PreparedHeaders,
   ): void {
     this.sender.respondUnary(stream, headers, prefix, message, trailers);

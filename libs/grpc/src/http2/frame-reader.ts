@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import { frameHeaderBytes, FrameType } from './frame.js';
+import { defaultFrameSize, frameHeaderBytes, FrameType } from './frame.js';
 
 /** Receives the frames. This is an object and not a callback, so that the call is direct. */
 export interface FrameHandler {
@@ -14,6 +14,14 @@ export interface FrameHandler {
   frameTooLarge(length: number): void;
 }
 
+const noRest = Buffer.alloc(0);
+/** A rest of at most this many octets has a buffer of its own. */
+const smallRestMax = 2048;
+const spareBytes = frameHeaderBytes + defaultFrameSize;
+const sparesMax = 64;
+/** Buffers for larger rests, which all connections use in turn. Most reads of a long message end within a frame. */
+const spares: Buffer[] = [];
+
 /**
  * Splits the octets of the transport into frames (RFC 9113 section 4.1) without copying them. Only when a
  * chunk ends within a frame, the beginning of this frame is copied and kept until the rest arrives.
@@ -22,7 +30,7 @@ export interface FrameHandler {
  * `9 + maxFrameSize` octets.
  */
 export class FrameReader {
-  private rest = Buffer.alloc(0);
+  private rest: Buffer = noRest;
   private restLength = 0;
 
   constructor(
@@ -64,7 +72,8 @@ export class FrameReader {
     this.restLength = 0;
     this.emit(this.rest, 0, length);
     // An idle connection does not keep a large buffer.
-    if (this.rest.length > 4096) this.rest = Buffer.alloc(0);
+    if (this.rest.length === spareBytes && spares.length < sparesMax) spares.push(this.rest);
+    if (this.rest.length > 2 * smallRestMax) this.rest = noRest;
     return position;
   }
 
@@ -77,7 +86,7 @@ export class FrameReader {
   private append(bytes: Buffer, from: number, end: number): void {
     const needed = this.restLength + end - from;
     if (needed > this.rest.length) {
-      const grown = Buffer.allocUnsafeSlow(Math.max(64, needed * 2));
+      const grown = bufferFor(needed);
       this.rest.copy(grown, 0, 0, this.restLength);
       this.rest = grown;
     }
@@ -105,4 +114,9 @@ export class FrameReader {
     const start = position + frameHeaderBytes;
     this.handler.frame(buffer[position + 3], buffer[position + 4], streamId, buffer, start, start + length);
   }
+}
+
+function bufferFor(octets: number): Buffer {
+  if (octets <= smallRestMax || octets > spareBytes) return Buffer.allocUnsafeSlow(Math.max(64, octets * 2));
+  return spares.pop() ?? Buffer.allocUnsafeSlow(spareBytes);
 }

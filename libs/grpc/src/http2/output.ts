@@ -11,7 +11,7 @@ const chunkMax = 64 * 1024;
  * DATA of at least this many octets is not copied into a chunk. Copying would cost more than writing another
  * part.
  */
-export const referenceMin = 8 * 1024;
+const referenceMin = 8 * 1024;
 
 /**
  * Assembles the frames to write. Small frames are written one behind the other into a chunk, so that the
@@ -25,6 +25,8 @@ export const referenceMin = 8 * 1024;
 export class Output {
   chunk: Buffer = Buffer.alloc(0);
   position = 0;
+  /** The memory of `chunk`. A view of it costs less than half of a Buffer's `subarray`. */
+  private memory = this.chunk.buffer;
   private taken = 0;
   private parts: Uint8Array[] = [];
   private partBytes = 0;
@@ -96,11 +98,16 @@ export class Output {
     this.position = position;
   }
 
-  /** Appends octets without copying them. */
-  reference(bytes: Uint8Array): void {
+  /** Appends `source[start, end)`. Many octets are not copied, so they must not change afterwards. */
+  append(source: Uint8Array, start: number, end: number): void {
+    const length = end - start;
+    if (length < referenceMin) {
+      this.reserve(length);
+      return this.copy(source, start, end);
+    }
     this.seal();
-    this.parts.push(bytes);
-    this.partBytes += bytes.length;
+    this.parts.push(length === source.length ? source : source.subarray(start, end));
+    this.partBytes += length;
   }
 
   /** The last octets of a loan were appended. */
@@ -152,7 +159,7 @@ export class Output {
 
   private seal(): void {
     if (this.position === this.taken) return;
-    this.parts.push(this.chunk.subarray(this.taken, this.position));
+    this.parts.push(new Uint8Array(this.memory, this.taken, this.position - this.taken));
     this.partBytes += this.position - this.taken;
     this.taken = this.position;
   }
@@ -160,6 +167,7 @@ export class Output {
   private nextChunk(octets: number): void {
     this.seal();
     this.chunk = Buffer.allocUnsafeSlow(Math.max(octets, this.chunkSize));
+    this.memory = this.chunk.buffer;
     this.position = 0;
     this.taken = 0;
   }

@@ -1,3 +1,4 @@
+import { Buffer } from 'node:buffer';
 import { assert } from './assert.js';
 import { type Lender } from './lender.js';
 
@@ -71,4 +72,12 @@ export class SendQueue {
       this.head = 0;
     }
   }
+}
+
+/**
+ * A piece that keeps little more memory alive than its own octets. The limits count only the octets that wait, so a
+ * small part of a large buffer is copied before it waits.
+ */
+export function withoutSurplus(piece: Uint8Array): Uint8Array {
+  return piece.buffer.byteLength > Math.max(2 * piece.length, Buffer.poolSize) ? Buffer.from(piece) : piece;
 }

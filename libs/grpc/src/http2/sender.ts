@@ -1,11 +1,12 @@
 import { checkFields } from '../hpack/field-policy.js';
 import { PreparedHeaders } from '../hpack/prepared-headers.js';
+import { lengthOf, listed, type Pieces } from '../pieces.js';
 import { assert } from './assert.js';
 import { type ConnectionCore } from './core.js';
 import { ErrorCode } from './error-code.js';
 import { frameHeaderBytes, FrameFlag, FrameType } from './frame.js';
 import { type Lender } from './lender.js';
-import { referenceMin } from './output.js';
+import { withoutSurplus } from './send-queue.js';
 import { StreamRing } from './stream-ring.js';
 import { type HeaderSource, Stream } from './stream.js';
 
@@ -61,10 +62,10 @@ export class Sender {
     assert(stream.headersSent, 'headers are sent before data');
     if (endStream) stream.endQueued = true;
     const length = prefix.length + data.length;
-    if (!this.mayWriteNow(stream, length)) return this.enqueue(stream, prefix, data, lender);
-    this.writeDataHeader(stream, length, endStream);
-    if (prefix.length > 0) this.core.output.copy(prefix, 0, prefix.length);
-    this.writePayload(data);
+    // Longer data takes turns with that of other streams.
+    const isOneFrame = length <= this.core.peerSettings.maxFrameSize;
+    if (!isOneFrame || !this.mayWriteNow(stream, length)) return this.enqueue(stream, prefix, [data], lender);
+    this.writeMessage(stream, prefix, [data], length, endStream);
     if (lender !== undefined) this.core.output.lent(lender);
     if (endStream) this.core.localEnded(stream);
     return true;
@@ -88,42 +89,15 @@ export class Sender {
     stream: Stream,
     headers: PreparedHeaders,
     prefix: Uint8Array,
-    message: Uint8Array,
+    message: Pieces,
     trailers: PreparedHeaders,
   ): void {
-    const { core } = this;
-    const length = prefix.length + message.length;
-    const blocks = headers.bytes.length + trailers.bytes.length;
-    if (
-      !stream.localOpen ||
-      stream.headersSent ||
-      core.encoder.owesSizeUpdate ||
-      length > referenceMin ||
-      blocks > referenceMin ||
-      !this.mayWriteNow(stream, length)
-    ) {
-      this.sendHeaders(stream, headers, false);
-      this.sendData(stream, message, false, prefix);
-      this.sendTrailers(stream, trailers);
-      return;
-    }
-    const output = core.output;
-    output.reserve(3 * frameHeaderBytes + blocks + length);
-    output.frameHeader(headers.bytes.length, FrameType.HEADERS, FrameFlag.END_HEADERS, stream.id);
-    output.copy(headers.bytes, 0, headers.bytes.length);
-    this.writeDataHeader(stream, length, false);
-    output.copy(prefix, 0, prefix.length);
-    output.copy(message, 0, message.length);
-    output.frameHeader(
-      trailers.bytes.length,
-      FrameType.HEADERS,
-      FrameFlag.END_HEADERS | FrameFlag.END_STREAM,
-      stream.id,
-    );
-    output.copy(trailers.bytes, 0, trailers.bytes.length);
-    stream.headersSent = true;
-    stream.endQueued = true;
-    core.localEnded(stream);
+    if (!stream.localOpen) return;
+    const length = prefix.length + lengthOf(message);
+    this.sendHeaders(stream, headers, false);
+    if (this.mayWriteNow(stream, length)) this.writeMessage(stream, prefix, listed(message), length, false);
+    else this.enqueue(stream, prefix, listed(message).map(withoutSurplus), undefined);
+    this.sendTrailers(stream, trailers);
   }
 
   takeOutput(): Uint8Array[] {
@@ -162,7 +136,7 @@ export class Sender {
   }
 
   /**
-   * True when a DATA frame with this payload may be written now: nothing else waits, and all limits allow it.
+   * True when so many octets of DATA may be written now: nothing else waits, and all limits allow it.
    */
   private mayWriteNow(stream: Stream, length: number): boolean {
     const { core } = this;
@@ -172,21 +146,56 @@ export class Sender {
       this.ring.length === 0 &&
       length <= core.sendWindow &&
       length <= stream.sendWindow &&
-      length <= core.peerSettings.maxFrameSize &&
-      core.output.size < core.options.outputTarget
+      // Only the last frame may lead beyond the target.
+      core.output.size + Math.max(0, length - core.peerSettings.maxFrameSize) < core.options.outputTarget
     );
   }
 
-  private enqueue(stream: Stream, prefix: Uint8Array, data: Uint8Array, lender: Lender | undefined): boolean {
+  /** Writes prefix and pieces, `length` octets together, in as few frames as the peer allows. */
+  private writeMessage(
+    stream: Stream,
+    prefix: Uint8Array,
+    pieces: readonly Uint8Array[],
+    length: number,
+    endStream: boolean,
+  ): void {
+    const { output, peerSettings } = this.core;
+    let room = Math.min(length, peerSettings.maxFrameSize);
+    let unframed = length - room;
+    this.writeDataHeader(stream, room, endStream && unframed === 0);
+    output.reserve(prefix.length);
+    output.copy(prefix, 0, prefix.length);
+    room -= prefix.length;
+    for (const piece of pieces) {
+      let start = 0;
+      while (piece.length - start > room) {
+        output.append(piece, start, start + room);
+        start += room;
+        room = Math.min(unframed, peerSettings.maxFrameSize);
+        unframed -= room;
+        this.writeDataHeader(stream, room, endStream && unframed === 0);
+      }
+      output.append(piece, start, piece.length);
+      room -= piece.length - start;
+    }
+  }
+
+  /** @param lender Only for a single piece. */
+  private enqueue(
+    stream: Stream,
+    prefix: Uint8Array,
+    pieces: readonly Uint8Array[],
+    lender: Lender | undefined,
+  ): boolean {
     const { core } = this;
-    const length = prefix.length + data.length;
+    const length = prefix.length + lengthOf(pieces);
     if (!core.mayQueue(length)) {
       core.resetStream(stream, ErrorCode.ENHANCE_YOUR_CALM);
       core.events.reset(stream, ErrorCode.ENHANCE_YOUR_CALM, 'local');
       return false;
     }
     if (prefix.length > 0) stream.queue.push(Uint8Array.from(prefix));
-    stream.queue.push(data, lender);
+    for (const piece of pieces) stream.queue.push(piece, lender);
     core.queuedBytes += length;
     core.events.queued(length);
     this.schedule(stream);
@@ -232,7 +241,7 @@ export class Sender {
     while (length > 0) {
       const piece = queue.take(length);
       length -= piece.length;
-      this.writePayload(piece);
+      core.output.append(piece, 0, piece.length);
       if (queue.finished !== undefined) core.output.lent(queue.finished);
     }
     core.events.queued(queue.heldBytes - held);
@@ -240,19 +249,12 @@ export class Sender {
 
   private writeDataHeader(stream: Stream, length: number, endStream: boolean): void {
     const { core } = this;
-    core.output.reserve(frameHeaderBytes + Math.min(length, referenceMin));
+    core.output.reserve(frameHeaderBytes);
     core.output.frameHeader(length, FrameType.DATA, endStream ? FrameFlag.END_STREAM : 0, stream.id);
     core.sendWindow -= length;
     stream.sendWindow -= length;
     core.stats.dataBytesOut += length;
     core.sentFrame();
-  }
-
-  private writePayload(bytes: Uint8Array): void {
-    const { output } = this.core;
-    if (bytes.length >= referenceMin) return output.reference(bytes);
-    output.reserve(bytes.length);
-    output.copy(bytes, 0, bytes.length);
   }
 
   private writeHeaders(

@@ -21,8 +21,8 @@ interface ReadHandle {
 }
 
 /**
- * Makes an accepted TCP socket read into one shared buffer, like the option `onread` does for connecting
- * sockets. A read then needs neither an allocation of 64 KiB nor a stream. `onBytes` gets a view, which the
+ * Makes an open TCP socket read into one shared buffer, like the option `onread` of
+ * `net.connect`. A read then needs neither an allocation of 64 KiB nor a stream. `onBytes` gets a view, which the
  * next read of any socket overwrites. The event `data` is not emitted any more; everything else is unchanged.
  *
  * @returns false, with nothing changed, when this version of Node has other internals, and for sockets that
