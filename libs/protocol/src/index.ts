@@ -1,3 +1,4 @@
+export { joined, lengthOf, listed, type Pieces } from '@conclave/grpc/pieces';
 export { GrpcStatus } from '@conclave/grpc/status';
 export * from './errors.js';
 export { fileDescriptorSet } from './generated/descriptor.js';
@@ -12,6 +13,8 @@ export * as v3electionpb from './generated/election.js';
 export * as v3lockpb from './generated/lock.js';
 export * from './protocol-error.js';
 export * from './wire.js';
+export * from './kv-operation.js';
+export * from './kv-operation-reader.js';
 export * from './put-fields.js';
 export * from './user-agent.js';
 export * from './range-fields.js';

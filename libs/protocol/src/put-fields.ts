@@ -17,15 +17,14 @@ export class PutFields extends WireReader {
   prevKv = false;
   ignoreValue = false;
   ignoreLease = false;
-  private lastLength = 0;
 
-  /** @param start Where the message begins; it ends with the bytes. @throws MalformedMessageError */
-  read(bytes: Uint8Array, start = 0): this {
-    this.point(bytes, start);
+  /** Reads the message in `bytes[start, end)`. @throws MalformedMessageError */
+  read(bytes: Uint8Array, start = 0, end = bytes.length): this {
+    this.point(bytes, start, end);
     this.keyStart = this.keyEnd = this.valueStart = this.valueEnd = 0;
     this.lease = 0n;
     this.prevKv = this.ignoreValue = this.ignoreLease = false;
-    while (this.position < bytes.length) this.readField(this.varint());
+    while (this.position < end) this.readField(this.varint());
     return this;
   }
 
@@ -50,12 +49,12 @@ export class PutFields extends WireReader {
   private readField(tag: number): void {
     switch (tag) {
       case 0x0a:
-        this.keyEnd = this.skipBytes();
-        this.keyStart = this.position - this.lastLength;
+        this.keyStart = this.skipBytes();
+        this.keyEnd = this.position;
         return;
       case 0x12:
-        this.valueEnd = this.skipBytes();
-        this.valueStart = this.position - this.lastLength;
+        this.valueStart = this.skipBytes();
+        this.valueEnd = this.position;
         return;
       case 0x18:
         this.lease = this.int64();
@@ -72,12 +71,5 @@ export class PutFields extends WireReader {
       default:
         this.skip(tag);
     }
-  }
-
-  /** Moves behind a length-delimited field and returns where it ends. */
-  private skipBytes(): number {
-    this.lastLength = this.varint();
-    this.advance(this.lastLength);
-    return this.position;
   }
 }

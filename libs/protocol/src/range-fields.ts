@@ -24,15 +24,15 @@ export class RangeFields extends WireReader {
   private rangeEndStart = 0;
   private rangeEndEnd = 0;
 
-  /** @throws MalformedMessageError */
-  read(bytes: Uint8Array): this {
-    this.point(bytes, 0);
+  /** Reads the message in `bytes[start, end)`. @throws MalformedMessageError */
+  read(bytes: Uint8Array, start = 0, end = bytes.length): this {
+    this.point(bytes, start, end);
     this.keyStart = this.keyEnd = this.rangeEndStart = this.rangeEndEnd = 0;
     this.limit = this.revision = this.sortOrder = this.sortTarget = 0;
     this.serializable = this.keysOnly = this.countOnly = false;
     this.minModRevision = this.maxModRevision = 0;
     this.minCreateRevision = this.maxCreateRevision = 0;
-    while (this.position < bytes.length) this.readField(this.varint());
+    while (this.position < end) this.readField(this.varint());
     return this;
   }
 
@@ -101,17 +101,5 @@ export class RangeFields extends WireReader {
       default:
         this.skip(tag);
     }
-  }
-
-  private int32(): number {
-    return Number(BigInt.asIntN(32, this.uint64()));
-  }
-
-  /** Moves behind a length-delimited field and returns where it begins. */
-  private skipBytes(): number {
-    const length = this.varint();
-    const start = this.position;
-    this.advance(length);
-    return start;
   }
 }

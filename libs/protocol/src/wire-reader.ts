@@ -14,22 +14,33 @@ const exactFactorEnd = 2 ** 49;
  * Finds protobuf fields in place, for the messages on hot paths: the generated decoders make a dozen objects
  * for each.
  *
- * Invariant: `position` <= the length of `bytes` after every call that returns.
+ * Invariant: `position` <= `end` <= the length of `bytes` after every call that returns.
  *
  * Source: https://protobuf.dev/programming-guides/encoding/
  */
 export class WireReader {
   bytes: Buffer = Buffer.alloc(0);
+  /** True when the message had a field that the reader does not know. */
+  hasSkipped = false;
   protected position = 0;
+  protected end = 0;
 
   /** Continues at `start` of other bytes. */
-  protected point(bytes: Uint8Array, start: number): void {
+  protected point(bytes: Uint8Array, start: number, end = bytes.length): void {
     this.bytes = Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
     this.position = start;
+    this.end = end;
+    this.hasSkipped = false;
   }
 
   protected bool(): boolean {
-    return this.uint64() !== 0n;
+    const value = this.shortUint64();
+    return value < 0 ? this.longUint64() !== 0n : value !== 0;
+  }
+
+  protected int32(): number {
+    const value = this.shortUint64();
+    return value < 0 ? Number(BigInt.asIntN(32, this.longUint64())) : value | 0;
   }
 
   /** A varint of up to 32 bits: tags and lengths. */
@@ -37,7 +48,7 @@ export class WireReader {
     const { bytes } = this;
     let value = 0;
     for (let factor = 1; factor < varintFactorEnd; factor *= 0x80) {
-      if (this.position >= bytes.length) throw new MalformedMessageError('a number ends behind the message');
+      if (this.position >= this.end) throw new MalformedMessageError('a number ends behind the message');
       const byte = bytes[this.position++];
       value += (byte & 0x7f) * factor;
       if (byte < 0x80) return value;
@@ -70,7 +81,7 @@ export class WireReader {
     const { bytes, position } = this;
     let value = 0;
     for (let factor = 1; factor < exactFactorEnd; factor *= 0x80) {
-      if (this.position >= bytes.length) throw new MalformedMessageError('a number ends behind the message');
+      if (this.position >= this.end) throw new MalformedMessageError('a number ends behind the message');
       const byte = bytes[this.position++];
       value += (byte & 0x7f) * factor;
       if (byte < 0x80) return value;
@@ -85,7 +96,7 @@ export class WireReader {
     let low = 0;
     let high = 0;
     for (let shift = 0; shift < 70; shift += 7) {
-      if (this.position >= bytes.length) throw new MalformedMessageError('a number ends behind the message');
+      if (this.position >= this.end) throw new MalformedMessageError('a number ends behind the message');
       const byte = bytes[this.position++];
       const bits = byte & 0x7f;
       if (shift < 28) low |= bits << shift;
@@ -100,6 +111,7 @@ export class WireReader {
 
   /** Moves behind what is left of a field whose tag was read. */
   protected skip(tag: number): void {
+    this.hasSkipped = true;
     if (tag >>> 3 === 0) throw new MalformedMessageError('field number 0');
     switch (tag & 7) {
       case 0:
@@ -119,8 +131,15 @@ export class WireReader {
     }
   }
 
+  /** Moves behind a length-delimited field and returns where its content begins. */
+  protected skipBytes(): number {
+    const length = this.varint();
+    this.advance(length);
+    return this.position - length;
+  }
+
   protected advance(bytes: number): void {
     this.position += bytes;
-    if (this.position > this.bytes.length) throw new MalformedMessageError('a field ends behind the message');
+    if (this.position > this.end) throw new MalformedMessageError('a field ends behind the message');
   }
 }

@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { Session } from 'node:inspector/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { joined } from '@conclave/protocol';
 import { createEngine, type Engine } from '../../../apps/server/src/engine/engine.js';
 import { type RequestCaller } from '../../../apps/server/src/engine/requests/method.js';
 import { NoPeers } from '../../../apps/server/src/engine/replica/peer-transport.js';
@@ -83,7 +84,7 @@ function callOf(engine: Engine): Call {
       const caller: RequestCaller = { token: undefined, requireLeader: false, onCancel: undefined };
       method.call(message, caller, (error, response) => {
         if (error !== undefined || response === undefined) reject(new Error(error?.message));
-        else resolve(response);
+        else resolve(joined(response));
       });
     });
 }

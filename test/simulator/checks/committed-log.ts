@@ -1,3 +1,4 @@
+import { joined } from '@conclave/protocol';
 import { type ApplyResult } from '../../../apps/server/src/engine/apply/apply-result.js';
 import { type Entry } from '../../../apps/server/src/engine/raft/message.js';
 import { type Command as StoredCommand } from '../../../apps/server/src/engine/apply/command.js';
@@ -177,7 +178,7 @@ export class CommittedLog {
     const { raw } = before;
     if (raw === undefined) return;
     const isSame = raw.error?.reason === result.error?.reason && raw.revision === result.revision;
-    if (isSame && Buffer.compare(raw.body, result.body) === 0) return;
+    if (isSame && Buffer.compare(joined(raw.body), joined(result.body)) === 0) return;
     throw new Violation('R5', `entry ${entry.index} gave another result than where it was applied before`);
   }
 
@@ -188,7 +189,7 @@ export class CommittedLog {
     const command = stored === undefined ? ({ kind: 'other' } as const) : modelCommand(stored, entry);
     const answer = this.judge(command, stored, entry, result);
     const { compacted, isOutOfSpace } = this.model;
-    const raw = { ...result, body: result.body.slice() };
+    const raw = { ...result, body: Uint8Array.from(joined(result.body)) };
     this.entries.push({
       term: entry.term,
       seenInTerm: this.term(),
@@ -252,7 +253,7 @@ export class CommittedLog {
     const error = result.error?.reason;
     const isCommand = entry.data.length > 0 && entry.kind === 'normal';
     const kind = isCommand ? decodeCommand(entry.data).kind : undefined;
-    const text = kind === undefined || error !== undefined ? '' : responseText(kind, result.body);
+    const text = kind === undefined || error !== undefined ? '' : responseText(kind, joined(result.body));
     const isRight =
       error === expected.error && result.revision === expected.revision && text === expected.text;
     if (isRight) return;

@@ -1,4 +1,4 @@
-import { type ProtocolError, type ProtocolErrorName } from '@conclave/protocol';
+import { joined, type ProtocolError, type ProtocolErrorName } from '@conclave/protocol';
 import { type RequestCaller } from '../../../apps/server/src/engine/requests/method.js';
 import { type CommittedLog } from '../checks/committed-log.js';
 import { isDenied, isTurnedAway, isUnknown, type Oracle } from '../checks/oracle.js';
@@ -96,7 +96,7 @@ export class Connection {
         }
         if (command !== undefined && isDenied(error) && invocation.index === undefined)
           log.withdraw(boot, command.kind, command.payload, invocation);
-        this.deliver(pending, error, response);
+        this.deliver(pending, error, response && joined(response));
       });
       isInCall = false;
     });

@@ -7,7 +7,7 @@ import {
   type TransportStream,
   type UnaryOptions,
 } from '@conclave/client';
-import { GrpcStatus } from '@conclave/protocol';
+import { GrpcStatus, joined } from '@conclave/protocol';
 import { administrator, requestContext } from '../clients/connection.js';
 import { type Invocation, type Outcome, type Request } from '../clients/invocation.js';
 import { isTurnedAway, isUnknown } from '../checks/oracle.js';
@@ -162,7 +162,11 @@ export class MemberTransport implements Transport {
       else if (command !== undefined && !isUnknown(error)) {
         log.answered(boot, command.kind, command.payload, invocation, error === undefined);
       }
-      reply(error === undefined ? { kind: 'ok', response: response!.slice() } : { kind: 'refused', error });
+      reply(
+        error === undefined
+          ? { kind: 'ok', response: joined(response!).slice() }
+          : { kind: 'refused', error },
+      );
     });
     isInCall = false;
   }

@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { type IncomingMessage, type ServerResponse } from 'node:http';
-import { GrpcStatus, type ProtocolError } from '@conclave/protocol';
+import { GrpcStatus, joined, type ProtocolError } from '@conclave/protocol';
 import { type RequestCaller, type UnaryMethod } from '../engine/requests/method.js';
 import { type BodyHandler, BodyReader, type GatewayLimits } from './body-reader.js';
 import { type HttpFailure, sendFailure } from './http-error.js';
@@ -61,7 +61,9 @@ export class UnaryExchange implements BodyHandler {
         message: 'context deadline exceeded',
       });
     }
-    this.method.call(this.request ?? empty, this.context, (error, response) => this.replied(error, response));
+    this.method.call(this.request ?? empty, this.context, (error, response) =>
+      this.replied(error, response && joined(response)),
+    );
   }
 
   failed(failure: HttpFailure): void {

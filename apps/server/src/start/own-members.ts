@@ -1,4 +1,4 @@
-import { etcdserverpb } from '@conclave/protocol';
+import { etcdserverpb, joined } from '@conclave/protocol';
 import { type Engine } from '../engine/engine.js';
 import { type ClusterView } from '../peer/member-list.js';
 
@@ -13,7 +13,8 @@ export function listMembers(engine: Pick<Engine, 'methods'>): Promise<Uint8Array
   if (method?.kind !== 'unary') return Promise.resolve(undefined);
   const context = { token: undefined, requireLeader: false, onCancel: undefined };
   return new Promise((resolve) => {
-    method.call(new Uint8Array(0), context, (error, response) => {
+    method.call(new Uint8Array(0), context, (error, pieces) => {
+      const response = pieces && joined(pieces);
       const isKnown = error === undefined && response !== undefined && decode(response).members.length > 0;
       resolve(isKnown ? response : undefined);
     });

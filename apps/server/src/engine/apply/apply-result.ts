@@ -1,4 +1,4 @@
-import { type ProtocolError } from '@conclave/protocol';
+import { type Pieces, type ProtocolError } from '@conclave/protocol';
 
 /**
  * The result of applying one command. It depends only on the state, the entry and the cluster version, so it
@@ -11,7 +11,7 @@ export interface ApplyResult {
   /** The revision of the store, for the response header. */
   readonly revision: number;
   /** The encoded fields of the response message after its header. Empty for an error. */
-  readonly body: Uint8Array;
+  readonly body: Pieces;
 }
 
 export const emptyBody = new Uint8Array(0);

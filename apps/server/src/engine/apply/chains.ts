@@ -1,5 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { crc32 } from 'node:zlib';
+import { listed, type Pieces } from '@conclave/protocol';
 import { type Backend } from '../backend/backend.js';
 import { BackendError } from '../backend/backend-error.js';
 import { type Entry } from '../raft/message.js';
@@ -89,7 +90,7 @@ export class Chains {
     results.number(index);
     results.number(revision);
     results.word(error === undefined ? 0 : crc32(`${error.code} ${error.message}`) | 1);
-    results.word(body.length === 0 ? 0 : crc32(body));
+    results.word(checksumOf(body));
     this.remember(index);
     this.write();
   }
@@ -147,6 +148,14 @@ export class Chains {
     scratch.writeInt32BE(this.results.low, 14);
     this.backend.put('meta', key, scratch);
   }
+}
+
+/** The same for the same bytes, however they are cut into pieces. That differs from member to member. */
+function checksumOf(body: Pieces): number {
+  let sum = 0;
+  // For bytes without memory, zlib answers with 0 and not with the sum so far.
+  for (const piece of listed(body)) if (piece.length > 0) sum = crc32(piece, sum);
+  return sum;
 }
 
 function newerFormat(found: number): BackendError {

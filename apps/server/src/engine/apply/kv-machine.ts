@@ -1,12 +1,19 @@
-import { type etcdserverpb, ProtocolError } from '@conclave/protocol';
+import {
+  type DeleteOperation,
+  type Pieces,
+  ProtocolError,
+  type PutOperation,
+  type TxnOperation,
+} from '@conclave/protocol';
 import { type ByteString } from '../backend/backend.js';
 import { type Lessor } from '../lease/lessor.js';
 import { type LeaseChangeListener, type MvccStore, type WriteTxn } from '../mvcc/mvcc-store.js';
-import { type RangeBounds } from '../mvcc/range-bounds.js';
+import { rangeBounds } from '../mvcc/range-bounds.js';
+import { checkedRevision, type RangeSource } from '../mvcc/range-source.js';
 import { type ApplyResult, emptyBody } from './apply-result.js';
 import { type Effect, type Slices } from './effect.js';
 import { OperationCounts } from './operation-counts.js';
-import { boundsOf, counter, rangeQuery } from './range-query.js';
+import { queryOf } from './range-query.js';
 import {
   deleteRangeBody,
   type OperationResponse,
@@ -15,31 +22,8 @@ import {
   ResponseOperation,
   txnBody,
 } from './response-body.js';
-import { compareHolds } from './txn-compare.js';
-
-/** The arguments of a put. They can be decoded in several ways. */
-export interface PutArguments {
-  readonly key: ByteString;
-  readonly value: Uint8Array;
-  readonly lease: bigint;
-  readonly prevKv: boolean;
-  readonly ignoreValue: boolean;
-  readonly ignoreLease: boolean;
-}
-
-/** The number of rows in one slice of a delete, which takes about a millisecond. */
-const rowsPerSlice = 1_000;
-
-/** The branches that a transaction and its nested ones take. They are decided before any operation runs. */
-interface Path {
-  readonly succeeded: boolean;
-  readonly ops: readonly etcdserverpb.RequestOp[];
-  /** The branches of nested transactions, by their position in `ops`. */
-  readonly nested: ReadonlyMap<number, Path>;
-}
-
-/** Most transactions have no others in them. */
-const noneNested: ReadonlyMap<number, Path> = new Map();
+import { SliceBudget } from './slice-budget.js';
+import { choosePath, type TxnPath } from './txn-path.js';
 
 /** Applies put, delete and transactions to the store, and updates the leases of the keys. */
 export class KvMachine {
@@ -61,7 +45,7 @@ export class KvMachine {
   }
 
   /** @throws ProtocolError LeaseNotFound, KeyNotFound */
-  put(put: PutArguments): Effect {
+  put(put: PutOperation): Effect {
     this.checkLease(put.lease);
     if (put.ignoreValue || put.ignoreLease) this.checkExists(put.key);
     const txn = this.store.begin(this.onLeaseChange);
@@ -69,51 +53,55 @@ export class KvMachine {
     return this.finish(txn, body);
   }
 
-  *deleteRange(request: etcdserverpb.DeleteRangeRequest): Slices<Effect> {
+  *deleteRange(request: DeleteOperation): Slices<Effect> {
     const txn = this.store.begin(this.onLeaseChange);
-    const body = yield* this.deleteIn(txn, request);
+    const body = yield* this.deleteIn(txn, request, new SliceBudget());
     return this.finish(txn, body);
   }
 
   /** Deletes these keys in order, in one revision. */
-  *deleteKeys(keys: readonly ByteString[]): Slices<Effect> {
+  *deleteKeys(keys: Iterable<ByteString>): Slices<Effect> {
     const txn = this.store.begin(this.onLeaseChange);
-    this.counts.deletes += keys.length;
-    for (let at = 0; at < keys.length; at++) {
-      if (at > 0 && at % rowsPerSlice === 0) yield;
-      txn.delete(keys[at]);
+    const budget = new SliceBudget();
+    for (const key of keys) {
+      if (budget.endsSlice()) yield;
+      budget.spend(1);
+      this.counts.deletes++;
+      txn.delete(key);
     }
     return this.finish(txn, emptyBody);
   }
 
   /** @throws ProtocolError LeaseNotFound, KeyNotFound, Compacted, FutureRev. Nothing was written then. */
-  *txn(request: etcdserverpb.TxnRequest): Slices<Effect> {
-    const path = this.choosePath(request);
+  *txn(request: TxnOperation): Slices<Effect> {
+    const budget = new SliceBudget();
+    const path = yield* choosePath(this.store, request, budget);
     this.checkPuts(path);
-    this.checkRanges(path);
+    checkRanges(this.store, path);
     this.counts.txns++;
     const txn = this.store.begin(this.onLeaseChange);
-    const body = yield* this.runPath(txn, path);
+    const body = yield* this.runPath(path, txn, txn, budget);
     return this.finish(txn, body);
   }
 
   /**
-   * Evaluates a transaction that only reads, on the state of this member. @throws ProtocolError like `txn`
+   * Evaluates a transaction that only reads. The revision of `source` must stay the same between the slices.
+   * @throws ProtocolError like `txn`
    */
-  readTxn(request: etcdserverpb.TxnRequest): ApplyResult {
-    const path = this.choosePath(request);
-    this.checkPuts(path);
-    this.checkRanges(path);
+  *readTxn(request: TxnOperation, source: RangeSource, budget: SliceBudget): Slices<ApplyResult> {
+    const path = yield* choosePath(source, request, budget);
+    checkRanges(source, path);
     this.counts.txns++;
-    return { error: undefined, revision: this.store.currentRevision, body: this.readPath(path) };
+    const body = yield* this.runPath(path, source, undefined, budget);
+    return { error: undefined, revision: source.currentRevision, body };
   }
 
-  private finish(txn: WriteTxn, body: Uint8Array): Effect {
+  private finish(txn: WriteTxn, body: Pieces): Effect {
     const changes = txn.end();
     return { result: { error: undefined, revision: changes.revision, body }, changes };
   }
 
-  private putIn(txn: WriteTxn, put: PutArguments): Uint8Array {
+  private putIn(txn: WriteTxn, put: PutOperation): Uint8Array {
     const { counts } = this;
     const { key } = put;
     const previous = put.prevKv || put.ignoreValue ? txn.get(key) : undefined;
@@ -125,11 +113,10 @@ export class KvMachine {
     return putBody(put.prevKv ? previous : undefined);
   }
 
-  private *deleteIn(txn: WriteTxn, request: etcdserverpb.DeleteRangeRequest): Slices<Uint8Array> {
+  private *deleteIn(txn: WriteTxn, request: DeleteOperation, budget: SliceBudget): Slices<Pieces> {
     this.counts.deletes++;
-    const bounds: RangeBounds = boundsOf(request.key, request.range_end);
-    const cursor = txn.deleteSlices(bounds, request.prev_kv);
-    while (!cursor.step(rowsPerSlice)) yield;
+    const cursor = txn.deleteSlices(rangeBounds(request.key, request.rangeEnd), request.prevKv);
+    yield* budget.delete(cursor);
     return deleteRangeBody(cursor.deleted, cursor.previous);
   }
 
@@ -142,100 +129,57 @@ export class KvMachine {
     if (this.store.head(key) === undefined) throw ProtocolError.of('KeyNotFound');
   }
 
-  private choosePath(request: etcdserverpb.TxnRequest): Path {
-    const succeeded = request.compare.every((compare) => compareHolds(this.store, compare));
-    const ops = succeeded ? request.success : request.failure;
-    if (!ops.some(({ request: op }) => op?.$case === 'request_txn'))
-      return { succeeded, ops, nested: noneNested };
-    const nested = new Map<number, Path>();
-    for (const [position, { request: op }] of ops.entries()) {
-      if (op?.$case === 'request_txn') nested.set(position, this.choosePath(op.value));
-    }
-    return { succeeded, ops, nested };
-  }
-
   /**
    * This method and `checkRanges` find every possible error before the first write. So a transaction is
    * applied completely or not at all. If there are several errors, the answer is the same as etcd's: errors
    * of puts come before those of ranges, and for one put a missing key comes before a missing lease. Outside
    * of transactions etcd has the other order.
    */
-  private checkPuts(path: Path): void {
-    for (const [position, { request: op }] of path.ops.entries()) {
-      if (op?.$case === 'request_txn') this.checkPuts(path.nested.get(position)!);
-      if (op?.$case !== 'request_put') continue;
-      const { key, lease, ignore_value: ignoreValue, ignore_lease: ignoreLease } = op.value;
-      if (ignoreValue || ignoreLease) this.checkExists(key.toString('latin1'));
-      this.checkLease(lease);
+  private checkPuts({ steps }: TxnPath): void {
+    for (const { kind, request } of steps) {
+      if (kind === 'txn') this.checkPuts(request);
+      if (kind !== 'put') continue;
+      if (request.ignoreValue || request.ignoreLease) this.checkExists(request.key);
+      this.checkLease(request.lease);
     }
   }
 
-  private checkRanges(path: Path): void {
-    for (const [position, { request: op }] of path.ops.entries()) {
-      if (op?.$case === 'request_txn') this.checkRanges(path.nested.get(position)!);
-      if (op?.$case === 'request_range') this.store.checkRevision(counter(op.value.revision));
-    }
-  }
-
-  private *runPath(txn: WriteTxn, path: Path): Slices<Uint8Array> {
+  /** @param txn Undefined for a transaction that only reads. */
+  private *runPath(
+    path: TxnPath,
+    source: RangeSource,
+    txn: WriteTxn | undefined,
+    budget: SliceBudget,
+  ): Slices<Pieces> {
     const responses: OperationResponse[] = [];
-    for (const [position, op] of path.ops.entries()) {
-      responses.push(yield* this.runOperation(txn, op, path.nested.get(position)));
-    }
-    return txnBody(path.succeeded, responses);
-  }
-
-  private *runOperation(
-    txn: WriteTxn,
-    { request: op }: etcdserverpb.RequestOp,
-    nested: Path | undefined,
-  ): Slices<OperationResponse> {
-    switch (op?.$case) {
-      case 'request_range': {
+    for (const { kind, request } of path.steps) {
+      let body: Pieces;
+      if (kind === 'txn') body = yield* this.runPath(request, source, txn, budget);
+      else if (kind === 'range') {
         this.counts.ranges++;
-        const body = rangeBody(txn.range(rangeQuery(op.value)));
-        return { operation: ResponseOperation.Range, revision: txn.currentRevision, body };
-      }
-      case 'request_put': {
-        const body = this.putIn(txn, putArguments(op.value));
-        return { operation: ResponseOperation.Put, revision: txn.currentRevision, body };
-      }
-      case 'request_delete_range': {
-        const body = yield* this.deleteIn(txn, op.value);
-        return { operation: ResponseOperation.DeleteRange, revision: txn.currentRevision, body };
-      }
-      case 'request_txn':
-        return { operation: ResponseOperation.Txn, revision: 0, body: yield* this.runPath(txn, nested!) };
-      default:
-        throw ProtocolError.of('KeyNotFound');
+        body = rangeBody(yield* budget.range(source, queryOf(request)));
+      } else if (kind === 'empty' || txn === undefined) throw ProtocolError.of('KeyNotFound');
+      else body = kind === 'put' ? this.putIn(txn, request) : yield* this.deleteIn(txn, request, budget);
+      responses.push({
+        operation: responseOperations[kind],
+        revision: kind === 'txn' ? 0 : source.currentRevision,
+        body,
+      });
     }
-  }
-
-  private readPath(path: Path): Uint8Array {
-    const responses = path.ops.map(({ request: op }, position): OperationResponse => {
-      if (op?.$case === 'request_txn') {
-        return {
-          operation: ResponseOperation.Txn,
-          revision: 0,
-          body: this.readPath(path.nested.get(position)!),
-        };
-      }
-      if (op?.$case !== 'request_range') throw ProtocolError.of('KeyNotFound');
-      this.counts.ranges++;
-      const result = this.store.range(rangeQuery(op.value));
-      return { operation: ResponseOperation.Range, revision: result.revision, body: rangeBody(result) };
-    });
     return txnBody(path.succeeded, responses);
   }
 }
 
-function putArguments(request: etcdserverpb.PutRequest): PutArguments {
-  return {
-    key: request.key.toString('latin1'),
-    value: request.value,
-    lease: request.lease,
-    prevKv: request.prev_kv,
-    ignoreValue: request.ignore_value,
-    ignoreLease: request.ignore_lease,
-  };
+const responseOperations = {
+  range: ResponseOperation.Range,
+  put: ResponseOperation.Put,
+  delete: ResponseOperation.DeleteRange,
+  txn: ResponseOperation.Txn,
+} as const;
+
+function checkRanges(source: RangeSource, { steps }: TxnPath): void {
+  for (const { kind, request } of steps) {
+    if (kind === 'txn') checkRanges(source, request);
+    if (kind === 'range') checkedRevision(source, request.revision);
+  }
 }

@@ -5,16 +5,17 @@
  * Invariant: whoever passes the same byte array again has not changed it.
  */
 export class LastDecoded<T> {
-  private last: { readonly bytes: Uint8Array; readonly message: T } | undefined;
+  private bytes: Uint8Array | undefined;
+  private message: T | undefined;
 
   constructor(private readonly decode: (bytes: Uint8Array) => T) {}
 
   of(bytes: Uint8Array): T {
-    if (this.last?.bytes === bytes) return this.last.message;
+    if (this.bytes === bytes) return this.message as T;
     // Forgotten first, because a decoder may reuse its message, and fail halfway.
-    this.last = undefined;
-    const message = this.decode(bytes);
-    this.last = { bytes, message };
-    return message;
+    this.bytes = undefined;
+    this.message = this.decode(bytes);
+    this.bytes = bytes;
+    return this.message;
   }
 }

@@ -1,4 +1,4 @@
-import { etcdserverpb } from '@conclave/protocol';
+import { etcdserverpb, joined } from '@conclave/protocol';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type OperationResponse, ResponseOperation, txnBody } from './response-body.js';
@@ -6,7 +6,7 @@ import { type OperationResponse, ResponseOperation, txnBody } from './response-b
 const { DeleteRangeResponse, PutResponse, RangeResponse, ResponseHeader, TxnResponse } = etcdserverpb;
 
 const revision = fc.constantFrom(1, 127, 128, 2 ** 31, 2 ** 40);
-const value = fc.uint8Array({ maxLength: 300 }).map((bytes) => Buffer.from(bytes));
+const value = fc.oneof(fc.nat(300), fc.nat(20_000)).map((length) => Buffer.alloc(length, 'value'));
 
 type Response = NonNullable<etcdserverpb.ResponseOp['response']>;
 
@@ -80,7 +80,7 @@ describe('txnBody', () => {
             [...responses, nested].map((given) => encoded(given, at)),
           );
           const expected = TxnResponse.encode(message(succeeded, [...responses, nested], at)).finish();
-          expect(Buffer.from(body).equals(expected)).toBe(true);
+          expect(Buffer.from(joined(body)).equals(expected)).toBe(true);
         },
       ),
     );

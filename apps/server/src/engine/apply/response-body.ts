@@ -1,6 +1,7 @@
 import { Buffer } from 'node:buffer';
-import { WireWriter } from '@conclave/protocol';
-import { type RangeResult } from '../mvcc/range-query.js';
+import { lengthOf, listed, type Pieces, WireWriter } from '@conclave/protocol';
+import { type KvParts } from '../mvcc/kv-parts.js';
+import { type RangeResult } from '../mvcc/range-result.js';
 import { varintSize, writeVarint } from '../mvcc/varint.js';
 import { emptyBody } from './apply-result.js';
 
@@ -17,7 +18,7 @@ export interface OperationResponse {
   readonly operation: ResponseOperation;
   /** 0 leaves the header empty, as in the response to a nested transaction. */
   readonly revision: number;
-  readonly body: Uint8Array;
+  readonly body: Pieces;
 }
 
 /** The field numbers of etcdserverpb.ResponseOp. */
@@ -29,34 +30,30 @@ export enum ResponseOperation {
 }
 
 /** The parts of a range's result that its response needs. */
-export type RangeAnswer = Pick<RangeResult, 'kvsBytes' | 'copyKvs' | 'more' | 'count'>;
+export type RangeAnswer = Pick<RangeResult, 'parts' | 'more' | 'count'>;
 
-/** The tags of RangeResponse.more and RangeResponse.count, which are varints. */
-const moreTag = 0x18;
+/** RangeResponse.more, when it is true. */
+const moreField = Buffer.of(0x18, 1);
+/** The tags of RangeResponse.count and DeleteRangeResponse.deleted, which are varints. */
 const countTag = 0x20;
+const deletedTag = 0x10;
+/** RangeResponse.count for small numbers, each made when it is first needed. */
+const countFields = new Array<Uint8Array | undefined>(128).fill(undefined);
 
-/** The number of bytes that {@link writeRange} needs. */
-export function rangeBytes({ kvsBytes, more, count }: RangeAnswer): number {
-  return kvsBytes + (more ? 2 : 0) + (count > 0 ? 1 + varintSize(count) : 0);
+/** The fields of a RangeResponse after its header. @param pieces The pieces before them. */
+export function rangeBody({ parts, more, count }: RangeAnswer, pieces: Uint8Array[] = []): Pieces {
+  parts.appendTo(pieces);
+  if (more) pieces.push(moreField);
+  if (count >= countFields.length) pieces.push(varintField(countTag, count));
+  else if (count > 0) pieces.push((countFields[count] ??= varintField(countTag, count)));
+  return pieces;
 }
 
-/** Writes the fields of a RangeResponse after its header. */
-export function writeRange(target: Buffer, start: number, range: RangeAnswer): void {
-  let at = range.copyKvs(target, start);
-  if (range.more) {
-    target[at++] = moreTag;
-    target[at++] = 1;
-  }
-  if (range.count === 0) return;
-  target[at++] = countTag;
-  writeVarint(target, at, range.count);
-}
-
-/** The fields of a RangeResponse after its header. */
-export function rangeBody(range: RangeAnswer): Uint8Array {
-  const body = Buffer.allocUnsafe(rangeBytes(range));
-  writeRange(body, 0, range);
-  return body;
+function varintField(tag: number, value: number): Uint8Array {
+  const field = Buffer.allocUnsafe(1 + varintSize(value));
+  field[0] = tag;
+  writeVarint(field, 1, value);
+  return field;
 }
 
 /** The fields of a PutResponse after its header. */
@@ -67,10 +64,11 @@ export function putBody(previous: EncodedKeyValue | undefined): Uint8Array {
 }
 
 /** The fields of a DeleteRangeResponse after its header. */
-export function deleteRangeBody(deleted: number, previous: readonly EncodedKeyValue[]): Uint8Array {
-  const writer = new WireWriter().uint(2, deleted);
-  for (const kv of previous) writer.message(3, kv.bytes);
-  return writer.take();
+export function deleteRangeBody(deleted: number, previous: KvParts): Pieces {
+  if (deleted === 0) return emptyBody;
+  const pieces = [varintField(deletedTag, deleted)];
+  previous.appendTo(pieces);
+  return pieces;
 }
 
 /** The tags of TxnResponse.succeeded and responses, and of ResponseHeader.revision. */
@@ -80,26 +78,42 @@ const revisionTag = 0x18;
 /** The tag of the header in every response. */
 const headerTag = 0x0a;
 const lengthDelimited = 2;
+/** The bodies of a transaction's responses are copied together up to this size. Larger ones stay where they are. */
+const copiedBytesMax = 2_048;
 
-/** The fields of a TxnResponse after its header. Each response is written once, where it belongs. */
-export function txnBody(succeeded: boolean, responses: readonly OperationResponse[]): Uint8Array {
+/** The fields of a TxnResponse after its header. */
+export function txnBody(succeeded: boolean, responses: readonly OperationResponse[]): Pieces {
   let size = succeeded ? 2 : 0;
-  for (const response of responses) size += fieldBytes(fieldBytes(responseBytes(response)));
+  for (const { revision, body } of responses) {
+    const length = lengthOf(body);
+    size += fieldBytes(fieldBytes(responseBytes(revision, length))) - (length > copiedBytesMax ? length : 0);
+  }
   const target = Buffer.allocUnsafe(size);
+  const pieces: Uint8Array[] = [];
+  let cutAt = 0;
   let at = 0;
   if (succeeded) {
     target[at++] = succeededTag;
     target[at++] = 1;
   }
   for (const response of responses) {
-    const bytes = responseBytes(response);
-    target[at++] = responsesTag;
-    at = writeVarint(target, at, fieldBytes(bytes));
-    target[at++] = (response.operation << 3) | lengthDelimited;
-    at = writeVarint(target, at, bytes);
-    at = writeResponse(target, at, response);
+    const length = lengthOf(response.body);
+    at = writeResponseStart(target, at, response, length);
+    if (length > copiedBytesMax) {
+      pieces.push(target.subarray(cutAt, at));
+      cutAt = at;
+      for (const piece of listed(response.body)) pieces.push(piece);
+    } else if (length > 0) at = copyPieces(target, at, response.body);
   }
-  return target;
+  return cutAt === 0 ? target : [...pieces, target.subarray(cutAt)];
+}
+
+function copyPieces(target: Buffer, at: number, pieces: Pieces): number {
+  for (const piece of listed(pieces)) {
+    target.set(piece, at);
+    at += piece.length;
+  }
+  return at;
 }
 
 /** The bytes of a field with a tag of one byte, a length and so many bytes. */
@@ -111,18 +125,27 @@ function headerBytes(revision: number): number {
   return revision === 0 ? 0 : 1 + varintSize(revision);
 }
 
-function responseBytes({ revision, body }: OperationResponse): number {
-  return fieldBytes(headerBytes(revision)) + body.length;
+function responseBytes(revision: number, bodyBytes: number): number {
+  return fieldBytes(headerBytes(revision)) + bodyBytes;
 }
 
-function writeResponse(target: Buffer, start: number, { revision, body }: OperationResponse): number {
-  let at = start;
+/** Writes everything in front of a response's body. */
+function writeResponseStart(
+  target: Buffer,
+  at: number,
+  { operation, revision }: OperationResponse,
+  bodyBytes: number,
+): number {
+  const bytes = responseBytes(revision, bodyBytes);
+  target[at++] = responsesTag;
+  at = writeVarint(target, at, fieldBytes(bytes));
+  target[at++] = (operation << 3) | lengthDelimited;
+  at = writeVarint(target, at, bytes);
   target[at++] = headerTag;
   target[at++] = headerBytes(revision);
   if (revision !== 0) {
     target[at++] = revisionTag;
     at = writeVarint(target, at, revision);
   }
-  target.set(body, at);
-  return at + body.length;
+  return at;
 }

@@ -1,4 +1,4 @@
-import { etcdserverpb } from '@conclave/protocol';
+import { etcdserverpb, KvOperationReader } from '@conclave/protocol';
 import { describe, expect, it } from 'vitest';
 import { SeededRandom } from '../raft/testing/seeded-random.js';
 import { AccessCheck } from './access-check.js';
@@ -128,7 +128,8 @@ describe('the rights that a request needs', () => {
       for (let each = 0; each < 10; each++) {
         requests.needs = [];
         const txn = requests.txn(2);
-        const refusal = access.refusalOf(userCaller('u', auth.revision), new TouchedKeys().txn(txn));
+        const request = new KvOperationReader().txn(etcdserverpb.TxnRequest.encode(txn).finish());
+        const refusal = access.refusalOf(userCaller('u', auth.revision), new TouchedKeys().txn(request));
         const isAllowed = requests.needs.every((need) =>
           permits(permissions, need.access, need.key, need.end),
         );
@@ -162,8 +163,7 @@ describe('the rights that a request needs', () => {
   });
 
   it('cannot be passed by with an empty key', () => {
-    const nothing = Buffer.alloc(0);
-    const range = { key: nothing, range_end: Buffer.from('\0') };
+    const range = { key: '', rangeEnd: '\0' };
     expect(() => new TouchedKeys().range(range)).toThrow('key is not provided');
     expect(() => new TouchedKeys().put({ key: '', lease: 0n, prevKv: false })).toThrow('key is not provided');
   });

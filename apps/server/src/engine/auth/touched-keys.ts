@@ -1,5 +1,10 @@
-import { type Buffer } from 'node:buffer';
-import { type etcdserverpb, ProtocolError } from '@conclave/protocol';
+import {
+  type DeleteOperation,
+  type KeySpan,
+  type KvOperation,
+  ProtocolError,
+  type TxnOperation,
+} from '@conclave/protocol';
 import { type ByteString } from '../backend/backend.js';
 import { type RangeBounds, rangeBounds } from '../mvcc/range-bounds.js';
 
@@ -30,8 +35,8 @@ export class TouchedKeys {
     return this;
   }
 
-  range({ key, range_end }: Pick<etcdserverpb.RangeRequest, 'key' | 'range_end'>): this {
-    this.read.push(boundsOf(key, range_end));
+  range(span: KeySpan): this {
+    this.read.push(boundsOf(span));
     return this;
   }
 
@@ -48,20 +53,16 @@ export class TouchedKeys {
     return this;
   }
 
-  deleteRange({
-    key,
-    range_end,
-    prev_kv,
-  }: Pick<etcdserverpb.DeleteRangeRequest, 'key' | 'range_end' | 'prev_kv'>): this {
-    const bounds = boundsOf(key, range_end);
+  deleteRange(request: DeleteOperation): this {
+    const bounds = boundsOf(request);
     this.written.push(bounds);
-    if (prev_kv) this.read.push(bounds);
+    if (request.prevKv) this.read.push(bounds);
     return this;
   }
 
   /** Both branches count, whichever is taken. */
-  txn({ compare, success, failure }: etcdserverpb.TxnRequest): this {
-    for (const { key, range_end } of compare) this.read.push(boundsOf(key, range_end));
+  txn({ compare, success, failure }: TxnOperation): this {
+    for (const span of compare) this.range(span);
     for (const operation of success) this.operation(operation);
     for (const operation of failure) this.operation(operation);
     return this;
@@ -77,30 +78,24 @@ export class TouchedKeys {
     return this;
   }
 
-  private operation({ request }: etcdserverpb.RequestOp): void {
-    switch (request?.$case) {
-      case 'request_range':
-        this.range(request.value);
-        return;
-      case 'request_put': {
-        const { key, lease, prev_kv: prevKv } = request.value;
-        this.put({ key: key.toString('latin1'), lease, prevKv });
-        return;
-      }
-      case 'request_delete_range':
-        this.deleteRange(request.value);
-        return;
-      case 'request_txn':
-        this.txn(request.value);
-        return;
-      case undefined:
-        return;
+  private operation({ kind, request }: KvOperation): this {
+    switch (kind) {
+      case 'range':
+        return this.range(request);
+      case 'put':
+        return this.put(request);
+      case 'delete':
+        return this.deleteRange(request);
+      case 'txn':
+        return this.txn(request);
+      case 'empty':
+        return this;
     }
   }
 }
 
 /** @throws ProtocolError EmptyKey */
-function boundsOf(key: Buffer, rangeEnd: Buffer): RangeBounds {
-  if (key.length === 0) throw ProtocolError.of('EmptyKey');
-  return rangeBounds(key.toString('latin1'), rangeEnd.toString('latin1'));
+function boundsOf({ key, rangeEnd }: KeySpan): RangeBounds {
+  if (key === '') throw ProtocolError.of('EmptyKey');
+  return rangeBounds(key, rangeEnd);
 }

@@ -1,5 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { assert } from '../platform/assert.js';
+import { copyShared } from '../platform/shared-copy.js';
 import { type ByteString } from './backend.js';
 import {
   firstAlignedRecordAt,
@@ -100,7 +101,7 @@ export class Arena {
   appendLog(main: number, sub: number, row: Uint8Array): number {
     const address = this.reserve(logHeaderBytes + row.length);
     const word = this.writeLogHeader(address, RecordKind.appendLog, main, sub, row.length);
-    this.current.bytes.set(row, (word << 2) + logHeaderBytes);
+    copyShared(this.current.bytes, row, (word << 2) + logHeaderBytes);
     return address;
   }
 

@@ -1,4 +1,5 @@
 import { assert } from '../platform/assert.js';
+import { copyShared } from '../platform/shared-copy.js';
 import { chunkBytes } from './arena.js';
 import { type AppliedMark, type ByteString } from './backend.js';
 import { type BackendError } from './backend-error.js';
@@ -131,7 +132,7 @@ export class LmdbWriter {
   private place(bytes: Uint8Array): PlacedBytes {
     const isLong = bytes.length > this.scratch.buffer.byteLength;
     const placed = isLong ? new PlacedBytes(new ArrayBuffer(bytes.length)) : this.scratch;
-    new Uint8Array(placed.buffer).set(bytes);
+    copyShared(new Uint8Array(placed.buffer), bytes, 0);
     placed.start = 0;
     placed.end = bytes.length;
     return placed;

@@ -45,7 +45,7 @@ describe('revoke', () => {
     lessor.detach(7n, 'moved');
     expect(lessor.keysOf(7n)).toEqual(['', 'a', 'b', '\xff']);
     expect(lessor.attachments).toBe(5);
-    expect(lessor.revoke(7n)).toEqual(['', 'a', 'b', '\xff']);
+    expect([...lessor.revoke(7n)]).toEqual(['', 'a', 'b', '\xff']);
     lessor.detach(7n, 'a');
     expect(lessor.has(7n)).toBe(false);
     expect(lessor.keysOf(7n)).toEqual([]);
@@ -57,7 +57,7 @@ describe('revoke', () => {
     const lessor = start();
     lessor.grant(-1n, 60, 1);
     lessor.attach(-1n, 'a');
-    expect(lessor.revoke(-1n)).toEqual(['a']);
+    expect([...lessor.revoke(-1n)]).toEqual(['a']);
   });
 
   it('attaches to existing leases only', () => {
@@ -249,7 +249,7 @@ it('does what plain maps do, over any history', () => {
           plain.set(id, { ttl, expiresAt: now + ttl * 1000, handedOutAt: -Infinity, keys: new Set() });
           if (isLeading) lessor.timeToLive(id, now);
         } else if (kind === 'revoke' && lease !== undefined) {
-          expect(lessor.revoke(id)).toEqual([...lease.keys].sort());
+          expect([...lessor.revoke(id)]).toEqual([...lease.keys].sort());
           plain.delete(id);
         } else if (kind === 'attach' && lease !== undefined) {
           lessor.attach(id, key);

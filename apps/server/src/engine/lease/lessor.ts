@@ -1,16 +1,9 @@
 import { ProtocolError } from '@conclave/protocol';
 import { type Backend, type ByteString } from '../backend/backend.js';
 import { assert } from '../platform/assert.js';
+import { attachedKeys, detachAll } from './attached-keys.js';
 import { LeaseQueue, type Queued } from './lease-queue.js';
-import {
-  afterPrefix,
-  decodeLeaseId,
-  decodeLeaseRow,
-  encodeLeaseId,
-  encodeLeaseRow,
-  type LeaseRow,
-  leaseIdBytes,
-} from './lease-row.js';
+import { decodeLeaseId, decodeLeaseRow, encodeLeaseId, encodeLeaseRow, type LeaseRow } from './lease-row.js';
 
 /** The longest TTL in seconds, the same as in etcd. */
 export const leaseTtlSecondsMax = 9_000_000_000;
@@ -188,22 +181,19 @@ export class Lessor {
   }
 
   /**
-   * Removes the lease and its attachments. Returns the keys that were attached, sorted; the caller deletes
-   * them in one revision. It may detach these keys afterwards, which does nothing.
+   * Removes the lease. Returns the keys that were attached, sorted. They are found and detached as the caller goes
+   * through them, so it must go through all. It deletes them in one revision.
    *
    * @throws ProtocolError LeaseNotFound
    */
-  revoke(id: bigint): readonly ByteString[] {
+  revoke(id: bigint): Iterable<ByteString> {
     const lease = this.byId.get(id);
     if (lease === undefined) throw ProtocolError.of('LeaseNotFound');
-    const keys = this.keysOf(id);
-    const prefix = encodeLeaseId(id);
-    for (const key of keys) this.backend.delete('leaseKey', prefix + key);
-    this.backend.delete('lease', prefix);
+    this.backend.delete('lease', encodeLeaseId(id));
     this.byId.delete(id);
     if (lease.place !== -1) this.queue.remove(lease);
     this.totals.revoked++;
-    return keys;
+    return detachAll(this.backend, id);
   }
 
   /** Attaches a key. A key has at most one lease, so the caller must detach it from the former one. */
@@ -219,12 +209,7 @@ export class Lessor {
 
   /** The keys attached to a lease, sorted; none for an unknown lease. */
   keysOf(id: bigint): ByteString[] {
-    const prefix = encodeLeaseId(id);
-    const keys: ByteString[] = [];
-    this.backend.scan('leaseKey', prefix, afterPrefix(prefix), {}, (row) => {
-      keys.push(row.slice(leaseIdBytes));
-    });
-    return keys;
+    return attachedKeys(this.backend, id);
   }
 
   /**

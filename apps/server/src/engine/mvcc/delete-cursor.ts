@@ -1,7 +1,6 @@
 import { type ByteString } from '../backend/backend.js';
 import { decodeHead, Head } from './head-row.js';
-import { type StoredKeyValue } from './key-value.js';
-import { KvBlock } from './kv-block.js';
+import { KvParts } from './kv-parts.js';
 import { isEmptyRange, type RangeBounds } from './range-bounds.js';
 import { type WriteTxn } from './write-txn.js';
 
@@ -10,15 +9,19 @@ export interface DeleteResult {
   /** The number of deleted keys. */
   readonly deleted: number;
   /** The deleted versions in key order; empty unless requested. They own their bytes. */
-  readonly previous: readonly StoredKeyValue[];
+  readonly previous: KvParts;
 }
 
 const batchRows = 512;
+/** The tag of `DeleteRangeResponse.prev_kvs`: field 3, length-delimited. */
+const tagPrevious = 0x1a;
 
 /** Deletes a range of keys within a write transaction, in slices. */
 export class DeleteCursor implements DeleteResult {
   deleted = 0;
-  private readonly block: KvBlock | undefined;
+  readonly previous = new KvParts(tagPrevious);
+  /** The rows that the present slice may still process, or that the last one has left. */
+  left = 0;
   private readonly head = new Head();
   private readonly keys: ByteString[] = [];
   private from: ByteString;
@@ -27,29 +30,20 @@ export class DeleteCursor implements DeleteResult {
   constructor(
     private readonly txn: WriteTxn,
     private readonly bounds: RangeBounds,
-    wantsPrevious: boolean,
+    private readonly wantsPrevious: boolean,
   ) {
     this.from = bounds.from;
     this.isDone = isEmptyRange(bounds);
-    this.block = wantsPrevious ? new KvBlock() : undefined;
   }
 
-  get previous(): readonly StoredKeyValue[] {
-    return this.block?.entries() ?? [];
-  }
-
-  /** Deletes keys among the next `rows` keys. @returns true when the whole range is done. */
+  /** Processes about `rows` rows. @returns true when the whole range is done. */
   step(rows: number): boolean {
-    let left = rows;
+    this.left = rows;
     if (this.bounds.single && !this.isDone) {
       this.isDone = true;
       this.deleteKey(this.bounds.from);
     }
-    while (!this.isDone && left > 0) {
-      const batch = Math.min(left, batchRows);
-      left -= batch;
-      this.deleteBatch(batch);
-    }
+    while (!this.isDone && this.left > 0) this.deleteBatch(Math.min(this.left, batchRows));
     return this.isDone;
   }
 
@@ -64,18 +58,23 @@ export class DeleteCursor implements DeleteResult {
       lastKey = key;
       return ++visited < rows;
     });
+    for (const key of keys) {
+      this.from = key;
+      if (this.left <= 0) return;
+      this.deleteKey(key);
+    }
+    this.left -= visited - keys.length;
     if (visited < rows) this.isDone = true;
     else this.from = `${lastKey}\0`;
-    for (const key of keys) this.deleteKey(key);
   }
 
   /** Deletes the key if it exists. */
   private deleteKey(key: ByteString): void {
-    const { txn, block } = this;
-    if (block !== undefined && txn.view.find(key, txn.currentRevision)) {
-      const { row } = txn.view;
-      block.append(row.bytes, row.keyValueStart, row.keyValueEnd);
-    }
+    const { txn } = this;
+    const { view } = txn;
+    const before = view.work;
+    if (this.wantsPrevious && view.find(key, txn.currentRevision)) this.previous.copy(view.row);
     if (txn.delete(key)) this.deleted++;
+    this.left -= 1 + view.work - before;
   }
 }

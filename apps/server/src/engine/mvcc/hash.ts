@@ -1,12 +1,18 @@
 import { Buffer } from 'node:buffer';
 import { ProtocolError } from '@conclave/protocol';
+import { type Backend } from '../backend/backend.js';
 import { assert } from '../platform/assert.js';
 import { crc32c } from '../platform/table-crc.js';
 import { Head, decodeHead } from './head-row.js';
 import { keyOfKeyValue } from './key-value.js';
 import { decodeLogRow, LogRow } from './log-row.js';
-import { type RangeSource } from './range-scan.js';
+import { type RangeSource } from './range-source.js';
 import { VersionRoots } from './version-chain.js';
+
+/** What a running hash needs from its store. */
+interface HashSource extends RangeSource {
+  readonly backend: Backend;
+}
 
 /** The answer to HashKV. */
 export interface HashResult {
@@ -65,7 +71,7 @@ export class HashScan {
   private readonly revisionKey = Buffer.alloc(revisionBytes + 1);
 
   constructor(
-    private readonly source: RangeSource,
+    private readonly source: HashSource,
     private readonly revision: number,
   ) {
     this.compactRevision = source.compactRevision;

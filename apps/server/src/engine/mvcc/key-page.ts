@@ -1,6 +1,6 @@
 import { type ByteString } from '../backend/backend.js';
 import { type StoredKeyValue } from './key-value.js';
-import { KvBlock } from './kv-block.js';
+import { entryBytes, KvBlock } from './kv-block.js';
 import { type KvParts } from './kv-parts.js';
 import { type PageRows } from './page-rows.js';
 import { type ReadView } from './read-view.js';
@@ -8,6 +8,8 @@ import { type ReadView } from './read-view.js';
 /** The memory of a page beside its bytes, roughly. */
 const pageOverheadBytes = 400;
 const rowOverheadBytes = 32;
+/** A page reads no further value when it has so many bytes of them, and it is kept without them then. */
+const valueBytesMax = 512 * 1024;
 
 /**
  * The keys that lie between `from` and `to` and exist at some revision, in order. Their KeyValues without values are
@@ -67,17 +69,23 @@ export class KeyPage {
   }
 
   /**
-   * Adds rows `first` to `last - 1` with their values to a result. Returns how many of them had to be read.
+   * Adds the rows from `first` on with their values to a result. Returns the row behind them: `last`, or an earlier one
+   * when the values are large. At least one row is added.
    */
   addValues(result: KvParts, view: ReadView, first: number, last: number): number {
     const whole = this.valuesFrom(first);
-    const known = this.wholeFrom + whole.length;
-    for (let row = known; row < last; row++) {
+    let row = this.wholeFrom + whole.length;
+    for (; row < last && whole.byteLength < valueBytesMax; row++) {
       this.read(view, row);
-      whole.append(view.row.bytes, view.row.keyValueStart, view.row.keyValueEnd);
+      const { bytes, keyValueStart, keyValueEnd } = view.row;
+      const size = entryBytes(keyValueEnd - keyValueStart);
+      // Neighbours often have values of about the same size.
+      if (whole.length === 0) whole.reserve(size * Math.min(last - row, Math.ceil(valueBytesMax / size)));
+      whole.append(bytes, keyValueStart, keyValueEnd);
     }
-    result.add(whole, first - this.wholeFrom, last - this.wholeFrom);
-    return Math.max(0, last - known);
+    const end = Math.min(row, last);
+    result.add(whole, first - this.wholeFrom, end - this.wholeFrom);
+    return end;
   }
 
   /** The KeyValues with values, if all of them are here. */
@@ -99,16 +107,17 @@ export class KeyPage {
   }
 
   /** Takes no more memory than it needs, and none for values when these are many. They are read again then. */
-  trim(valueBytesMax: number): void {
-    if (this.whole !== undefined && this.whole.byteLength > valueBytesMax) this.whole = undefined;
+  trim(): void {
+    if (this.whole !== undefined && this.whole.byteLength >= valueBytesMax) this.whole = undefined;
     this.rows.keys.trim();
     this.whole?.trim();
   }
 
-  /** The known values, if they reach up to `row`. Otherwise values are gathered anew from there on. */
+  /** The known values, if they reach up to `row` and have room. Otherwise values are gathered anew from there on. */
   private valuesFrom(row: number): KvBlock {
     const { whole, wholeFrom } = this;
-    if (whole !== undefined && row >= wholeFrom && row <= wholeFrom + whole.length) return whole;
+    const hasRoom = whole !== undefined && whole.byteLength < valueBytesMax;
+    if (hasRoom && row >= wholeFrom && row <= wholeFrom + whole.length) return whole;
     this.wholeFrom = row;
     return (this.whole = new KvBlock());
   }

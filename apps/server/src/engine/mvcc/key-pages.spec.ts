@@ -4,7 +4,7 @@ import { MemoryBackend } from '../backend/memory-backend.js';
 import { KeyPages } from './key-pages.js';
 import { MvccStore } from './mvcc-store.js';
 import { PageReader } from './page-reader.js';
-import { type RangeResult } from './range-query.js';
+import { type RangeResult } from './range-result.js';
 
 const key = (number: number): string => `k${String(number).padStart(3, '0')}`;
 

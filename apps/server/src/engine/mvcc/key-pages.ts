@@ -5,8 +5,6 @@ import { type PageReader } from './page-reader.js';
 
 /** The memory for all pages together. It is taken only as ranges are read. */
 const defaultBytesMax = 64 * 1024 * 1024;
-/** A page with more bytes of values is kept without them. */
-const valueBytesMax = 512 * 1024;
 /** A page is renewed when so many of its keys have changed at most, and when it has not more rows than this. */
 const changedMax = 8;
 const renewedRowsMax = 256;
@@ -48,14 +46,20 @@ export class KeyPages {
   /** Keeps a page that a range has used. A new one must not overlap with others. */
   keep(page: KeyPage): void {
     if (!this.forget(page)) this.byStart.set(page.from, page);
-    page.trim(valueBytesMax);
+    page.trim();
     const { bytes } = page;
     this.byUse.set(page, bytes);
     this.bytes += bytes;
+    if (this.bytes <= this.bytesMax) return;
     for (const oldest of this.byUse.keys()) {
       if (this.bytes <= this.bytesMax) return;
       this.remove(oldest);
     }
+  }
+
+  /** Counts the memory of a page anew, if it is kept. It has read values since. */
+  recount(page: KeyPage): void {
+    if (this.byUse.has(page)) this.keep(page);
   }
 
   /** Called for each key that is written. */

@@ -36,4 +36,9 @@ export class LastKeys {
   take(): PagePart | undefined {
     return this.parts.pop();
   }
+
+  /** Gives back the lower rows of the part that was taken last. */
+  giveBack(part: PagePart): void {
+    this.parts.push(part);
+  }
 }

@@ -4,7 +4,8 @@ import { describe, expect, it } from 'vitest';
 import { MemoryBackend } from '../backend/memory-backend.js';
 import { MvccStore } from './mvcc-store.js';
 import { rangeBounds } from './range-bounds.js';
-import { type RangeQuery, type RangeResult, SortOrder, SortTarget } from './range-query.js';
+import { type RangeQuery, SortOrder, SortTarget } from './range-query.js';
+import { type RangeResult } from './range-result.js';
 import { encodeKeyValue, NaiveStore, type NaiveRange, type NaiveWrite } from './testing/naive-store.js';
 
 /** Operations that go through the log. They are applied again after a crash. */

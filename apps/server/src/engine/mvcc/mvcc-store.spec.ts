@@ -173,7 +173,7 @@ describe('a range', () => {
     expect(result.kvs.map((kv) => Buffer.from(kv.value).toString())).toEqual(
       Array.from({ length: 50 }, () => 'old'),
     );
-    expect(result.revision).toBe(53);
+    expect(result.revision).toBe(51);
     expect(twin.step(10)).toBeUndefined();
     bench.compact(52);
     expect(reason(() => twin.step(10))).toBe('Compacted');
@@ -296,7 +296,7 @@ describe('a transaction', () => {
     expect(txn.range({ bounds: everything }).revision).toBe(3);
     const { deleted, previous } = txn.deleteRange(everything, true);
     expect(deleted).toBe(1);
-    expect(previous.map((kv) => kv.mod)).toEqual([3]);
+    expect(previous.entries().map((kv) => kv.mod)).toEqual([3]);
     txn.end();
     expect(bench.keys()).toEqual([]);
     expect(bench.keys({ revision: 2 })).toEqual(['a']);

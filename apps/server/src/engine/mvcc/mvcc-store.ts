@@ -4,13 +4,15 @@ import { assert } from '../platform/assert.js';
 import { type LeaseChangeListener } from './change.js';
 import { Compaction } from './compaction.js';
 import { HashScan, type HashResult } from './hash.js';
+import { HotKeys } from './hot-keys.js';
 import { type StoredKeyValue } from './key-value.js';
 import { KeyPages } from './key-pages.js';
 import { readKeyRange } from './key-range.js';
-import { type LogRow } from './log-row.js';
 import { PageReader } from './page-reader.js';
-import { type KeyMetadata, type RangeQuery, type RangeResult } from './range-query.js';
-import { RangeScan, ScannedRange, type RangeSource } from './range-scan.js';
+import { type KeyMetadata, type RangeQuery } from './range-query.js';
+import { type RangeResult } from './range-result.js';
+import { RangeScan } from './range-scan.js';
+import { checkedRevision, type RangeSource } from './range-source.js';
 import { ReadView } from './read-view.js';
 import { loadState, saveState, type StoreState } from './state-row.js';
 import { WriteTxn, type WriteTxnStore } from './write-txn.js';
@@ -33,6 +35,7 @@ export class MvccStore implements RangeSource, WriteTxnStore {
   readonly view: ReadView;
   readonly reader: PageReader;
   readonly pages: KeyPages;
+  readonly hotKeys = new HotKeys();
   private readonly txn: WriteTxn;
   private readonly compaction: Compaction;
 
@@ -64,6 +67,7 @@ export class MvccStore implements RangeSource, WriteTxnStore {
   reload(): void {
     assert(!this.txn.isActive, 'a state is not replaced within a transaction');
     this.pages.clear();
+    this.hotKeys.clear();
     const loaded = loadState(this.backend);
     assert(loaded.currentRevision >= this.state.currentRevision, 'a later state has no older revision');
     assert(loaded.compactRevision >= this.state.compactRevision, 'a later state is compacted as far');
@@ -99,7 +103,7 @@ export class MvccStore implements RangeSource, WriteTxnStore {
    * @throws ProtocolError `Compacted`, `FutureRev`
    */
   rangeSlices(query: RangeQuery): RangeScan {
-    return new RangeScan(this, query, checkedRevision(this, query.revision ?? 0));
+    return new RangeScan(this, query);
   }
 
   /**
@@ -110,23 +114,9 @@ export class MvccStore implements RangeSource, WriteTxnStore {
     return this.view.find(key, checkedRevision(this, revision)) ? this.view.copyOfRow() : undefined;
   }
 
-  /**
-   * The log row of a key's version at a revision (0: the current one), valid until the next call into the store.
-   * Undefined when the key did not exist.
-   * @throws as `range`
-   */
-  row(key: ByteString, revision = 0): LogRow | undefined {
-    return this.view.find(key, checkedRevision(this, revision)) ? this.view.row : undefined;
-  }
-
   /** The revisions, version and lease of a key, without its value. Undefined when the key does not exist. */
   head(key: ByteString): KeyMetadata | undefined {
     return this.view.metadata(key, this.state.currentRevision);
-  }
-
-  /** Throws what `range` would throw for this revision. @throws ProtocolError `Compacted`, `FutureRev` */
-  checkRevision(revision: number): void {
-    checkedRevision(this, revision);
   }
 
   /**
@@ -192,12 +182,8 @@ export class MvccStore implements RangeSource, WriteTxnStore {
 
   /** Part of {@link WriteTxnStore}. */
   rangeAt(source: RangeSource, query: RangeQuery): RangeResult {
-    const revision = checkedRevision(source, query.revision ?? 0);
-    if (query.bounds.single) {
-      const { found, count } = readKeyRange(this.view, query, revision);
-      return new ScannedRange(found, count, false, source.currentRevision);
-    }
-    const scan = new RangeScan(source, query, revision);
+    if (query.bounds.single) return readKeyRange(source, query);
+    const scan = new RangeScan(source, query);
     for (;;) {
       const result = scan.step(Number.MAX_SAFE_INTEGER);
       if (result !== undefined) return result;
@@ -214,16 +200,4 @@ export class MvccStore implements RangeSource, WriteTxnStore {
     state.currentRevision = revision;
     saveState(this.backend, state);
   }
-}
-
-/**
- * The revision to read for a request; 0 or less means the current one. @throws ProtocolError `Compacted`,
- * `FutureRev`
- */
-function checkedRevision(source: RangeSource, revision: number): number {
-  const { currentRevision } = source;
-  if (revision > currentRevision) throw ProtocolError.of('FutureRev');
-  const effective = revision <= 0 ? currentRevision : revision;
-  if (effective < source.compactRevision) throw ProtocolError.of('Compacted');
-  return effective;
 }

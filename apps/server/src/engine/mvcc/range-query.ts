@@ -1,6 +1,4 @@
-import { type Buffer } from 'node:buffer';
 import { type ByteString } from '../backend/backend.js';
-import { type StoredKeyValue } from './key-value.js';
 import { type RangeBounds } from './range-bounds.js';
 
 /** The field to sort by. The numbers are those of `RangeRequest.SortTarget`. */
@@ -62,23 +60,6 @@ export function passesFilter(
  */
 export function isPlain(query: RangeQuery): boolean {
   return query.keysOnly !== true && query.countOnly !== true && !hasFilter(query);
-}
-
-/** The result of a Range. It owns its bytes. */
-export interface RangeResult {
-  readonly kvs: readonly StoredKeyValue[];
-  /** The bytes of the repeated field `RangeResponse.kvs`, with tags and lengths. */
-  readonly kvsBytes: number;
-  /** Writes this field and returns the position behind it. */
-  copyKvs(target: Buffer, at: number): number;
-  /** The number of entries in `kvs`. */
-  readonly length: number;
-  /** The number of keys in the range at that revision, whatever the limit and the filters. */
-  readonly count: number;
-  /** True when the limit cut off some keys. */
-  readonly more: boolean;
-  /** The store's current revision, for the response header. It may differ from the revision that was read. */
-  readonly revision: number;
 }
 
 /** The position of one version of a key, and what the head row says about it. */

@@ -1,40 +1,17 @@
-import { type Buffer } from 'node:buffer';
 import { ProtocolError } from '@conclave/protocol';
-import { type Backend, type ByteString } from '../backend/backend.js';
+import { type ByteString } from '../backend/backend.js';
 import { assert } from '../platform/assert.js';
 import { type KeyPage } from './key-page.js';
-import { type KeyPages } from './key-pages.js';
-import { type StoredKeyValue } from './key-value.js';
-import { KvBlock } from './kv-block.js';
 import { KvParts } from './kv-parts.js';
 import { LastKeys } from './last-keys.js';
-import { type PageReader } from './page-reader.js';
 import { isEmptyRange } from './range-bounds.js';
-import {
-  hasFilter,
-  passesFilter,
-  type RangeQuery,
-  type RangeResult,
-  SortOrder,
-  SortTarget,
-} from './range-query.js';
-import { CandidateSort, type SortCandidate } from './range-sort.js';
-import { type ReadView } from './read-view.js';
-
-/** What a running scan needs from its store. */
-export interface RangeSource {
-  readonly backend: Backend;
-  readonly view: ReadView;
-  readonly pages: KeyPages;
-  readonly reader: PageReader;
-  readonly currentRevision: number;
-  readonly compactRevision: number;
-}
+import { hasFilter, passesFilter, type RangeQuery, SortOrder, SortTarget } from './range-query.js';
+import { RangeResult } from './range-result.js';
+import { CandidateSort } from './range-sort.js';
+import { checkedRevision, type RangeSource } from './range-source.js';
 
 /** The limit of head rows in one page. A write makes its page be copied, so pages are small. */
 const pageRows = 128;
-/** Copying this many bytes counts as much work as reading one row. */
-const bytesPerRow = 4096;
 /** One scan keeps no more new pages than these, so that a long one does not displace all others. */
 const keptPagesMax = 64;
 
@@ -69,15 +46,19 @@ export class RangeScan {
   private keptPages = 0;
   /** The position of the next sorted candidate. */
   private fetched = 0;
-  /** The rows that the present slice may still process. */
-  private left = 0;
+  /** The rows that the present slice may still process, or that the last one has left. */
+  left = 0;
+  /** The revision to read at. */
+  private readonly revision: number;
+  private readonly revisionAtStart: number;
 
-  /** @param revision The revision to read at. The caller has checked it against the store. */
+  /** @throws ProtocolError `Compacted`, `FutureRev` */
   constructor(
     private readonly source: RangeSource,
     private readonly query: RangeQuery,
-    private readonly revision: number,
   ) {
+    this.revision = checkedRevision(source, query.revision ?? 0);
+    this.revisionAtStart = source.currentRevision;
     const { bounds, sortOrder = SortOrder.None, sortTarget = SortTarget.Key, limit = 0 } = query;
     this.from = bounds.from;
     this.to = bounds.to;
@@ -114,7 +95,7 @@ export class RangeScan {
       this.visitPage();
     }
     if (this.query.countOnly !== true && !(this.takeSorted() && this.takeLastKeys())) return undefined;
-    return new ScannedRange(this.result, this.count, this.more, this.source.currentRevision);
+    return new RangeResult(this.result, this.count, this.more, this.revisionAtStart);
   }
 
   /** Visits the keys of the range that lie in the next page. */
@@ -127,11 +108,12 @@ export class RangeScan {
     const first = from <= page.from ? 0 : page.place(from);
     const isLast = page.to === undefined || (to !== undefined && to <= page.to);
     const last = to === undefined || page.to === to || !isLast ? page.length : page.place(to);
-    if (isLast) this.isScanned = true;
+    const end = this.query.countOnly === true || this.isCut ? last : this.select(page, first, last);
+    if (end < last) this.from = page.metadata(end).key;
+    else if (isLast) this.isScanned = true;
     else this.from = page.to;
     this.left--;
-    this.count += last - first;
-    if (this.query.countOnly !== true && !this.isCut) this.select(page, first, last);
+    this.count += end - first;
     if (holds || (known === undefined && this.isWorthKeeping(page))) pages.keep(page);
   }
 
@@ -149,43 +131,59 @@ export class RangeScan {
     return this.keptPages++ < keptPagesMax;
   }
 
-  /** Takes those rows between `first` and `last` that the query selects. */
-  private select(page: KeyPage, first: number, last: number): void {
+  /**
+   * Takes those rows from `first` on that the query selects. Returns the row at which to go on: `last`, or an earlier
+   * one when values are large.
+   */
+  private select(page: KeyPage, first: number, last: number): number {
     if (!this.isFiltered) return this.take(page, first, last);
     for (let row = first; row < last && !this.isCut; row++) {
+      if (this.left <= 0 && row > first) return row;
+      this.left--;
       if (passesFilter(page.metadata(row), this.query)) this.take(page, row, row + 1);
     }
+    return last;
   }
 
-  private take(page: KeyPage, first: number, last: number): void {
-    const end = Math.min(last, first + this.room);
+  /** Takes rows as far as the limit allows. Returns the row at which to go on. */
+  private take(page: KeyPage, first: number, last: number): number {
+    const wanted = Math.min(last, first + this.room);
+    const end = wanted === first ? first : this.add(page, first, wanted);
     this.room -= end - first;
-    if (end < last) {
-      this.isCut = true;
-      this.more = true;
-      if (this.query.uncounted === true) this.isScanned = true;
-    }
-    if (end === first) return;
-    if (this.sort !== undefined) this.addCandidates(this.sort, page, first, end);
-    else if (this.lastKeys !== undefined) this.lastKeys.add(page, first, end);
-    else this.fetch(page, first, end);
+    if (end < wanted || end === last) return end;
+    this.isCut = true;
+    this.more = true;
+    if (this.query.uncounted === true) this.isScanned = true;
+    return last;
   }
 
-  private addCandidates(sort: CandidateSort, page: KeyPage, first: number, last: number): void {
-    const kvs = this.wantsAllValues ? this.valuesOf(page, first, last) : undefined;
-    for (let row = first; row < last; row++) {
-      sort.add({ page, row, kv: kvs?.[row - first] ?? page.metadata(row) });
-    }
-    this.left -= last - first;
+  /** Adds at least one row to the result, or to the candidates for it. Returns the row behind them. */
+  private add(page: KeyPage, first: number, last: number): number {
+    if (this.sort !== undefined) return this.addCandidates(this.sort, page, first, last);
+    if (this.lastKeys !== undefined) this.lastKeys.add(page, first, last);
+    else if (this.query.keysOnly === true) this.result.add(page.rows.keys, first, last);
+    else return this.addValues(this.result, page, first, last);
+    return last;
   }
 
-  private valuesOf(page: KeyPage, first: number, last: number): StoredKeyValue[] {
+  private addCandidates(sort: CandidateSort, page: KeyPage, first: number, last: number): number {
     const values = new KvParts();
-    this.left -= page.addValues(values, this.source.view, first, last);
-    return values.entries();
+    const end = this.wantsAllValues ? this.addValues(values, page, first, last) : last;
+    const kvs = sort.target === SortTarget.Value ? values.entries() : undefined;
+    for (let row = first; row < end; row++) sort.add(page, row, kvs?.[row - first]);
+    this.left -= end - first;
+    return end;
   }
 
-  /** Copies the sorted candidates into the result. Returns false when there is more to do. */
+  private addValues(target: KvParts, page: KeyPage, first: number, last: number): number {
+    const { view } = this.source;
+    const before = view.work;
+    const end = page.addValues(target, view, first, last);
+    this.left -= view.work - before;
+    return end;
+  }
+
+  /** Adds the sorted candidates to the result. Returns false when there is more to do. */
   private takeSorted(): boolean {
     const { sort } = this;
     if (sort === undefined) return true;
@@ -195,13 +193,14 @@ export class RangeScan {
     }
     while (this.fetched < sort.result.length) {
       if (this.left <= 0) return false;
-      this.fetchOne(sort.result[this.fetched++]);
+      const { page, row } = sort.result[this.fetched++];
+      this.addOne(page, row);
     }
     this.more = sort.wasCut;
     return true;
   }
 
-  /** Copies the last keys into the result, the greatest first. Returns false when there is more to do. */
+  /** Adds the last keys to the result, the greatest first. Returns false when there is more to do. */
   private takeLastKeys(): boolean {
     const { lastKeys } = this;
     if (lastKeys === undefined) return true;
@@ -210,62 +209,29 @@ export class RangeScan {
       const part = lastKeys.take();
       if (part === undefined) break;
       const { page, first, last } = part;
-      const rows = new KvParts();
-      if (this.query.keysOnly !== true) this.left -= page.addValues(rows, this.source.view, first, last);
-      for (let row = last - 1; row >= first; row--) this.fetchOne({ page, row });
+      if (this.query.keysOnly !== true) {
+        // The page has the values for the next range then, too.
+        this.addValues(new KvParts(), page, first, last);
+        this.source.pages.recount(page);
+      }
+      let row = last;
+      do this.addOne(page, --row);
+      while (row > first && this.left > 0);
+      if (row > first) lastKeys.giveBack({ page, first, last: row });
     }
     this.more = lastKeys.wasCut;
     return true;
   }
 
-  /** Copies neighbouring rows into the result. */
-  private fetch(page: KeyPage, first: number, last: number): void {
+  private addOne(page: KeyPage, row: number): void {
     const { result } = this;
-    const before = result.byteLength;
-    if (this.query.keysOnly === true) result.add(page.rows.keys, first, last);
-    else this.left -= page.addValues(result, this.source.view, first, last);
-    this.left -= Math.floor((result.byteLength - before) / bytesPerRow);
-  }
-
-  /** Copies one row into the result. */
-  private fetchOne({ page, row }: Pick<SortCandidate, 'page' | 'row'>): void {
-    const { result, source } = this;
+    const { view } = this.source;
     this.left--;
     if (this.query.keysOnly === true) return result.add(page.rows.keys, row, row + 1);
     if (page.addKnownValue(result, row)) return;
-    page.read(source.view, row);
-    const { bytes, keyValueStart, keyValueEnd } = source.view.row;
-    const block = new KvBlock(keyValueEnd - keyValueStart + 8);
-    block.append(bytes, keyValueStart, keyValueEnd);
-    result.add(block, 0, 1);
-  }
-}
-
-/** The result of a range. Its entries become objects only when they are read. */
-export class ScannedRange implements RangeResult {
-  private entries: readonly StoredKeyValue[] | undefined;
-
-  constructor(
-    private readonly parts: KvParts,
-    readonly count: number,
-    readonly more: boolean,
-    readonly revision: number,
-  ) {}
-
-  get kvs(): readonly StoredKeyValue[] {
-    this.entries ??= this.parts.entries();
-    return this.entries;
-  }
-
-  get length(): number {
-    return this.parts.length;
-  }
-
-  get kvsBytes(): number {
-    return this.parts.byteLength;
-  }
-
-  copyKvs(target: Buffer, at: number): number {
-    return this.parts.copyTo(target, at);
+    const before = view.work;
+    page.read(view, row);
+    result.copy(view.row);
+    this.left -= view.work - before;
   }
 }

@@ -7,8 +7,10 @@ import { SortTarget } from './range-query.js';
 export interface SortCandidate {
   readonly page: KeyPage;
   readonly row: number;
-  /** It has a value only when sorting by value. */
-  readonly kv: StoredKeyValue;
+  /** The version or revision to sort by. */
+  readonly rank: number;
+  /** Set when sorting by value. */
+  readonly kv: StoredKeyValue | undefined;
 }
 
 /** How many candidates are sorted at once. Also the least number that is kept before a limit drops some. */
@@ -37,12 +39,13 @@ export class CandidateSort {
     descends: boolean,
     private readonly limit: number,
   ) {
-    const ascending = comparison(target);
+    const ascending = target === SortTarget.Value ? byValue : byRank;
     this.compare = descends ? (left, right) => ascending(right, left) : ascending;
   }
 
-  add(candidate: SortCandidate): void {
-    this.run.push(candidate);
+  /** @param kv The row with its value, when sorting by value. */
+  add(page: KeyPage, row: number, kv: StoredKeyValue | undefined): void {
+    this.run.push({ page, row, rank: rankOf(this.target, page, row), kv });
     if (this.run.length >= runLength) this.closeRun();
   }
 
@@ -135,17 +138,16 @@ class Merge {
   }
 }
 
-function comparison(target: SortTarget): (left: SortCandidate, right: SortCandidate) => number {
-  switch (target) {
-    case SortTarget.Key:
-      return () => 0;
-    case SortTarget.Version:
-      return (left, right) => left.kv.version - right.kv.version;
-    case SortTarget.Create:
-      return (left, right) => left.kv.create - right.kv.create;
-    case SortTarget.Mod:
-      return (left, right) => left.kv.mod - right.kv.mod;
-    case SortTarget.Value:
-      return (left, right) => left.kv.compareValue(right.kv);
-  }
+function rankOf(target: SortTarget, page: KeyPage, row: number): number {
+  if (target === SortTarget.Version) return page.metadata(row).version;
+  return target === SortTarget.Create ? page.metadata(row).create : page.rows.mods[row];
+}
+
+function byRank(left: SortCandidate, right: SortCandidate): number {
+  return left.rank - right.rank;
+}
+
+function byValue(left: SortCandidate, right: SortCandidate): number {
+  assert(left.kv !== undefined && right.kv !== undefined, 'a sort by value has the values');
+  return left.kv.compareValue(right.kv);
 }

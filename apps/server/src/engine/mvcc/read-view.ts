@@ -8,6 +8,9 @@ import { type KeyMetadata } from './range-query.js';
 import { CorruptionError } from './storage-errors.js';
 import { VersionRoots } from './version-chain.js';
 
+/** Checking and copying so many bytes is as much work as finding one row. */
+const bytesPerRow = 1_024;
+
 /** The fields of a change that lead to the version before it. */
 export interface ChangePosition {
   readonly main: number;
@@ -28,6 +31,10 @@ export interface ChangePosition {
 export class ReadView {
   /** The row found by the last successful search or read. Valid until the next call into the backend. */
   readonly row = new LogRow();
+  /** The work of all reads so far, in rows. A large row counts as several. Slices measure themselves by it. */
+  work = 0;
+  /** True when the last successful `find` found the newest version of its key. */
+  isNewest = false;
   private readonly head = new Head();
   private readonly roots = new VersionRoots();
 
@@ -41,12 +48,14 @@ export class ReadView {
     const stored = this.backend.get('head', key);
     if (stored === undefined) return false;
     const { head, roots } = this;
-    decodeHead(stored, head, roots);
-    if (head.mod <= revision) {
+    decodeHead(stored, head);
+    this.isNewest = head.mod <= revision;
+    if (this.isNewest) {
       if (head.tombstone) return false;
       this.read(head.mod, head.sub);
       return true;
     }
+    decodeHead(stored, head, roots);
     const start = roots.searchStart(revision);
     return start >= 0 && this.findOlder(roots.mains[start], roots.subs[start], revision);
   }
@@ -119,6 +128,7 @@ export class ReadView {
     const stored = this.backend.getLog(main, sub);
     if (stored === undefined) throw new CorruptionError(`log row ${main}/${sub} is missing`);
     decodeLogRow(stored, main, sub, this.row);
+    this.work += 1 + Math.floor(stored.length / bytesPerRow);
   }
 
   /** A copy of the KeyValue in `row`. */

@@ -5,7 +5,8 @@ import { type MemoryBackend } from '../backend/memory-backend.js';
 import { type HashResult } from './hash.js';
 import { MvccStore } from './mvcc-store.js';
 import { rangeBounds } from './range-bounds.js';
-import { type RangeQuery, type RangeResult, SortOrder, SortTarget } from './range-query.js';
+import { type RangeQuery, SortOrder, SortTarget } from './range-query.js';
+import { type RangeResult } from './range-result.js';
 
 /** A store that counts its entries. */
 class Member {

@@ -1,5 +1,8 @@
 import { Buffer } from 'node:buffer';
+
 const chunkBytes = 64 * 1024;
+/** A chunk that was made for a large row serves further transactions, up to this size. */
+const keptBytesMax = 2 * 1024 * 1024;
 
 /** Memory for the rows of one transaction. Chunks never move, so rows stay in place until `reset`. */
 export class RowArena {
@@ -22,7 +25,7 @@ export class RowArena {
 
   /** From now on, everything handed out so far may be overwritten. */
   reset(): void {
-    if (this.buffer.length > chunkBytes) this.replace(chunkBytes);
+    if (this.buffer.length > keptBytesMax) this.replace(chunkBytes);
     this.at = 0;
   }
 

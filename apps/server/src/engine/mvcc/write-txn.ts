@@ -3,13 +3,15 @@ import { assert } from '../platform/assert.js';
 import { Change, changesListedMax, type ChangeSet, type LeaseChangeListener } from './change.js';
 import { DeleteCursor, type DeleteResult } from './delete-cursor.js';
 import { decodeHead, Head, headRowBytesMax, writeHead } from './head-row.js';
+import { type HotKeys } from './hot-keys.js';
 import { keyValueSize, type StoredKeyValue, writeKeyValue } from './key-value.js';
 import { logRowPrefixBytes, logRowPrefixSize, sealLogRow, writeLogRowPrefix } from './log-row.js';
 import { type RangeBounds } from './range-bounds.js';
 import { type KeyPages } from './key-pages.js';
 import { type PageReader } from './page-reader.js';
-import { type KeyMetadata, type RangeQuery, type RangeResult } from './range-query.js';
-import { type RangeSource } from './range-scan.js';
+import { type KeyMetadata, type RangeQuery } from './range-query.js';
+import { type RangeResult } from './range-result.js';
+import { type RangeSource } from './range-source.js';
 import { type ReadView } from './read-view.js';
 import { RowArena } from './row-arena.js';
 import { ScratchRow } from './scratch-row.js';
@@ -21,6 +23,7 @@ export interface WriteTxnStore {
   readonly backend: Backend;
   readonly view: ReadView;
   readonly pages: KeyPages;
+  readonly hotKeys: HotKeys;
   readonly reader: PageReader;
   readonly state: StoreState;
   rangeAt(source: RangeSource, query: RangeQuery): RangeResult;
@@ -73,6 +76,10 @@ export class WriteTxn implements RangeSource {
 
   get pages(): KeyPages {
     return this.store.pages;
+  }
+
+  get hotKeys(): HotKeys {
+    return this.store.hotKeys;
   }
 
   get reader(): PageReader {
@@ -247,6 +254,7 @@ export class WriteTxn implements RangeSource {
     assert(end <= headRowBytesMax, 'a head row has a bounded length');
     this.backend.put('head', key, headRow.row(end));
     this.pages.changed(key);
+    this.hotKeys.changed(key);
   }
 
   private list(key: ByteString, sub: number, previousLease: bigint, start: number, end: number): void {

@@ -1,3 +1,4 @@
+import { performance } from 'node:perf_hooks';
 import { type Clock, type Timer } from './clock.js';
 
 /** The longest delay of a runtime timer. A timer with a longer delay would fire at once. */

@@ -102,13 +102,15 @@ export class AccessControl {
    * Finds the caller of a request. Nobody has a token while authentication is off, but certificates count
    * already, so that nothing of their users is refused when it is switched on.
    */
-  identify({ isOwn, token, certificateName, isCertificateIgnored }: RequestCaller): Caller {
-    if (isOwn === true) return ownMember;
+  identify(context: RequestCaller): Caller {
+    if (context.isOwn === true) return ownMember;
     const { auth } = this.parts.machine;
-    if (auth.isEnabled && token !== undefined && token !== '')
+    const token = auth.isEnabled ? context.token : undefined;
+    if (token !== undefined && token !== '')
       return (
         this.parts.sessions.callerOf(token, auth.revision, (user) => auth.isCurrent(user)) ?? unknownUser
       );
+    const { certificateName, isCertificateIgnored } = context;
     if (certificateName !== undefined) return this.certified(certificateName);
     return isCertificateIgnored === true ? unnamedByCertificate : nobody;
   }

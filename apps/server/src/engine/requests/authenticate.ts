@@ -1,4 +1,4 @@
-import { etcdserverpb, GrpcStatus, ProtocolError, WireWriter } from '@conclave/protocol';
+import { etcdserverpb, GrpcStatus, joined, ProtocolError, WireWriter } from '@conclave/protocol';
 import { type ApplyResult } from '../apply/apply-result.js';
 import { CommandKind } from '../apply/command.js';
 import { decodeLoginIndex } from '../apply/commands/auth.js';
@@ -86,7 +86,7 @@ async function logIn(
   const secret = jsonWebTokens === undefined ? randomLetters(random) : undefined;
   const digest = secret === undefined ? new Uint8Array(0) : sha256(secret);
   const { body } = await proposed(parts, name, revision, digest);
-  if (secret !== undefined) return `${secret}.${decodeLoginIndex(body)}`;
+  if (secret !== undefined) return `${secret}.${decodeLoginIndex(joined(body))}`;
   if (jsonWebTokens?.sign !== undefined) return jsonWebTokens.sign(name, machine.auth.revision);
   throw ProtocolError.unnamed(
     GrpcStatus.Unimplemented,

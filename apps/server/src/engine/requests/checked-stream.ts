@@ -57,7 +57,7 @@ export class CheckedStream implements RequestStream {
     context.caller = control.identify(context);
     this.name = context.caller.name;
     parts.streams.add(this.name, this);
-    this.inner = method.open(context, this.releasing());
+    this.inner = method.open(context, new ReleasingResponses(responses, () => this.release()));
   }
 
   message(request: Uint8Array): void {
@@ -155,25 +155,36 @@ export class CheckedStream implements RequestStream {
     this.held = undefined;
     this.parts.streams.remove(this.name, this);
   }
+}
 
-  /** The responses of the method. The stream is released when the method ends it. */
-  private releasing(): ResponseStream {
-    const { responses } = this;
-    const { sendFramed } = responses;
-    const release = (): void => this.release();
-    return {
-      send: (message) => responses.send(message),
-      ...(sendFramed !== undefined && { sendFramed }),
-      end(error) {
-        release();
-        responses.end(error);
-      },
-      get onDrain() {
-        return responses.onDrain;
-      },
-      set onDrain(callback) {
-        responses.onDrain = callback;
-      },
-    };
+/**
+ * The responses of a method. The stream is released when the method ends it. This is a class, because V8 keeps the
+ * accessors of an object literal in the old generation, and with them the whole call.
+ */
+class ReleasingResponses implements ResponseStream {
+  readonly sendFramed: ResponseStream['sendFramed'];
+
+  constructor(
+    private readonly responses: ResponseStream,
+    private readonly release: () => void,
+  ) {
+    this.sendFramed = responses.sendFramed;
+  }
+
+  get onDrain(): (() => void) | undefined {
+    return this.responses.onDrain;
+  }
+
+  set onDrain(callback: (() => void) | undefined) {
+    this.responses.onDrain = callback;
+  }
+
+  send(message: Uint8Array): boolean {
+    return this.responses.send(message);
+  }
+
+  end(error?: ProtocolError): void {
+    this.release();
+    this.responses.end(error);
   }
 }

@@ -1,6 +1,13 @@
-import { etcdserverpb, ProtocolError } from '@conclave/protocol';
+import {
+  etcdserverpb,
+  KvOperationReader,
+  ProtocolError,
+  RangeFields,
+  type TxnOperation,
+} from '@conclave/protocol';
 import { describe, expect, it } from 'vitest';
-import { isReadOnly, isSerializable, validateRange, validateTxn } from './kv-validation.js';
+import { queryOf } from '../apply/range-query.js';
+import { isReadOnly, isSerializable, validateQuery, validateTxn } from './kv-validation.js';
 
 type Op = etcdserverpb.RequestOp;
 
@@ -31,9 +38,12 @@ const nested = (success: Op[], failure: Op[] = []): Op => ({
   request: { $case: 'request_txn', value: txn(success, failure) },
 });
 
+const read = (request: etcdserverpb.TxnRequest): TxnOperation =>
+  new KvOperationReader().txn(etcdserverpb.TxnRequest.encode(request).finish());
+
 function refusal(request: etcdserverpb.TxnRequest, maxOps = 128): string {
   try {
-    validateTxn(request, maxOps);
+    validateTxn(read(request), maxOps);
     return 'ok';
   } catch (error) {
     return error instanceof ProtocolError ? String(error.reason) : 'unexpected';
@@ -76,7 +86,7 @@ describe('validateTxn', () => {
   });
 });
 
-describe('validateRange', () => {
+describe('the check of a range', () => {
   it.each([
     [{ sort_order: 3 }, 'InvalidSortOption'],
     [{ sort_target: 5 }, 'InvalidSortOption'],
@@ -84,20 +94,22 @@ describe('validateRange', () => {
     [{ key: Buffer.alloc(0) }, 'EmptyKey'],
   ])('refuses %j', (fields, expected) => {
     const request = etcdserverpb.RangeRequest.fromPartial({ key: Buffer.from('a'), ...fields });
-    expect(() => validateRange(request)).toThrow(ProtocolError.of(expected as 'EmptyKey').message);
+    expect(refusal(txn([{ request: { $case: 'request_range', value: request } }]))).toBe(expected);
+    const query = queryOf(new RangeFields().read(etcdserverpb.RangeRequest.encode(request).finish()));
+    expect(() => validateQuery(query)).toThrow(ProtocolError.of(expected as 'EmptyKey').message);
   });
 });
 
 describe('read-only transactions', () => {
   it('have ranges only, nested ones included', () => {
-    expect(isReadOnly(txn([range('a'), nested([range('b')])]))).toBe(true);
-    expect(isReadOnly(txn([range('a')], [put('b')]))).toBe(false);
-    expect(isReadOnly(txn([nested([remove('b')])]))).toBe(false);
+    expect(isReadOnly(read(txn([range('a'), nested([range('b')])])))).toBe(true);
+    expect(isReadOnly(read(txn([range('a')], [put('b')])))).toBe(false);
+    expect(isReadOnly(read(txn([nested([remove('b')])])))).toBe(false);
   });
 
   it('are serializable only when they have ranges and all of these are', () => {
-    expect(isSerializable(txn([range('a', true)], [range('b', true)]))).toBe(true);
-    expect(isSerializable(txn([range('a', true), range('b')]))).toBe(false);
-    expect(isSerializable(txn([]))).toBe(false);
+    expect(isSerializable(read(txn([range('a', true)], [range('b', true)])))).toBe(true);
+    expect(isSerializable(read(txn([range('a', true), range('b')])))).toBe(false);
+    expect(isSerializable(read(txn([])))).toBe(false);
   });
 });

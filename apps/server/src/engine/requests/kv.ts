@@ -1,4 +1,11 @@
-import { etcdserverpb, ProtocolError, PutFields, TxnSize } from '@conclave/protocol';
+import {
+  etcdserverpb,
+  KvOperationReader,
+  ProtocolError,
+  PutFields,
+  type TxnOperation,
+  TxnSize,
+} from '@conclave/protocol';
 import { CommandKind } from '../apply/command.js';
 import { LastDecoded } from '../apply/last-decoded.js';
 import { nobody } from '../auth/caller.js';
@@ -8,21 +15,27 @@ import {
   isReadOnly,
   isSerializable,
   validateDeleteRange,
-  validatePutFields,
+  validatePut,
   validateTxn,
 } from './kv-validation.js';
 import { type Reply, type RequestCaller, type UnaryMethod } from './method.js';
 import { type MethodDefinition } from './method-definition.js';
+import { type RangeTurns } from './range-turns.js';
 import { rangeCalls, rangeMethod, touchedByRange } from './range.js';
 import { rangeStreamMethod } from './range-stream.js';
 import { type MemberComponents } from './member-components.js';
+import { readTxn } from './read-txn.js';
 import { type SpaceQuota } from './space-quota.js';
 import { proposeAndReply, unary } from './unary.js';
 
 const putFields = new PutFields();
 const putDecoder = { decode: (bytes: Uint8Array) => putFields.read(bytes) };
 const puts = new LastDecoded((bytes) => decodeRequest(putDecoder, bytes));
-const txns = new LastDecoded((bytes) => decodeRequest(etcdserverpb.TxnRequest, bytes));
+const reader = new KvOperationReader();
+const deleteDecoder = { decode: (bytes: Uint8Array) => reader.deleteRange(bytes) };
+const deletes = new LastDecoded((bytes) => decodeRequest(deleteDecoder, bytes));
+const txnDecoder = { decode: (bytes: Uint8Array) => reader.txn(bytes) };
+const txns = new LastDecoded((bytes) => decodeRequest(txnDecoder, bytes));
 const txnSize = new TxnSize();
 /**
  * The operations of larger transactions are counted before these are decoded. Decoding 100,000 operations takes so
@@ -41,7 +54,7 @@ export const kvMethods: readonly MethodDefinition[] = [
     inDoubt: false,
     needsLeader: isLinearizableRange,
     access: touchedByRange,
-    create: rangeMethod,
+    create: (parts, _quota, turns) => rangeMethod(parts, turns),
   },
   {
     path: '/etcdserverpb.KV/RangeStream',
@@ -63,7 +76,7 @@ export const kvMethods: readonly MethodDefinition[] = [
     path: '/etcdserverpb.KV/DeleteRange',
     json: ['kv/deleterange'],
     ...write,
-    access: (bytes) => new TouchedKeys().deleteRange(decodeRequest(etcdserverpb.DeleteRangeRequest, bytes)),
+    access: (bytes) => new TouchedKeys().deleteRange(deletes.of(bytes)),
     create: deleteRangeMethod,
   },
   {
@@ -72,7 +85,7 @@ export const kvMethods: readonly MethodDefinition[] = [
     onLearner: false,
     inDoubt: false,
     needsLeader: (bytes) => {
-      const request = etcdserverpb.TxnRequest.decode(bytes);
+      const request = txns.of(bytes);
       return !(isReadOnly(request) && isSerializable(request));
     },
     access: (bytes, _caller, { limits }) => new TouchedKeys().txn(txnOf(bytes, limits.maxTxnOps)),
@@ -95,7 +108,7 @@ function putMethod(parts: MemberComponents, quota: SpaceQuota): UnaryMethod {
   return unary(
     (bytes, reply, context) => {
       const fields = puts.of(bytes);
-      validatePutFields(fields);
+      validatePut(fields);
       quota.admitPut(fields.keyLength + fields.valueLength);
       propose(parts, context, CommandKind.Put, bytes, reply);
     },
@@ -104,25 +117,28 @@ function putMethod(parts: MemberComponents, quota: SpaceQuota): UnaryMethod {
 }
 
 function deleteRangeMethod(parts: MemberComponents): UnaryMethod {
-  return unary((bytes, reply, context) => {
-    validateDeleteRange(decodeRequest(etcdserverpb.DeleteRangeRequest, bytes));
-    propose(parts, context, CommandKind.DeleteRange, bytes, reply);
-  });
+  return unary(
+    (bytes, reply, context) => {
+      validateDeleteRange(deletes.of(bytes));
+      propose(parts, context, CommandKind.DeleteRange, bytes, reply);
+    },
+    { readsAtOnce: true },
+  );
 }
 
-function txnMethod(parts: MemberComponents, quota: SpaceQuota): UnaryMethod {
+function txnMethod(parts: MemberComponents, quota: SpaceQuota, turns: RangeTurns): UnaryMethod {
   return unary((bytes, reply, context) => {
     const { maxTxnOps } = parts.limits;
     const request = txnOf(bytes, maxTxnOps);
     validateTxn(request, maxTxnOps);
-    if (isReadOnly(request)) return readTxn(parts, request, reply);
+    if (isReadOnly(request)) return readTxn(parts, turns, { request, bytes: bytes.length, context, reply });
     quota.admitTxn(request);
     propose(parts, context, CommandKind.Txn, bytes, reply);
   });
 }
 
 /** @throws ProtocolError TooManyOps */
-function txnOf(bytes: Uint8Array, maxTxnOps: number): etcdserverpb.TxnRequest {
+function txnOf(bytes: Uint8Array, maxTxnOps: number): TxnOperation {
   if (bytes.length > countedFrom && txnSize.exceeds(bytes, maxTxnOps)) throw ProtocolError.of('TooManyOps');
   return txns.of(bytes);
 }
@@ -139,21 +155,6 @@ function propose(
   proposeAndReply(parts, context, kind, bytes, reply);
 }
 
-function readTxn(parts: MemberComponents, request: etcdserverpb.TxnRequest, reply: Reply): void {
-  const answer = (error: ProtocolError | undefined): void => {
-    if (error !== undefined) return reply(error, undefined);
-    try {
-      const { revision, body } = parts.machine.kv.readTxn(request);
-      reply(undefined, parts.header.response(revision, body));
-    } catch (failure) {
-      if (!(failure instanceof ProtocolError)) throw failure;
-      reply(failure, undefined);
-    }
-  };
-  if (isSerializable(request)) answer(undefined);
-  else parts.replica.linearizable(answer);
-}
-
 /**
  * Proposes a compaction. With `physical`, the response waits until the compacted history is removed from the
  * file.
@@ -163,7 +164,7 @@ function compact(parts: MemberComponents, bytes: Uint8Array, reply: Reply, conte
   context.wasPassedOn = true;
   parts.replica.propose(context.caller ?? nobody, CommandKind.Compact, bytes, (error, result) => {
     if (error !== undefined || result === undefined) return reply(error, undefined);
-    const answer = (): void => reply(undefined, parts.header.response(result.revision, result.body));
+    const answer = (): void => reply(undefined, parts.header.before(result.revision, result.body));
     if (request.physical) parts.compactor.whenDone(answer);
     else answer();
   });

@@ -1,4 +1,4 @@
-import { etcdserverpb, ProtocolError } from '@conclave/protocol';
+import { etcdserverpb, joined, ProtocolError } from '@conclave/protocol';
 import { CommandKind } from '../apply/command.js';
 import { type MembershipKind } from '../apply/membership.js';
 import { type Caller } from '../auth/caller.js';
@@ -67,7 +67,7 @@ export function updateMember(
   parts.machine.membership.checkUpdate(update);
   const payload = etcdserverpb.MemberUpdateRequest.encode(update).finish();
   parts.replica.propose(caller, CommandKind.MemberUpdate, payload, (error, result) =>
-    reply(error, result?.body),
+    reply(error, result && joined(result.body)),
   );
 }
 
@@ -103,7 +103,9 @@ function propose(
   member: etcdserverpb.Member,
   reply: QueryDone,
 ): void {
-  parts.replica.proposeChange(caller, { kind, member }, (error, result) => reply(error, result?.body));
+  parts.replica.proposeChange(caller, { kind, member }, (error, result) =>
+    reply(error, result && joined(result.body)),
+  );
 }
 
 /**

@@ -2,6 +2,7 @@ import { type NeededAccess } from '../auth/access-check.js';
 import { type Caller } from '../auth/caller.js';
 import { type MemberComponents } from './member-components.js';
 import { type Method } from './method.js';
+import { type RangeTurns } from './range-turns.js';
 import { type SpaceQuota } from './space-quota.js';
 
 /**
@@ -33,7 +34,7 @@ export interface MethodDefinition {
    */
   readonly needsLeader: boolean | ((request: Uint8Array) => boolean);
   readonly access: MethodAccess;
-  readonly create: (parts: MemberComponents, quota: SpaceQuota) => Method;
+  readonly create: (parts: MemberComponents, quota: SpaceQuota, turns: RangeTurns) => Method;
 }
 
 /** A method that clients know but no member serves yet. It is answered with Unimplemented. */

@@ -1,4 +1,4 @@
-import { type ProtocolError } from '@conclave/protocol';
+import { type Pieces, type ProtocolError } from '@conclave/protocol';
 import { type Caller } from '../auth/caller.js';
 import { type ChunkLender } from '../watch/watch-sink.js';
 
@@ -43,11 +43,11 @@ export interface RequestCaller {
 }
 
 /** Ends a unary call with an error or with the encoded response. Must be called exactly once. */
-export type Reply = (error: ProtocolError | undefined, response: Uint8Array | undefined) => void;
+export type Reply = (error: ProtocolError | undefined, response: Pieces | undefined) => void;
 
 /**
  * A method with one request and one response. Both are encoded, because the bytes of stored KeyValues are
- * copied into responses without decoding.
+ * pieces of responses, and are not decoded.
  */
 export interface UnaryMethod {
   readonly kind: 'unary';

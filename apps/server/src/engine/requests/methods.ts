@@ -20,16 +20,12 @@ import { type SpaceQuota } from './space-quota.js';
 export function createMethods(parts: MemberComponents, quota: SpaceQuota): MethodTable {
   const control = new AccessControl(parts);
   const slices = new SliceTurns(parts.clock);
-  const create = (definition: MethodDefinition): Method => {
-    const method = definition.create({ ...parts, clock: slices }, quota);
-    if (definition.path !== '/etcdserverpb.KV/Range' || method.kind !== 'unary') return method;
-    const { call } = new RangeTurns(method, parts.replica, slices, parts.meter);
-    return { ...method, call };
-  };
+  const turns = new RangeTurns(slices, parts.meter);
+  const sliced = { ...parts, clock: slices };
   return new Map(
     methodTable.map((definition) => [
       definition.path,
-      guarded(parts, control, definition, create(definition)),
+      guarded(parts, control, definition, definition.create(sliced, quota, turns)),
     ]),
   );
 }

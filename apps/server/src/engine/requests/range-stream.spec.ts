@@ -1,35 +1,17 @@
 import { etcdserverpb } from '@conclave/protocol';
 import { describe, expect, it } from 'vitest';
-import { OperationCounts } from '../apply/operation-counts.js';
-import { MemoryBackend } from '../backend/memory-backend.js';
-import { MvccStore } from '../mvcc/mvcc-store.js';
 import { silentMeter } from '../wal/wal-fixture.js';
-import { type RequestCaller, type ResponseStream } from './method.js';
-import { rangeMethod } from './range.js';
+import { type ResponseStream } from './method.js';
 import { rangeStreamMethod } from './range-stream.js';
-import { type MemberComponents } from './member-components.js';
-import { ResponseHeader } from './response-header.js';
+import { newCaller, ReadingMember } from './testing/reading-member.js';
 
-const context: RequestCaller = { token: undefined, requireLeader: false, onCancel: undefined };
 const all = { key: Buffer.from('k'), range_end: Buffer.from('l') };
 
-/** A store with 500 keys. Its state may always be read, and deferred work runs at once. */
-function partsWithKeys(): MemberComponents {
-  const store = MvccStore.open(new MemoryBackend());
-  for (let number = 0; number < 500; number++) {
-    const txn = store.begin();
-    txn.put(`k/${String(number).padStart(4, '0')}`, Buffer.alloc(20, number & 255), 0n);
-    txn.end();
-  }
-  return {
-    store,
-    machine: { kv: { counts: new OperationCounts() } },
-    header: new ResponseHeader(1n, 2n, () => 3),
-    replica: { linearizable: (done: (error: undefined) => void) => done(undefined) },
-    clock: { now: () => 0, defer: (next: () => void) => next() },
-    meter: silentMeter,
-    limits: { maxRequestBytes: 4_096 },
-  } as unknown as MemberComponents;
+function memberWithKeys(): ReadingMember {
+  const member = new ReadingMember(silentMeter);
+  for (let number = 0; number < 500; number++)
+    member.put([`k/${String(number).padStart(4, '0')}`], Buffer.alloc(20, number & 255));
+  return member;
 }
 
 function encode(request: Partial<etcdserverpb.RangeRequest>): Uint8Array {
@@ -37,7 +19,7 @@ function encode(request: Partial<etcdserverpb.RangeRequest>): Uint8Array {
 }
 
 /** Runs the stream with a peer that is full after every chunk. */
-function stream(parts: MemberComponents, request: Partial<etcdserverpb.RangeRequest>) {
+function stream({ parts }: ReadingMember, request: Partial<etcdserverpb.RangeRequest>) {
   const chunks: etcdserverpb.RangeResponse[] = [];
   let end: string | undefined;
   const responses: ResponseStream = {
@@ -48,7 +30,7 @@ function stream(parts: MemberComponents, request: Partial<etcdserverpb.RangeRequ
     },
     end: (error) => (end = error?.message ?? 'ok'),
   };
-  rangeStreamMethod(parts).open(context, responses).message(encode(request));
+  rangeStreamMethod(parts).open(newCaller(), responses).message(encode(request));
   for (let turn = 0; turn < 1_000 && end === undefined; turn++) responses.onDrain?.();
   return { chunks, end };
 }
@@ -61,15 +43,11 @@ describe('RangeStream', () => {
     ['keys only', { keys_only: true }],
     ['the count only', { count_only: true }],
   ])('returns in chunks what Range returns at once: %s', (_what, more) => {
-    const parts = partsWithKeys();
-    const { chunks, end } = stream(parts, { ...all, ...more });
-    let unary: Uint8Array | undefined;
-    rangeMethod(parts).call(encode({ ...all, ...more }), context, (_error, response) => (unary = response));
+    const member = memberWithKeys();
+    const { chunks, end } = stream(member, { ...all, ...more });
     const last = chunks.at(-1)!;
     expect(end).toBe('ok');
-    expect({ ...last, kvs: chunks.flatMap(({ kvs }) => kvs) }).toEqual(
-      etcdserverpb.RangeResponse.decode(unary!),
-    );
+    expect({ ...last, kvs: chunks.flatMap(({ kvs }) => kvs) }).toEqual(member.range({ ...all, ...more }));
     for (const { header, more: isCut, count } of chunks.slice(0, -1)) {
       expect([header, isCut, count]).toEqual([undefined, false, 0n]);
     }
@@ -77,9 +55,9 @@ describe('RangeStream', () => {
   });
 
   it('refuses unsupported options, and a future revision', () => {
-    const parts = partsWithKeys();
-    expect(stream(parts, { ...all, sort_target: 1 }).end).toMatch(/custom sort orders/);
-    expect(stream(parts, { ...all, min_mod_revision: 3n }).end).toMatch(/revision filters/);
-    expect(stream(parts, { ...all, revision: 9_999n }).end).toMatch(/future revision/);
+    const member = memberWithKeys();
+    expect(stream(member, { ...all, sort_target: 1 }).end).toMatch(/custom sort orders/);
+    expect(stream(member, { ...all, min_mod_revision: 3n }).end).toMatch(/revision filters/);
+    expect(stream(member, { ...all, revision: 9_999n }).end).toMatch(/future revision/);
   });
 });

@@ -1,7 +1,7 @@
-import { type Buffer } from 'node:buffer';
-import { GrpcStatus, ProtocolError, WireWriter } from '@conclave/protocol';
-import { rangeBody, type RangeAnswer } from '../apply/response-body.js';
-import { hasFilter, type RangeQuery, type RangeResult, SortOrder, SortTarget } from '../mvcc/range-query.js';
+import { GrpcStatus, joined, ProtocolError, WireWriter } from '@conclave/protocol';
+import { rangeBody } from '../apply/response-body.js';
+import { hasFilter, type RangeQuery, SortOrder, SortTarget } from '../mvcc/range-query.js';
+import { type RangeResult } from '../mvcc/range-result.js';
 import { asProtocolError } from './decode.js';
 import { validateQuery } from './kv-validation.js';
 import { type RequestStream, type ResponseStream, type StreamMethod } from './method.js';
@@ -68,7 +68,7 @@ class RangeStream implements RequestStream {
       this.total = result.count;
       this.headerRevision = result.revision;
       this.revision = query.revision === undefined || query.revision <= 0 ? result.revision : query.revision;
-      if (query.countOnly === true) this.finish(emptyRange);
+      if (query.countOnly === true) this.finish(result);
       else this.nextChunk();
     };
     readRange(this.parts, { ...query, countOnly: true }, () => this.cancelled, counted);
@@ -99,8 +99,8 @@ class RangeStream implements RequestStream {
     if (!result.more || result.length >= left) return this.finish(result);
     const lastKey = result.kvs[result.length - 1].key;
     this.query = { ...query, bounds: { ...query.bounds, from: `${lastKey}\0`, single: false } };
-    this.adapt(result.kvsBytes);
-    const kvs = rangeBody(new Chunk(result, false, 0));
+    this.adapt(result.parts.byteLength);
+    const kvs = joined(rangeBody({ parts: result.parts, more: false, count: 0 }));
     const message = new WireWriter(kvs.length + 8).message(1, kvs).take();
     if (this.responses.send(message)) this.parts.clock.defer(() => this.nextChunk());
   }
@@ -115,10 +115,10 @@ class RangeStream implements RequestStream {
     else if (bytes > most) this.chunkKeys = Math.max(1, this.chunkKeys >> 1);
   }
 
-  private finish(result: RangeKvs): void {
+  private finish({ parts }: RangeResult): void {
     const more = this.sent < this.total && this.query!.countOnly !== true;
-    const body = rangeBody(new Chunk(result, more, this.total));
-    const response = this.parts.header.response(this.headerRevision, body);
+    const body = rangeBody({ parts, more, count: this.total });
+    const response = joined(this.parts.header.before(this.headerRevision, body));
     this.cancelled = true;
     this.responses.send(new WireWriter(response.length + 8).message(1, response).take());
     this.responses.end();
@@ -128,27 +128,6 @@ class RangeStream implements RequestStream {
     if (this.cancelled) return;
     this.cancelled = true;
     this.responses.end(error);
-  }
-}
-
-type RangeKvs = Pick<RangeResult, 'kvsBytes' | 'copyKvs'>;
-
-const emptyRange: RangeKvs = { kvsBytes: 0, copyKvs: (_target, at) => at };
-
-/** The KeyValues of a result with another `more` and `count`. */
-class Chunk implements RangeAnswer {
-  readonly kvsBytes: number;
-
-  constructor(
-    private readonly kvs: RangeKvs,
-    readonly more: boolean,
-    readonly count: number,
-  ) {
-    this.kvsBytes = kvs.kvsBytes;
-  }
-
-  copyKvs(target: Buffer, at: number): number {
-    return this.kvs.copyKvs(target, at);
   }
 }
 

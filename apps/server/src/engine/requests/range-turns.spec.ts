@@ -1,58 +1,44 @@
-import { Buffer } from 'node:buffer';
-import { etcdserverpb, type ProtocolError } from '@conclave/protocol';
+import { type ProtocolError } from '@conclave/protocol';
 import { describe, expect, it } from 'vitest';
 import { Exposition } from '../../metrics/exposition.js';
 import { MetricRegistry } from '../../metrics/registry.js';
 import { ManualClock } from '../platform/manual-clock.js';
-import { type ReadDone } from '../replica/reads.js';
-import { type ClientConnection, type RequestCaller, type UnaryMethod } from './method.js';
+import { type ClientConnection, type RequestCaller } from './method.js';
 import { RangeTurns } from './range-turns.js';
 import { SliceTurns } from './slice-turns.js';
-
-function requestFor(key: string, isSerializable = false): Uint8Array {
-  const range = { key: Buffer.from(key), range_end: Buffer.from([0]), serializable: isSerializable };
-  return etcdserverpb.RangeRequest.encode(etcdserverpb.RangeRequest.fromPartial(range)).finish();
-}
 
 const newClient = (): ClientConnection => ({ isClosed: false });
 
 interface Begun {
   readonly key: string;
-  readonly serializable: boolean;
+  isCancelled(): boolean;
   end(): void;
 }
 
-/** A range method whose calls end only when the test says so. */
+/** Ranges that end only when the test says so. */
 function opened() {
   const clock = new ManualClock();
   const begun: Begun[] = [];
   const errors: ProtocolError[] = [];
-  const catchUps: ReadDone[] = [];
-  const method: UnaryMethod = {
-    kind: 'unary',
-    call: (request, context, reply) => {
-      const { key, serializable } = etcdserverpb.RangeRequest.decode(request);
-      context.onCancel = () => undefined;
-      begun.push({ key: Buffer.from(key).toString(), serializable, end: () => reply(undefined, request) });
-    },
-  };
-  const replica = { linearizable: (done: ReadDone) => void catchUps.push(done) };
   const registry = new MetricRegistry();
-  const turns = new RangeTurns(method, replica, new SliceTurns(clock), registry);
-  const ask = (key: string, connection: ClientConnection, request = requestFor(key)): RequestCaller => {
+  const turns = new RangeTurns(new SliceTurns(clock), registry);
+  const ask = (key: string, connection: ClientConnection, isReadable = true): RequestCaller => {
     const context: RequestCaller = {
       token: undefined,
       requireLeader: false,
       connection,
       onCancel: undefined,
     };
-    turns.call(request, context, (error) => error && errors.push(error));
+    const begin = turns.admit(
+      context,
+      key.length,
+      (error) => error && errors.push(error),
+      (reply, isCancelled) => void begun.push({ key, isCancelled, end: () => reply(undefined, []) }),
+    );
+    if (isReadable) begin();
     return context;
   };
-  const settle = (): void => {
-    for (const done of catchUps.splice(0)) done(undefined);
-    clock.advance(1);
-  };
+  const settle = (): void => clock.advance(1);
   const metric = async (name: string): Promise<number> => {
     const [, value] = new RegExp(`^${name} (.*)$`, 'm').exec(await new Exposition(registry).render()) ?? [];
     return Number(value);
@@ -63,11 +49,10 @@ function opened() {
 const keysOf = (begun: readonly Begun[]): string[] => begun.map(({ key }) => key);
 
 describe('ranges over several keys', () => {
-  it('are begun at once while there are few, and as they were sent', () => {
+  it('are begun at once while there are few', () => {
     const { begun, ask } = opened();
     for (let count = 0; count < 16; count++) ask(`${count}`, newClient());
     expect(begun).toHaveLength(16);
-    expect(begun.every(({ serializable }) => !serializable)).toBe(true);
   });
 
   it('wait for each other when there are many, connection after connection', () => {
@@ -81,21 +66,13 @@ describe('ranges over several keys', () => {
     begun[1]!.end();
     settle();
     expect(keysOf(begun).slice(16)).toEqual(['g16', 'm']);
-    // The member had caught up before they waited.
-    expect(begun.slice(16).every(({ serializable }) => serializable)).toBe(true);
   });
 
-  it('never hold up reads of a single key', () => {
+  it('take no turn from others while they wait for the leader', () => {
     const { begun, ask } = opened();
-    for (let count = 0; count < 50; count++) ask('g', newClient());
-    ask(
-      'one',
-      newClient(),
-      etcdserverpb.RangeRequest.encode(
-        etcdserverpb.RangeRequest.fromPartial({ key: Buffer.from('one') }),
-      ).finish(),
-    );
-    expect(keysOf(begun).at(-1)).toBe('one');
+    for (let count = 0; count < 50; count++) ask('g', newClient(), false);
+    ask('readable', newClient());
+    expect(keysOf(begun)).toEqual(['readable']);
   });
 
   it('of a client that does not read wait until it has read, and others do not', () => {
@@ -123,6 +100,7 @@ describe('ranges over several keys', () => {
     contexts[0]!.onCancel?.();
     settle();
     expect(keysOf(begun).slice(16)).toEqual(['17']);
+    expect(keysOf(begun.filter((range) => range.isCancelled()))).toEqual(['0']);
   });
 
   it('are refused with the remedy when too many wait, those of the greediest client first', async () => {

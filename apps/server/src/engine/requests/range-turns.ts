@@ -1,10 +1,6 @@
-import { Buffer } from 'node:buffer';
 import { GrpcStatus, ProtocolError } from '@conclave/protocol';
 import { type Counter, type Meter } from '../platform/meter.js';
-import { type Replica } from '../replica/replica.js';
-import { asProtocolError } from './decode.js';
-import { type Reply, type RequestCaller, type UnaryMethod } from './method.js';
-import { rangeCalls } from './range.js';
+import { type Reply, type RequestCaller } from './method.js';
 import { type SliceTurns } from './slice-turns.js';
 
 /** So many ranges are read at a time. Further ones wait, because each keeps what it has read in memory. */
@@ -18,20 +14,23 @@ const heldBytesMax = 32 << 20;
 /** The memory of a waiting request besides its own bytes. */
 const bytesPerRequest = 512;
 
-/** The field `serializable: true` at the end of a request. The last value of a field counts. */
-const serializable = Buffer.from([0x38, 1]);
-
 /** Requests of clients whose connection is unknown take turns as one. */
 const unknownConnection = {};
 
+/** Reads and replies. It need not reply once `isCancelled` returns true. */
+export type TurnRead = (reply: Reply, isCancelled: () => boolean) => void;
+
 interface Range {
-  readonly request: Uint8Array;
   readonly context: RequestCaller;
+  /** The memory of the request while it waits. */
+  readonly bytes: number;
   readonly reply: Reply;
+  readonly read: TurnRead;
+  state: 'admitted' | 'waiting' | 'running' | 'over';
 }
 
 /**
- * Lets ranges over several keys take turns when there are many. Connections follow each other, so a client with
+ * Lets ranges over several keys, and transactions of them, take turns when there are many. Connections follow each other, so a client with
  * thousands of ranges delays others by one of them, and a client that does not read delays nobody. Below
  * {@link runningMax} nothing waits, and reads of a single key never do.
  *
@@ -40,7 +39,7 @@ interface Range {
  */
 export class RangeTurns {
   private running = 0;
-  private readonly waiting = new Map<object, HeldRange[]>();
+  private readonly waiting = new Map<object, Range[]>();
   private heldBytes = 0;
   private isScheduled = false;
   /** True while a timer runs for clients that must read first. */
@@ -48,8 +47,6 @@ export class RangeTurns {
   private readonly refused: Counter;
 
   constructor(
-    private readonly method: UnaryMethod,
-    private readonly replica: Pick<Replica, 'linearizable'>,
     private readonly slices: SliceTurns,
     meter: Meter,
   ) {
@@ -61,67 +58,41 @@ export class RangeTurns {
     );
   }
 
-  readonly call: UnaryMethod['call'] = (request, context, reply) => {
-    if (isSingle(request)) this.method.call(request, context, reply);
-    else if (this.running < runningMax && this.heldBytes === 0 && !this.slices.isExceeded)
-      this.begin({ request, context, reply });
-    else this.hold({ request, context, reply });
-  };
-
-  private begin({ request, context, reply }: Range): void {
-    this.running++;
-    let isOver = false;
-    const end = (): void => {
-      if (isOver) return;
-      isOver = true;
-      this.running--;
-      this.schedule();
-    };
-    this.slices.run(() =>
-      this.method.call(request, context, (error, response) => {
-        end();
-        reply(error, response);
-      }),
-    );
-    if (isOver) return;
-    // The method calls nothing back when its caller gives up.
-    const { onCancel } = context;
-    context.onCancel = () => {
-      onCancel?.();
-      end();
-    };
-  }
-
   /**
-   * The member catches up with the others before the request waits, and not when its turn comes. So a range that waits
-   * for the leader takes no turn from others. Afterwards the member's own state may answer.
+   * Takes a request. Returns the function to call when this member's state may answer it. So a range that waits for the
+   * leader takes no turn from others.
    */
-  private hold({ request, context, reply }: Range): void {
-    const bytes = request.length + bytesPerRequest;
-    let isHeld = true;
-    const release = (): boolean => {
-      if (!isHeld) return false;
-      isHeld = false;
-      this.heldBytes -= bytes;
-      return true;
+  admit(context: RequestCaller, requestBytes: number, reply: Reply, read: TurnRead): () => void {
+    const range: Range = { context, bytes: requestBytes + bytesPerRequest, reply, read, state: 'admitted' };
+    context.onCancel = () => this.end(range);
+    return () => {
+      if (range.state === 'over') return;
+      if (this.running < runningMax && this.heldBytes === 0 && !this.slices.isExceeded) this.begin(range);
+      else this.hold(range);
     };
-    this.heldBytes += bytes;
-    context.onCancel = release;
-    // Copied, because the transport's bytes are valid only during the call.
-    const held = { request: Buffer.concat([request, serializable]), context, reply, release };
-    const caughtUp = (error: ProtocolError | undefined): void => {
-      if (error === undefined) this.add(held);
-      else if (release()) reply(error, undefined);
-    };
-    try {
-      if (rangeCalls.of(request).serializable) caughtUp(undefined);
-      else this.replica.linearizable(caughtUp);
-    } catch (error) {
-      caughtUp(asProtocolError(error));
-    }
   }
 
-  private add(range: HeldRange): void {
+  private begin(range: Range): void {
+    if (range.state === 'waiting') this.heldBytes -= range.bytes;
+    range.state = 'running';
+    this.running++;
+    const reply: Reply = (error, response) => {
+      this.end(range);
+      range.reply(error, response);
+    };
+    this.slices.run(() => range.read(reply, () => range.state === 'over'));
+  }
+
+  private end(range: Range): void {
+    if (range.state === 'waiting') this.heldBytes -= range.bytes;
+    if (range.state === 'running') this.running--;
+    range.state = 'over';
+    this.schedule();
+  }
+
+  private hold(range: Range): void {
+    range.state = 'waiting';
+    this.heldBytes += range.bytes;
     const { connection = unknownConnection } = range.context;
     const others = this.waiting.get(connection);
     if (others === undefined) this.waiting.set(connection, [range]);
@@ -132,11 +103,12 @@ export class RangeTurns {
 
   /** Refuses the last range of the connection with the most. */
   private refuseOne(): void {
-    let most: HeldRange[] = [];
+    let most: Range[] = [];
     for (const ranges of this.waiting.values()) if (ranges.length > most.length) most = ranges;
     // The list is not empty afterwards, unless each connection has a single range.
     const range = most.length > 1 ? most.pop() : undefined;
-    if (range?.release() !== true) return;
+    if (range?.state !== 'waiting') return;
+    this.end(range);
     this.refused.add(1);
     range.reply(ProtocolError.unnamed(GrpcStatus.ResourceExhausted, tooMany), undefined);
   }
@@ -153,7 +125,6 @@ export class RangeTurns {
     while (this.running < runningMax && !this.slices.isSpent) {
       const range = this.take();
       if (range === undefined) return this.checkLater();
-      range.context.onCancel = undefined;
       this.begin(range);
     }
     this.schedule();
@@ -171,13 +142,13 @@ export class RangeTurns {
   }
 
   /** Takes the next range out of the line, without those whose callers have given up. */
-  private take(): HeldRange | undefined {
+  private take(): Range | undefined {
     for (const [connection, ranges] of this.waiting) {
       if (unreadBytes(connection) > unreadBytesMax) continue;
       // Whoever had a turn goes to the end of the line.
       this.waiting.delete(connection);
       for (let range = ranges.shift(); range !== undefined; range = ranges.shift()) {
-        if (!range.release()) continue;
+        if (range.state === 'over') continue;
         if (ranges.length > 0) this.waiting.set(connection, ranges);
         return range;
       }
@@ -186,21 +157,7 @@ export class RangeTurns {
   }
 }
 
-/** A range that waits. `release` returns false when its caller has given up. */
-interface HeldRange extends Range {
-  readonly release: () => boolean;
-}
-
 const tooMany = 'conclave: too many ranges wait for this member; have fewer of them in flight';
-
-/** True for a read of one key, and for a request that the method refuses at once. */
-function isSingle(request: Uint8Array): boolean {
-  try {
-    return rangeCalls.of(request).query.bounds.single;
-  } catch {
-    return true;
-  }
-}
 
 /** What a connection still has to read, if its transport tells. */
 function unreadBytes(connection: object): number {

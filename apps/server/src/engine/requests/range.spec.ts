@@ -1,39 +1,13 @@
 import { etcdserverpb } from '@conclave/protocol';
 import { describe, expect, it } from 'vitest';
-import { OperationCounts } from '../apply/operation-counts.js';
-import { MemoryBackend } from '../backend/memory-backend.js';
-import { MvccStore } from '../mvcc/mvcc-store.js';
 import { silentMeter } from '../wal/wal-fixture.js';
-import { type RequestCaller } from './method.js';
-import { rangeMethod } from './range.js';
-import { type MemberComponents } from './member-components.js';
-import { ResponseHeader } from './response-header.js';
+import { ReadingMember } from './testing/reading-member.js';
 
-const context: RequestCaller = { token: undefined, requireLeader: false, onCancel: undefined };
-
-/** Runs a Range on a store with two keys, whose state may always be read. */
+/** Runs a Range on a store with two keys. */
 function answer(request: Partial<etcdserverpb.RangeRequest>): etcdserverpb.RangeResponse {
-  const store = MvccStore.open(new MemoryBackend());
-  for (const key of ['a', `long/${'x'.repeat(200)}`]) {
-    const txn = store.begin();
-    txn.put(key, Buffer.from('v'), 0n);
-    txn.end();
-  }
-  const parts = {
-    store,
-    machine: { kv: { counts: new OperationCounts() } },
-    header: new ResponseHeader(1n, 2n, () => 3),
-    replica: { linearizable: (done: (error: undefined) => void) => done(undefined) },
-    clock: { now: () => 0, defer: (next: () => void) => next() },
-    meter: silentMeter,
-  } as unknown as MemberComponents;
-  let response: Uint8Array | undefined;
-  const bytes = etcdserverpb.RangeRequest.encode(etcdserverpb.RangeRequest.fromPartial(request)).finish();
-  rangeMethod(parts).call(bytes, context, (error, given) => {
-    expect(error).toBeUndefined();
-    response = given;
-  });
-  return etcdserverpb.RangeResponse.decode(response!);
+  const member = new ReadingMember(silentMeter);
+  for (const key of ['a', `long/${'x'.repeat(200)}`]) member.put([key], 'v');
+  return member.range(request);
 }
 
 const { RangeRequest_SortOrder: SortOrder, RangeRequest_SortTarget: SortTarget } = etcdserverpb;

@@ -1,14 +1,17 @@
 import { Buffer } from 'node:buffer';
-import { WireWriter } from '@conclave/protocol';
+import { listed, type Pieces, WireWriter } from '@conclave/protocol';
+import { varintSize, writeVarint } from '../mvcc/varint.js';
 
 /**
  * Encodes etcdserverpb.ResponseHeader in front of a response's other fields. Cluster, member and term rarely
- * change, so their bytes are cached, and only the revision is written for each response.
+ * change, so their bytes are cached, and all responses at one revision share one header.
  */
 export class ResponseHeader {
   private readonly identity: Buffer;
   private term = -1;
   private termField: Buffer = Buffer.alloc(0);
+  private last: Buffer | undefined;
+  private lastRevision = 0;
 
   constructor(
     clusterId: bigint,
@@ -18,56 +21,40 @@ export class ResponseHeader {
     this.identity = new WireWriter(32).bigint(1, clusterId).bigint(2, memberId).take();
   }
 
-  /** The offset of the body in the message that `begin` returned last. */
-  bodyAt = 0;
-
-  /** A whole response: the header (field 1) with `revision`, and then `body`. Revision 0 is omitted. */
+  /** A whole response in one piece: the header with `revision`, and then `body`. */
   response(revision: number, body: Uint8Array): Buffer {
-    const message = this.begin(revision, body.length);
-    message.set(body, this.bodyAt);
-    return message;
+    return Buffer.concat([this.field(revision), body]);
   }
 
-  /** Like `response`, but the caller writes the body, of `bodyBytes` bytes, at `bodyAt`. */
-  begin(revision: number, bodyBytes: number): Buffer {
-    this.refreshTerm();
-    const revisionBytes = revision === 0 ? 0 : 1 + varintLength(revision);
-    const headerBytes = this.identity.length + revisionBytes + this.termField.length;
-    const message = Buffer.allocUnsafe(2 + headerBytes + bodyBytes);
-    message[0] = 0x0a;
-    message[1] = headerBytes;
-    message.set(this.identity, 2);
-    let position = 2 + this.identity.length;
-    if (revision !== 0) {
-      message[position++] = 0x18;
-      position = writeVarint(message, position, revision);
-    }
-    message.set(this.termField, position);
-    this.bodyAt = position + this.termField.length;
-    return message;
+  /** Like `response`, but nothing is copied. */
+  before(revision: number, body: Pieces): Pieces {
+    return body.length === 0 ? this.field(revision) : [this.field(revision), ...listed(body)];
   }
 
-  private refreshTerm(): void {
+  /** The header as field 1 of a response. Revision 0 is omitted. */
+  field(revision: number): Buffer {
     const term = this.currentTerm();
-    if (term === this.term) return;
-    this.term = term;
-    this.termField = new WireWriter(16).uint(4, term).take();
+    if (term !== this.term) {
+      this.term = term;
+      this.termField = new WireWriter(16).uint(4, term).take();
+    } else if (revision === this.lastRevision && this.last !== undefined) return this.last;
+    this.lastRevision = revision;
+    return (this.last = this.encode(revision));
   }
-}
 
-function varintLength(value: number): number {
-  let length = 1;
-  for (let rest = value; rest >= 0x80; rest = Math.floor(rest / 0x80)) length++;
-  return length;
-}
-
-function writeVarint(target: Buffer, at: number, value: number): number {
-  let position = at;
-  let rest = value;
-  while (rest >= 0x80) {
-    target[position++] = (rest % 0x80) | 0x80;
-    rest = Math.floor(rest / 0x80);
+  private encode(revision: number): Buffer {
+    const { identity, termField } = this;
+    const length = identity.length + (revision === 0 ? 0 : 1 + varintSize(revision)) + termField.length;
+    const field = Buffer.allocUnsafe(2 + length);
+    let at = 0;
+    field[at++] = 0x0a;
+    field[at++] = length;
+    for (let index = 0; index < identity.length; index++) field[at++] = identity[index];
+    if (revision !== 0) {
+      field[at++] = 0x18;
+      at = writeVarint(field, at, revision);
+    }
+    for (let index = 0; index < termField.length; index++) field[at++] = termField[index];
+    return field;
   }
-  target[position++] = rest;
-  return position;
 }

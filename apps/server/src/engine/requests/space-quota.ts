@@ -1,4 +1,10 @@
-import { etcdserverpb, ProtocolError } from '@conclave/protocol';
+import {
+  etcdserverpb,
+  type KvOperation,
+  ProtocolError,
+  type PutOperation,
+  type TxnOperation,
+} from '@conclave/protocol';
 import { CommandKind } from '../apply/command.js';
 import { ownMember } from '../auth/caller.js';
 import { type MemberComponents } from './member-components.js';
@@ -34,7 +40,7 @@ export class SpaceQuota {
   }
 
   /** @throws ProtocolError NoSpace */
-  admitTxn(request: etcdserverpb.TxnRequest): void {
+  admitTxn(request: TxnOperation): void {
     this.admit(txnCost(request));
   }
 
@@ -85,19 +91,19 @@ export class SpaceQuota {
   }
 }
 
-function putCost(request: etcdserverpb.PutRequest): number {
-  return putOverheadBytes + request.key.length + request.value.length;
+function putCost(request: PutOperation): number {
+  return putOverheadBytes + request.key.length + request.valueLength;
 }
 
-function txnCost(request: etcdserverpb.TxnRequest): number {
+function txnCost(request: TxnOperation): number {
   return Math.max(branchCost(request.success), branchCost(request.failure));
 }
 
-function branchCost(ops: readonly etcdserverpb.RequestOp[]): number {
+function branchCost(ops: readonly KvOperation[]): number {
   let cost = 0;
-  for (const { request } of ops) {
-    if (request?.$case === 'request_put') cost += putCost(request.value);
-    if (request?.$case === 'request_txn') cost += txnCost(request.value);
+  for (const { kind, request } of ops) {
+    if (kind === 'put') cost += putCost(request);
+    if (kind === 'txn') cost += txnCost(request);
   }
   return cost;
 }

@@ -33,7 +33,7 @@ export function proposeAndReply(
   context.wasPassedOn = true;
   parts.replica.propose(context.caller ?? nobody, kind, payload, (error, result) => {
     if (error !== undefined || result === undefined) return reply(error, undefined);
-    reply(undefined, parts.header.response(result.revision, result.body));
+    reply(undefined, parts.header.before(result.revision, result.body));
   });
 }
 

@@ -1,5 +1,6 @@
 import { assert } from '../platform/assert.js';
 import { FieldReader, MalformedFieldError, writeUint64 } from '../platform/fields.js';
+import { copyShared } from '../platform/shared-copy.js';
 import { type ConfState, type Entry, type HardState, type MemberId } from '../raft/message.js';
 import { type RecordBytes } from './record.js';
 import { type LogMark, type WalMetadata } from './state.js';
@@ -88,7 +89,7 @@ export function writeAppend(
     writeUint64(view, at, entry.term);
     view.setUint32(at + 8, entry.kind === 'normal' ? 0 : 1, true);
     view.setUint32(at + 12, data.length, true);
-    bytes.set(data, at + entryBaseBytes);
+    copyShared(bytes, data, at + entryBaseBytes);
     at += entryBaseBytes + data.length;
   }
   return at - start;

@@ -1,14 +1,15 @@
-import { etcdserverpb, PutFields } from '@conclave/protocol';
+import { etcdserverpb, KvOperationReader, PutFields, type TxnOperation } from '@conclave/protocol';
 import { TouchedKeys } from '../../auth/touched-keys.js';
-import { CommandKind, commandPayload, payloadStart } from '../command.js';
+import { CommandKind, payloadStart } from '../command.js';
 import { answered } from '../effect.js';
 import { LastDecoded } from '../last-decoded.js';
 import { applying, type CommandDefinition } from './command-definition.js';
 
 const putFields = new PutFields();
-/** Most entries are puts, so their fields are read without decoding the whole message. */
 const puts = new LastDecoded((data) => putFields.read(data, payloadStart(data)));
-const txns = new LastDecoded((data) => etcdserverpb.TxnRequest.decode(commandPayload(data)));
+const reader = new KvOperationReader();
+const deletes = new LastDecoded((data) => reader.deleteRange(data, payloadStart(data)));
+const txns = new LastDecoded((data) => reader.txn(data, payloadStart(data)));
 
 /** Put, delete, transaction and compaction. */
 export const kvCommands = {
@@ -22,10 +23,9 @@ export const kvCommands = {
   [CommandKind.DeleteRange]: {
     takesSpace: false,
     isRefusedWhenCorrupt: true,
-    access: (data) =>
-      new TouchedKeys().deleteRange(etcdserverpb.DeleteRangeRequest.decode(commandPayload(data))),
+    access: (data) => new TouchedKeys().deleteRange(deletes.of(data)),
     proposer: 'any member',
-    apply: applying(etcdserverpb.DeleteRangeRequest, ({ kv }, request) => kv.deleteRange(request)),
+    apply: ({ kv }, { data }) => kv.deleteRange(deletes.of(data)),
   },
   [CommandKind.Txn]: {
     takesSpace: (data) => hasPut(txns.of(data)),
@@ -49,9 +49,8 @@ export const kvCommands = {
   },
 } satisfies Partial<Record<CommandKind, CommandDefinition>>;
 
-function hasPut(txn: etcdserverpb.TxnRequest): boolean {
+function hasPut(txn: TxnOperation): boolean {
   return [...txn.success, ...txn.failure].some(
-    ({ request }) =>
-      request?.$case === 'request_put' || (request?.$case === 'request_txn' && hasPut(request.value)),
+    ({ kind, request }) => kind === 'put' || (kind === 'txn' && hasPut(request)),
   );
 }

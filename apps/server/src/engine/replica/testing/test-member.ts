@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import { type ProtocolError } from '@conclave/protocol';
+import { joined, type ProtocolError } from '@conclave/protocol';
 import { quickPasswords } from '../../auth/testing/quick-passwords.js';
 import { MemoryBackend } from '../../backend/memory-backend.js';
 import { createEngine, type Engine } from '../../engine.js';
@@ -139,7 +139,7 @@ export class TestMember {
     found.call(requests.encode(request).finish(), context, (error, response) => {
       call.isDone = true;
       if (error !== undefined) call.error = nameOf(error);
-      else call.answer = responses.decode(response!);
+      else call.answer = responses.decode(joined(response!));
     });
     return call;
   }

@@ -1,4 +1,4 @@
-import { clientspb, etcdserverpb as pb } from '@conclave/protocol';
+import { clientspb, etcdserverpb as pb, joined } from '@conclave/protocol';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { TestCluster } from '../../replica/testing/test-cluster.js';
 import { type TestMember } from '../../replica/testing/test-member.js';
@@ -35,7 +35,7 @@ class Program {
     let outcome: S | string | undefined;
     const bytes = requests.encode(requests.fromPartial(request)).finish();
     method.call(bytes, this.caller(), (error, response) => {
-      outcome = error?.message ?? responses.decode(response!);
+      outcome = error?.message ?? responses.decode(joined(response!));
     });
     await this.cluster.until(() => outcome !== undefined);
     return outcome!;
