@@ -17,11 +17,6 @@ export const Word = {
   failed: 6,
   /** The negative errno of the failure. */
   errno: 7,
-  /**
-   * 1 when the log thread should stay awake for a moment to wait for the next request. The caller sets it
-   * before the present one.
-   */
-  stayAwake: 8,
 } as const;
 
 /**
@@ -32,15 +27,8 @@ export const Double = { offset: 0, writeMs: 1, syncMs: 2, failedAt: 3 } as const
 
 export const DiskCommand = { write: 1, writeAndSync: 2, close: 3 } as const;
 
-/**
- * A write that follows the one before within this many milliseconds counts as part of a series. Its reply is
- * polled for at most as long, and the log thread stays awake as long for the next write. Acquiring and
- * releasing a lock takes two writes about half a millisecond apart.
- */
-export const followsWithinMs = 0.9;
-
 /** Must be even, because doubles follow. */
-const wordCount = 10;
+const wordCount = 8;
 const doubleCount = 4;
 
 export interface Channel {

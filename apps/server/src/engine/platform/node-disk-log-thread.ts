@@ -1,13 +1,6 @@
 import { fdatasyncSync, writeSync } from 'node:fs';
 import { parentPort, receiveMessageOnPort, workerData } from 'node:worker_threads';
-import {
-  channelOn,
-  DiskCommand,
-  Double,
-  followsWithinMs,
-  Word,
-  type BufferMessage,
-} from './node-disk-channel.js';
+import { channelOn, DiskCommand, Double, Word, type BufferMessage } from './node-disk-channel.js';
 import { errorNumber, writeFully } from './node-disk-io.js';
 
 /**
@@ -74,25 +67,12 @@ function serve(command: number): void {
   doubles[Double.syncMs] = performance.now() - written;
 }
 
-/**
- * Waits for the next request. If the caller wishes, the thread stays awake for a moment, because waking it
- * costs as much as a small write.
- */
-function awaitRequest(served: number, repliedAt: number): void {
-  if (words[Word.stayAwake] === 1) {
-    const until = repliedAt + followsWithinMs;
-    while (Atomics.load(words, Word.request) === served && performance.now() < until);
-  }
+for (let served = 0; ;) {
   while (Atomics.load(words, Word.request) === served) Atomics.wait(words, Word.request, served);
-}
-
-for (let served = 0, repliedAt = 0; ;) {
-  awaitRequest(served, repliedAt);
   served = (served + 1) | 0;
   const command = words[Word.command]!;
   if (command === DiskCommand.close) break;
   serve(command);
-  repliedAt = performance.now();
   Atomics.store(words, Word.reply, served);
   Atomics.notify(words, Word.reply);
 }

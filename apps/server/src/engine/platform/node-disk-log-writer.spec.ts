@@ -65,7 +65,7 @@ describe('the log writer of the machine', () => {
     await writer.ended;
   });
 
-  it('writes everything in order, whether it polls for replies or waits for them', async () => {
+  it('writes everything in order, whether it blocks for replies or is woken by them', async () => {
     const waiting = new Waiting();
     const writer = new NodeLogWriter(waiting);
     const buffer = writer.allocate(8_192);
@@ -89,7 +89,8 @@ describe('the log writer of the machine', () => {
       waiting.failed = reject;
       waiting.written = () => {
         if (at % 97 === 96) setTimeout(next, 2);
-        else next();
+        else if (at % 3 === 0) next();
+        else setImmediate(next);
       };
       next();
     });

@@ -6,7 +6,6 @@ import {
   DiskCommand,
   createChannel,
   Double,
-  followsWithinMs,
   Word,
   type BufferMessage,
   type Channel,
@@ -22,18 +21,15 @@ type WaitAsync = (
 ) => { readonly async: boolean; readonly value: Promise<string> | string };
 const waitAsync = (Atomics as unknown as { waitAsync: WaitAsync }).waitAsync;
 
-/** The writer polls for the reply only if a write has at most this many bytes. */
-const pollBytesMax = 1_024;
-/** When polling notices a reply later than this, other work needs the processors. */
-const crowdedMs = 0.1;
 /**
- * Polling pauses when this happens too often. Each late reply is a strike, and this many timely replies
- * cancel one. So one late reply in nine is tolerated.
+ * The caller blocks for the reply only if a write has at most this many bytes. Larger writes carry the puts of many
+ * clients, and their next requests are read meanwhile.
  */
-const forgivingWrites = 8;
-const strikesMax = 8;
-/** The number of writes without polling in a pause. */
-const restWrites = 256;
+const blockingBytesMax = 1_024;
+/** The longest time for which the caller blocks. A blocked thread wakes up faster than an event loop. */
+const blockingMsMax = 0.5;
+/** A turn that takes longer has served others, and these must not wait. */
+const emptyTurnMs = 0.1;
 
 interface SharedBuffer extends LogBuffer {
   readonly id: number;
@@ -50,15 +46,13 @@ export class NodeLogWriter implements LogWriter {
   private inFlight: NodeFile | undefined;
   private closed = false;
   private failed = false;
-  /** When the last write ended, and how long the thread took for it. */
-  private finishedAt = Number.NEGATIVE_INFINITY;
+  /** How long the thread took for the last write. */
   private lastTookMs = Number.POSITIVE_INFINITY;
-  private pollingSince = 0;
-  private lagStrikes = 0;
-  /** The number of writes for which polling is still paused. */
-  private restingWrites = 0;
+  private begunAt = 0;
+  /** True while the listener learns of a write. A write that begins then has waited for it, so clients are many. */
+  private isReporting = false;
   private readonly replied = (): void => this.woken();
-  private readonly polled = (): void => this.poll();
+  private readonly blocked = (): void => this.block();
   /** Resolves when the thread has ended. */
   readonly ended: Promise<void>;
 
@@ -102,13 +96,11 @@ export class NodeLogWriter implements LogWriter {
     words[Word.length] = length;
     doubles[Double.offset] = offset;
     const command = sync ? DiskCommand.writeAndSync : DiskCommand.write;
-    const now = performance.now();
-    const polls = this.isWorthPolling(length, now);
-    words[Word.stayAwake] = polls ? 1 : 0;
-    if (polls) {
-      this.pollingSince = now;
+    if (length <= blockingBytesMax && this.lastTookMs <= blockingMsMax && !this.isReporting) {
       this.request(command);
-      setImmediate(this.polled);
+      this.begunAt = performance.now();
+      // The requests that have arrived already are read before.
+      setImmediate(this.blocked);
       return;
     }
     // The wait must begin before the thread is woken. Otherwise the thread would compete with this call for
@@ -125,42 +117,17 @@ export class NodeLogWriter implements LogWriter {
   }
 
   /**
-   * True when polling for the reply is faster than waiting for a wake-up. That is so when a small write
-   * closely follows another on a disk that syncs fast: then a few clients write one after another. Polling
-   * turns the event loop until the reply is there, and the log thread stays awake. With larger writes, or
-   * when other work needs the processors, polling would only waste their time.
+   * Waits for the reply to a small write without leaving the turn, if there is nothing else to do. When the reply is
+   * late, the event loop goes on, so a disk that is stuck holds up nothing.
    */
-  private isWorthPolling(length: number, now: number): boolean {
-    if (length > pollBytesMax || this.lastTookMs > followsWithinMs || now - this.finishedAt > followsWithinMs)
-      return false;
-    if (this.restingWrites === 0) return true;
-    this.restingWrites -= 1;
-    return false;
-  }
-
-  private poll(): void {
+  private block(): void {
+    const { words } = this.channel;
+    const answered = (this.requests - 1) | 0;
     if (this.inFlight === undefined) return;
-    if (Atomics.load(this.channel.words, Word.reply) === this.requests) return this.polledReply();
-    if (performance.now() - this.pollingSince < followsWithinMs) setImmediate(this.polled);
-    else this.awaitReply((this.requests - 1) | 0);
-  }
-
-  private polledReply(): void {
-    const { doubles } = this.channel;
-    const tookMs = doubles[Double.writeMs]! + doubles[Double.syncMs]!;
-    this.noteLag(performance.now() - this.pollingSince - tookMs);
-    this.finish();
-  }
-
-  private noteLag(lagMs: number): void {
-    if (lagMs < crowdedMs) {
-      if (this.lagStrikes > 0) this.lagStrikes -= 1;
-      return;
-    }
-    this.lagStrikes += forgivingWrites;
-    if (this.lagStrikes < strikesMax * forgivingWrites) return;
-    this.lagStrikes = 0;
-    this.restingWrites = restWrites;
+    if (performance.now() - this.begunAt < emptyTurnMs)
+      Atomics.wait(words, Word.reply, answered, blockingMsMax);
+    if (Atomics.load(words, Word.reply) === this.requests) this.finish();
+    else this.awaitReply(answered);
   }
 
   /** Calls `woken` when the reply is no longer the one to request `answered`. */
@@ -172,7 +139,7 @@ export class NodeLogWriter implements LogWriter {
 
   /**
    * Handles a wake-up, which need not mean that the reply is there. The thread increments `reply` and then
-   * wakes the waiting side. If polling notices the reply in between, the wake-up reaches the wait for the
+   * wakes the waiting side. If `block` notices the reply in between, the wake-up reaches the wait for the
    * next reply.
    */
   private woken(): void {
@@ -209,8 +176,9 @@ export class NodeLogWriter implements LogWriter {
     const writeMs = doubles[Double.writeMs]!;
     const syncMs = doubles[Double.syncMs]!;
     this.lastTookMs = writeMs + syncMs;
-    this.finishedAt = performance.now();
+    this.isReporting = true;
     this.listener.onWritten(writeMs, syncMs);
+    this.isReporting = false;
   }
 
   private lost(cause: unknown): void {
