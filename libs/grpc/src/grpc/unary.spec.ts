@@ -41,6 +41,35 @@ describe('unary calls', () => {
     expect(Buffer.from(result.message).equals(message)).toBe(true);
   });
 
+  it.each([
+    ['wide', 1 << 20],
+    ['small', 5_000],
+  ])(
+    'carries answers in pieces through %s windows, wherever frames end',
+    async (_name, initialWindowSize) => {
+      const pair = await GrpcPair.create({}, { http2: { initialWindowSize } });
+      const source = Buffer.alloc(400_000, 'pieces of memory.');
+      // The prefix of a message leaves 16,379 octets of the first frame.
+      const cuts = [
+        [],
+        [0, 3, 0],
+        [16_379],
+        [16_379, 0, 1],
+        [16_378, 2],
+        [9, 32_754, 16_384],
+        [7, 300_000, 9_000],
+      ];
+      const answers = cuts.map((lengths) => lengths.map((length, at) => source.subarray(at, at + length)));
+      const calls = Promise.all(answers.map(() => pair.channel.unary('/t.T/Wait', text(''))));
+      await pair.runtime.settle();
+      for (const [at, pieces] of answers.entries()) pair.unaryCalls[at].respond(pieces);
+      const results = await pair.outcome(calls);
+      expect(results.map(({ message }, at) => Buffer.concat(answers[at]).equals(message))).not.toContain(
+        false,
+      );
+    },
+  );
+
   it('carries status, message and trailers of a failure', async () => {
     const pair = await GrpcPair.create();
     const promise = pair.channel.unary('/t.T/Wait', text('x'));

@@ -1,24 +1,6 @@
-import { createServer, connect, type AddressInfo, type Socket } from 'node:net';
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { shareReads } from './shared-reads.js';
-
-const opened: { destroy(): unknown }[] = [];
-
-afterEach(() => {
-  for (const socket of opened.splice(0)) socket.destroy();
-});
-
-/** Both ends of a TCP connection. The server's end does not read yet. */
-async function connected(): Promise<{ client: Socket; accepted: Socket }> {
-  const server = createServer({ allowHalfOpen: true });
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const accepting = new Promise<Socket>((resolve) => server.once('connection', resolve));
-  const client = connect((server.address() as AddressInfo).port, '127.0.0.1');
-  const accepted = await accepting;
-  opened.push(client, accepted);
-  server.close();
-  return { client, accepted };
-}
+import { connected } from './socket-pair.fixture.js';
 
 /** Collects copies of received bytes. `until` resolves when there are `count`. */
 function collector(): { take(bytes: Uint8Array): void; until(count: number): Promise<Buffer> } {

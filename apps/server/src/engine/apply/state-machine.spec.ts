@@ -1,4 +1,4 @@
-import { etcdserverpb, type ProtocolErrorName } from '@conclave/protocol';
+import { etcdserverpb, joined, type ProtocolErrorName } from '@conclave/protocol';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { nobody } from '../auth/caller.js';
 import { MemoryBackend } from '../backend/memory-backend.js';
@@ -191,6 +191,61 @@ describe('StateMachine', () => {
     expect(machine.slices).toBeGreaterThan(2);
     expect(result.revision).toBe(before + 1);
     expect(machine.keys()).toEqual([]);
+  });
+
+  it('revokes a lease with many keys in slices, as one revision', () => {
+    machine.grant(7n);
+    for (let number = 0; number < 2_048; number++) machine.put(`k/${number}`, 'v', { lease: 7n });
+    const { revision } = machine.put('other');
+    const result = machine.apply(
+      CommandKind.LeaseRevoke,
+      etcdserverpb.LeaseRevokeRequest.encode({ ID: 7n }).finish(),
+    );
+    expect([machine.slices, result.revision]).toEqual([3, revision + 1]);
+    expect([machine.keys(), machine.lessor.attachments]).toEqual([['other'], 0]);
+  });
+
+  it.each([
+    ['many keys', 1_500, 1],
+    ['large values', 20, 200_000],
+  ])('reads and deletes %s within a transaction in slices', (_name, keys, bytes) => {
+    for (let number = 0; number < keys; number++) machine.put(`k/${number}`, 'v'.repeat(bytes));
+    const all = { key: Buffer.from('k/'), range_end: Buffer.from('k0') };
+    const request = etcdserverpb.TxnRequest.fromPartial({
+      success: [
+        { request: { $case: 'request_range', value: all } },
+        { request: { $case: 'request_delete_range', value: { ...all, prev_kv: true } } },
+        { request: { $case: 'request_range', value: all } },
+      ],
+    });
+    const { body } = machine.apply(CommandKind.Txn, etcdserverpb.TxnRequest.encode(request).finish());
+    const found = etcdserverpb.TxnResponse.decode(joined(body)).responses.map(({ response }) => {
+      const { kvs = [], prev_kvs: previous = [] } = response?.value as Partial<
+        etcdserverpb.RangeResponse & etcdserverpb.DeleteRangeResponse
+      >;
+      return new Set(
+        [...kvs, ...previous].filter(({ value }) => value.length === bytes).map(({ key }) => key.toString()),
+      ).size;
+    });
+    expect(found).toEqual([keys, keys, 0]);
+    expect(machine.slices).toBeGreaterThan(5);
+  });
+
+  it('chains a result alike, however it is cut into pieces', () => {
+    const bytes = Buffer.from('a result');
+    const [whole, cut, other] = [
+      bytes,
+      [bytes.subarray(0, 3), new Uint8Array(0), bytes.subarray(3)],
+      [bytes.subarray(3)],
+    ].map((body) => {
+      const { chains } = new Machine().machine;
+      chains.fold(
+        { index: 1, term: 1, kind: 'normal', data: bytes },
+        { error: undefined, revision: 2, body },
+      );
+      return chains.at(1)?.results;
+    });
+    expect([cut === whole, other === whole]).toEqual([true, false]);
   });
 
   it('refuses writes that grow under a NOSPACE alarm until it is disarmed, and everything under CORRUPT', () => {
