@@ -34,6 +34,8 @@ export interface LoadResult {
   readonly maxMs: number;
 }
 
+const overdueSeconds = 30;
+
 /** Runs h2load once. It is the client for every server. */
 export async function h2load(load: Load): Promise<LoadResult> {
   const folder = mkdtempSync(join(tmpdir(), 'bench-h2load-'));
@@ -42,7 +44,7 @@ export async function h2load(load: Load): Promise<LoadResult> {
   prefix.writeUInt32BE(load.message.length, 1);
   writeFileSync(body, Buffer.concat([prefix, load.message]));
   try {
-    return parse(await run('h2load', flagsOf(load, body), load.signal));
+    return parse(await run('h2load', flagsOf(load, body), load));
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
@@ -50,7 +52,7 @@ export async function h2load(load: Load): Promise<LoadResult> {
 
 function flagsOf(load: Load, body: string): string[] {
   const { requests, perConnection, logFile, token } = load;
-  const duration = [`--warm-up-time=${load.warmUpSeconds}`, `-D${load.seconds}`];
+  const duration = [`--warm-up-time=${load.warmUpSeconds * 1000}ms`, `-D${load.seconds * 1000}ms`];
   return [
     `-c${load.connections}`,
     `-m${load.streamsPerConnection}`,
@@ -68,14 +70,22 @@ function flagsOf(load: Load, body: string): string[] {
   ];
 }
 
-function run(command: string, args: readonly string[], signal: AbortSignal | undefined): Promise<string> {
+function run(
+  command: string,
+  args: readonly string[],
+  { signal, requests, warmUpSeconds, seconds }: Load,
+): Promise<string> {
+  // h2load never ends when a connection becomes ready after the measured time.
+  const timeout = requests === undefined ? (warmUpSeconds + seconds + overdueSeconds) * 1000 : undefined;
   return new Promise((resolve, reject) => {
-    const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'inherit'], signal });
+    const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'inherit'], signal, timeout });
     let text = '';
     child.stdout.on('data', (chunk: Buffer) => (text += chunk.toString('utf8')));
     child.once('error', reject);
     child.once('exit', (code) =>
-      code === 0 ? resolve(text) : reject(new Error(`${command} ended with ${code}:\n${text}`)),
+      code === 0
+        ? resolve(text)
+        : reject(new Error(`${command} ended with ${code ?? 'a signal; try longer rounds'}:\n${text}`)),
     );
   });
 }

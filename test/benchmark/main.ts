@@ -6,8 +6,8 @@ import { hasProgram, repositoryRoot } from '../members/member-process.js';
 import { measureCenter } from './center/center.js';
 import { type ClusterEffort, type ClusterFigures, measureCluster } from './cluster/cluster.js';
 import { measureMillionKeys } from './million-keys.js';
-import { compareMix } from './mix/mix.js';
-import { profilePuts, type PutProfile } from './profile.js';
+import { compareMix, mixSettings } from './mix/mix.js';
+import { profileMix } from './profile.js';
 import {
   comparisonTable,
   describeMachine,
@@ -15,9 +15,10 @@ import {
   limitTable,
   millionKeyTable,
   profileTable,
+  ratioTable,
   sdkTable,
 } from './report.js';
-import { compareRequests, putLoad } from './requests.js';
+import { compareRequests } from './requests.js';
 import { type Comparison } from './rounds.js';
 import { measureCrowd, measureSdk, type SdkFigures } from './sdk/sdk.js';
 import { Target, type TargetName } from './target.js';
@@ -30,8 +31,9 @@ const usage = `npm run bench -- [options]
                                center, and crowd, many watches and leases of one client behind nginx;
                                users, requests of a user with 20 permissions; engine, the CPU time of the mix
                                in the engine alone, and where it goes
-  --shape=TEXT                 of requests, mix and engine only shapes whose name contains this
+  --shape=TEXT                 only rows whose name contains this
   --members=3                  three members get the mix, by default one
+  --all-settings               the mix on one member, as a user, over TLS and on three members, in one table
   --tls                        the mix goes over TLS
   --user                       the mix is sent as a user with 20 permissions
   --rounds=N                   alternating rounds per figure, default 5
@@ -45,6 +47,7 @@ const { values } = parseArgs({
     only: { type: 'string', default: 'requests,mix,watch,keys,cluster,sdk,profile' },
     shape: { type: 'string', default: '' },
     members: { type: 'string', default: '1' },
+    'all-settings': { type: 'boolean', default: false },
     tls: { type: 'boolean', default: false },
     user: { type: 'boolean', default: false },
     rounds: { type: 'string', default: '5' },
@@ -82,11 +85,19 @@ function effortOf(): ClusterEffort {
   };
 }
 
-function mixFigures(effort: ClusterEffort): Promise<Comparison[]> {
-  const setting = { members: values.members === '3' ? 3 : 1, tls: values.tls, asUser: values.user } as const;
-  // The mix has many rows, so a short round has a short warm-up.
-  const warmUpSeconds = Math.min(effort.warmUpSeconds, effort.seconds);
-  return compareMix(setting, { ...effort, warmUpSeconds }, values.shape);
+const setting = { members: values.members === '3' ? 3 : 1, tls: values.tls, asUser: values.user } as const;
+
+async function mixFigures(effort: ClusterEffort): Promise<Comparison[]> {
+  if (!values['all-settings']) return compareMix(setting, effort, values.shape);
+  const columns = new Map<string, Comparison[]>();
+  for (const [title, each] of Object.entries(mixSettings)) {
+    process.stderr.write(`${title}\n`);
+    columns.set(title, await compareMix(each, effort, values.shape));
+  }
+  process.stdout.write(`${ratioTable(columns)}\n\n`);
+  return [...columns].flatMap(([title, rows]) =>
+    rows.map((row) => ({ ...row, name: `${title}: ${row.name}` })),
+  );
 }
 
 async function clusterFigures(parts: readonly string[], effort: ClusterEffort): Promise<ClusterFigures> {
@@ -153,10 +164,7 @@ async function main(): Promise<void> {
   if (parts.includes('center')) await centerFigures(effort);
   if (parts.includes('users')) await userFigures(effort);
   if (parts.includes('engine')) await engineFigures();
-  const profiles: PutProfile[] = [];
-  if (parts.includes('profile')) {
-    profiles.push(await profilePuts(putLoad(100, 1, effort)), await profilePuts(putLoad(4, 50, effort)));
-  }
+  const profiles = parts.includes('profile') ? await profileMix(setting, effort, values.shape) : [];
   for (const profile of profiles) process.stdout.write(`${profileTable(profile)}\n\n`);
   const folder = join(repositoryRoot, 'test/benchmark/results');
   mkdirSync(folder, { recursive: true });

@@ -3,7 +3,7 @@ import { cpus, release, totalmem } from 'node:os';
 import { type Limit } from './cluster/limit.js';
 import { type MillionKeyFigures } from './million-keys.js';
 import { type EngineCost } from './mix/engine-cost.js';
-import { type PutProfile } from './profile.js';
+import { type LoadProfile } from './profile.js';
 import { type Comparison, median } from './rounds.js';
 import { type SdkRow } from './sdk/sdk.js';
 import { type TargetName } from './target.js';
@@ -44,6 +44,17 @@ export function comparisonTable(comparisons: readonly Comparison[]): string {
     note,
   ]);
   return table(['what', 'conclave', 'etcd', 'ratio', 'by round', 'floor', 'note'], rows);
+}
+
+/** Formats the ratios of the same rows in several settings. Those below their floor are bold. */
+export function ratioTable(settings: ReadonlyMap<string, readonly Comparison[]>): string {
+  const columns = [...settings.values()];
+  const rows = columns[0].map(({ name, floor = 0 }, at) => [
+    name,
+    String(floor),
+    ...columns.map(({ [at]: { ratio } }) => (ratio < floor ? `**${ratio.toFixed(2)}**` : ratio.toFixed(2))),
+  ]);
+  return table(['ratio to etcd', 'floor', ...settings.keys()], rows);
 }
 
 /**
@@ -120,8 +131,8 @@ export function millionKeyTable(figures: Readonly<Record<TargetName, MillionKeyF
   );
 }
 
-export function profileTable({ load, busyMicrosecondsPerPut, rows }: PutProfile): string {
-  const title = `put path, ${load}: ${busyMicrosecondsPerPut.toFixed(1)} µs of the main thread per put`;
+export function profileTable({ load, requestsPerSecond, busyMicroseconds, rows }: LoadProfile): string {
+  const title = `${load}: ${thousands(requestsPerSecond)} a second, ${busyMicroseconds.toFixed(1)} µs of the main thread each`;
   return table(
     [title, 'share'],
     rows.map(({ functionName, share }) => [functionName, `${(share * 100).toFixed(1)} %`]),

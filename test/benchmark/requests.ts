@@ -38,7 +38,7 @@ const shapes: readonly Shape[] = [
     message: putMessage,
     connections: 4,
     streams: 50,
-    floor: 3,
+    floor: 3.5,
   },
   {
     name: 'put, 10 connections of 100 streams',

@@ -40,8 +40,10 @@ export async function measureEngineCost(nameContains: string): Promise<EngineCos
   try {
     const call = callOf(engine);
     const shapes = mixShapes(await prepare(call));
-    const unary = shapes.filter(({ name, path }) => {
-      return name.includes(nameContains) && engine.methods.get(path)?.kind === 'unary';
+    const unary = shapes.filter(({ name, path, connections }) => {
+      return (
+        connections === undefined && name.includes(nameContains) && engine.methods.get(path)?.kind === 'unary'
+      );
     });
     const costs: EngineCost[] = [];
     for (const shape of unary) costs.push(await costOf(call, shape));

@@ -1,6 +1,9 @@
 import { mkdtempSync, rmSync } from 'node:fs';
+import { get as httpGet, type IncomingMessage } from 'node:http';
+import { get as httpsGet } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { GrpcChannel } from '@conclave/grpc';
 import { etcdserverpb } from '@conclave/protocol';
 import { TestAuthority } from '../../e2e/grpc-interop/certificates.js';
@@ -35,7 +38,11 @@ export class MixTarget {
     private readonly tls: boolean,
   ) {}
 
-  static async start(name: MemberKind, { members, tls }: MixSetting): Promise<MixTarget> {
+  static async start(
+    name: MemberKind,
+    { members, tls }: MixSetting,
+    nodeArguments: readonly string[] = [],
+  ): Promise<MixTarget> {
     const certificates = mkdtempSync(join(tmpdir(), 'bench-mix-'));
     if (tls) new TestAuthority(certificates).issue('server');
     const pair = [
@@ -45,6 +52,7 @@ export class MixTarget {
     const flags = ['--quota-backend-bytes=8589934592', ...(tls ? pair : [])];
     const cluster = await MemberCluster.create(name, members, {
       flags,
+      nodeArguments,
       clientScheme: tls ? 'https' : 'http',
     });
     const target = new MixTarget(name, cluster, certificates, cluster.members[0], tls);
@@ -62,6 +70,14 @@ export class MixTarget {
     return this.leader.url;
   }
 
+  get leaderPid(): number {
+    return this.leader.pid;
+  }
+
+  get pids(): number[] {
+    return this.cluster.members.map(({ pid }) => pid);
+  }
+
   /** Calls a method over one of a few connections. */
   readonly call: Call = async (path, message) => {
     const channel = this.channels[this.next++ % this.channels.length];
@@ -74,9 +90,23 @@ export class MixTarget {
    * was. Filling a store makes it far larger than it is in stores that people use.
    */
   async restart(): Promise<void> {
-    await Promise.all(this.cluster.members.map((member) => member.stop()));
+    await this.stop();
     await this.cluster.start();
     await this.findLeader();
+    // Our members load their HTTP application now, and not in the middle of a round.
+    for (const member of this.cluster.members) await this.metrics(member);
+  }
+
+  async metrics({ url }: MemberProcess = this.leader): Promise<string> {
+    const get = this.tls ? httpsGet : httpGet;
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      get(`${url}/metrics`, { rejectUnauthorized: false, agent: false }, resolve).once('error', reject);
+    });
+    return text(response);
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all(this.cluster.members.map((member) => member.stop()));
   }
 
   /** Enables authentication. All further requests are those of a user. */

@@ -1,23 +1,27 @@
 import { etcdserverpb } from '@conclave/protocol';
-import { h2load } from '../h2load.js';
 import { type Effort } from '../requests.js';
-import { compare, type Comparison } from '../rounds.js';
+import { compare, type Comparison, median } from '../rounds.js';
 import { type TargetName } from '../target.js';
 import { type Call } from '../secured-user.js';
 import { fill } from './keys.js';
 import { type MixSetting, MixTarget } from './mix-target.js';
-import { type MixShape, mixShapes, type Prepared, singleKeys } from './shapes.js';
-import { runVaried, type VariedLoad, variedLoads } from './varied-load.js';
+import { type MixRow, mixRows } from './mix-row.js';
+import { type Prepared, singleKeys } from './shapes.js';
+import { tallied, type Tally } from './tally.js';
 
 type Targets = Readonly<Record<TargetName, MixTarget>>;
 
-const connections = 100;
 const leaseSeconds = 86_400n;
 
-/**
- * Compares the requests that people send. Those that are always the same come from h2load, over 100 connections. Those
- * that vary come from this process, over 4.
- */
+/** The columns of the table that has the mix in all settings. */
+export const mixSettings: Readonly<Record<string, MixSetting>> = {
+  'one member': { members: 1, tls: false, asUser: false },
+  'as a user': { members: 1, tls: false, asUser: true },
+  'over TLS': { members: 1, tls: true, asUser: false },
+  'three members': { members: 3, tls: false, asUser: false },
+};
+
+/** Compares the requests that people send. */
 export async function compareMix(
   setting: MixSetting,
   effort: Effort,
@@ -31,16 +35,12 @@ export async function compareMix(
     const prepared = { conclave: await prepare(conclave.call), etcd: await prepare(etcd.call) };
     for (const target of started) await target.restart();
     if (setting.asUser) for (const target of started) await target.logIn();
-    const shapes = { conclave: mixShapes(prepared.conclave), etcd: mixShapes(prepared.etcd) };
+    const ofEtcd = mixRows(prepared.etcd, nameContains);
     const results: Comparison[] = [];
-    for (const [at, { name }] of shapes.conclave.entries()) {
-      if (!name.includes(nameContains)) continue;
+    for (const [at, ours] of mixRows(prepared.conclave, nameContains).entries()) {
       results.push(
-        await compareShape(targets, effort, { conclave: shapes.conclave[at], etcd: shapes.etcd[at] }),
+        await compareRow(targets, shortened(effort, setting), { conclave: ours, etcd: ofEtcd[at] }),
       );
-    }
-    for (const load of variedLoads) {
-      if (load.name.includes(nameContains)) results.push(await compareVaried(targets, effort, load));
     }
     return results;
   } finally {
@@ -58,28 +58,35 @@ export async function prepare(call: Call): Promise<Prepared> {
   return { lease, revision: header!.revision - 1n };
 }
 
-function compareShape(
-  targets: Targets,
-  effort: Effort,
-  shapes: Readonly<Record<TargetName, MixShape>>,
-): Promise<Comparison> {
-  const { name, floor } = shapes.conclave;
-  return compare({ name, unit: 'requests/s', floor }, targets, effort.rounds, async (target) => {
-    const { path, message } = shapes[target.name];
-    const { url, token } = target;
-    const load = { url, path, message, connections, streamsPerConnection: 1, ...effort };
-    const result = await h2load({ ...load, ...(token === undefined ? {} : { token }) });
-    if (result.failed > 0) throw new Error(`${name} on ${target.name}: ${result.failed} requests failed`);
-    return result.requestsPerSecond;
-  });
+/** The mix has many rows, so a short round has a short warm-up. The handshakes of TLS need a part of it. */
+function shortened(effort: Effort, { tls }: MixSetting): Effort {
+  return { ...effort, warmUpSeconds: Math.min(effort.warmUpSeconds, effort.seconds / (tls ? 1 : 2)) };
 }
 
-function compareVaried(targets: Targets, effort: Effort, load: VariedLoad): Promise<Comparison> {
-  const { name, floor } = load;
-  const rounds: Record<TargetName, number> = { conclave: 0, etcd: 0 };
-  return compare({ name, unit: 'requests/s', floor }, targets, effort.rounds, async (target) => {
-    const seed = ++rounds[target.name];
-    await runVaried(target.call, load, effort.warmUpSeconds, -seed);
-    return runVaried(target.call, load, effort.seconds, seed);
-  });
+async function compareRow(
+  targets: Targets,
+  effort: Effort,
+  rows: Readonly<Record<TargetName, MixRow>>,
+): Promise<Comparison> {
+  const { name, floor } = rows.conclave;
+  const tallies: Record<TargetName, Tally[]> = { conclave: [], etcd: [] };
+  const measure = async (target: MixTarget): Promise<number> => {
+    const tally = await tallied(target, () => rows[target.name].run(target, effort));
+    if (tally.served === 0) throw new Error(`${name}: ${target.name} served none of the requests`);
+    tallies[target.name].push(tally);
+    return (tally.rate * tally.served) / (tally.served + tally.refused);
+  };
+  // V8 compiles what a row needs during its first seconds. etcd is compiled before it starts.
+  await rows.conclave.run(targets.conclave, { ...effort, seconds: 1, warmUpSeconds: 1 });
+  return compare({ name, unit: 'requests/s', floor }, targets, effort.rounds, measure, () => noteOf(tallies));
+}
+
+function noteOf({ conclave, etcd }: Readonly<Record<TargetName, readonly Tally[]>>): string {
+  const cost = (tallies: readonly Tally[], of: 'membersCpu' | 'clientCpu'): string =>
+    median(tallies.map((tally) => tally[of] / tally.served)).toFixed(0);
+  const refused = [conclave, etcd].map((tallies) => tallies.reduce((sum, tally) => sum + tally.refused, 0));
+  const cpu = `µs of CPU: ours ${cost(conclave, 'membersCpu')}, etcd ${cost(etcd, 'membersCpu')}, client ${cost(conclave, 'clientCpu')}`;
+  return refused.every((count) => count === 0)
+    ? cpu
+    : `${cpu}; refused: ours ${refused[0]}, etcd ${refused[1]}`;
 }

@@ -7,6 +7,9 @@ export interface MixShape {
   readonly path: string;
   readonly message: Uint8Array;
   readonly floor: number;
+  /** By default there are 100 connections with one stream each. */
+  readonly connections?: number;
+  readonly streams?: number;
 }
 
 /** What has to exist before the requests are sent. */
@@ -16,9 +19,10 @@ export interface Prepared {
   readonly revision: bigint;
 }
 
-const readFloor = 5;
-const prefixFloor = 3;
-const otherFloor = 2;
+export const readFloor = 5;
+export const prefixFloor = 3;
+export const otherFloor = 2;
+const streamsFloor = 3.5;
 const keyLengths = [10, 200, 1_000];
 const valueLengths = [
   ['10 bytes', 10],
@@ -61,12 +65,14 @@ function reads({ revision }: Prepared): MixShape[] {
   const key = keyOf(12_345);
   return [
     range('get', { key }, readFloor),
+    { ...range('get, 1 connection', { key }, otherFloor), connections: 1 },
+    { ...range('get, 4 connections of 50 streams', { key }, readFloor), connections: 4, streams: 50 },
     range('get, serializable', { key, serializable: true }, readFloor),
     range('get at an earlier revision', { key, revision }, readFloor),
     range('get, count only', { key, count_only: true }, readFloor),
     ...keyLengths.map((bytes) => range(`get, key of ${bytes} bytes`, { key: keyOfLength(bytes) }, readFloor)),
     ...valueLengths.map(([text, bytes]) =>
-      range(`get, value of ${text}`, { key: valued(bytes).key }, otherFloor),
+      range(`get, value of ${text}`, { key: valued(bytes).key }, readFloor),
     ),
   ];
 }
@@ -131,7 +137,11 @@ function writes({ lease }: Prepared): MixShape[] {
   const [path, key, value] = ['/etcdserverpb.KV/Put', keyOf(99), Buffer.alloc(256, 0x61)];
   const grant = pb.LeaseGrantRequest.encode({ ID: 0n, TTL: 600n }).finish();
   const renewal = pb.LeaseKeepAliveRequest.encode({ ID: lease }).finish();
+  const plain = { path, message: encoded({ key, value }), floor: otherFloor };
   return [
+    { ...plain, name: 'put' },
+    { ...plain, name: 'put, 4 connections of 50 streams', connections: 4, streams: 50, floor: streamsFloor },
+    { ...plain, name: 'put, 1 connection', connections: 1 },
     { name: 'put with a lease', path, message: encoded({ key, value, lease }), floor: otherFloor },
     ...valueLengths.map(([text, bytes]) => {
       return { name: `put, value of ${text}`, path, message: encoded(valued(bytes)), floor: otherFloor };

@@ -2,6 +2,7 @@ import { etcdserverpb as pb } from '@conclave/protocol';
 import { Chance } from '../../compat/chance.js';
 import { type Call } from '../secured-user.js';
 import { keyCount, keyOf, prefixOf } from './keys.js';
+import { otherFloor as floor, prefixFloor, readFloor } from './shapes.js';
 
 /** A load whose requests differ from each other, so that no answer can be the one before. */
 export interface VariedLoad {
@@ -13,7 +14,6 @@ export interface VariedLoad {
 const inFlight = 50;
 const value = Buffer.alloc(256, 0x63);
 const writeShare = 0.1;
-const floor = 2;
 
 function rangeOf(fields: Partial<pb.RangeRequest>): readonly [string, Uint8Array] {
   return ['/etcdserverpb.KV/Range', pb.RangeRequest.encode(pb.RangeRequest.fromPartial(fields)).finish()];
@@ -28,7 +28,7 @@ function randomKey(chance: Chance): Buffer {
 }
 
 export const variedLoads: readonly VariedLoad[] = [
-  { name: 'get of random keys', floor, next: (chance) => rangeOf({ key: randomKey(chance) }) },
+  { name: 'get of random keys', floor: readFloor, next: (chance) => rangeOf({ key: randomKey(chance) }) },
   {
     name: '90 gets to 10 puts of random keys',
     floor,
@@ -37,7 +37,7 @@ export const variedLoads: readonly VariedLoad[] = [
   },
   {
     name: 'random prefixes of 100 keys',
-    floor,
+    floor: prefixFloor,
     next: (chance) => rangeOf(prefixOf(chance.below(keyCount), 100)),
   },
   {
