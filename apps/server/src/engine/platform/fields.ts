@@ -69,6 +69,10 @@ export class FieldReader {
     return this.bytes.subarray(at, at + length);
   }
 
+  skip(length: number): void {
+    this.take(length);
+  }
+
   get remaining(): number {
     return this.bytes.length - this.at;
   }

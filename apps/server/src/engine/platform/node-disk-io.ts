@@ -37,12 +37,15 @@ export function writeFully(
   return undefined;
 }
 
+/** Node takes the length of a read as a signed number of 32 bits. */
+const readBytesMax = 2 ** 30;
+
 /** Fills `bytes`, or less at the end of the file. Returns the number of bytes read. */
 export function readFully(read: DiskTransfer, bytes: Uint8Array, position: number): number {
   let done = 0;
   while (done < bytes.length) {
     try {
-      const count = read(bytes, done, bytes.length - done, position + done);
+      const count = read(bytes, done, Math.min(bytes.length - done, readBytesMax), position + done);
       if (count === 0) break;
       done += count;
     } catch (error) {

@@ -32,7 +32,17 @@ export class NodeDisk implements Disk {
   private lastId = 0;
   private thread: Worker | undefined;
   private log: NodeLogWriter | undefined;
+  /** Gives `log` its listener. Defined while `log` was started ahead and nobody has opened it. */
+  private listenToLog: ((listener: LogWriterListener) => void) | undefined;
   private closed = false;
+
+  /** A thread needs about 50 ms to start. This disk starts both at once, and not each at its first use. */
+  static withStartedThreads(): NodeDisk {
+    const disk = new NodeDisk();
+    disk.thread = disk.start();
+    disk.startLogAhead();
+    return disk;
+  }
 
   async list(directory: string): Promise<readonly string[]> {
     return (await this.call({ operation: 'list', path: directory }, directory)) as readonly string[];
@@ -61,6 +71,11 @@ export class NodeDisk implements Disk {
 
   openLogWriter(listener: LogWriterListener): LogWriter {
     assert(!this.closed, 'the disk is open');
+    if (this.log !== undefined && this.listenToLog !== undefined) {
+      this.listenToLog(listener);
+      this.listenToLog = undefined;
+      return this.log;
+    }
     assert(this.log === undefined || this.log.isClosed, 'one log writer is open at a time');
     this.log = new NodeLogWriter(listener);
     return this.log;
@@ -88,6 +103,19 @@ export class NodeDisk implements Disk {
     });
   }
 
+  private startLogAhead(): void {
+    let listener: LogWriterListener | undefined;
+    this.listenToLog = (given) => (listener = given);
+    this.log = new NodeLogWriter({
+      onWritten: (writeMs, syncMs) => listener?.onWritten(writeMs, syncMs),
+      onWriteFailed: (error) => {
+        if (listener !== undefined) return listener.onWriteFailed(error);
+        // The thread died before its first use. `openLogWriter` starts another one.
+        this.log = this.listenToLog = undefined;
+      },
+    });
+  }
+
   private start(): Worker {
     const thread = new Worker(workerUrl(import.meta.url, './node-disk-file-thread.js'), {
       name: 'files',
@@ -95,7 +123,11 @@ export class NodeDisk implements Disk {
     });
     thread.on('message', (reply: FileReply) => this.settle(reply));
     thread.on('error', (error) => this.abandon('ETHREAD', error));
-    thread.on('exit', () => this.abandon('ETHREAD'));
+    thread.on('exit', () => {
+      // A thread that died before the first call has failed nobody. That call starts another one.
+      if (this.lastId === 0) this.thread = undefined;
+      this.abandon('ETHREAD');
+    });
     return thread;
   }
 
