@@ -167,22 +167,43 @@ function readMarkFields(reader: FieldReader): LogMark {
 
 /** Reads one whole payload. `data` of entries are views into `source`. @throws MalformedFieldError */
 export function readAppend(source: RecordBytes, start: number, length: number): AppendPayload {
+  const entries: Entry[] = [];
+  return { hardState: checkAppend(source, start, length, entries).hardState, entries };
+}
+
+/** An append payload whose layout was checked, and its place. */
+export interface CheckedAppend {
+  readonly source: RecordBytes;
+  readonly start: number;
+  readonly length: number;
+  readonly hardState: HardState | undefined;
+  /** 0 without entries. */
+  readonly firstIndex: number;
+  readonly count: number;
+}
+
+/** Checks every field of a payload. Entries are made only for a list that is given. @throws MalformedFieldError */
+export function checkAppend(
+  source: RecordBytes,
+  start: number,
+  length: number,
+  entries?: Entry[],
+): CheckedAppend {
   const reader = new FieldReader(source.bytes.subarray(start, start + length));
   const hasHardState = reader.flag();
   const count = reader.count(reader.remaining / entryBaseBytes);
   const hardState = hasHardState ? readHardState(reader) : undefined;
-  const entries: Entry[] = [];
-  if (count > 0) {
-    const firstIndex = reader.counter();
-    if (firstIndex < 1) throw new MalformedFieldError('indexes start at 1');
-    for (let i = 0; i < count; i++) {
-      const term = reader.counter();
-      const kind = reader.flag() ? 'config' : 'normal';
-      entries.push({ index: firstIndex + i, term, kind, data: reader.data(reader.uint32()) });
-    }
+  const firstIndex = count > 0 ? reader.counter() : 0;
+  if (count > 0 && firstIndex < 1) throw new MalformedFieldError('indexes start at 1');
+  for (let i = 0; i < count; i++) {
+    const term = reader.counter();
+    const kind = reader.flag() ? 'config' : 'normal';
+    const bytes = reader.uint32();
+    if (entries === undefined) reader.skip(bytes);
+    else entries.push({ index: firstIndex + i, term, kind, data: reader.data(bytes) });
   }
   reader.finish();
-  return { hardState, entries };
+  return { source, start, length, hardState, firstIndex, count };
 }
 
 /** @throws MalformedFieldError */

@@ -1,6 +1,6 @@
 import { joinPath, type Disk } from '../platform/disk.js';
 import { MalformedFieldError } from '../platform/fields.js';
-import { readAppend, readMark } from './payload.js';
+import { checkAppend, readMark } from './payload.js';
 import { recordBytes, RecordType, type RecordBytes, type RecordHeader } from './record.js';
 import { Replay } from './replay.js';
 import { laterRecords, scanRecords, unreadableEnd, type ScanResult } from './scan.js';
@@ -54,7 +54,7 @@ interface TailRecord {
 }
 
 /**
- * Reads the log in `directory`. Undefined when there is none.
+ * Reads the log in `directory`. Undefined when there is none. Removes the temporary files of earlier runs.
  *
  * The important decision is about a record that cannot be read. A later record, the sync mark, the head of
  * its segment or the existence of a later segment may prove that its LSN was durable. If so, the disk lost
@@ -68,9 +68,10 @@ export async function recover(
   directory: string,
   owner: WalMetadata,
 ): Promise<Recovery | undefined> {
-  const segments = await openSegments(disk, directory, owner);
+  const { segments, leftovers } = await openSegments(disk, directory, owner);
   const markedLsn = await readSyncMark(disk, directory, owner);
   if (segments.length === 0) {
+    await removeAll(disk, leftovers);
     if (markedLsn === undefined) return undefined;
     throw new WalError(
       'missing segment',
@@ -78,7 +79,11 @@ export async function recover(
         'again with an empty data directory.',
     );
   }
-  return new Recoverer(disk, directory, owner, segments, markedLsn ?? 0).run();
+  return new Recoverer(disk, directory, owner, segments, markedLsn ?? 0).run(leftovers);
+}
+
+async function removeAll(disk: Disk, paths: readonly string[]): Promise<void> {
+  await Promise.all(paths.map((path) => disk.remove(path)));
 }
 
 class Recoverer {
@@ -96,7 +101,7 @@ class Recoverer {
     private readonly markedLsn: number,
   ) {}
 
-  async run(): Promise<Recovery> {
+  async run(leftovers: readonly string[]): Promise<Recovery> {
     let previousCrc: number | undefined;
     let lsn = this.segments[0]!.header.lsn;
     for (const [i, segment] of this.segments.slice(0, -1).entries()) {
@@ -111,6 +116,21 @@ class Recoverer {
     }
     const last = this.segments.at(-1)!;
     const source = recordBytes(await readFile(this.disk, last.path));
+    // Removing a prepared segment takes as long as scanning one, so the disk does it meanwhile.
+    const removal = removeAll(this.disk, leftovers);
+    try {
+      return this.finish(source, last, lsn, previousCrc);
+    } finally {
+      await removal;
+    }
+  }
+
+  private finish(
+    source: RecordBytes,
+    last: SegmentFile,
+    lsn: number,
+    previousCrc: number | undefined,
+  ): Recovery {
     const scan = this.scan(source, last, lsn, previousCrc, Number.POSITIVE_INFINITY);
     const provenLsn = Math.max(this.markedLsn, last.head.contentLsn, scan.syncedLsn);
     const torn = this.judgeTail(source, last, scan, provenLsn);
@@ -150,17 +170,15 @@ class Recoverer {
       } else if (header.type === RecordType.mark) {
         this.replay.applyMark(readMark(source, payloadAt, header.payloadLength));
       } else if (header.type === RecordType.append) {
-        const { hardState, entries } = readAppend(source, payloadAt, header.payloadLength);
+        const append = checkAppend(source, payloadAt, header.payloadLength);
+        const { hardState, firstIndex, count } = append;
         if (hardState !== undefined) this.replay.applyHardState(hardState);
-        if (entries.length === 0) return Number.POSITIVE_INFINITY;
-        if (!this.replay.applyEntries(entries)) {
+        if (count === 0) return Number.POSITIVE_INFINITY;
+        if (!this.replay.applyEntries(append)) {
           const index = this.replay.lastIndex + 1;
-          throw new WalCorruptionError(
-            { ...place, index },
-            `entries from ${entries[0]!.index} on do not follow`,
-          );
+          throw new WalCorruptionError({ ...place, index }, `entries from ${firstIndex} on do not follow`);
         }
-        return entries[0]!.index;
+        return firstIndex;
       }
       return Number.POSITIVE_INFINITY;
     } catch (error) {

@@ -1,11 +1,16 @@
 import { type Entry, type HardState } from '../raft/message.js';
-import { type SegmentHead } from './payload.js';
+import { type CheckedAppend, readAppend, type SegmentHead } from './payload.js';
 import { emptyHardState, emptyMark, type LogMark, type RecoveredLog } from './state.js';
 
 /**
  * Computes the state of a log by applying its records in order.
  *
- * Invariant: `entries` are consecutive from `first`. An append replaces everything from its first index on. A
+ * Marks drop most entries of a segment again. So entries stay in their records until the end.
+ *
+ * Invariant: the log has the entries from `first` to `last`. The first indexes of `appends` ascend, and an
+ * entry is in the last append that begins at or before it.
+ *
+ * An append replaces everything from its first index on. A
  * mark drops the entries up to its index. If a mark does not agree with the log (its index is beyond the end,
  * or has another term there), a snapshot replaced the whole log, and all entries are dropped. Before a mark
  * at or above `first - 1` was read, nothing is known of the log before `first`: it was in segments that are
@@ -15,15 +20,16 @@ export class Replay {
   private hardState: HardState = emptyHardState;
   private mark: LogMark = emptyMark;
   private first = 1;
-  private entries: Entry[] = [];
+  private last = 0;
+  private appends: CheckedAppend[] = [];
 
   /** The index of the last entry. Without entries, the index before `first`. */
   get lastIndex(): number {
-    return this.first + this.entries.length - 1;
+    return this.last;
   }
 
   applyHead(head: SegmentHead, isFirstSegment: boolean): void {
-    if (isFirstSegment) this.first = head.firstIndex;
+    if (isFirstSegment) this.restartAt(head.firstIndex);
     this.hardState = head.hardState;
     this.applyMark(head.mark);
   }
@@ -36,16 +42,13 @@ export class Replay {
    * Returns false when there is a gap before these entries, or when they would replace an entry that a mark
    * covers.
    */
-  applyEntries(entries: readonly Entry[]): boolean {
-    const index = entries[0]!.index;
+  applyEntries(append: CheckedAppend): boolean {
+    const index = append.firstIndex;
     if (index > this.lastIndex + 1 || index <= this.mark.index) return false;
-    if (index < this.first) {
-      this.first = index;
-      this.entries = [];
-    } else {
-      this.entries.length = index - this.first;
-    }
-    for (const entry of entries) this.entries.push(entry);
+    if (index < this.first) this.restartAt(index);
+    while ((this.appends.at(-1)?.firstIndex ?? 0) >= index) this.appends.pop();
+    this.appends.push(append);
+    this.last = index + append.count - 1;
     return true;
   }
 
@@ -53,8 +56,12 @@ export class Replay {
     if (mark.index < this.mark.index) return;
     this.mark = mark;
     if (mark.index < this.first) return;
-    const covered = this.entries[mark.index - this.first];
-    this.entries = covered?.term === mark.term ? this.entries.slice(mark.index - this.first + 1) : [];
+    if (mark.index > this.last) return this.restartAt(mark.index + 1);
+    const at = this.appends.findLastIndex(({ firstIndex }) => firstIndex <= mark.index);
+    const append = this.appends[at]!;
+    const covered = entriesOf(append)[mark.index - append.firstIndex]!;
+    if (covered.term !== mark.term) return this.restartAt(mark.index + 1);
+    this.appends = this.appends.slice(at);
     this.first = mark.index + 1;
   }
 
@@ -78,11 +85,33 @@ export class Replay {
     const { term, vote, commit } = this.hardState;
     const lastIndex = Math.max(this.lastIndex, this.mark.index);
     const clamped = Math.min(Math.max(commit, this.mark.index), lastIndex);
+    const views = this.readEntries();
     let usedBytes = 0;
-    for (const { data } of this.entries) usedBytes += data.length;
-    const entries = usedBytes * 2 < readBytes ? ownBytes(this.entries) : this.entries;
+    for (const { data } of views) usedBytes += data.length;
+    const entries = usedBytes * 2 < readBytes ? ownBytes(views) : views;
     return { hardState: { term, vote, commit: clamped }, mark: this.mark, entries };
   }
+
+  private restartAt(index: number): void {
+    this.first = index;
+    this.last = index - 1;
+    this.appends = [];
+  }
+
+  private readEntries(): Entry[] {
+    const entries: Entry[] = [];
+    for (const [at, append] of this.appends.entries()) {
+      const end = this.appends[at + 1]?.firstIndex ?? this.last + 1;
+      for (const entry of entriesOf(append)) {
+        if (entry.index >= this.first && entry.index < end) entries.push(entry);
+      }
+    }
+    return entries;
+  }
+}
+
+function entriesOf({ source, start, length }: CheckedAppend): readonly Entry[] {
+  return readAppend(source, start, length).entries;
 }
 
 const slabBytes = 256 * 1024;

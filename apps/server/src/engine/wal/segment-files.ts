@@ -17,7 +17,6 @@ import { WalCorruptionError, WalError } from './wal-error.js';
 
 /** Large enough for a head with 4 lists of 1,024 members. */
 const headBytesMax = 64 * 1024;
-const readBytes = 4 * 1024 * 1024;
 /** Offsets in records have 32 bits. */
 const segmentBytesMax = 2 ** 32 - 8;
 
@@ -30,7 +29,7 @@ export interface SegmentFile {
 }
 
 /**
- * Lists the segments of a directory in order. Removes files that an earlier run had not finished preparing.
+ * Lists the segments of a directory in order, and the temporary files that an earlier run has left.
  *
  * @throws WalError when the files are not exactly those of one log of this owner.
  */
@@ -38,7 +37,8 @@ export async function openSegments(
   disk: Disk,
   directory: string,
   owner: WalMetadata,
-): Promise<SegmentFile[]> {
+): Promise<{ readonly segments: SegmentFile[]; readonly leftovers: string[] }> {
+  const leftovers: string[] = [];
   const names: SegmentName[] = [];
   for (const name of await disk.list(directory)) {
     const parsed = parseSegmentName(name);
@@ -51,14 +51,14 @@ export async function openSegments(
         `${joinPath(directory, name)} cannot be part of the log: ${reason}. Move it away.`,
       );
     } else if (name.endsWith(temporarySuffix)) {
-      await disk.remove(joinPath(directory, name));
+      leftovers.push(joinPath(directory, name));
     }
   }
   names.sort((a, b) => a.sequence - b.sequence);
   checkSequence(directory, names);
   const segments: SegmentFile[] = [];
   for (const name of names) segments.push(await openSegment(disk, directory, name, owner));
-  return segments;
+  return { segments, leftovers };
 }
 
 function checkSequence(directory: string, names: readonly SegmentName[]): void {
@@ -150,15 +150,7 @@ export async function readFile(disk: Disk, path: string, bytesMax?: number): Pro
         `${path} has ${size} bytes, more than any segment. Move it away if it is not part of the log.`,
       );
     }
-    const content = new Uint8Array(Math.min(size, bytesMax ?? size));
-    let at = 0;
-    while (at < content.length) {
-      const part = await file.read(at, Math.min(readBytes, content.length - at));
-      if (part.length === 0) break;
-      content.set(part, at);
-      at += part.length;
-    }
-    return at === content.length ? content : content.subarray(0, at);
+    return await file.read(0, Math.min(size, bytesMax ?? size));
   } finally {
     await file.close();
   }
