@@ -13,7 +13,7 @@ type Unnumbered =
   | Omit<Extract<PasswordRequest, { kind: 'hash' }>, 'id'>
   | Omit<Extract<PasswordRequest, { kind: 'match' }>, 'id'>;
 
-/** Hashes passwords with bcrypt in a thread of its own, which starts with the first password. */
+/** Hashes passwords with bcrypt in a thread of its own, which starts with the first password at the latest. */
 export class PasswordThread implements Passwords {
   private readonly waiting = new Map<number, Waiting>();
   private worker: Worker | undefined;
@@ -21,6 +21,11 @@ export class PasswordThread implements Passwords {
 
   /** @param cost Each step doubles the time of a hash. */
   constructor(private readonly cost: number) {}
+
+  /** Starts the thread, so that the first login does not wait for it. */
+  prepare(): void {
+    this.worker ??= this.start();
+  }
 
   async hash(password: string): Promise<string> {
     return String(await this.ask({ kind: 'hash', password, cost: this.cost }));

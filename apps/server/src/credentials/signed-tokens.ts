@@ -1,7 +1,6 @@
 import { type Buffer } from 'node:buffer';
 import { createPrivateKey, createPublicKey, createSecretKey, type KeyObject } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { jwtVerify, SignJWT } from 'jose';
 import { type JsonWebTokens, type TokenClaims } from '../engine/platform/json-web-tokens.js';
 import { type TokenSigning } from '../options/token-signing.js';
 
@@ -19,14 +18,19 @@ export class TokenKeyError extends Error {
 export function openSignedTokens(signing: TokenSigning, wall: () => number): JsonWebTokens {
   const { method, ttlMs } = signing;
   const { verifying, signingKey } = readKeys(signing);
-  const sign = async (username: string, revision: number): Promise<string> =>
-    new SignJWT({ username, revision })
+  // Most members sign no tokens, and start without this package.
+  const jose = import('jose');
+  const sign = async (username: string, revision: number): Promise<string> => {
+    const { SignJWT } = await jose;
+    return new SignJWT({ username, revision })
       .setProtectedHeader({ alg: method })
       .setExpirationTime(new Date(wall() + ttlMs))
       .sign(signingKey!);
+  };
   return {
     sign: signingKey === undefined ? undefined : sign,
     async verify(token) {
+      const { jwtVerify } = await jose;
       try {
         const { payload } = await jwtVerify(token, verifying, {
           algorithms: [method],

@@ -7,6 +7,7 @@ import { type ServerOptions } from '../options/server-options.js';
 import { openDirectories } from './directory-access.js';
 import { askOverNetwork, resolveMembership, type StartingMembership } from './membership.js';
 import { createNodePlatform, type NodePlatform } from './node-platform.js';
+import { StorageThreads } from './storage-threads.js';
 
 /** The storage of a member, with its identity. */
 export interface MemberHome {
@@ -19,6 +20,7 @@ export interface MemberHome {
 export interface HomeDependencies {
   readonly logger: Logger;
   readonly registry: Meter;
+  readonly threads: StorageThreads | undefined;
   /** Gives the TLS options for a connection to another member. */
   readonly peerTls: () => ClientTlsOptions;
 }
@@ -27,8 +29,10 @@ export interface HomeDependencies {
 export type OpenHome = (options: ServerOptions, parts: HomeDependencies) => Promise<MemberHome>;
 
 /** Opens the data directory on a disk of this machine. @throws as `resolveMembership` does. */
-export const openDiskHome: OpenHome = async (options, { logger, registry, peerTls }) => {
-  const platform = createNodePlatform(options.quotaBytes, openCredentials(options), logger, registry);
+export const openDiskHome: OpenHome = async (options, parts) => {
+  const credentials = openCredentials(options);
+  const { logger, registry, peerTls, threads = new StorageThreads() } = parts;
+  const platform = createNodePlatform(options.quotaBytes, credentials, threads, logger, registry);
   try {
     const membership = await resolveMembership(options, logger, askOverNetwork(peerTls));
     for (const warning of openDirectories(options)) logger.warn(warning);

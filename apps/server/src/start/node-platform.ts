@@ -5,8 +5,8 @@ import { DirectoryLock } from '../engine/platform/directory-lock.js';
 import { type Logger } from '../engine/platform/logger.js';
 import { type Meter } from '../engine/platform/meter.js';
 import { NodeClock } from '../engine/platform/node-clock.js';
-import { NodeDisk } from '../engine/platform/node-disk.js';
 import { NodeRandom } from '../engine/platform/node-random.js';
+import { type StorageThreads } from './storage-threads.js';
 
 /** The address space of the store without a quota. A member cannot reasonably hold more. */
 const unlimitedBytes = 64 * 1024 ** 3;
@@ -19,6 +19,7 @@ const largestMapBytes = 16 * 1024 ** 4;
 
 /** A platform that can be closed. The threads of the disk keep the process alive until then. */
 export interface NodePlatform extends EnginePlatform {
+  readonly passwords: MemberCredentials['passwords'];
   close(): Promise<void>;
 }
 
@@ -29,11 +30,12 @@ export interface NodePlatform extends EnginePlatform {
 export function createNodePlatform(
   quotaBytes: number | undefined,
   credentials: MemberCredentials,
+  threads: StorageThreads,
   logger: Logger,
   meter: Meter,
 ): NodePlatform {
   const clock = new NodeClock();
-  const disk = new NodeDisk();
+  const { disk, flush: flushThread } = threads;
   const mapBytes =
     quotaBytes === undefined ? unlimitedBytes : Math.min(2 * quotaBytes + gibibyte, largestMapBytes);
   return {
@@ -43,11 +45,11 @@ export function createNodePlatform(
     logger,
     meter,
     ...credentials,
-    openBackend: (directory) => LmdbBackend.start({ directory, mapBytes, clock, disk, logger }),
+    openBackend: (directory) => LmdbBackend.start({ directory, mapBytes, clock, disk, logger, flushThread }),
     lockDirectory: (directory) => DirectoryLock.acquire(directory, logger),
     close: async () => {
       await credentials.passwords.close();
-      await disk.close();
+      await threads.close();
     },
   };
 }

@@ -42,6 +42,7 @@ import { type NodePlatform } from './node-platform.js';
 import { listMembers, viewMembers } from './own-members.js';
 import { PeerPorts } from './peer-ports.js';
 import { productVersion } from './product-version.js';
+import { type StorageThreads } from './storage-threads.js';
 
 /** The dependencies of a server besides its options. */
 export interface ServerDependencies {
@@ -49,6 +50,8 @@ export interface ServerDependencies {
   readonly registry: MetricRegistry;
   /** The storage; default: the data directory on a disk of this machine. */
   readonly openHome?: OpenHome;
+  /** Threads for the default storage that were started ahead. */
+  readonly threads?: StorageThreads;
 }
 
 /**
@@ -92,7 +95,7 @@ export interface Server {
  * used.
  */
 export async function startServer(options: ServerOptions, parts: ServerDependencies): Promise<Server> {
-  const { logger, registry } = parts;
+  const { logger, registry, threads } = parts;
   const front = new HttpFront(accessPolicyOf(options));
   const opened: { close(): Promise<void> }[] = [];
   try {
@@ -102,13 +105,15 @@ export async function startServer(options: ServerOptions, parts: ServerDependenc
     const peerPorts = await PeerPorts.open(options, logger);
     opened.push(peerPorts);
     const openHome = parts.openHome ?? openDiskHome;
-    const home = await openHome(options, { logger, registry, peerTls: peerPorts.clientTls });
+    const home = await openHome(options, { logger, registry, threads, peerTls: peerPorts.clientTls });
     const { platform } = home;
     opened.push(platform);
     const transport = await openTransport(options, parts, home, peerPorts);
     opened.push(transport);
     const engineOptions = engineOptionsOf(options, home.membership, ports.advertisedUrls);
     const engine = await createEngine({ ...engineOptions, ...home.storage }, platform, transport);
+    // The clients of the last run will log in again.
+    if (engine.state.isAuthEnabled()) platform.passwords.prepare();
     if (transport instanceof GrpcPeerTransport) servePeers(peerPorts, transport, engine);
     return new RunningServer(options, parts, front, { client: ports, peer: peerPorts }, platform, engine);
   } catch (error) {

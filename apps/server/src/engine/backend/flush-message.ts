@@ -3,10 +3,10 @@ import { type AppliedMark } from './backend.js';
 import { type BackendErrorCode } from './backend-error.js';
 import { type FileFigures, type LmdbOptions } from './lmdb-tables.js';
 
-/** The start data of the flush thread. */
-export type FlushThreadData = LmdbOptions;
+/** The first message to the flush thread names its file. Without a file the thread ends. */
+export type FlushThreadData = LmdbOptions | undefined;
 
-/** Messages to the flush thread. It ends after `close`. */
+/** Further messages to the flush thread. It ends after `close`. */
 export type FlushRequest =
   | { readonly kind: 'flush'; readonly chunks: readonly RedoChunk[]; readonly mark: AppliedMark }
   | { readonly kind: 'close' };

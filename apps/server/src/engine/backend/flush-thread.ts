@@ -23,7 +23,7 @@ export class FlushThread {
   private isClosing = false;
   private readonly ended: Promise<void>;
 
-  private constructor(
+  constructor(
     private readonly worker: Worker,
     private readonly listener: FlushListener,
   ) {
@@ -32,21 +32,6 @@ export class FlushThread {
     worker.on('error', (error) => this.onThreadEnd(error));
     worker.on('exit', () => this.onThreadEnd(undefined));
     worker.unref();
-  }
-
-  /** @throws BackendError when the thread cannot open the file. */
-  static async start(options: LmdbOptions, listener: FlushListener): Promise<FlushThread> {
-    const workerData: FlushThreadData = options;
-    const worker = new Worker(workerUrl(import.meta.url, './flush-worker.js'), {
-      workerData,
-      name: 'flush',
-      execArgv: [],
-      // The thread keeps one generation's keys in memory, about 100 bytes each.
-      resourceLimits: { maxYoungGenerationSizeMb: 8, maxOldGenerationSizeMb: 1024 },
-    });
-    const first = await firstAnswer(worker);
-    if (first.kind === 'failed') throw new BackendError(first.code, first.message);
-    return new FlushThread(worker, listener);
   }
 
   flush(chunks: readonly RedoChunk[], mark: AppliedMark): void {
@@ -85,6 +70,41 @@ export class FlushThread {
     if (this.isClosing) return;
     this.isClosing = true;
     this.listener.onFlushFailed(new BackendError('io', 'The flush thread ended unexpectedly.', { cause }));
+  }
+}
+
+/** A flush thread that has no file yet. It needs about 80 ms to start, so it can be made ahead of its use. */
+export class UnopenedFlushThread {
+  private readonly worker = new Worker(workerUrl(import.meta.url, './flush-worker.js'), {
+    name: 'flush',
+    execArgv: [],
+    // The thread keeps one generation's keys in memory, about 100 bytes each.
+    resourceLimits: { maxYoungGenerationSizeMb: 8, maxOldGenerationSizeMb: 1024 },
+  });
+  private readonly answer = firstAnswer(this.worker);
+  private isUsed = false;
+
+  constructor() {
+    // `open` reports a thread that could not start.
+    this.answer.catch(() => undefined);
+  }
+
+  /** @throws BackendError when the thread cannot open the file. */
+  async open(options: LmdbOptions, listener: FlushListener): Promise<FlushThread> {
+    assert(!this.isUsed, 'a flush thread opens one file');
+    this.isUsed = true;
+    this.worker.postMessage(options satisfies FlushThreadData);
+    const first = await this.answer;
+    if (first.kind === 'failed') throw new BackendError(first.code, first.message);
+    return new FlushThread(this.worker, listener);
+  }
+
+  /** Ends the thread, unless it was given a file. */
+  async discard(): Promise<void> {
+    if (this.isUsed) return;
+    this.isUsed = true;
+    this.worker.postMessage(undefined satisfies FlushThreadData);
+    await this.answer.catch(() => undefined);
   }
 }
 

@@ -1,6 +1,6 @@
 /** The program of the flush thread. It writes one generation after the other. */
 import { setPriority } from 'node:os';
-import { parentPort, workerData } from 'node:worker_threads';
+import { parentPort } from 'node:worker_threads';
 import { assert } from '../platform/assert.js';
 import { type FlushAnswer, type FlushRequest, type FlushThreadData } from './flush-message.js';
 import { asBackendError } from './lmdb-error.js';
@@ -8,7 +8,6 @@ import { LmdbWriter } from './lmdb-writer.js';
 
 assert(parentPort !== null, 'the flush thread is a thread');
 const port = parentPort;
-const data = workerData as FlushThreadData;
 
 // Lowers the priority of flushes, because answering requests is more urgent when all processors are busy. On
 // Linux this applies to the thread alone; elsewhere it would apply to the process, so it is not set there.
@@ -19,8 +18,8 @@ function answer(message: FlushAnswer): void {
   port.postMessage(message);
 }
 
-function fail(error: unknown): void {
-  const { code, message } = asBackendError(error, data.path);
+function fail(error: unknown, path: string): void {
+  const { code, message } = asBackendError(error, path);
   answer({ kind: 'failed', code, message });
 }
 
@@ -37,16 +36,19 @@ function serve(writer: LmdbWriter, request: FlushRequest): void {
   }
 }
 
-try {
-  const writer = new LmdbWriter(data);
-  port.on('message', (request: FlushRequest) => {
-    try {
-      serve(writer, request);
-    } catch (error) {
-      fail(error);
-    }
-  });
-  answer({ kind: 'opened' });
-} catch (error) {
-  fail(error);
-}
+port.once('message', (file: FlushThreadData) => {
+  if (file === undefined) return;
+  try {
+    const writer = new LmdbWriter(file);
+    port.on('message', (request: FlushRequest) => {
+      try {
+        serve(writer, request);
+      } catch (error) {
+        fail(error, file.path);
+      }
+    });
+    answer({ kind: 'opened' });
+  } catch (error) {
+    fail(error, file.path);
+  }
+});

@@ -15,7 +15,7 @@ import {
   type Table,
 } from './backend.js';
 import { type BackendError } from './backend-error.js';
-import { type FlushListener } from './flush-thread.js';
+import { type FlushListener, type UnopenedFlushThread } from './flush-thread.js';
 import { Generation } from './generation.js';
 import { LayeredReader } from './layered-reader.js';
 import { OpenedFile } from './lmdb-opened-file.js';
@@ -36,6 +36,8 @@ export interface LmdbBackendOptions {
   /** Must stay open as long as the backend is. */
   readonly disk: Disk;
   readonly logger: Logger;
+  /** A thread that was started ahead. Default: a new one. */
+  readonly flushThread?: UnopenedFlushThread;
   /** Default 50,000. */
   readonly generationRowsMax?: number;
   /** Default 32 MiB. */
@@ -134,7 +136,7 @@ export class LmdbBackend implements Backend, LmdbOwner {
       onFlushed: (figures, milliseconds) => backend.finishFlush(figures, milliseconds),
       onFlushFailed: (error) => backend.failFlush(error),
     };
-    const file = await OpenedFile.open({ path, mapBytes }, disk, listener);
+    const file = await OpenedFile.open({ path, mapBytes }, disk, listener, options.flushThread);
     let backend: LmdbBackend;
     try {
       backend = new LmdbBackend(options, snapshots, file, listener);

@@ -1,7 +1,7 @@
 import { baseName, type Disk, parentPath } from '../platform/disk.js';
 import { type AppliedMark } from './backend.js';
 import { damagedFile } from './lmdb-error.js';
-import { type FlushListener, FlushThread } from './flush-thread.js';
+import { type FlushListener, type FlushThread, UnopenedFlushThread } from './flush-thread.js';
 import { prepareFile } from './lmdb-header.js';
 import { LmdbReader } from './lmdb-reader.js';
 import { type LmdbOptions } from './lmdb-tables.js';
@@ -19,13 +19,15 @@ export class OpenedFile {
     options: LmdbOptions,
     disk: Pick<Disk, 'open' | 'syncDirectory'>,
     listener: FlushListener,
+    started?: UnopenedFlushThread,
   ): Promise<OpenedFile> {
     const directory = parentPath(options.path);
     await prepareFile(disk, directory, baseName(options.path));
     const reader = LmdbReader.open(options);
     try {
       await disk.syncDirectory(directory);
-      return new OpenedFile(options, reader, await FlushThread.start(options, listener));
+      const thread = started ?? new UnopenedFlushThread();
+      return new OpenedFile(options, reader, await thread.open(options, listener));
     } catch (error) {
       await reader.close();
       throw error;

@@ -1,0 +1,63 @@
+import { serverVersion } from '../engine/requests/version.js';
+import { MetricRegistry } from '../metrics/registry.js';
+import { type Environment } from '../options/environment.js';
+import { type ParsedOptions, type ServerOptions } from '../options/server-options.js';
+import { boundHeapGrowth } from './heap-growth.js';
+import { openLogger, type OpenLogger } from './open-logger.js';
+import { ProcessLifecycle } from './process-lifecycle.js';
+import { productVersion } from './product-version.js';
+import { startServer } from './server.js';
+import { ServiceManager } from './service-manager.js';
+import { type StorageThreads } from './storage-threads.js';
+
+/** The exit code when the member could not start. */
+const exitFailed = 1;
+/**
+ * V8's flags stay as they are for this time. After a flag has changed, V8 refuses the compiled code of Node's
+ * own modules, and a thread takes much longer to start.
+ */
+const threadsStartedMs = 1_000;
+
+/** Makes this process a member: opens its log, starts the server, and ends the process with it. */
+export async function runMember(
+  { options, notices }: ParsedOptions,
+  env: Environment,
+  threads: StorageThreads,
+): Promise<void> {
+  setTimeout(boundHeapGrowth, threadsStartedMs).unref();
+  const registry = new MetricRegistry();
+  const opened = openLoggerOrExit(options, registry);
+  if (opened === undefined) return threads.close();
+  const { logger, sink } = opened;
+  const manager = new ServiceManager(env['NOTIFY_SOCKET'], logger);
+  const lifecycle = new ProcessLifecycle(logger, sink, manager);
+  for (const { level, text } of notices) logger[level](text);
+  logger.info('starting a member', {
+    version: productVersion,
+    'etcd-version': serverVersion,
+    node: process.version,
+    name: options.name,
+    'data-dir': options.dataDir,
+  });
+  try {
+    const server = await startServer(options, { logger, registry, threads });
+    lifecycle.watch(server);
+    void server.ready.then(() => manager.ready()).catch(() => undefined);
+  } catch (error) {
+    lifecycle.fail('the member cannot start', error);
+  }
+}
+
+function openLoggerOrExit(options: ServerOptions, registry: MetricRegistry): OpenLogger | undefined {
+  try {
+    return openLogger(options, registry);
+  } catch (error) {
+    if (!(error instanceof Error) || !('code' in error)) throw error;
+    process.stderr.write(
+      `--log-outputs: ${error.message}. Name files in directories that exist and that this user may write, or leave the ` +
+        'flag out: the log then goes to stderr.\n',
+    );
+    process.exitCode = exitFailed;
+    return undefined;
+  }
+}
