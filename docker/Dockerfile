@@ -2,7 +2,7 @@
 FROM node:20-bookworm-slim AS build
 WORKDIR /opt/conclave
 COPY . .
-RUN npm ci --no-audit --no-fund && npx tsc -b apps/server && npm prune --omit=dev
+RUN npm ci --no-audit --no-fund && npx tsc -b apps/server && node scripts/bundle-member.mjs && npm prune --omit=dev
 
 FROM node:20-bookworm-slim
 WORKDIR /opt/conclave

@@ -31,6 +31,7 @@ if (!existsSync(marker) || readFileSync(marker, 'utf8') !== lockHash) {
 // Nothing is printed meanwhile, and the first time it takes half a minute.
 if (!existsSync('apps/server/dist')) console.log('Building …');
 run(process.execPath, ['node_modules/typescript/bin/tsc', '-b']);
+await import('./bundle-member.mjs');
 
 // The console is built when what it is made of has changed.
 const consoleSources = ['apps/console', 'libs/center-api', 'libs/config-model'].flatMap((folder) =>

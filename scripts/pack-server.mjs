@@ -7,6 +7,7 @@ import { basename, join } from 'node:path';
 import { bundle } from './pack-bundle.mjs';
 import { packDeclarations } from './pack-declarations.mjs';
 import { thirdPartyNotices } from './pack-notices.mjs';
+import { processModules, threadModules } from './started-modules.mjs';
 
 const source = 'apps/server';
 const executable = 'bin/conclave';
@@ -14,7 +15,9 @@ const embedded = `${source}/src/embed.ts`;
 /** How the executable names the modules that it loads here. */
 const builtModule = /'(?:\.\.\/)+apps\/(server|cli)\/dist\/([\w./-]+)\.js'/g;
 /** How it names packages. */
-const importedPackage = /from '([a-z][\w-]*)'/g;
+const importedPackage = /import\('([a-z][\w-]*)'\)/g;
+/** How it prefers the bundle of a checkout. The package is a bundle itself. */
+const checkoutBundle = /^import \{ currentBundle \}.*\n|currentBundle\(\) \?\? /gm;
 
 /** Stages the package in the folder. */
 export async function stageServer(folder) {
@@ -23,8 +26,9 @@ export async function stageServer(folder) {
   const program = readFileSync(executable, 'utf8');
   const modules = [...program.matchAll(builtModule)].map(([, app, path]) => `apps/${app}/src/${path}.ts`);
   const packages = [...program.matchAll(importedPackage)].map(([, name]) => [name, name]);
+  const started = [...threadModules(), ...processModules()].map((path) => `${source}/src/${path}.ts`);
   const dir = join(folder, 'dist');
-  const input = { ...flat([embedded, ...modules, ...startedModules()]), ...Object.fromEntries(packages) };
+  const input = { ...flat([embedded, ...modules, ...started]), ...Object.fromEntries(packages) };
   const options = {
     external: [/^node:/],
     plugins: [absentPackages, lmdbLibrary, swaggerPages],
@@ -50,8 +54,9 @@ export async function stageServer(folder) {
   copyConsole(join(dir, 'console'), join(folder, '..', `conclave-client-${manifest.version}.tgz`));
   writeFileSync(join(folder, 'package.json'), `${JSON.stringify(publishedManifest(manifest), null, 2)}\n`);
   const moved = program
+    .replace(checkoutBundle, '')
     .replace(builtModule, (_, app, path) => `'../dist/${fileOf(`apps/${app}/src/${path}.ts`)}.js'`)
-    .replace(importedPackage, (_, name) => `from '../dist/${name}.js'`);
+    .replace(importedPackage, (_, name) => `import('../dist/${name}.js')`);
   writeFileSync(join(folder, executable), moved, { mode: 0o755 });
   cpSync('LICENSE', join(folder, 'LICENSE'));
   cpSync(join(source, 'README.md'), join(folder, 'README.md'));
@@ -71,18 +76,6 @@ function flat(modules) {
 }
 
 const fileOf = (path) => (path.startsWith(source) ? '' : `${path.split('/')[1]}-`) + basename(path, '.ts');
-
-/** The files that run as threads and processes of their own, as the sources name them. */
-function startedModules() {
-  const paths = readdirSync(join(source, 'src'), { recursive: true }).filter(
-    (path) => path.endsWith('.ts') && !/\.(?:spec|fixture|contract)\.ts$/.test(path),
-  );
-  const started = /(?:workerUrl\(import\.meta\.url, |new URL\()'\.\/([\w-]+)\.js'/g;
-  return paths.flatMap((path) => {
-    const text = readFileSync(join(source, 'src', path), 'utf8');
-    return [...text.matchAll(started)].map(([, name]) => join(source, 'src', path, '..', `${name}.ts`));
-  });
-}
 
 /**
  * Nest looks for these and goes on without them. They are absent here for certain: in an application that has them they may be of
