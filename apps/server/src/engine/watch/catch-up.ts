@@ -65,7 +65,8 @@ export class CatchUp {
     const done = reader.read(store, this.index, end, rows, passBytes);
     delivery.send(done, hub.headerAt(store.currentRevision));
     this.letGo();
-    if (done >= end || reader.isAtBoundary) this.disband(done);
+    const isDeserted = this.cohort.every(({ group }) => group === undefined);
+    if (done >= end || reader.isAtBoundary || isDeserted) this.disband(done);
   }
 
   /** The store was reloaded from a snapshot. A pass that has begun continues on the new state. */
