@@ -1,7 +1,8 @@
 import { type IncomingMessage, type ServerResponse } from 'node:http';
 import { GrpcStatus } from '@conclave/protocol';
 import { type MethodTable, type StreamMethod } from '../engine/requests/method.js';
-import { type GatewayLimits } from './body-reader.js';
+import { type BodyReading, type GatewayLimits } from './body-reader.js';
+import { ConversionThread } from './conversion-thread.js';
 import { gatewayRoutes } from './gateway-routes.js';
 import { sendFailure } from './http-error.js';
 import { createMethodCodecs, type MethodCodec } from './message-codec.js';
@@ -23,11 +24,14 @@ const webSocketRefusal = {
 export class Gateway {
   private readonly targets = new Map<string, Target>();
   private readonly streams = new Set<StreamExchange>();
+  private readonly conversions = new ConversionThread();
+  private readonly limits: GatewayLimits & BodyReading;
 
   constructor(
     private readonly methods: MethodTable,
-    private readonly limits: GatewayLimits,
+    limits: GatewayLimits,
   ) {
+    this.limits = { ...limits, conversions: this.conversions };
     const codecs = createMethodCodecs();
     for (const { path, method } of gatewayRoutes) {
       const codec = codecs.get(method);
@@ -83,5 +87,6 @@ export class Gateway {
   /** Ends all open streams. Each gets a last line with the reason. */
   stop(): void {
     for (const stream of [...this.streams]) stream.stop();
+    this.conversions.end();
   }
 }

@@ -2,6 +2,9 @@ import { Buffer } from 'node:buffer';
 import { type DescField, type DescMessage, ScalarType } from '@bufbuild/protobuf';
 import { assert } from '../engine/platform/assert.js';
 
+/** Longer messages are written in slices, so that formatting them does not block the event loop. */
+export const slicedFromBytes = 32_768;
+
 /**
  * Converts encoded protobuf messages to JSON directly from their bytes, without message objects in between.
  * The output is protobuf's canonical JSON with the declared field names. For a RangeResponse of 20,000 keys
@@ -24,16 +27,11 @@ export class JsonWriter {
   }
 
   /**
-   * Returns the same text in pieces, one per field or element of the outermost message, so that a large one
-   * can be written in slices.
+   * Returns the same text in pieces, one per field or element, so that it can be written in slices. A long
+   * message inside is divided in the same way.
    */
-  *pieces(bytes: Uint8Array): Generator<string, void> {
-    const buffer = asBuffer(bytes);
-    const reader = new WireReader(buffer, 0, buffer.length);
-    const cursor = new FieldCursor();
-    yield '{';
-    while (!reader.isAtEnd) yield writeField(this.plan, reader, cursor);
-    yield `${cursor.close()}}`;
+  pieces(bytes: Uint8Array): Generator<string, void> {
+    return messagePieces(this.plan, new WireReader(asBuffer(bytes), 0, bytes.length));
   }
 }
 
@@ -129,6 +127,26 @@ function writeMessage(plan: MessagePlan, buffer: Buffer, start: number, end: num
   let text = '{';
   while (!reader.isAtEnd) text += writeField(plan, reader, cursor);
   return `${text}${cursor.close()}}`;
+}
+
+function* messagePieces(plan: MessagePlan, reader: WireReader): Generator<string, void> {
+  const cursor = new FieldCursor();
+  yield '{';
+  while (!reader.isAtEnd) {
+    const start = reader.at;
+    const number = reader.smallVarint() >>> 3;
+    const field = plan[number];
+    const end = field?.value.kind === 'message' ? reader.delimitedEnd() : start;
+    if (field?.value.kind === 'message' && end - start >= slicedFromBytes) {
+      yield cursor.open(number, field);
+      yield* messagePieces(field.value.plan, new WireReader(reader.buffer, reader.at, end));
+      reader.at = end;
+    } else {
+      reader.at = start;
+      yield writeField(plan, reader, cursor);
+    }
+  }
+  yield `${cursor.close()}}`;
 }
 
 /** Writes the field at the reader's position. Unknown fields and default values are skipped. */

@@ -197,6 +197,20 @@ describe('JsonWriter', () => {
     );
   });
 
+  it('divides a long range inside nested transactions into short pieces', () => {
+    const kvs = Array.from({ length: 1_000 }, () => ({ key: Buffer.alloc(100) }));
+    const range = { response: { $case: 'response_range', value: { kvs, count: 1_000n } } } as const;
+    const inner = etcdserverpb.TxnResponse.fromPartial({ responses: [range, range] });
+    const outer = etcdserverpb.TxnResponse.fromPartial({
+      succeeded: true,
+      responses: [{ response: { $case: 'response_txn', value: inner } }, range],
+    });
+    const encoded = etcdserverpb.TxnResponse.encode(outer).finish();
+    const pieces = [...codec('/etcdserverpb.KV/Txn').responses.pieces(encoded)];
+    expect(JSON.parse(pieces.join(''))).toEqual(reference('etcdserverpb.TxnResponse', encoded));
+    expect(Math.max(...pieces.map(({ length }) => length))).toBeLessThan(200);
+  });
+
   it('agrees with the reference conversion on texts, small numbers, nested messages and enums', () => {
     const status = etcdserverpb.StatusResponse.encode(
       etcdserverpb.StatusResponse.fromPartial({

@@ -21,6 +21,8 @@ import { JsonWriter } from './json-writer.js';
  * etcd's options.
  */
 export interface MethodCodec {
+  /** The gRPC path of the method. */
+  readonly path: string;
   readonly kind: DescMethod['methodKind'];
   /**
    * Converts JSON into an encoded request. Field names may be as declared or in lowerCamelCase; unknown ones
@@ -44,7 +46,8 @@ export function createMethodCodecs(): ReadonlyMap<string, MethodCodec> {
   for (const type of registry) {
     if (type.kind !== 'service') continue;
     for (const method of type.methods) {
-      codecs.set(`/${type.typeName}/${method.name}`, new DescriptorCodec(method, registry));
+      const path = `/${type.typeName}/${method.name}`;
+      codecs.set(path, new DescriptorCodec(path, method, registry));
     }
   }
   return codecs;
@@ -56,6 +59,7 @@ class DescriptorCodec implements MethodCodec {
   readonly responses: JsonWriter;
 
   constructor(
+    readonly path: string,
     method: DescMethod,
     private readonly registry: Registry,
   ) {

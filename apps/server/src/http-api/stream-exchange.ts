@@ -1,10 +1,11 @@
 import { type IncomingMessage, type ServerResponse } from 'node:http';
 import { GrpcStatus, ProtocolError } from '@conclave/protocol';
 import { type RequestStream, type ResponseStream, type StreamMethod } from '../engine/requests/method.js';
-import { type BodyHandler, BodyReader, type GatewayLimits } from './body-reader.js';
+import { type BodyHandler, BodyReader, type BodyReading } from './body-reader.js';
 import { failureLine, type HttpFailure, httpStatusOf } from './http-error.js';
 import { type MethodCodec } from './message-codec.js';
 import { contextOf, timeoutOf } from './request-context.js';
+import { ResultLines } from './result-lines.js';
 
 const empty = new Uint8Array(0);
 const headers = { 'content-type': 'application/json', 'x-content-type-options': 'nosniff' } as const;
@@ -20,6 +21,7 @@ const headers = { 'content-type': 'application/json', 'x-content-type-options': 
 export class StreamExchange implements BodyHandler, ResponseStream {
   onDrain: (() => void) | undefined;
   private readonly body: BodyReader;
+  private readonly lines: ResultLines;
   private readonly stream: RequestStream;
   private timer: NodeJS.Timeout | undefined;
   private isOver = false;
@@ -30,12 +32,12 @@ export class StreamExchange implements BodyHandler, ResponseStream {
     private readonly response: ServerResponse,
     method: StreamMethod,
     private readonly codec: MethodCodec,
-    limits: GatewayLimits,
+    reading: BodyReading,
     private readonly onOver: (exchange: StreamExchange) => void,
   ) {
-    this.body = new BodyReader(request, codec, limits, this);
+    this.body = new BodyReader(request, codec, reading, this);
+    this.lines = new ResultLines(response, codec.responses, () => this.drained());
     this.stream = method.open(contextOf(request), this);
-    response.on('drain', () => this.onDrain?.());
     response.on('close', () => this.disconnected());
     const timeoutMs = timeoutOf(request);
     if (timeoutMs !== undefined) this.startTimer(timeoutMs);
@@ -44,7 +46,7 @@ export class StreamExchange implements BodyHandler, ResponseStream {
   send(message: Uint8Array): boolean {
     if (this.isOver) return true;
     if (!this.response.headersSent) this.response.writeHead(200, headers);
-    return this.response.write(`{"result":${this.codec.responses.write(message)}}\n`);
+    return this.lines.send(message);
   }
 
   end(error?: ProtocolError): void {
@@ -54,7 +56,7 @@ export class StreamExchange implements BodyHandler, ResponseStream {
       return;
     }
     if (!this.response.headersSent) this.response.writeHead(200, headers);
-    this.response.end();
+    this.lines.end();
   }
 
   message(request: Uint8Array): void {
@@ -92,13 +94,17 @@ export class StreamExchange implements BodyHandler, ResponseStream {
 
   private sendFailure(failure: HttpFailure): void {
     if (!this.response.headersSent) this.response.writeHead(httpStatusOf(failure), headers);
-    this.response.end(failureLine(failure));
+    this.lines.end(failureLine(failure));
   }
 
   private startTimer(timeoutMs: number): void {
     const failure = { code: GrpcStatus.DeadlineExceeded, message: 'context deadline exceeded' };
     this.timer = setTimeout(() => this.failed(failure), timeoutMs);
     this.timer.unref();
+  }
+
+  private drained(): void {
+    if (!this.isOver) this.onDrain?.();
   }
 
   private disconnected(): void {

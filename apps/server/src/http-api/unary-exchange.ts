@@ -2,16 +2,15 @@ import { Buffer } from 'node:buffer';
 import { type IncomingMessage, type ServerResponse } from 'node:http';
 import { GrpcStatus, type ProtocolError } from '@conclave/protocol';
 import { type RequestCaller, type UnaryMethod } from '../engine/requests/method.js';
-import { type BodyHandler, BodyReader, type GatewayLimits } from './body-reader.js';
+import { type BodyHandler, BodyReader, type BodyReading, type GatewayLimits } from './body-reader.js';
 import { type HttpFailure, sendFailure } from './http-error.js';
+import { slicedFromBytes } from './json-writer.js';
 import { type MethodCodec } from './message-codec.js';
 import { contextOf, timeoutOf } from './request-context.js';
 import { keepUntilRead } from './kept-answer.js';
 import { sendInSlices } from './sliced-response.js';
 
 const empty = new Uint8Array(0);
-/** Longer answers are written in slices, so that formatting them does not block the event loop. */
-const slicedFromBytes = 32_768;
 
 /**
  * One HTTP request to a unary method. The body has at most one JSON object, and the answer has one.
@@ -31,7 +30,7 @@ export class UnaryExchange implements BodyHandler {
     private readonly response: ServerResponse,
     private readonly method: UnaryMethod,
     private readonly codec: MethodCodec,
-    private readonly limits: GatewayLimits,
+    private readonly limits: GatewayLimits & BodyReading,
   ) {
     this.context = contextOf(request);
     this.timeoutMs = timeoutOf(request);
@@ -101,6 +100,7 @@ export class UnaryExchange implements BodyHandler {
   }
 
   private disconnected(): void {
+    this.body.stop();
     if (this.finish()) this.cancel();
   }
 
