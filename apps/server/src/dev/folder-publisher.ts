@@ -1,4 +1,4 @@
-import { compare, type ConclaveClient, op } from '@conclave/client';
+import { compare, type ConclaveClient, op, type Revision } from '@conclave/client';
 import {
   type Actor,
   currentKey,
@@ -47,6 +47,8 @@ const by: Actor = { kind: 'program', name: 'conclave dev', verified: true };
  */
 export class FolderPublisher {
   private readonly publisher: Publisher;
+  /** The namespaces without a file that other clients have released, with the revisions of their rows. */
+  private readonly foreign = new Map<string, Revision>();
 
   constructor(
     private readonly client: ConclaveClient,
@@ -59,7 +61,15 @@ export class FolderPublisher {
   /** @throws ConclaveError when the store cannot be read or written. The next call continues. */
   async publish(scan: FolderScan, inForce: readonly ReleaseInForce[]): Promise<readonly FolderChange[]> {
     const changes: FolderChange[] = [];
-    for (const documents of byEnvironment(scan.documents)) {
+    const rows = new Map(inForce.map(({ id, current }) => [nameOf(id), current]));
+    const due: FolderDocument[] = [];
+    for (const document of scan.documents) {
+      const name = nameOf(document.id);
+      const current = rows.get(name);
+      if (this.agreement.stepOf(name, document, current) === 'release') due.push(document);
+      else changes.push(this.settled(document, current, undefined));
+    }
+    for (const documents of byEnvironment(due)) {
       for (let at = 0; at < documents.length; at += documentsPerRelease) {
         changes.push(...(await this.release(documents.slice(at, at + documentsPerRelease))));
       }
@@ -114,7 +124,8 @@ export class FolderPublisher {
     for (const { id, current, revision } of inForce) {
       if (present.has(nameOf(id))) continue;
       const { release } = current;
-      if (!this.agreement.hadFile(nameOf(id), release) && !(await this.isOwn(id, release))) continue;
+      if (!this.agreement.hadFile(nameOf(id), release) && !(await this.isOwn(id, release, revision)))
+        continue;
       const { succeeded } = await this.client.kv
         .txn()
         .if(compare.modRevision(currentKey(id)).equals(revision))
@@ -125,8 +136,11 @@ export class FolderPublisher {
     return withdrawn;
   }
 
-  private async isOwn(id: NamespaceId, release: bigint): Promise<boolean> {
-    return (await readRelease(this.client, id, release))?.author === by.name;
+  private async isOwn(id: NamespaceId, release: bigint, revision: Revision): Promise<boolean> {
+    if (this.foreign.get(nameOf(id)) === revision) return false;
+    const isOwn = (await readRelease(this.client, id, release))?.author === by.name;
+    if (!isOwn) this.foreign.set(nameOf(id), revision);
+    return isOwn;
   }
 }
 

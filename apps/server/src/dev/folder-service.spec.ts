@@ -257,6 +257,30 @@ describe('a served folder', () => {
     expect(new Set(entries.map(({ modRevision }) => modRevision)).size).toBe(2);
   });
 
+  it('sends one short request while nothing changes, however many namespaces there are', async () => {
+    const foreign = { id: billing, format: 'yaml', content: 'a: 1', extends: [], seenCurrent: 0n } as const;
+    const by = { kind: 'program', name: 'other', verified: true } as const;
+    await new Publisher(client, { wall: () => 0 }).release({ documents: [foreign], by, comment: '' });
+    for (let i = 0; i < 30; i += 1) save(`shop/n${i}.yaml`, 'a: 1');
+    await look(true);
+    await look();
+    const [range, get, txn] = (['range', 'get', 'txn'] as const).map((name) => vi.spyOn(client.kv, name));
+    await look();
+    expect(range.mock.calls).toEqual([['/conclave/config/']]);
+    await client.kv.put('/other', '1');
+    await look();
+    expect([range, get, txn].map(({ mock }) => mock.calls.length)).toEqual([3, 0, 0]);
+  });
+
+  it('releases files that are saved together in one release, however far apart their names are', async () => {
+    for (let i = 10; i < 40; i += 1) save(`shop/n${i}.yaml`, 'a: 1');
+    await look(true);
+    for (const i of [10, 39]) save(`shop/n${i}.yaml`, 'a: 22');
+    expect(await look()).toHaveLength(2);
+    const { entries } = await client.kv.range('/conclave/config/', { prefix: true });
+    expect(entries[0].modRevision).toBe(entries.at(-1)?.modRevision);
+  });
+
   it('reports once that the store or the folder cannot be reached, and continues afterwards', async () => {
     save('shop/billing.yaml', 'a: 1');
     await look(true);

@@ -5,7 +5,7 @@ import { FolderAgreement } from './folder-agreement.js';
 import { FolderPublisher } from './folder-publisher.js';
 import { type FolderMistake, type FolderScan, FolderScanner, nameOf } from './folder-scan.js';
 import { FolderUpdate } from './folder-update.js';
-import { type ReleaseInForce, releasesInForce } from './releases-in-force.js';
+import { type ReleaseInForce, ReleasesInForce } from './releases-in-force.js';
 
 export interface FolderServiceOptions {
   readonly folder: string;
@@ -24,16 +24,18 @@ export interface FolderServiceOptions {
 export class FolderService {
   private readonly scanner: FolderScanner;
   private readonly publisher: FolderPublisher;
+  private readonly inForce: ReleasesInForce;
   private readonly update: FolderUpdate;
   private readonly releases = new Map<string, bigint>();
   private told = new Map<string, string>();
   private trouble: string | undefined;
 
   constructor(
-    private readonly client: ConclaveClient,
+    client: ConclaveClient,
     private readonly options: FolderServiceOptions,
   ) {
     this.scanner = new FolderScanner(options.folder, options.env);
+    this.inForce = new ReleasesInForce(client);
     const agreement = new FolderAgreement();
     this.publisher = new FolderPublisher(client, agreement, options.wall);
     this.update = new FolderUpdate(client, options.folder, agreement);
@@ -46,7 +48,7 @@ export class FolderService {
   async look(isFirst = false): Promise<void> {
     try {
       const scan = await this.scanner.scan();
-      const inForce = await releasesInForce(this.client);
+      const inForce = await this.inForce.read();
       const foreign = await this.update.take(scan, inForce);
       for (const release of foreign) this.options.print(foreignLine(release));
       await this.publish(foreign.length === 0 ? scan : await this.scanner.scan(), inForce, isFirst);

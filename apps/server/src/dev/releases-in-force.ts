@@ -11,12 +11,23 @@ export interface ReleaseInForce {
   readonly revision: Revision;
 }
 
-export async function releasesInForce({
-  kv,
-}: Pick<ConclaveClient, 'kv'>): Promise<readonly ReleaseInForce[]> {
-  const { entries } = await kv.range(configRoot, { prefix: true });
-  return entries.flatMap(({ key, text, modRevision: revision }) => {
-    const parsed = parseKey(key);
-    return parsed?.kind === 'current' ? [{ id: parsed.id, current: decodeCurrent(text), revision }] : [];
-  });
+/** Reads the releases in force. Their documents are read again only after the store has changed. */
+export class ReleasesInForce {
+  private releases: readonly ReleaseInForce[] = [];
+  private readAt: Revision | undefined;
+
+  constructor(private readonly client: Pick<ConclaveClient, 'kv'>) {}
+
+  async read(): Promise<readonly ReleaseInForce[]> {
+    const { kv } = this.client;
+    // No row has this key, so the answer is only the revision of the store.
+    if ((await kv.range(configRoot)).revision === this.readAt) return this.releases;
+    const { entries, revision: readAt } = await kv.range(configRoot, { prefix: true });
+    this.releases = entries.flatMap(({ key, text, modRevision: revision }) => {
+      const parsed = parseKey(key);
+      return parsed?.kind === 'current' ? [{ id: parsed.id, current: decodeCurrent(text), revision }] : [];
+    });
+    this.readAt = readAt;
+    return this.releases;
+  }
 }
