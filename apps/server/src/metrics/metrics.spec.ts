@@ -1,6 +1,6 @@
 import { GrpcServer, type MethodStats, type ServerStats } from '@conclave/grpc';
 import { GrpcStatus } from '@conclave/protocol';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { AssertionError } from '../engine/platform/assert.js';
 import { registerAccessMetrics } from './access-metrics.js';
 import { Exposition } from './exposition.js';
@@ -192,27 +192,27 @@ describe('registerAccessMetrics', () => {
 });
 
 describe('process metrics', () => {
-  it('reports memory, CPU and a late event loop', async () => {
+  it('reports memory and CPU', async () => {
     const registry = new MetricRegistry();
     registerProcessMetrics(registry, 1_700_000_000);
-    const stop = registerEventLoopDelay(registry);
-    const exposition = new Exposition(registry);
-    await new Promise((resolve) => setTimeout(resolve, 30));
-    const block = async (): Promise<void> => {
-      const until = performance.now() + 120;
-      while (performance.now() < until);
-      await new Promise((resolve) => setTimeout(resolve, 30));
-    };
-    await block();
-    const text = await exposition.render();
-    // A block right after a scrape counts, too.
-    await block();
-    const next = await exposition.render();
-    stop();
-    expect(valueOf(next, 'conclave_event_loop_delay_max_seconds')).toBeGreaterThan(0.08);
+    const text = await new Exposition(registry).render();
     expect(valueOf(text, 'process_start_time_seconds')).toBe(1_700_000_000);
     expect(valueOf(text, 'process_resident_memory_bytes')).toBeGreaterThan(1e6);
     expect(valueOf(text, 'process_cpu_seconds_total')).toBeGreaterThan(0);
-    expect(valueOf(text, 'conclave_event_loop_delay_max_seconds')).toBeGreaterThan(0.08);
+  });
+
+  it('reports each block of the event loop once, also one right after a scrape', async () => {
+    vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const registry = new MetricRegistry();
+    let now = 0;
+    onTestFinished(registerEventLoopDelay(registry, { now: () => now }));
+    const exposition = new Exposition(registry);
+    for (const blockMs of [120, 223, 0]) {
+      now += 10 + blockMs;
+      vi.advanceTimersByTime(10);
+      const text = await exposition.render();
+      expect(valueOf(text, 'conclave_event_loop_delay_max_seconds')).toBeCloseTo(blockMs / 1_000, 3);
+    }
   });
 });

@@ -1,5 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
-import { createHistogram, performance } from 'node:perf_hooks';
+import { createHistogram } from 'node:perf_hooks';
+import { type Clock } from '../engine/platform/clock.js';
 import { type MetricRegistry } from './registry.js';
 
 const nanosecondsPerSecond = 1e9;
@@ -69,12 +70,12 @@ function virtualMemoryBytes(): number {
  *
  * @returns a function that stops measuring.
  */
-export function registerEventLoopDelay(registry: MetricRegistry): () => void {
+export function registerEventLoopDelay(registry: MetricRegistry, clock: Pick<Clock, 'now'>): () => void {
   const delays = createHistogram();
-  let last = performance.now();
+  let last = clock.now();
   // Node's own monitor begins anew after a reset, and so misses a block that follows a scrape.
   const timer = setInterval(() => {
-    const now = performance.now();
+    const now = clock.now();
     delays.record(Math.max(1, Math.round((now - last - intervalMs) * 1e6)));
     last = now;
   }, intervalMs).unref();

@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs';
 import { type ServerOptions } from '../options/server-options.js';
-import { memberDirectory } from './engine-settings.js';
+import { memberDirectory } from './member-directory.js';
 
 const groupAndOthers = 0o077;
 const writing = 0o022;

@@ -1,6 +1,6 @@
 import { userInfo } from 'node:os';
 import { type ServerOptions } from '../options/server-options.js';
-import { memberDirectory } from './engine-settings.js';
+import { memberDirectory } from './member-directory.js';
 
 /** A directory of the member cannot be used. The message names the flag for it, and a remedy. */
 export class DirectoryError extends Error {

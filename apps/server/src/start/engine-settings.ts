@@ -1,17 +1,12 @@
-import { join } from 'node:path';
 import { type EngineOptions } from '../engine/engine-options.js';
 import { type AutoCompactionOptions } from '../engine/replica/auto-compaction.js';
 import { minLeaseTtlSeconds } from '../engine/lease/lessor.js';
 import { type AutoCompactionSetting } from '../options/auto-compaction.js';
 import { type ServerOptions } from '../options/server-options.js';
+import { memberDirectory } from './member-directory.js';
 import { type StartingMembership } from './membership.js';
 
 const walSegmentBytes = 64 * 1024 * 1024;
-
-/** The folder for the state of a member within the data directory, as in etcd. */
-export function memberDirectory(dataDir: string): string {
-  return join(dataDir, 'member');
-}
 
 /** Converts the options for the engine. @param clientUrls the URLs that are published to clients. */
 export function engineOptionsOf(

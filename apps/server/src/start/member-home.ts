@@ -20,7 +20,7 @@ export interface MemberHome {
 export interface HomeDependencies {
   readonly logger: Logger;
   readonly registry: Meter;
-  readonly threads: StorageThreads | undefined;
+  readonly threads?: StorageThreads | undefined;
   /** Gives the TLS options for a connection to another member. */
   readonly peerTls: () => ClientTlsOptions;
 }

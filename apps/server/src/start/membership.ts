@@ -7,7 +7,7 @@ import { deriveFoundingIdentity, type FoundingIdentity } from '../options/identi
 import { type ServerOptions } from '../options/server-options.js';
 import { askMembers, type ClusterView } from '../peer/member-list.js';
 import { defaultLimits } from '../peer/peer-dependencies.js';
-import { memberDirectory } from './engine-settings.js';
+import { memberDirectory } from './member-directory.js';
 import { IdentityFileError, readIdentity, type StoredIdentity, writeIdentity } from './identity-file.js';
 import { joinCluster, MembershipError } from './join-cluster.js';
 

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { type OptionsDisk } from '../options/server-options.js';
-import { memberDirectory } from './engine-settings.js';
+import { memberDirectory } from './member-directory.js';
 
 /** Access to the real disk for reading the options. */
 export const optionsDisk: OptionsDisk = {

@@ -34,9 +34,10 @@ import { ensureOwnCertificate } from '../certificates/own-certificate.js';
 import { AdministratorLinkFile, administratorLinkOf } from './administrator-link.js';
 import { ClientPorts } from './client-ports.js';
 import { connectionLimits } from './connection-limits.js';
-import { engineOptionsOf, memberDirectory } from './engine-settings.js';
+import { engineOptionsOf } from './engine-settings.js';
 import { explainDirectoryError } from './directory-error.js';
 import { loadHttpApplication, type LoadedApplication } from './http-loading.js';
+import { memberDirectory } from './member-directory.js';
 import { type MemberHome, openDiskHome, type OpenHome } from './member-home.js';
 import { type NodePlatform } from './node-platform.js';
 import { listMembers, viewMembers } from './own-members.js';
@@ -326,7 +327,7 @@ class RunningServer implements Server {
     });
     registerAccessMetrics(registry, { ...state, hasOpenPeerPort: openPeerUrls(this.options).length > 0 });
     registerProcessMetrics(registry, (this.platform.clock.wall() - this.platform.clock.now()) / 1_000);
-    return registerEventLoopDelay(registry);
+    return registerEventLoopDelay(registry, this.platform.clock);
   }
 
   /** Logs the lines that supervisors and scripts wait for, in etcd's words and order. */

@@ -12,12 +12,14 @@ interface Place {
   remove(): void;
 }
 
+function onMachine(disk: NodeDisk): Place {
+  const root = mkdtempSync(join(tmpdir(), 'disk-contract-'));
+  return { disk, directory: `${root}/a/b`, remove: () => rmSync(root, { recursive: true }) };
+}
+
 const places: Record<string, () => Place> = {
-  'the disk of the machine': () => {
-    const root = mkdtempSync(join(tmpdir(), 'disk-contract-'));
-    const remove = (): void => rmSync(root, { recursive: true });
-    return { disk: new NodeDisk(), directory: `${root}/a/b`, remove };
-  },
+  'the disk of the machine': () => onMachine(new NodeDisk()),
+  'the disk whose threads were started ahead': () => onMachine(NodeDisk.withStartedThreads()),
   'the simulated disk': () => {
     const random = { below: () => 0, uint64: () => 0n };
     const disk = new SimulatedDisk({ schedule: (_effect, callback) => queueMicrotask(callback), random });
