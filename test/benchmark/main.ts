@@ -20,6 +20,7 @@ import {
 import { compareRequests, putLoad } from './requests.js';
 import { type Comparison } from './rounds.js';
 import { measureCrowd, measureSdk, type SdkFigures } from './sdk/sdk.js';
+import { measureStart } from './start.js';
 import { Target, type TargetName } from './target.js';
 import { measureUsers } from './users.js';
 import { compareWatch } from './watch.js';
@@ -29,14 +30,14 @@ const usage = `npm run bench -- [options]
                                cluster-requests, failover, transfer, catch-up; not by default: center, the config
                                center, and crowd, many watches and leases of one client behind nginx;
                                users, requests of a user with 20 permissions; engine, the CPU time of the mix
-                               in the engine alone, and where it goes
+                               in the engine alone, and where it goes; start, the time until a member answers
   --shape=TEXT                 of requests, mix and engine only shapes whose name contains this
   --members=3                  three members get the mix, by default one
   --tls                        the mix goes over TLS
-  --user                       the mix is sent as a user with 20 permissions
+  --user                       the mix and start are sent as a user with 20 permissions
   --rounds=N                   alternating rounds per figure, default 5
   --seconds=N                  length of a round, default 5
-  --keys=N                     keys of the memory part, default 1000000
+  --keys=N                     keys of the parts keys and start, default 1000000
   --kills=N                    kills of a leader, default 50
   --quick                      one short round of everything, to see that it works`;
 
@@ -114,6 +115,11 @@ async function userFigures(effort: ClusterEffort): Promise<void> {
   process.stdout.write(`${limitTable(await measureUsers(effort), 'a user with 20 permissions')}\n\n`);
 }
 
+async function startFigures(keys: number): Promise<void> {
+  const limits = await measureStart({ keys, isQuick: values.quick, asUser: values.user });
+  process.stdout.write(`${limitTable(limits, 'from spawn to the first linearizable read')}\n\n`);
+}
+
 async function engineFigures(): Promise<void> {
   // Built files import the engine by the path of its sources.
   register('../simulator/engine-resolution.js', import.meta.url, { data: {} });
@@ -153,6 +159,7 @@ async function main(): Promise<void> {
   if (parts.includes('center')) await centerFigures(effort);
   if (parts.includes('users')) await userFigures(effort);
   if (parts.includes('engine')) await engineFigures();
+  if (parts.includes('start')) await startFigures(keys);
   const profiles: PutProfile[] = [];
   if (parts.includes('profile')) {
     profiles.push(await profilePuts(putLoad(100, 1, effort)), await profilePuts(putLoad(4, 50, effort)));

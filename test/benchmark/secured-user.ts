@@ -32,6 +32,12 @@ export async function secure(call: Call, folder: string): Promise<string> {
   }
   await auth('UserGrantRole', pb.AuthUserGrantRoleRequest.encode({ user: 'app', role: 'app' }));
   await auth('AuthEnable', pb.AuthEnableRequest.encode({}));
-  const answer = await auth('Authenticate', pb.AuthenticateRequest.encode({ name: 'app', password }));
+  return logIn(call);
+}
+
+/** Returns a new token of the user that `secure` has made. */
+export async function logIn(call: Call): Promise<string> {
+  const request = pb.AuthenticateRequest.encode({ name: 'app', password }).finish();
+  const answer = await call('/etcdserverpb.Auth/Authenticate', request);
   return pb.AuthenticateResponse.decode(answer).token;
 }
