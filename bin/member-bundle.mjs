@@ -8,7 +8,7 @@ const inputs = [...projects.map((project) => `${project}/dist/.tsbuildinfo`), 'p
 
 export const bundleFolder = 'apps/server/dist/bundle';
 /** This file is written last. */
-export const bundleStamp = `${bundleFolder}/package.json`;
+const bundleStamp = `${bundleFolder}/package.json`;
 
 /** The entry of the bundle. Undefined when there is no bundle, or when something was built after it. */
 export function currentBundle(root = repository) {

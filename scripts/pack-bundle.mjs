@@ -23,6 +23,7 @@ export const packageOf = (specifier) =>
  *   `reflect-metadata` adds. Not for what others bundle again: they leave out files whose only effect is to run others.
  * @param options.keepsRequire `require` stays as it is written, for bundlers of applications to follow. Not where packages of CommonJS are
  *   inside, which need one in ES modules.
+ * @param options.layout output options of rolldown that replace the usual ones
  * @returns the packages that are still imported, loaded late ones included, and those whose code is inside
  */
 export async function bundle({
@@ -34,6 +35,7 @@ export async function bundle({
   keepsOrder = false,
   keepsRequire = false,
   dir,
+  layout,
 }) {
   const extension = format === 'esm' ? 'js' : 'cjs';
   const build = await rolldown({
@@ -63,6 +65,7 @@ export async function bundle({
     polyfillRequire: !keepsRequire,
     entryFileNames: `[name].${extension}`,
     chunkFileNames: `[name]-[hash].${extension}`,
+    ...layout,
   });
   await build.close();
   for (const { fileName } of output.filter(({ fileName }) => fileName.endsWith('.map'))) {

@@ -4,6 +4,7 @@
 // tested, for every Node that we name, and no install script runs.
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { latePackages, placedAt, writeMember } from './member-layout.mjs';
 import { bundle } from './pack-bundle.mjs';
 import { packDeclarations } from './pack-declarations.mjs';
 import { thirdPartyNotices } from './pack-notices.mjs';
@@ -16,29 +17,19 @@ const embedded = `${source}/src/embed.ts`;
 const builtModule = /'(?:\.\.\/)+apps\/(server|cli)\/dist\/([\w./-]+)\.js'/g;
 /** How it names packages. */
 const importedPackage = /import\('([a-z][\w-]*)'\)/g;
-/** How it prefers the bundle of a checkout. The package is a bundle itself. */
-const checkoutBundle = /^import \{ currentBundle \}.*\n|currentBundle\(\) \?\? /gm;
+/** How it finds the member in a checkout. */
+const checkoutImport = /^import \{ currentBundle \}.*\n/m;
+const checkoutMember = "currentBundle() ?? new URL('../apps/server/dist/main.js'";
 
 /** Stages the package in the folder. */
 export async function stageServer(folder) {
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(join(folder, 'bin'), { recursive: true });
-  const program = readFileSync(executable, 'utf8');
-  const modules = [...program.matchAll(builtModule)].map(([, app, path]) => `apps/${app}/src/${path}.ts`);
-  const packages = [...program.matchAll(importedPackage)].map(([, name]) => [name, name]);
-  const started = [...threadModules(), ...processModules()].map((path) => `${source}/src/${path}.ts`);
+  const program = readFileSync(executable, 'utf8')
+    .replace(checkoutMember, "new URL('../dist/member/main.mjs'")
+    .replace(checkoutImport, '');
   const dir = join(folder, 'dist');
-  const input = { ...flat([embedded, ...modules, ...started]), ...Object.fromEntries(packages) };
-  const options = {
-    external: [/^node:/],
-    plugins: [absentPackages, lmdbLibrary, swaggerPages],
-    dir,
-    keepsOrder: true,
-  };
-  const bundles = [
-    await bundle({ ...options, input, format: 'esm' }),
-    await bundle({ ...options, input: flat([embedded]), format: 'cjs' }),
-  ];
+  const bundles = [...(await bundleCommands(program, dir)), ...(await bundleMember(join(dir, 'member')))];
   const declared = packDeclarations({
     root: join(source, 'dist'),
     entries: ['embed.d.ts'],
@@ -54,7 +45,6 @@ export async function stageServer(folder) {
   copyConsole(join(dir, 'console'), join(folder, '..', `conclave-client-${manifest.version}.tgz`));
   writeFileSync(join(folder, 'package.json'), `${JSON.stringify(publishedManifest(manifest), null, 2)}\n`);
   const moved = program
-    .replace(checkoutBundle, '')
     .replace(builtModule, (_, app, path) => `'../dist/${fileOf(`apps/${app}/src/${path}.ts`)}.js'`)
     .replace(importedPackage, (_, name) => `import('../dist/${name}.js')`);
   writeFileSync(join(folder, executable), moved, { mode: 0o755 });
@@ -63,6 +53,57 @@ export async function stageServer(folder) {
   const inside = bundles.flatMap((each) => each.inside);
   writeFileSync(join(folder, 'THIRD-PARTY-NOTICES.md'), thirdPartyNotices(inside));
 }
+
+/** Bundles the embedded member, all commands but `server`, and the packages that a member loads late. */
+async function bundleCommands(program, dir) {
+  const modules = [...program.matchAll(builtModule)].map(([, app, path]) => `apps/${app}/src/${path}.ts`);
+  const named = [...program.matchAll(importedPackage)].map(([, name]) => name);
+  const packages = [...named, ...latePackages].map((name) => [entryOf(name), name]);
+  const started = [...threadModules(), ...processModules()].map(sourceOf);
+  const input = { ...flat([embedded, ...modules, ...started]), ...Object.fromEntries(packages) };
+  const options = {
+    external: [/^node:/],
+    plugins: [absentPackages, lmdbLibrary, swaggerPages, yamlParser('.')],
+    dir,
+    keepsOrder: true,
+  };
+  const yaml = { input: { yaml: 'yaml' }, dir, format: 'cjs' };
+  return [
+    await bundle({ ...options, input, format: 'esm' }),
+    await bundle({ ...options, input: flat([embedded]), format: 'cjs' }),
+    await bundle(yaml),
+  ];
+}
+
+/** `conclave server` has a bundle of its own. Files that other commands use too would delay its start by 100 ms. */
+function bundleMember(dir) {
+  const paths = Object.fromEntries(latePackages.map((name) => [name, `../${entryOf(name)}.js`]));
+  const plugins = [lmdbLibrary, placedAt((file) => `../${basename(file)}`), yamlParser('..')];
+  // No test runner loads the threads, so they are transformed as ES modules are.
+  const options = { external: [/^node:/, ...latePackages], plugins, dir, format: 'esm' };
+  return writeMember(dir, sourceOf, async (input, output) => {
+    const { imported, inside } = await bundle({ ...options, input, layout: { ...output, paths } });
+    return { imported: imported.filter((name) => name !== '..'), inside };
+  });
+}
+
+const sourceOf = (module) => `${source}/src/${module}.ts`;
+const entryOf = (name) => name.replace('@', '').replace('/', '-');
+
+/** The parser of a configuration file is loaded on demand. It is a file in this folder of the package. */
+const yamlParser = (folder) => ({
+  name: 'yaml-parser',
+  transform: {
+    filter: { id: /\/options\/config-document\.ts$/ },
+    handler(code) {
+      const own = "createRequire(import.meta.url)('yaml')";
+      if (!code.includes(own))
+        throw new Error('the parser of configuration files is loaded in another way now');
+      const file = `createRequire(new URL(import.meta.url))('${folder}/yaml.cjs')`;
+      return { code: code.replace(own, file), map: null };
+    },
+  },
+});
 
 /** All in one folder, so that a worker is found beside whichever file starts it. */
 function flat(modules) {

@@ -154,6 +154,17 @@ describe('@conclave/server', () => {
     expect(packed.run(type, code, project)).toEqual({ health: 'true', reason: '' });
   });
 
+  it('reads a configuration file without any other package', () => {
+    const code = `
+      import { spawnSync } from 'node:child_process';
+      import { writeFileSync } from 'node:fs';
+      writeFileSync('twice.yaml', 'name: a\\nname: b');
+      const words = ['node_modules/@conclave/server/bin/conclave', 'server', '--config-file=twice.yaml'];
+      console.log(JSON.stringify(spawnSync(process.execPath, words, { encoding: 'utf8' }).stderr));
+    `;
+    expect(packed.run('module', code, project)).toContain('line 2, column 1');
+  });
+
   it('has the program', () => {
     const code = `
       import { execFileSync } from 'node:child_process';
