@@ -34,14 +34,16 @@ import { ensureOwnCertificate } from '../certificates/own-certificate.js';
 import { AdministratorLinkFile, administratorLinkOf } from './administrator-link.js';
 import { ClientPorts } from './client-ports.js';
 import { connectionLimits } from './connection-limits.js';
-import { engineOptionsOf, memberDirectory } from './engine-settings.js';
+import { engineOptionsOf } from './engine-settings.js';
 import { explainDirectoryError } from './directory-error.js';
 import { loadHttpApplication, type LoadedApplication } from './http-loading.js';
+import { memberDirectory } from './member-directory.js';
 import { type MemberHome, openDiskHome, type OpenHome } from './member-home.js';
 import { type NodePlatform } from './node-platform.js';
 import { listMembers, viewMembers } from './own-members.js';
 import { PeerPorts } from './peer-ports.js';
 import { productVersion } from './product-version.js';
+import { type StorageThreads } from './storage-threads.js';
 
 /** The dependencies of a server besides its options. */
 export interface ServerDependencies {
@@ -49,6 +51,8 @@ export interface ServerDependencies {
   readonly registry: MetricRegistry;
   /** The storage; default: the data directory on a disk of this machine. */
   readonly openHome?: OpenHome;
+  /** Threads for the default storage that were started ahead. */
+  readonly threads?: StorageThreads;
 }
 
 /**
@@ -92,7 +96,7 @@ export interface Server {
  * used.
  */
 export async function startServer(options: ServerOptions, parts: ServerDependencies): Promise<Server> {
-  const { logger, registry } = parts;
+  const { logger, registry, threads } = parts;
   const front = new HttpFront(accessPolicyOf(options));
   const opened: { close(): Promise<void> }[] = [];
   try {
@@ -102,13 +106,15 @@ export async function startServer(options: ServerOptions, parts: ServerDependenc
     const peerPorts = await PeerPorts.open(options, logger);
     opened.push(peerPorts);
     const openHome = parts.openHome ?? openDiskHome;
-    const home = await openHome(options, { logger, registry, peerTls: peerPorts.clientTls });
+    const home = await openHome(options, { logger, registry, threads, peerTls: peerPorts.clientTls });
     const { platform } = home;
     opened.push(platform);
     const transport = await openTransport(options, parts, home, peerPorts);
     opened.push(transport);
     const engineOptions = engineOptionsOf(options, home.membership, ports.advertisedUrls);
     const engine = await createEngine({ ...engineOptions, ...home.storage }, platform, transport);
+    // The clients of the last run will log in again.
+    if (engine.state.isAuthEnabled()) platform.passwords.prepare();
     if (transport instanceof GrpcPeerTransport) servePeers(peerPorts, transport, engine);
     return new RunningServer(options, parts, front, { client: ports, peer: peerPorts }, platform, engine);
   } catch (error) {
@@ -321,7 +327,7 @@ class RunningServer implements Server {
     });
     registerAccessMetrics(registry, { ...state, hasOpenPeerPort: openPeerUrls(this.options).length > 0 });
     registerProcessMetrics(registry, (this.platform.clock.wall() - this.platform.clock.now()) / 1_000);
-    return registerEventLoopDelay(registry);
+    return registerEventLoopDelay(registry, this.platform.clock);
   }
 
   /** Logs the lines that supervisors and scripts wait for, in etcd's words and order. */
