@@ -1,7 +1,13 @@
-import { setFlagsFromString } from 'node:v8';
+import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 
 /** How many percent the old generation may grow beyond its live data before it is collected. */
 const growthPercent = 60;
+/**
+ * It may always grow by so many bytes. V8 counts buffers as growth, and frees young ones only when they reach 32 MiB.
+ * With less room it marks the whole heap many times a second while large values pass through.
+ */
+const growthBytesMin = 48 * 2 ** 20;
+const adjustEveryMs = 5_000;
 
 /**
  * The releases of V8 that are known to have the flag: those of Node 20 (11), 22 (12) and 24 (13). V8 cannot
@@ -12,19 +18,24 @@ const oldestRelease = 11;
 const newestRelease = 13;
 
 /**
- * Limits the garbage in the heap in proportion to the live data. By default V8 lets the old generation grow
- * up to four times before it collects it. The data of a member are outside of the heap, so that would mostly
- * be waste, and unused buffers would stay as long. With 30 % some processes collected several times per
- * second under a load of small puts.
+ * The flags for an old generation of this size. They limit the garbage in proportion to the live data. By default V8
+ * lets the old generation grow up to four times, which is mostly waste, because the data of a member are outside of the
+ * heap.
  *
- * @returns whether this V8 supports the flag.
+ * No object begins its life in the old generation. V8 would decide so for proposals after one slow sync, and each dead
+ * one would then keep its whole call alive.
  */
-export function boundHeapGrowth(
-  release: string = process.versions.v8,
-  setFlag = setFlagsFromString,
-): boolean {
+export function heapFlags(oldBytes: number, release: string = process.versions.v8): string[] {
   const major = Number.parseInt(release, 10);
-  if (!(major >= oldestRelease && major <= newestRelease)) return false;
-  setFlag(`--heap-growing-percent=${growthPercent}`);
-  return true;
+  if (!(major >= oldestRelease && major <= newestRelease)) return [];
+  const percent = Math.max(growthPercent, Math.round((100 * growthBytesMin) / oldBytes));
+  return [`--heap-growing-percent=${percent}`, '--no-allocation-site-pretenuring'];
+}
+
+/** Sets the flags, and keeps them in step with the heap. */
+export function boundHeapGrowth(): void {
+  const old = getHeapSpaceStatistics().filter(({ space_name: name }) => !name.startsWith('new_'));
+  const oldBytes = old.reduce((sum, space) => sum + space.space_used_size, 0);
+  for (const flag of heapFlags(oldBytes)) setFlagsFromString(flag);
+  setTimeout(boundHeapGrowth, adjustEveryMs).unref();
 }
