@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import { Socket } from 'node:net';
+import { type Socket } from 'node:net';
 
 /** The size of the largest read, the same as in libuv. */
 const readBytes = 65_536;
@@ -21,15 +21,17 @@ interface ReadHandle {
 }
 
 /**
- * Makes an open TCP socket read into one shared buffer, like the option `onread` of
+ * Makes an open socket read into one shared buffer, like the option `onread` of
  * `net.connect`. A read then needs neither an allocation of 64 KiB nor a stream. `onBytes` gets a view, which the
  * next read of any socket overwrites. The event `data` is not emitted any more; everything else is unchanged.
  *
- * @returns false, with nothing changed, when this version of Node has other internals, and for sockets that
- * are not plain TCP (TLS decrypts into its own chunks).
+ * With TLS, the records of one read all arrive, even if the socket is paused between them.
+ *
+ * @returns false, with nothing changed, when this version of Node has other internals, or while the stream still holds
+ * bytes, which later ones must not overtake.
  */
 export function shareReads(socket: Socket, onBytes: (bytes: Buffer) => void): boolean {
-  if (Object.getPrototypeOf(socket) !== Socket.prototype) return false;
+  if (socket.readableLength > 0) return false;
   const handle = (socket as unknown as { _handle?: ReadHandle | null })._handle;
   const symbols = Object.getOwnPropertySymbols(socket);
   const [bufferSlot, callbackSlot] = slotNames.map((name) => symbols.find((s) => s.description === name));
