@@ -12,11 +12,6 @@ import { type StorageThreads } from './storage-threads.js';
 
 /** The exit code when the member could not start. */
 const exitFailed = 1;
-/**
- * V8's flags stay as they are for this time. After a flag has changed, V8 refuses the compiled code of Node's
- * own modules, and a thread takes much longer to start.
- */
-const threadsStartedMs = 1_000;
 
 /** Makes this process a member: opens its log, starts the server, and ends the process with it. */
 export async function runMember(
@@ -24,7 +19,9 @@ export async function runMember(
   env: Environment,
   threads: StorageThreads,
 ): Promise<void> {
-  setTimeout(boundHeapGrowth, threadsStartedMs).unref();
+  // Threads start more slowly after a flag of V8 has changed, so they come first. Recovery needs the bound:
+  // without it the segments that were read stay in memory.
+  boundHeapGrowth();
   const registry = new MetricRegistry();
   const opened = openLoggerOrExit(options, registry);
   if (opened === undefined) return threads.close();
