@@ -20,6 +20,8 @@ import {
 import { compareRequests, putLoad } from './requests.js';
 import { type Comparison } from './rounds.js';
 import { measureCrowd, measureSdk, type SdkFigures } from './sdk/sdk.js';
+import { sizeTable } from './sizes/size-table.js';
+import { measureSizes } from './sizes/sizes.js';
 import { Target, type TargetName } from './target.js';
 import { measureUsers } from './users.js';
 import { compareWatch } from './watch.js';
@@ -29,7 +31,8 @@ const usage = `npm run bench -- [options]
                                cluster-requests, failover, transfer, catch-up; not by default: center, the config
                                center, and crowd, many watches and leases of one client behind nginx;
                                users, requests of a user with 20 permissions; engine, the CPU time of the mix
-                               in the engine alone, and where it goes
+                               in the engine alone, and where it goes; sizes, jobs at their usual size and at ten
+                               times that (takes --shape, --user and --quick)
   --shape=TEXT                 of requests, mix and engine only shapes whose name contains this
   --members=3                  three members get the mix, by default one
   --tls                        the mix goes over TLS
@@ -153,6 +156,7 @@ async function main(): Promise<void> {
   if (parts.includes('center')) await centerFigures(effort);
   if (parts.includes('users')) await userFigures(effort);
   if (parts.includes('engine')) await engineFigures();
+  if (parts.includes('sizes')) process.stdout.write(`${sizeTable(await measureSizes(values))}\n\n`);
   const profiles: PutProfile[] = [];
   if (parts.includes('profile')) {
     profiles.push(await profilePuts(putLoad(100, 1, effort)), await profilePuts(putLoad(4, 50, effort)));

@@ -1,6 +1,6 @@
 import { authpb, etcdserverpb as pb } from '@conclave/protocol';
 
-const password = 'the-password-of-a-benchmark';
+export const password = 'the-password-of-a-benchmark';
 const permissions = 20;
 
 /** Calls a method of a member with an encoded request. */
