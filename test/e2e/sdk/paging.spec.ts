@@ -1,4 +1,5 @@
 import { type ConclaveClient, op } from '@conclave/client';
+import { etcdserverpb as pb } from '@conclave/protocol';
 import { afterEach, describe, expect, it } from 'vitest';
 import { Fixture } from '../client/fixture.js';
 import { quickTargets } from '../client/targets.js';
@@ -23,6 +24,20 @@ async function fill(client: ConclaveClient, count: number, value: (number: numbe
     for (let i = from; i < Math.min(count, from + 100); i += 1) txn.do(op.put(nameOf(i), value(i)));
     await txn.commit();
   }
+}
+
+/** Tells for each piece of a stream whether the event loop has turned before it, although it had arrived already. */
+async function turnsBetweenPieces(client: ConclaveClient): Promise<boolean[]> {
+  const request = pb.RangeRequest.create({ key: Buffer.from('app/'), range_end: Buffer.from('app0') });
+  const turns: boolean[] = [];
+  let hasTurned = true;
+  for await (const { kvs } of client.store.rangeStream?.(request) ?? []) {
+    turns.push(hasTurned);
+    await client.kv.get(kvs[0]?.key ?? 'k');
+    hasTurned = false;
+    setImmediate(() => (hasTurned = true));
+  }
+  return turns;
 }
 
 const count = 3_000;
@@ -60,6 +75,7 @@ describe.each(quickTargets)('large ranges on %s', (kind) => {
     if (kind === 'conclave') {
       const metrics = await (await fetch(`${fixture.member.ownUrl}/metrics`)).text();
       expect(metrics).toMatch(/grpc_server_handled_total\{.*grpc_method="RangeStream",grpc_code="OK"\} 1\b/);
+      expect(new Set(await turnsBetweenPieces(client))).toEqual(new Set([true]));
     }
   });
 

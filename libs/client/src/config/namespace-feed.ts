@@ -11,6 +11,7 @@ import { pause } from '../base/cancellation.js';
 import { asConclaveError } from '../base/error-mapping.js';
 import { type ConclaveError } from '../base/errors.js';
 import { type Clock } from '../base/runtime.js';
+import { SlicedWork } from '../base/sliced-work.js';
 import { type Kv, type RangeResult } from '../kv/kv.js';
 import { type RevisionBatch } from '../watch/revision-batch.js';
 import { type Watches } from '../watch/watches.js';
@@ -82,6 +83,8 @@ export class NamespaceFeed {
   private isBusy = false;
   private isCatchingUp = false;
   private readonly stopping = new AbortController();
+  /** Parses fetched documents. Those in the watched rows are parsed within the jobs of the watch. */
+  private readonly parsing: SlicedWork;
   private readonly subscription: Subscription;
 
   constructor(
@@ -90,6 +93,7 @@ export class NamespaceFeed {
     private readonly observer: FeedObserver,
   ) {
     this.name = nameOf(id);
+    this.parsing = new SlicedWork(context.clock);
     const prefix = namespacePrefix(id);
     const signals$ = context.watches.open(prefix, { prefix: true, initial: true, auditEveryMs });
     this.subscription = signals$.subscribe({
@@ -104,6 +108,7 @@ export class NamespaceFeed {
 
   close(): void {
     this.stopping.abort();
+    this.parsing.stop();
     this.subscription.unsubscribe();
   }
 
@@ -176,12 +181,13 @@ export class NamespaceFeed {
     }
     this.isBusy = true;
     this.fetch(chosen.head.release).then(
-      (row) => {
-        const { release, problem: refusal } = this.load(chosen, row);
-        this.tell(intake, release, refusal, needs);
-        this.isBusy = false;
-        this.work();
-      },
+      (row) =>
+        this.parsing.call(() => {
+          const { release, problem: refusal } = this.load(chosen, row);
+          this.tell(intake, release, refusal, needs);
+          this.isBusy = false;
+          this.work();
+        }),
       // `fetch` retries until the feed is closed, so this rejection means nothing else.
       () => undefined,
     );

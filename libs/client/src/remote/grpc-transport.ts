@@ -33,7 +33,11 @@ class GrpcTransport implements Transport {
   private readonly channel: GrpcChannel;
 
   /** @throws InvalidArgumentError when the endpoint is not an address. */
-  constructor(endpoint: string, options: TransportOptions, runtime: GrpcRuntime) {
+  constructor(
+    endpoint: string,
+    options: TransportOptions,
+    private readonly runtime: GrpcRuntime,
+  ) {
     const { host, port, scheme } = parseEndpoint(endpoint);
     const isEncrypted = scheme === 'https' || (scheme === undefined && options.tls !== undefined);
     this.channel = new GrpcChannel(
@@ -90,7 +94,19 @@ class GrpcTransport implements Transport {
     const { stream, cancel } = this.open(path, options, observer);
     stream.send(request);
     stream.halfClose();
-    return { pause: () => stream.pause(), resume: () => stream.resume(), cancel };
+    let isPaused = false;
+    const pause = (): void => {
+      isPaused = true;
+      stream.pause();
+    };
+    // The event loop turns before the next message. Megabytes may have arrived while the stream was paused.
+    const resume = (): void => {
+      isPaused = false;
+      this.runtime.defer(() => {
+        if (!isPaused) stream.resume();
+      });
+    };
+    return { pause, resume, cancel };
   }
 
   private open(

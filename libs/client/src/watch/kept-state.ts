@@ -1,6 +1,7 @@
 import { Observable, type Subscriber, type Subscription } from 'rxjs';
 import { type ConfigWarningCode, type OnConfigWarning } from '../base/config-warning.js';
 import { type Clock, type Timer } from '../base/runtime.js';
+import { SlicedWork, type Steps } from '../base/sliced-work.js';
 import { type CachedState, type CacheStore, type PinnedState } from '../cache/cache-store.js';
 import { type WatchSignal } from './resuming-watch.js';
 import { StateFold } from './state-fold.js';
@@ -46,6 +47,7 @@ const lookEveryMs = 5_000;
  */
 class KeptState<T> {
   private readonly fold: StateFold<T>;
+  private readonly jobs: SlicedWork;
   private shown: StateView<T> | undefined;
   private pin: PinnedState | undefined;
   /** The text of the pinned file at the last check; undefined before the first one. */
@@ -61,19 +63,21 @@ class KeptState<T> {
     private readonly subscriber: Subscriber<StateView<T>>,
   ) {
     this.fold = new StateFold(reading, keeping.clock, { keepsRows: true });
+    this.jobs = new SlicedWork(keeping.clock);
   }
 
   start(signals$: Observable<WatchSignal>): void {
     void this.look();
     void this.load();
     this.watching = signals$.subscribe({
-      next: (signal) => this.take(signal),
-      error: (error: unknown) => this.subscriber.error(error),
-      complete: () => this.subscriber.complete(),
+      next: (signal) => this.jobs.add(this.take(signal)),
+      error: (error: unknown) => this.jobs.call(() => this.subscriber.error(error)),
+      complete: () => this.jobs.call(() => this.subscriber.complete()),
     });
   }
 
   stop(): void {
+    this.jobs.stop();
     this.watching?.unsubscribe();
     this.lookTimer?.cancel();
     const isDue = this.saveTimer !== undefined;
@@ -81,8 +85,8 @@ class KeptState<T> {
     if (isDue) void this.save();
   }
 
-  private take(signal: WatchSignal): void {
-    const view = this.fold.take(signal);
+  private *take(signal: WatchSignal): Steps {
+    const view = yield* this.fold.take(signal);
     if (view === undefined) return;
     if (signal.kind === 'batch') this.saveSoon();
     if (this.seenPin !== undefined && this.pin === undefined) this.show(view);
@@ -109,7 +113,11 @@ class KeptState<T> {
       const message = `the cached state ${id.join(' ')} is of cluster ${theirs}, this is ${ours}: it is not used`;
       return this.warn('cache-unusable', message);
     }
-    const view = this.fold.seed(cached);
+    this.jobs.add(this.seed(cached));
+  }
+
+  private *seed(cached: CachedState): Steps {
+    const view = yield* this.fold.seed(cached);
     if (this.seenPin !== undefined && this.pin === undefined) this.show(view);
   }
 

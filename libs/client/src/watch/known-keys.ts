@@ -1,6 +1,7 @@
 import { type mvccpb } from '@conclave/protocol';
 import { Buffer } from 'node:buffer';
 import { type KeyNamespace } from '../base/key-range.js';
+import { forEachInSteps, type Steps } from '../base/sliced-work.js';
 import { deleteChange, type KeyChange, putChange } from './revision-batch.js';
 
 /** The differences between a listed range and the known keys. */
@@ -30,9 +31,9 @@ export class KnownKeys {
     return new KnownKeys(versions);
   }
 
-  static listed(kvs: Iterable<mvccpb.KeyValue>): KnownKeys {
+  static *listed(kvs: Iterable<mvccpb.KeyValue>): Steps<KnownKeys> {
     const versions = new Map<string, bigint>();
-    for (const kv of kvs) versions.set(kv.key.toString('latin1'), kv.mod_revision);
+    yield* forEachInSteps(kvs, (kv) => versions.set(kv.key.toString('latin1'), kv.mod_revision));
     return new KnownKeys(versions);
   }
 
@@ -49,51 +50,54 @@ export class KnownKeys {
    * every known key that is gone, and a put for every key with another revision. With `everything`, all
    * listed keys count as changed.
    */
-  changesTo(
+  *changesTo(
     listed: readonly mvccpb.KeyValue[],
     delivered: bigint,
     everything: boolean,
     names: KeyNamespace,
-  ): KeyChange[] {
-    const gone = new Set(this.versions.keys());
-    const changes: KeyChange[] = [];
-    for (const kv of listed) {
+  ): Steps<KeyChange[]> {
+    const present = new Set<string>();
+    const puts: KeyChange[] = [];
+    yield* forEachInSteps(listed, (kv) => {
       const name = kv.key.toString('latin1');
-      gone.delete(name);
+      present.add(name);
       const known = this.versions.get(name);
-      if (!everything && isSameVersion(known, kv.mod_revision, delivered)) continue;
-      changes.push(putChange(kv, known === undefined || kv.create_revision > delivered, names));
-    }
-    const deletes = [...gone].map((name) => deleteChange(Buffer.from(name, 'latin1'), names));
-    return [...deletes, ...changes];
+      if (!everything && isSameVersion(known, kv.mod_revision, delivered)) return;
+      puts.push(putChange(kv, known === undefined || kv.create_revision > delivered, names));
+    });
+    const deletes: KeyChange[] = [];
+    yield* forEachInSteps(this.versions.keys(), (name) => {
+      if (!present.has(name)) deletes.push(deleteChange(Buffer.from(name, 'latin1'), names));
+    });
+    return deletes.concat(puts);
   }
 
   /**
    * Compares the known keys with a list that was read at `readAt`, and counts the changes that the events up
    * to `position` have missed. Keys in `touched` have changed since then and are skipped.
    */
-  differences(
+  *differences(
     listed: readonly mvccpb.KeyValue[],
     position: bigint,
     readAt: bigint,
     touched: ReadonlySet<string>,
-  ): Differences {
+  ): Steps<Differences> {
     let lost = 0;
     let later = 0;
     const present = new Set<string>();
-    for (const kv of listed) {
+    yield* forEachInSteps(listed, (kv) => {
       const name = kv.key.toString('latin1');
       present.add(name);
-      if (touched.has(name) || isSameVersion(this.versions.get(name), kv.mod_revision, position)) continue;
+      if (touched.has(name) || isSameVersion(this.versions.get(name), kv.mod_revision, position)) return;
       if (kv.mod_revision <= position) lost += 1;
       else later += 1;
-    }
-    for (const name of this.versions.keys()) {
-      if (present.has(name) || touched.has(name)) continue;
+    });
+    yield* forEachInSteps(this.versions.keys(), (name) => {
+      if (present.has(name) || touched.has(name)) return;
       // The list was read at the position of the watch or before, so the key cannot have been deleted later.
       if (readAt <= position) lost += 1;
       else later += 1;
-    }
+    });
     return { lost, later };
   }
 }

@@ -1,11 +1,14 @@
 import { type Observable, type Subscription } from 'rxjs';
 import { asConclaveError } from '../base/error-mapping.js';
 import { type Runtime, type Timer } from '../base/runtime.js';
+import { type SlicedWork, type Steps } from '../base/sliced-work.js';
 import { type Differences, type KnownKeys } from './known-keys.js';
 import { type Listing, type WatchSource } from './watch-source.js';
 
 /** The watch that is audited. */
 export interface AuditedWatch {
+  /** The audit looks at the watch between two of these jobs only, so it never sees half a revision. */
+  readonly jobs: SlicedWork;
   /**
    * The known keys and the position of the watch. Undefined while the stream is not up to date, since there
    * is nothing to compare then.
@@ -27,6 +30,8 @@ export class RangeAudit {
   private timer: Timer | undefined;
   private reading: Subscription | undefined;
   private touched = new Set<string>();
+  /** Counts the stops. A job that was added before a stop does nothing. */
+  private round = 0;
 
   /** @param everyMs the interval between two lists, which varies by a tenth; more than 0. */
   constructor(
@@ -44,10 +49,12 @@ export class RangeAudit {
     this.stop();
     // After an outage all watches begin at the same moment. The random factor keeps their audits apart.
     const delayMs = this.everyMs * (0.9 + 0.2 * this.runtime.random());
-    this.timer = this.runtime.clock.setTimer(delayMs, () => this.read());
+    const { round } = this;
+    this.timer = this.runtime.clock.setTimer(delayMs, () => this.watch.jobs.call(() => this.read(round)));
   }
 
   stop(): void {
+    this.round += 1;
     this.timer?.cancel();
     this.reading?.unsubscribe();
     this.reading = undefined;
@@ -58,7 +65,8 @@ export class RangeAudit {
     if (this.reading !== undefined) this.touched.add(name);
   }
 
-  private read(): void {
+  private read(round: number): void {
+    if (round !== this.round) return;
     const start = this.watch.current();
     if (start === undefined) return this.restart();
     this.touched = new Set();
@@ -70,7 +78,7 @@ export class RangeAudit {
 
   private list(listing$: Observable<Listing>, position: bigint, compacted: () => void): void {
     this.reading = listing$.subscribe({
-      next: (listing) => this.compare(listing, position),
+      next: (listing) => this.watch.jobs.add(this.compare(listing, position, this.round)),
       error: (error: unknown) => {
         if (asConclaveError(error).code === 'compacted') compacted();
         else this.restart();
@@ -78,9 +86,11 @@ export class RangeAudit {
     });
   }
 
-  private compare(listing: Listing, position: bigint): void {
+  private *compare(listing: Listing, position: bigint, round: number): Steps {
+    if (round !== this.round) return;
     const now = this.watch.current();
-    const found = now?.known.differences(listing.kvs, position, listing.revision, this.touched);
+    const found =
+      now && (yield* now.known.differences(listing.kvs, position, listing.revision, this.touched));
     this.restart();
     if (found !== undefined && found.lost + found.later > 0) this.watch.differs(found, position);
   }

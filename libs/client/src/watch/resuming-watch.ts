@@ -5,6 +5,7 @@ import { asConclaveError, watchCancelError } from '../base/error-mapping.js';
 import { type ConclaveError, UnavailableError } from '../base/errors.js';
 import { type KeyNamespace } from '../base/key-range.js';
 import { type Runtime, type Timer } from '../base/runtime.js';
+import { forEachInSteps, SlicedWork, type Steps } from '../base/sliced-work.js';
 import { KnownKeys } from './known-keys.js';
 import { type AuditedWatch, RangeAudit } from './range-audit.js';
 import {
@@ -14,7 +15,7 @@ import {
   putChange,
   type RevisionBatch,
 } from './revision-batch.js';
-import { RevisionGrouper } from './revision-grouper.js';
+import { type RevisionEvents, RevisionGrouper } from './revision-grouper.js';
 import { type ResyncReason, type WatchMonitor } from './watch-monitor.js';
 import { type Listing, type ListOptions, type WatchSource } from './watch-source.js';
 
@@ -72,6 +73,7 @@ export function resumingWatch(
  * (0n: the first revision is not known yet). `known`, when set, holds the keys that exist after revision
  * `next - 1`. At most one of a stream, a list request and a timer is under way, held in `work`; the list of
  * the audit runs beside it. `isLive` is true exactly while a stream is open that the server has confirmed.
+ * These hold between two of the `jobs`, which handle the output of the work in order.
  */
 class ResumingWatch {
   private next: bigint;
@@ -79,6 +81,7 @@ class ResumingWatch {
   private clusterId = 0n;
   private readonly grouper = new RevisionGrouper();
   private readonly backoff: Backoff;
+  private readonly jobs: SlicedWork;
   private work: Subscription | undefined;
   /**
    * Counts the pieces of work. A source may answer while it is being subscribed; the number tells whether
@@ -102,6 +105,7 @@ class ResumingWatch {
   ) {
     this.next = options.fromRevision ?? 0n;
     this.known = options.baseline;
+    this.jobs = new SlicedWork(runtime.clock);
     this.backoff = new Backoff(options.backoff, runtime.random);
     const { auditEveryMs = 0, trackKeys } = options;
     if (auditEveryMs > 0 && trackKeys) this.audit = this.newAudit(auditEveryMs);
@@ -109,6 +113,7 @@ class ResumingWatch {
 
   private newAudit(everyMs: number): RangeAudit {
     const watch: AuditedWatch = {
+      jobs: this.jobs,
       current: () => {
         const { known, next } = this;
         return this.isLive && known !== undefined ? { known, position: next - 1n } : undefined;
@@ -140,32 +145,34 @@ class ResumingWatch {
 
   stop(): void {
     this.turn += 1;
+    this.jobs.stop();
     this.timer?.cancel();
     this.audit?.stop();
     this.work?.unsubscribe();
     this.resynced?.(undefined);
   }
 
-  private begin(listing: Listing, initial: readonly KeyChange[] | undefined): void {
+  private *begin(listing: Listing, initial: readonly KeyChange[] | undefined): Steps {
     this.clusterId = listing.clusterId;
     this.next = listing.revision + 1n;
     if (initial !== undefined) this.emit(listing.revision, 'initial', initial, true);
     // The names are needed only for later gaps, so the first state does not wait for them.
-    if (this.options.trackKeys) this.known = KnownKeys.listed(listing.kvs);
+    yield* this.openAfter(listing);
+  }
+
+  private *openAfter(listing: Listing): Steps {
+    if (this.options.trackKeys) this.known = yield* KnownKeys.listed(listing.kvs);
     this.open();
   }
 
   private readBaseline(fromRevision: bigint): void {
     if (fromRevision <= 1n) {
-      this.known = KnownKeys.listed([]);
+      this.known = KnownKeys.named([]);
       return this.open();
     }
     this.list(
       { values: false, revision: fromRevision - 1n },
-      (listing) => {
-        this.known = KnownKeys.listed(listing.kvs);
-        this.open();
-      },
+      (listing) => this.openAfter(listing),
       // The revision is compacted or does not exist yet. The watch begins without knowing which keys existed
       // before.
       (error) => {
@@ -188,7 +195,7 @@ class ResumingWatch {
 
   private list(
     options: ListOptions,
-    found: (listing: Listing) => void,
+    found: (listing: Listing) => Steps | void,
     refused?: (e: ConclaveError) => boolean,
   ): void {
     if (this.subscriber.closed) return;
@@ -201,11 +208,11 @@ class ResumingWatch {
    * Lists everything and turns it into changes. The conversion runs while the rest of the list is still
    * arriving.
    */
-  private listChanges(found: (listing: Listing, changes: readonly KeyChange[]) => void): void {
+  private listChanges(found: (listing: Listing, changes: readonly KeyChange[]) => Steps): void {
     if (this.subscriber.closed) return;
     const changes: KeyChange[] = [];
     const arrived = (kvs: readonly mvccpb.KeyValue[]): void => {
-      for (const kv of kvs) changes.push(putChange(kv, true, this.names));
+      this.jobs.add(forEachInSteps(kvs, (kv) => changes.push(putChange(kv, true, this.names))));
     };
     this.replaceWork(
       this.source.list({ values: true, revision: 0n, arrived }),
@@ -217,7 +224,7 @@ class ResumingWatch {
   /** Ends the current work and begins another. Later output of the old work is ignored. */
   private replaceWork<T>(
     work$: Observable<T>,
-    next: (value: T) => void,
+    next: (value: T) => Steps | void,
     failed: (e: ConclaveError) => void,
   ): void {
     this.work?.unsubscribe();
@@ -227,17 +234,18 @@ class ResumingWatch {
     this.work = work;
     work.add(
       work$.subscribe({
-        next: (value) => {
-          if (turn === this.turn) next(value);
-        },
-        error: (error: unknown) => {
-          if (turn === this.turn) failed(asConclaveError(error));
-        },
+        next: (value) => this.jobs.add(this.handle(turn, next, value)),
+        error: (error: unknown) => this.jobs.add(this.handle(turn, failed, asConclaveError(error))),
       }),
     );
   }
 
-  private onResponse(response: pb.WatchResponse): void {
+  private *handle<T>(turn: number, handler: (output: T) => Steps | void, output: T): Steps {
+    const steps = turn === this.turn ? handler(output) : undefined;
+    if (steps !== undefined) yield* steps;
+  }
+
+  private onResponse(response: pb.WatchResponse): Steps | void {
     const { header } = response;
     if (header !== undefined && header.cluster_id !== 0n) {
       if (this.clusterId !== 0n && this.clusterId !== header.cluster_id) return this.resync('store-replaced');
@@ -247,9 +255,7 @@ class ResumingWatch {
     if (response.canceled) return this.onCanceled(response);
     if (response.created) return this.onCreated(header?.revision ?? 0n);
     if (response.events.length === 0) return this.onProgress(header?.revision ?? 0n);
-    this.grouper.push(response.events, response.fragment, (revision, events) =>
-      this.deliver(revision, events),
-    );
+    return this.deliver(this.grouper.push(response.events, response.fragment));
   }
 
   private onCanceled(response: pb.WatchResponse): void {
@@ -302,20 +308,25 @@ class ResumingWatch {
     if (this.options.progress) this.emit(revision, 'change', [], false);
   }
 
-  private deliver(revision: bigint, events: readonly mvccpb.Event[]): void {
-    if (revision < this.next || this.subscriber.closed) return;
-    this.backoff.reset();
-    this.next = revision + 1n;
-    const changes: KeyChange[] = [];
-    for (const event of events) {
-      const change = changeOf(event, this.names);
-      if (change === undefined || event.kv === undefined) continue;
-      const deleted = event.type === mvccpb.Event_EventType.DELETE;
-      const name = this.known?.apply({ deleted, key: event.kv.key, revision });
-      if (name !== undefined) this.audit?.touch(name);
-      changes.push(change);
+  private *deliver(revisions: readonly RevisionEvents[]): Steps {
+    for (const { revision, events } of revisions) {
+      if (revision < this.next) continue;
+      this.backoff.reset();
+      this.next = revision + 1n;
+      const changes: KeyChange[] = [];
+      yield* forEachInSteps(events, (event) => this.apply(event, revision, changes));
+      this.emit(revision, 'change', changes, false);
+      if (revisions.length > 1) yield;
     }
-    this.emit(revision, 'change', changes, false);
+  }
+
+  private apply(event: mvccpb.Event, revision: bigint, changes: KeyChange[]): void {
+    const change = changeOf(event, this.names);
+    if (change === undefined || event.kv === undefined) return;
+    const deleted = event.type === mvccpb.Event_EventType.DELETE;
+    const name = this.known?.apply({ deleted, key: event.kv.key, revision });
+    if (name !== undefined) this.audit?.touch(name);
+    changes.push(change);
   }
 
   /**
@@ -328,19 +339,20 @@ class ResumingWatch {
     this.resynced?.(undefined);
     this.resynced = this.options.monitor?.resyncing(reason);
     this.stale(new UnavailableError(`the watch starts again from a list (${cause})`));
-    this.listChanges((listing, all) => {
-      const delivered = this.next - 1n;
-      this.clusterId = listing.clusterId;
-      this.next = listing.revision + 1n;
-      const { known } = this;
-      if (this.options.trackKeys) this.known = KnownKeys.listed(listing.kvs);
-      const replaced = cause === 'store-replaced';
-      const changes = known?.changesTo(listing.kvs, delivered, replaced, this.names) ?? all;
-      this.resynced?.({ revision: listing.revision, changes: changes.length });
-      this.resynced = undefined;
-      this.emit(listing.revision, cause, changes, known === undefined || replaced);
-      this.open();
-    });
+    this.listChanges((listing, all) => this.deliverDifference(cause, listing, all));
+  }
+
+  private *deliverDifference(cause: BatchCause, listing: Listing, all: readonly KeyChange[]): Steps {
+    const delivered = this.next - 1n;
+    this.clusterId = listing.clusterId;
+    this.next = listing.revision + 1n;
+    const { known } = this;
+    const replaced = cause === 'store-replaced';
+    const changes = known ? yield* known.changesTo(listing.kvs, delivered, replaced, this.names) : all;
+    this.resynced?.({ revision: listing.revision, changes: changes.length });
+    this.resynced = undefined;
+    this.emit(listing.revision, cause, changes, known === undefined || replaced);
+    yield* this.openAfter(listing);
   }
 
   private emit(revision: bigint, cause: BatchCause, all: readonly KeyChange[], complete: boolean): void {

@@ -1,5 +1,11 @@
 import { type mvccpb } from '@conclave/protocol';
 
+/** All events of one revision. */
+export interface RevisionEvents {
+  readonly revision: bigint;
+  readonly events: readonly mvccpb.Event[];
+}
+
 /**
  * Groups events by revision, and gives out only complete revisions. A revision is complete when an event of
  * another one follows, or when a response ends that is not a fragment of a longer one.
@@ -16,19 +22,17 @@ export class RevisionGrouper {
     return this.held.length > 0;
   }
 
-  /** Adds the events of one response, in their order. */
-  push(
-    events: readonly mvccpb.Event[],
-    fragment: boolean,
-    deliver: (revision: bigint, events: readonly mvccpb.Event[]) => void,
-  ): void {
+  /** Adds the events of one response, in their order. Returns the revisions that are complete now. */
+  push(events: readonly mvccpb.Event[], fragment: boolean): readonly RevisionEvents[] {
+    const complete: RevisionEvents[] = [];
     for (const event of events) {
       const revision = event.kv?.mod_revision ?? 0n;
-      if (revision !== this.revision) this.flush(deliver);
+      if (revision !== this.revision) this.flush(complete);
       this.revision = revision;
       this.held.push(event);
     }
-    if (!fragment) this.flush(deliver);
+    if (!fragment) this.flush(complete);
+    return complete;
   }
 
   /**
@@ -40,10 +44,9 @@ export class RevisionGrouper {
     this.revision = 0n;
   }
 
-  private flush(deliver: (revision: bigint, events: readonly mvccpb.Event[]) => void): void {
+  private flush(complete: RevisionEvents[]): void {
     if (this.held.length === 0) return;
-    const events = this.held;
+    complete.push({ revision: this.revision, events: this.held });
     this.held = [];
-    deliver(this.revision, events);
   }
 }

@@ -2,7 +2,6 @@ import { defer, Observable, ReplaySubject, share, tap } from 'rxjs';
 import { type Clock } from '../base/runtime.js';
 
 interface SharedState {
-  readonly prefix: string;
   readonly options: object;
   readonly view$: Observable<unknown>;
 }
@@ -13,7 +12,8 @@ interface SharedState {
  * Invariant: every state in `inUse` is subscribed to its source, or about to be.
  */
 export class SharedStates {
-  private readonly inUse = new Set<SharedState>();
+  /** The states by prefix. */
+  private readonly inUse = new Map<string, readonly SharedState[]>();
 
   constructor(private readonly clock: Clock) {}
 
@@ -24,7 +24,7 @@ export class SharedStates {
    */
   share<V>(prefix: string, options: object, keepWarmMs: number, source$: Observable<V>): Observable<V> {
     return defer(() => {
-      const found = [...this.inUse].find((one) => one.prefix === prefix && isSame(one.options, options));
+      const found = this.inUse.get(prefix)?.find((one) => isSame(one.options, options));
       return (found ?? this.begin(prefix, options, keepWarmMs, source$)).view$ as Observable<V>;
     });
   }
@@ -34,13 +34,17 @@ export class SharedStates {
       const timer = this.clock.setTimer(keepWarmMs, () => subscriber.next());
       return () => timer.cancel();
     });
-    const forget = (): boolean => this.inUse.delete(shared);
+    const forget = (): void => {
+      const others = this.inUse.get(prefix)?.filter((one) => one !== shared) ?? [];
+      if (others.length === 0) this.inUse.delete(prefix);
+      else this.inUse.set(prefix, others);
+    };
     const view$ = source$.pipe(
       tap({ finalize: forget }),
       share({ connector: () => new ReplaySubject<V>(1), resetOnRefCountZero: () => warm$ }),
     );
-    const shared: SharedState = { prefix, options, view$ };
-    this.inUse.add(shared);
+    const shared: SharedState = { options, view$ };
+    this.inUse.set(prefix, [...(this.inUse.get(prefix) ?? []), shared]);
     return shared;
   }
 }

@@ -1,3 +1,5 @@
+import { forEachInSteps, type Steps } from '../base/sliced-work.js';
+
 /**
  * One entry with its subtrees.
  *
@@ -20,6 +22,7 @@ type Tree<V> = Node<V> | undefined;
  */
 const heaviest = 3;
 const single = 2;
+const nodesPerStep = 1_024;
 
 /**
  * An immutable map. Adding and removing return a new map, which shares all but O(log n) nodes with the old
@@ -30,7 +33,24 @@ export class SortedMap<V> implements ReadonlyMap<string, V> {
 
   /** Makes a map in linear time from entries in ascending order. Of equal keys the last entry counts. */
   static of<V>(entries: readonly (readonly [string, V])[] = []): SortedMap<V> {
-    return new SortedMap(built(isAscending(entries) ? entries : sortedOnce(entries), 0, undefined));
+    const steps = SortedMap.inSteps(entries);
+    for (;;) {
+      const step = steps.next();
+      if (step.done === true) return step.value;
+    }
+  }
+
+  /** Like {@link of}, for many entries. */
+  static *inSteps<V>(entries: readonly (readonly [string, V])[]): Steps<SortedMap<V>> {
+    const ascending: (readonly [string, V])[] = [];
+    const others: (readonly [string, V])[] = [];
+    yield* forEachInSteps(entries, (entry) => {
+      const last = ascending.at(-1);
+      (last === undefined || last[0] < entry[0] ? ascending : others).push(entry);
+    });
+    let root = yield* builtInSteps(ascending, 0, ascending.length);
+    yield* forEachInSteps(others, ([key, value]) => (root = inserted(root, key, value)));
+    return new SortedMap(root);
   }
 
   get size(): number {
@@ -96,24 +116,24 @@ function joined<V>(key: string, value: V, left: Tree<V>, right: Tree<V>): Node<V
   return { key, value, left, right, size: sizeOf(left) + sizeOf(right) + 1 };
 }
 
-function isAscending(entries: readonly (readonly [string, unknown])[]): boolean {
-  let before: string | undefined;
-  for (const [key] of entries) {
-    if (before !== undefined && before >= key) return false;
-    before = key;
-  }
-  return true;
-}
-
-function sortedOnce<V>(entries: readonly (readonly [string, V])[]): (readonly [string, V])[] {
-  return [...new Map(entries)].sort(([a], [b]) => (a < b ? -1 : 1));
-}
-
-function built<V>(entries: readonly (readonly [string, V])[], from: number, to = entries.length): Tree<V> {
+function built<V>(entries: readonly (readonly [string, V])[], from: number, to: number): Tree<V> {
   const middle = (from + to) >> 1;
   const entry = entries[middle];
   if (from >= to || entry === undefined) return undefined;
   return joined(entry[0], entry[1], built(entries, from, middle), built(entries, middle + 1, to));
+}
+
+function* builtInSteps<V>(
+  entries: readonly (readonly [string, V])[],
+  from: number,
+  to: number,
+): Steps<Tree<V>> {
+  const middle = (from + to) >> 1;
+  const entry = entries[middle];
+  if (to - from <= nodesPerStep || entry === undefined) return built(entries, from, to);
+  const left = yield* builtInSteps(entries, from, middle);
+  yield;
+  return joined(entry[0], entry[1], left, yield* builtInSteps(entries, middle + 1, to));
 }
 
 function find<V>(tree: Tree<V>, key: string): Tree<V> {

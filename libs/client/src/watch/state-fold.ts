@@ -1,6 +1,7 @@
 import { Buffer } from 'node:buffer';
 import { Entry } from '../base/entry.js';
 import { type Clock } from '../base/runtime.js';
+import { forEachInSteps, type Steps } from '../base/sliced-work.js';
 import { type CachedEntry, type CachedState, type PinnedState } from '../cache/cache-store.js';
 import { type WatchSignal } from './resuming-watch.js';
 import { type KeyChange, type RevisionBatch } from './revision-batch.js';
@@ -16,12 +17,14 @@ const live: Freshness = Object.freeze({ kind: 'live' });
  * Builds the views of a state from the signals of a watch.
  *
  * Invariants: `entries` is the content of `view`. `isSeeded` is true exactly while all of it comes from a
- * cache, which is before the first batch. `rows`, when requested, has the bytes of every entry.
+ * cache, which is before the first batch. `rows`, when requested, has the bytes of every entry. They do not hold
+ * while `isFolding`, so the steps of one call must be over before those of the next begin.
  */
 export class StateFold<T> {
   private entries = SortedMap.of<StateEntry<T>>();
   private view: StateView<T> | undefined;
   private isSeeded = false;
+  private isFolding = false;
   private clusterId = 0n;
   private readonly rows: Map<string, CachedEntry> | undefined;
 
@@ -39,26 +42,29 @@ export class StateFold<T> {
   }
 
   /** Applies a signal. Returns the new view if the signal has changed it. */
-  take(signal: WatchSignal): StateView<T> | undefined {
+  *take(signal: WatchSignal): Steps<StateView<T> | undefined> {
     const before = this.view;
-    if (signal.kind === 'batch') this.fold(signal.batch, signal.clusterId);
+    if (signal.kind === 'batch') yield* this.fold(signal.batch, signal.clusterId);
     else if (before !== undefined && !this.isSeeded) this.view = this.withFreshness(before, signal);
     return this.view === before ? undefined : this.view;
   }
 
   /** Shows the cached state, unless there is a view already. */
-  seed(cached: CachedState): StateView<T> | undefined {
+  *seed(cached: CachedState): Steps<StateView<T> | undefined> {
     if (this.view !== undefined) return undefined;
-    const decoded = cached.entries.flatMap(({ key, value, modRevision }) => {
+    const decoded: (readonly [string, StateEntry<T>])[] = [];
+    yield* forEachInSteps(cached.entries, ({ key, value, modRevision }) => {
       const entry = this.decoded(key, value, modRevision);
-      if (entry !== undefined) this.rows?.set(key, { key, value, modRevision });
-      return entry === undefined ? [] : [[key, entry] as const];
+      if (entry === undefined) return;
+      this.rows?.set(key, { key, value, modRevision });
+      decoded.push([key, entry]);
     });
-    this.entries = SortedMap.of(decoded);
+    this.entries = yield* SortedMap.inSteps(decoded);
+    const changed = new Set<string>();
+    yield* forEachInSteps(this.entries.keys(), (key) => changed.add(key));
     this.isSeeded = true;
     this.clusterId = cached.clusterId;
     const freshness: Freshness = Object.freeze({ kind: 'cached', savedAt: cached.savedAt });
-    const changed = new Set(this.entries.keys());
     return this.show({ revision: cached.revision, freshness, changed, cause: 'initial' });
   }
 
@@ -84,14 +90,16 @@ export class StateFold<T> {
     return view && Object.freeze({ ...view, changed: differing(shown?.entries, view.entries) });
   }
 
-  /** The state to cache; undefined while nothing of the store is known, or without `keepsRows`. */
+  /** The state to cache; undefined while nothing of the store is known, within a batch, or without `keepsRows`. */
   toCache(): CachedState | undefined {
+    if (this.isFolding) return undefined;
     const { rows, view, clusterId } = this;
     if (rows === undefined || view === undefined || this.isSeeded || clusterId === 0n) return undefined;
     return { clusterId, revision: view.revision, savedAt: this.clock.wall(), entries: [...rows.values()] };
   }
 
-  private fold(batch: RevisionBatch, clusterId: bigint): void {
+  private *fold(batch: RevisionBatch, clusterId: bigint): Steps {
+    this.isFolding = true;
     // The cached state may come from another store, or from a revision after the one to which this store was
     // restored.
     const isForeign =
@@ -99,12 +107,16 @@ export class StateFold<T> {
     const cause = isForeign ? 'store-replaced' : batch.cause;
     this.clusterId = clusterId;
     const changed = new Set<string>();
-    if (batch.complete) this.removeUnnamed(batch.changes, changed);
+    if (batch.complete) yield* this.removeUnnamed(batch.changes, changed);
     const isSameStore = cause !== 'store-replaced';
-    if (this.entries.size === 0 && batch.complete) this.fill(batch.changes, changed);
-    else for (const change of batch.changes) if (this.apply(change, isSameStore)) changed.add(change.key);
+    if (this.entries.size === 0 && batch.complete) yield* this.fill(batch.changes, changed);
+    else
+      yield* forEachInSteps(batch.changes, (change) => {
+        if (this.apply(change, isSameStore)) changed.add(change.key);
+      });
     const freshness = cause === 'change' ? (this.view?.freshness ?? live) : live;
     this.isSeeded = false;
+    this.isFolding = false;
     this.show({ revision: batch.revision, freshness, changed, cause });
   }
 
@@ -113,10 +125,13 @@ export class StateFold<T> {
     return this.view;
   }
 
-  private removeUnnamed(changes: readonly KeyChange[], changed: Set<string>): void {
+  private *removeUnnamed(changes: readonly KeyChange[], changed: Set<string>): Steps {
     if (this.entries.size === 0) return;
-    const named = new Set(changes.map((change) => change.key));
-    for (const key of [...this.entries.keys()]) if (!named.has(key)) this.remove(key, changed);
+    const named = new Set<string>();
+    yield* forEachInSteps(changes, (change) => named.add(change.key));
+    yield* forEachInSteps(this.entries.keys(), (key) => {
+      if (!named.has(key)) this.remove(key, changed);
+    });
   }
 
   private remove(key: string, changed: Set<string>): void {
@@ -127,15 +142,15 @@ export class StateFold<T> {
   }
 
   /** Applies a first batch in linear time. */
-  private fill(changes: readonly KeyChange[], changed: Set<string>): void {
+  private *fill(changes: readonly KeyChange[], changed: Set<string>): Steps {
     const entries: (readonly [string, StateEntry<T>])[] = [];
-    for (const change of changes) {
+    yield* forEachInSteps(changes, (change) => {
       const entry = change.type === 'put' ? this.read(change) : undefined;
-      if (entry === undefined) continue;
+      if (entry === undefined) return;
       entries.push([change.key, entry]);
       changed.add(change.key);
-    }
-    this.entries = SortedMap.of(entries);
+    });
+    this.entries = yield* SortedMap.inSteps(entries);
   }
 
   /** Applies a change. True when the view shows another value afterwards. */

@@ -1,7 +1,6 @@
 import { etcdserverpb as pb } from '@conclave/protocol';
 import { Subject } from 'rxjs';
 import { describe, expect, it } from 'vitest';
-import { nodeRuntime } from '../base/runtime.js';
 import { FakeWorld } from '../testing/fake-client.js';
 import { type WatchSignal } from './resuming-watch.js';
 import { type KeyChange } from './revision-batch.js';
@@ -32,7 +31,9 @@ describe('a state of many keys', () => {
   it('shares everything but the change with the view before, and every view stays what it was', () => {
     const signals = new Subject<WatchSignal>();
     const views: StateView<Uint8Array>[] = [];
-    stateOf(signals, {}, nodeRuntime.clock).subscribe((view) => views.push(view as StateView<Uint8Array>));
+    stateOf(signals, {}, new FakeWorld().clock).subscribe((view) =>
+      views.push(view as StateView<Uint8Array>),
+    );
     const changes = Array.from({ length: 10_000 }, (_, n) => put(n, 1n));
     const batch = { revision: 1n, cause: 'initial', changes, complete: true } as const;
     signals.next({ kind: 'batch', batch, clusterId: 1n });

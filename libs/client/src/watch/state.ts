@@ -1,6 +1,7 @@
 import { Observable } from 'rxjs';
 import { type Entry, type Revision } from '../base/entry.js';
 import { type Clock } from '../base/runtime.js';
+import { SlicedWork, type Steps } from '../base/sliced-work.js';
 import { type WatchSignal } from './resuming-watch.js';
 import { type BatchCause } from './revision-batch.js';
 import { StateFold } from './state-fold.js';
@@ -57,13 +58,16 @@ export function stateOf<T>(
 ): Observable<StateView<T>> {
   return new Observable((subscriber) => {
     const fold = new StateFold(reading, clock);
+    const jobs = new SlicedWork(clock);
+    subscriber.add(() => jobs.stop());
+    function* take(signal: WatchSignal): Steps {
+      const view = yield* fold.take(signal);
+      if (view !== undefined) subscriber.next(view);
+    }
     return signals$.subscribe({
-      next: (signal) => {
-        const view = fold.take(signal);
-        if (view !== undefined) subscriber.next(view);
-      },
-      error: (error: unknown) => subscriber.error(error),
-      complete: () => subscriber.complete(),
+      next: (signal) => jobs.add(take(signal)),
+      error: (error: unknown) => jobs.call(() => subscriber.error(error)),
+      complete: () => jobs.call(() => subscriber.complete()),
     });
   });
 }

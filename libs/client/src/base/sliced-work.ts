@@ -1,0 +1,129 @@
+import { AsyncResource } from 'node:async_hooks';
+import { type Clock, nextTurn } from './runtime.js';
+import { throwUncaught } from './uncaught.js';
+
+/** A job that may be interrupted wherever it yields. */
+export type Steps<T = void> = Generator<void, T, void>;
+
+/** The time that all sliced work together gets in one turn of the event loop. */
+const sliceMs = 8;
+const itemsPerStep = 64;
+/** A longer backlog is worked off at once. That slows the source down, so a slow subscriber cannot fill the memory. */
+const longestBacklog = 256;
+
+export function* forEachInSteps<T>(items: Iterable<T>, each: (item: T) => void): Steps {
+  let count = 0;
+  for (const item of items) {
+    each(item);
+    if (++count % itemsPerStep === 0) yield;
+  }
+}
+
+/**
+ * The slice of the current turn. Only time that passes inside of work counts. So work is never interrupted on a
+ * simulated clock, which stands still meanwhile.
+ */
+class Slice {
+  private spentMs = 0;
+  /** The time at which the running work began. Work that it starts counts as part of it. */
+  private since: number | undefined;
+  private isRenewing = false;
+  private readonly waiting = new Set<() => void>();
+
+  constructor(private readonly clock: Clock) {}
+
+  get isSpent(): boolean {
+    return this.spentMs + (this.since === undefined ? 0 : this.clock.monotonic() - this.since) >= sliceMs;
+  }
+
+  /** `work` must not throw. */
+  spend(work: () => void): void {
+    if (this.since !== undefined) return work();
+    const since = (this.since = this.clock.monotonic());
+    work();
+    this.spentMs += this.clock.monotonic() - since;
+    this.since = undefined;
+    if (this.spentMs === 0 || this.isRenewing) return;
+    this.isRenewing = true;
+    void nextTurn().then(() => this.renew());
+  }
+
+  /** Calls back in a later turn, after all that wait already. The slice must be spent. */
+  wait(resume: () => void): void {
+    this.waiting.add(resume);
+  }
+
+  private renew(): void {
+    this.isRenewing = false;
+    this.spentMs = 0;
+    for (const resume of this.waiting) {
+      if (this.isSpent) return;
+      this.waiting.delete(resume);
+      resume();
+    }
+  }
+}
+
+const slices = new WeakMap<Clock, Slice>();
+
+/**
+ * Runs jobs one after the other without holding the event loop. A job runs within `add` while the slice of this turn
+ * lasts, and goes on in later turns otherwise. All work on one clock shares the slice and takes turns.
+ */
+export class SlicedWork {
+  private readonly slice: Slice;
+  private readonly jobs: Iterator<void, void>[] = [];
+  private isRunning = false;
+  private isWaiting = false;
+  private isStopped = false;
+
+  constructor(clock: Clock) {
+    this.slice = slices.get(clock) ?? new Slice(clock);
+    slices.set(clock, this.slice);
+  }
+
+  /** An error ends its job only. It is thrown as an uncaught one, like that of a subscriber. */
+  add(job: Iterator<void, void>): void {
+    if (this.isStopped) return;
+    this.jobs.push(job);
+    if (!this.isRunning) this.slice.spend(this.run);
+  }
+
+  /** Adds a job of one step. */
+  call(step: () => void): void {
+    this.add({ next: () => ({ done: true, value: step() }) });
+  }
+
+  /** Drops all jobs, even one that has begun. */
+  stop(): void {
+    this.isStopped = true;
+    this.jobs.length = 0;
+  }
+
+  private readonly run = (): void => {
+    const { jobs, slice } = this;
+    this.isRunning = true;
+    while (jobs.length > longestBacklog || (jobs.length > 0 && !slice.isSpent)) this.step();
+    this.isRunning = false;
+    if (jobs.length > 0 && !this.isWaiting) this.wait();
+  };
+
+  private step(): void {
+    try {
+      if (this.jobs[0]?.next().done === true) this.jobs.shift();
+    } catch (error) {
+      this.jobs.shift();
+      throwUncaught(error);
+    }
+  }
+
+  private wait(): void {
+    this.isWaiting = true;
+    // The jobs must not go on in the asynchronous context of other work: it says which locks a caller holds.
+    const context = new AsyncResource('ConclaveSlicedWork');
+    this.slice.wait(() => {
+      this.isWaiting = false;
+      context.runInAsyncScope(() => this.slice.spend(this.run));
+    });
+  }
+}
