@@ -91,9 +91,9 @@ export class ConfigReader {
       tracked.isAsked = true;
       tracked.timer = this.context.clock.setTimer(this.settings.startMs, () => {
         tracked.isOverdue = true;
-        this.refresh('initial');
+        this.refresh('initial', [tracked]);
       });
-      this.refresh('initial');
+      this.refresh('initial', [tracked]);
     }
     return name;
   }
@@ -253,7 +253,7 @@ export class ConfigReader {
         },
         live: () => {
           tracked.freshness = { kind: 'live' };
-          this.refresh('change');
+          this.refresh('change', [tracked]);
         },
         stale: (error) => this.onStale(tracked, error),
         failed: (error) => this.onFailed(tracked, error),
@@ -270,7 +270,7 @@ export class ConfigReader {
   private onStale(tracked: TrackedNamespace, error: ConclaveError): void {
     if (tracked.freshness?.kind === 'stale') return;
     tracked.freshness = { kind: 'stale', since: this.context.clock.wall(), error };
-    this.refresh('change');
+    this.refresh('change', [tracked]);
   }
 
   private onFailed(tracked: TrackedNamespace, error: ConclaveError): void {
@@ -299,7 +299,9 @@ export class ConfigReader {
       }
     }
     const cause = states.map((state) => state.cause).find((other) => other !== 'change') ?? 'change';
-    this.refresh(cause);
+    const names = new Set(states.map((state) => state.name));
+    const affected = this.asked.filter((tracked) => tracked.mayChangeWith(names));
+    this.refresh(cause, affected);
     // Every config class has judged the new views by now.
     for (const state of states) this.tracked.get(state.name)?.keepRows();
     for (const tracked of this.asked) tracked.keepDocuments();
@@ -307,11 +309,11 @@ export class ConfigReader {
   }
 
   /** Renews the views whose inputs have changed, and emits them together. */
-  private refresh(cause: BatchCause): void {
+  private refresh(cause: BatchCause, among = this.asked): void {
     if (!this.isPrepared || this.stopping.signal.aborted) return;
     const views = new Map<string, DocumentView>();
-    for (const tracked of this.asked) {
-      const parts = this.partsOf(tracked);
+    for (const tracked of among) {
+      const parts = tracked.isAsked ? this.partsOf(tracked) : undefined;
       if (parts === undefined) continue;
       const { release, below, pinned, override, source } = parts;
       // Losing or regaining the connection does not change the document. Only the status reports it.

@@ -7,7 +7,7 @@ import {
   type DocumentView,
   type NamespaceStatus,
 } from './document-view.js';
-import { type DocumentLayers } from './effective-document.js';
+import { type DocumentLayers, extendedNames } from './effective-document.js';
 import { type NamespaceFeed } from './namespace-feed.js';
 import { type StoredRows } from './release-choice.js';
 import { type LoadedRelease } from './release-content.js';
@@ -85,6 +85,14 @@ export class TrackedNamespace {
     const { name, parts } = this;
     if (parts?.release === undefined) return [];
     return [{ name, release: parts.release }, ...parts.below];
+  }
+
+  /** False when new states of these namespaces cannot change the view. */
+  mayChangeWith(names: ReadonlySet<string>): boolean {
+    const isFallback = this.view !== undefined && this.source !== 'server';
+    return (
+      isFallback || names.has(this.name) || extendedNames(this.live?.release).some((name) => names.has(name))
+    );
   }
 
   /** Remembers the current documents as good, unless they are refused. */
