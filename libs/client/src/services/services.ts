@@ -1,6 +1,6 @@
-import { defer, distinctUntilChanged, finalize, map, type Observable, ReplaySubject, share } from 'rxjs';
-import { type StateView } from '../watch/state.js';
+import { defer, filter, finalize, map, type Observable, ReplaySubject, share } from 'rxjs';
 import { type ServiceContext } from './context.js';
+import { InstanceList } from './instance-list.js';
 import { decodeInstance, type ServiceInstance, servicePrefix } from './instance.js';
 import { randomName } from './own-put.js';
 import { type RegisterOptions, Registration } from './registration.js';
@@ -53,18 +53,12 @@ export class Services {
     const codec = {
       decode: (value: Uint8Array, key: string): ServiceInstance => decodeInstance(service, key, value),
     };
+    const list = new InstanceList(all);
     return this.context.watches.state(prefix, { codec, keepWarm: 0 }).pipe(
-      map((view) => listed(view, all)),
-      distinctUntilChanged((a, b) => a.length === b.length && a.every((instance, at) => instance === b[at])),
+      map((view) => list.after(view)),
+      filter((instances) => instances !== undefined),
       finalize(left),
       share({ connector: () => new ReplaySubject(1) }),
     );
   }
-}
-
-function listed(view: StateView<ServiceInstance>, all: boolean): readonly ServiceInstance[] {
-  return [...view.entries.values()]
-    .map((entry) => entry.value)
-    .filter((instance) => all || instance.healthy)
-    .sort((a, b) => (a.id < b.id ? -1 : 1));
 }
