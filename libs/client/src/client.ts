@@ -18,6 +18,7 @@ import { type TransportFactory } from './base/transport.js';
 import { type ConcurrencyContext } from './concurrency/context.js';
 import { LocalQueues } from './concurrency/local-queue.js';
 import { Elections, Locks } from './concurrency/locks.js';
+import { QueueHeads } from './concurrency/queue-head.js';
 import { SessionPool } from './concurrency/session-pool.js';
 import { type ConfigOptions } from './config/config-options.js';
 import { type ConfigContext, Configs } from './config/configs.js';
@@ -240,6 +241,7 @@ export class StoreClient implements ConclaveClient {
       outage: this.outage,
       sessions: new SessionPool(this.background.leases, this.host),
       queues: new LocalQueues(),
+      heads: new QueueHeads(),
       closing: this.closing.signal,
       acquiring: this.acquiring.signal,
       open: new Set(),

@@ -1,17 +1,27 @@
 import { CancelledError, isConclaveError } from './errors.js';
 import { type Clock } from './runtime.js';
+import { Stop, type StopSignal, whenAborted } from './stop.js';
 
 /**
  * The error that a wait ends with when its signal aborts: the SDK's own reason, or a CancelledError around
  * it.
  */
-export function cancellationOf(signal: AbortSignal): Error {
+export function cancellationOf(signal: StopSignal): Error {
   const reason: unknown = signal.reason;
   return isConclaveError(reason) ? reason : new CancelledError(undefined, { cause: reason });
 }
 
+const cancellations = new WeakMap<AbortSignal, Error>();
+
+/** Like {@link cancellationOf}, with one error for all waits on the signal. A stack trace costs more than a wait. */
+export function oneCancellationOf(signal: AbortSignal): Error {
+  const error = cancellations.get(signal) ?? cancellationOf(signal);
+  cancellations.set(signal, error);
+  return error;
+}
+
 /** @throws CancelledError when the signal is aborted already. */
-export function throwIfCancelled(signal: AbortSignal | undefined): void {
+export function throwIfCancelled(signal: StopSignal | undefined): void {
   if (signal?.aborted === true) throw cancellationOf(signal);
 }
 
@@ -19,7 +29,7 @@ export function throwIfCancelled(signal: AbortSignal | undefined): void {
  * Settles like the promise, or rejects as soon as the signal aborts. The work behind the promise goes on; the
  * caller has to stop it if it must stop.
  */
-export function abortable<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+export function abortable<T>(promise: Promise<T>, signal: StopSignal | undefined): Promise<T> {
   if (signal === undefined) return promise;
   return new Promise<T>((resolve, reject) => {
     const onAbort = (): void => reject(cancellationOf(signal));
@@ -27,31 +37,31 @@ export function abortable<T>(promise: Promise<T>, signal: AbortSignal | undefine
       promise.catch(() => undefined);
       return onAbort();
     }
-    signal.addEventListener('abort', onAbort, { once: true });
-    promise.then(resolve, reject).finally(() => signal.removeEventListener('abort', onAbort));
+    const forget = whenAborted(signal, onAbort);
+    promise.then(forget, forget);
+    promise.then(resolve, reject);
   });
 }
 
 /** Waits on the given clock. @throws CancelledError (rejects) when the signal aborts first. */
-export function pause(clock: Clock, delayMs: number, signal?: AbortSignal): Promise<void> {
+export function pause(clock: Clock, delayMs: number, signal?: StopSignal): Promise<void> {
   return new Promise<void>((resolve, reject) => {
     if (signal?.aborted === true) return reject(cancellationOf(signal));
-    const onAbort = (): void => {
+    const forget = whenAborted(signal, () => {
       timer.cancel();
       if (signal !== undefined) reject(cancellationOf(signal));
-    };
+    });
     const timer = clock.setTimer(delayMs, () => {
-      signal?.removeEventListener('abort', onAbort);
+      forget();
       resolve();
     });
-    signal?.addEventListener('abort', onAbort, { once: true });
   });
 }
 
 /** Resolves when the promise settles or after `limitMs`, whichever is first; never rejects. */
 export async function settledWithin(clock: Clock, limitMs: number, promise: Promise<unknown>): Promise<void> {
-  const stop = new AbortController();
-  const limit = pause(clock, limitMs, stop.signal).catch(() => undefined);
+  const stop = new Stop();
+  const limit = pause(clock, limitMs, stop).catch(() => undefined);
   await Promise.race([promise.catch(() => undefined), limit]);
   stop.abort();
 }

@@ -1,7 +1,8 @@
-import { pause, settledWithin, throwIfCancelled } from '../base/cancellation.js';
+import { oneCancellationOf, pause, settledWithin, throwIfCancelled } from '../base/cancellation.js';
 import { type Duration, durationMs } from '../base/duration.js';
 import { DeadlockError, isConclaveError, LeaseExpiredError, LockTimeoutError } from '../base/errors.js';
 import { type Value } from '../base/key-range.js';
+import { type Forget, Stop, whenAborted } from '../base/stop.js';
 import { Claim, StandBack } from './claim.js';
 import { type ConcurrencyContext } from './context.js';
 import { holdsAlready } from './held-chain.js';
@@ -70,7 +71,7 @@ const free: QueueTicket = { leave: () => undefined };
 
 /** One attempt to acquire, from the local queue to the ownership. */
 export class Acquisition {
-  private readonly stop = new AbortController();
+  private readonly stop = new Stop();
 
   constructor(
     private readonly context: ConcurrencyContext,
@@ -94,10 +95,12 @@ export class Acquisition {
       throw new LockTimeoutError(`${this.target.what} is taken`);
     }
     this.refuseDeadlock(undefined);
-    return this.within(options, async () => {
-      const place = await this.enter(options.onQueued);
-      return this.contendUntilOwner(place, options);
-    });
+    const disconnect = this.connectStop(options.signal, wait);
+    try {
+      return await this.contendUntilOwner(await this.enter(options.onQueued), options);
+    } finally {
+      disconnect();
+    }
   }
 
   /** Returns null when the lock is held, or when somebody waits for it. */
@@ -105,35 +108,33 @@ export class Acquisition {
     // While no member can be reached, nobody knows whether the lock is free. So the attempt ends instead of
     // waiting.
     const forget = this.context.outage.whenAway(() => this.stop.abort(this.context.outage.error()));
-    return this.within({ ...options, wait: 'forever' }, async () => {
+    const disconnect = this.connectStop(options.signal, 'forever');
+    try {
       const place = this.target.concurrent ? free : this.context.queues.tryEnter(this.queueName());
       if (place === undefined) return null;
-      return this.contend(place, (claim) => claim.enqueueIfFree(this.stop.signal));
-    }).finally(forget);
+      return await this.contend(place, (claim) => claim.enqueueIfFree(this.stop));
+    } finally {
+      disconnect();
+      forget();
+    }
   }
 
-  /**
-   * Runs with `stop` connected to all reasons to stop: the caller's signal, the time limit, and `acquiring`.
-   */
-  private async within<T>(options: AcquireOptions, run: () => Promise<T>): Promise<T> {
-    const { signal, wait = 'forever' } = options;
+  /** Connects `stop` to all reasons to stop: the caller's signal, the time limit, and `acquiring`. */
+  private connectStop(signal: AbortSignal | undefined, wait: Duration | 'forever'): Forget {
     const { clock, acquiring } = this.context;
-    const onAbort = (): void => this.stop.abort(signal?.reason);
-    const onEnd = (): void => this.stop.abort(acquiring.reason);
-    if (signal?.aborted === true) onAbort();
-    if (acquiring.aborted) onEnd();
-    signal?.addEventListener('abort', onAbort, { once: true });
-    acquiring.addEventListener('abort', onEnd, { once: true });
     const waitMs = wait === 'forever' ? undefined : durationMs(wait, 'wait');
-    const late = (): void => this.stop.abort(this.timedOut(waitMs ?? 0));
-    const timer = waitMs === undefined ? undefined : clock.setTimer(waitMs, late);
-    try {
-      return await run();
-    } finally {
+    const onAbort = (): void =>
+      this.stop.abort(oneCancellationOf(signal?.aborted === true ? signal : acquiring));
+    if (signal?.aborted === true || acquiring.aborted) onAbort();
+    const forgetSignal = whenAborted(signal, onAbort);
+    const forgetEnd = whenAborted(acquiring, onAbort);
+    const timer =
+      waitMs === undefined ? undefined : clock.setTimer(waitMs, () => this.stop.abort(this.timedOut(waitMs)));
+    return () => {
       timer?.cancel();
-      signal?.removeEventListener('abort', onAbort);
-      acquiring.removeEventListener('abort', onEnd);
-    }
+      forgetSignal();
+      forgetEnd();
+    };
   }
 
   private timedOut(waitMs: number): LockTimeoutError {
@@ -150,9 +151,9 @@ export class Acquisition {
     for (;;) {
       try {
         const acquired = await this.contend(place, async (claim) => {
-          if (await claim.enqueue(this.stop.signal)) return true;
+          if (await claim.enqueue(this.stop)) return true;
           this.refuseDeadlock(claim.clusterId);
-          await claim.waitForTurn(this.stop.signal, options.onQueued);
+          await claim.waitForTurn(this.stop, options.onQueued);
           return true;
         });
         if (acquired !== null) return acquired;
@@ -161,15 +162,15 @@ export class Acquisition {
       }
       // The failed claim has given up its place in the local queue. The caller takes a new place after the
       // pause.
-      await pause(this.context.clock, backoff.next(), this.stop.signal);
+      await pause(this.context.clock, backoff.next(), this.stop);
       place = await this.enter(options.onQueued);
     }
   }
 
-  private async enter(onQueued: AcquireOptions['onQueued']): Promise<QueueTicket> {
-    const { signal } = this.stop;
-    throwIfCancelled(signal);
-    return this.target.concurrent ? free : this.context.queues.enter(this.queueName(), signal, onQueued);
+  private enter(onQueued: AcquireOptions['onQueued']): Promise<QueueTicket> {
+    throwIfCancelled(this.stop);
+    if (this.target.concurrent) return Promise.resolve(free);
+    return this.context.queues.enter(this.queueName(), this.stop, onQueued);
   }
 
   /**
@@ -187,7 +188,7 @@ export class Acquisition {
 
   /** True when a lost shared session can be replaced, and while no member can be reached. */
   private canBeginAgain(error: unknown): boolean {
-    if (this.stop.signal.aborted || !isConclaveError(error) || !error.retryable) return false;
+    if (this.stop.aborted || !isConclaveError(error) || !error.retryable) return false;
     return error.code !== 'lease-expired' || this.target.session === undefined;
   }
 
@@ -200,7 +201,7 @@ export class Acquisition {
     let claim: Claim;
     try {
       const session =
-        own ?? (await this.context.sessions.get(this.target.ttlMs, this.target.marginMs, this.stop.signal));
+        own ?? (await this.context.sessions.get(this.target.ttlMs, this.target.marginMs, this.stop));
       session.use();
       const key = this.target.keyFor(session);
       claim = new Claim(this.context, session, { prefix, blockers, key, value, cession });

@@ -4,6 +4,7 @@ import { type Entry } from '../base/entry.js';
 import { asConclaveError } from '../base/error-mapping.js';
 import { ConclaveError, LeaseExpiredError } from '../base/errors.js';
 import { type Value } from '../base/key-range.js';
+import { type StopSignal } from '../base/stop.js';
 import { compare, op } from '../kv/operations.js';
 import { rangeResult, type TxnResult } from '../kv/txn.js';
 import { aborted$ } from '../watch/aborted.js';
@@ -77,7 +78,7 @@ export class Claim {
     session: Session,
     contention: Contention,
     token: bigint,
-    stop: AbortSignal,
+    stop: StopSignal,
   ): Promise<Claim> {
     const claim = new Claim(context, session, contention);
     claim.created = token;
@@ -106,7 +107,7 @@ export class Claim {
   }
 
   /** Puts the key into the queue, or finds it there. Returns true when the claim owns at once. */
-  async enqueue(stop: AbortSignal): Promise<boolean> {
+  async enqueue(stop: StopSignal): Promise<boolean> {
     const { kv } = this.context;
     const { blockers, value } = this.contention;
     const owner = op.range(blockers, firstOfQueue);
@@ -125,7 +126,7 @@ export class Claim {
    * Puts the key only if the queue is empty, in one transaction. Returns false when it is not; no key is left
    * then.
    */
-  async enqueueIfFree(stop: AbortSignal): Promise<boolean> {
+  async enqueueIfFree(stop: StopSignal): Promise<boolean> {
     const { kv } = this.context;
     const { blockers, value } = this.contention;
     const result = await this.repeat(stop, true, () =>
@@ -151,7 +152,7 @@ export class Claim {
    *
    * @throws StandBack (rejects) when the last leader resigned in favour of a candidate further behind.
    */
-  async waitForTurn(stop: AbortSignal, onQueued?: (ahead: number) => void): Promise<void> {
+  async waitForTurn(stop: StopSignal, onQueued?: (ahead: number) => void): Promise<void> {
     const tell = onQueued === undefined ? undefined : onChange(onQueued);
     for (;;) {
       const standing = await this.standing(stop);
@@ -169,7 +170,7 @@ export class Claim {
    * ownership: another key may stand before it, and the own key may be gone too, for example with its
    * session.
    */
-  async standing(stop: AbortSignal): Promise<Standing> {
+  async standing(stop: StopSignal): Promise<Standing> {
     const { kv } = this.context;
     const { blockers, cession } = this.contention;
     const before = op.range(blockers, {
@@ -252,7 +253,7 @@ export class Claim {
    * Runs a transaction that may safely be sent again, until it is answered. `stop` ends the wait, but not the
    * request itself: a withdrawal must come after it.
    */
-  private async repeat(stop: AbortSignal, puts: boolean, run: () => Promise<TxnResult>): Promise<TxnResult> {
+  private async repeat(stop: StopSignal, puts: boolean, run: () => Promise<TxnResult>): Promise<TxnResult> {
     const backoff = this.context.newBackoff();
     for (;;) {
       throwIfCancelled(stop);
@@ -285,7 +286,7 @@ export class Claim {
   }
 
   /** Reads the keys ahead of this claim, at revision `since` or later. */
-  private async ahead(since: bigint, stop: AbortSignal): Promise<Ahead> {
+  private async ahead(since: bigint, stop: StopSignal): Promise<Ahead> {
     const prefix = this.contention.blockers;
     const reading = { prefix: true, keysOnly: true, maxCreateRevision: this.created - 1n } as const;
     const { entries, revision } = await abortable(this.context.kv.range(prefix, reading), stop);
@@ -293,7 +294,7 @@ export class Claim {
   }
 
   /** Throws StandBack when the last leader resigned in favour of a candidate further behind in the queue. */
-  private async standBackFor(cession: Entry | undefined, stop: AbortSignal): Promise<void> {
+  private async standBackFor(cession: Entry | undefined, stop: StopSignal): Promise<void> {
     const favoured = cession === undefined || !/^[0-9]+$/.test(cession.text) ? 0n : BigInt(cession.text);
     if (favoured <= this.created) return;
     const that = {
@@ -314,7 +315,7 @@ export class Claim {
   private async predecessorOrOwnKeyGone(
     standing: Extract<Standing, { kind: 'behind' }>,
     position$: Observable<unknown>,
-    stop: AbortSignal,
+    stop: StopSignal,
   ) {
     const { watches } = this.context;
     const fromRevision = standing.revision + 1n;

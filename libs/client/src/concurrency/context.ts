@@ -7,6 +7,7 @@ import { type TxnBuilder } from '../kv/txn.js';
 import { type Leases } from '../lease/leases.js';
 import { type Watches } from '../watch/watches.js';
 import { type LocalQueues } from './local-queue.js';
+import { type QueueHeads } from './queue-head.js';
 import { type SessionPool } from './session-pool.js';
 
 /** What locks and elections need from the client: keys, watches, leases and time, and nothing else. */
@@ -25,6 +26,7 @@ export interface ConcurrencyContext {
   readonly outage: StoreOutage;
   readonly sessions: SessionPool;
   readonly queues: LocalQueues;
+  readonly heads: QueueHeads;
   /** Aborts with a ClosedError when the client closes. */
   readonly closing: AbortSignal;
   /**

@@ -20,7 +20,6 @@ import { type LockOptions } from './mutex.js';
 import { observeHeld, tracedAcquiring } from './observed-holding.js';
 import { type ElectionState, participation, type ParticipateOptions } from './participation.js';
 import { type QueueEntry, queueLengthOf, readQueue } from './queue-entries.js';
-import { observeHead } from './queue-head.js';
 import { Session } from './session.js';
 
 export type ElectionOptions = Omit<LockOptions, 'value'> & {
@@ -182,7 +181,7 @@ export class Election {
    * the newest one never is.
    */
   observe(): Observable<LeaderInfo | null> {
-    return observeHead(this.context, this.target.prefix).pipe(
+    return this.context.heads.observe(this.context, this.target.prefix).pipe(
       map((first) => (first === null ? null : toLeaderInfo(first))),
       distinctUntilChanged((a, b) => a?.key === b?.key && a?.revision === b?.revision && a?.term === b?.term),
     );

@@ -1,6 +1,7 @@
 import { abortable, cancellationOf, pause, settledWithin } from '../base/cancellation.js';
 import { durationMs } from '../base/duration.js';
 import { LeadershipLostError, type LossReason } from '../base/errors.js';
+import { whenAborted } from '../base/stop.js';
 import { type ConcurrencyContext } from './context.js';
 import { type Election } from './election.js';
 import { type Leadership } from './leadership.js';
@@ -87,8 +88,7 @@ export class LeaderTask {
       if (signal === undefined) return;
       const onAbort = (): void => resolve('aborted');
       if (signal.aborted) return onAbort();
-      signal.addEventListener('abort', onAbort, { once: true });
-      void leadership.done.then(() => signal.removeEventListener('abort', onAbort));
+      void leadership.done.then(whenAborted(signal, onAbort));
     });
   }
 

@@ -1,4 +1,5 @@
 import { cancellationOf } from '../base/cancellation.js';
+import { type StopSignal, whenAborted } from '../base/stop.js';
 
 /** A place in a local queue. `leave` is idempotent. */
 export interface QueueTicket {
@@ -6,9 +7,46 @@ export interface QueueTicket {
 }
 
 interface Waiter {
-  enter(): void;
-  /** Called with the number of waiters that are still ahead. */
-  moved(ahead: number): void;
+  readonly enter: () => void;
+  /** Called with the number of callers that are still ahead. */
+  readonly moved: ((ahead: number) => void) | undefined;
+}
+
+/** The callers that wait for one place. Joining and leaving cost nothing for waiters without `moved`. */
+class Line {
+  /** The waiters in order, each with its number of arrival. */
+  private readonly waiters = new Map<Waiter, number>();
+  /** An iterator of a map sees later entries too, and skips deleted ones. */
+  private readonly turns = this.waiters.keys();
+  private readonly positions = new Map<Waiter, { readonly arrival: number; ahead: number }>();
+  private arrivals = 0;
+
+  join(waiter: Waiter): void {
+    const arrival = ++this.arrivals;
+    const { size: ahead } = this.waiters.set(waiter, arrival);
+    if (waiter.moved === undefined) return;
+    this.positions.set(waiter, { arrival, ahead });
+    waiter.moved(ahead);
+  }
+
+  /** Lets the first waiter enter. False when there is none; the line cannot be used again then. */
+  advance(): boolean {
+    const { value: first } = this.turns.next();
+    if (first === undefined) return false;
+    first.enter();
+    this.leave(first);
+    return true;
+  }
+
+  leave(waiter: Waiter): void {
+    const left = this.waiters.get(waiter);
+    if (left === undefined) return;
+    this.waiters.delete(waiter);
+    this.positions.delete(waiter);
+    // A waiter that is told may make others leave or join.
+    for (const [other, position] of [...this.positions])
+      if (position.arrival > left && this.positions.has(other)) other.moved?.(--position.ahead);
+  }
 }
 
 /**
@@ -17,15 +55,15 @@ interface Waiter {
  * first one in this queue may use the key. The queue also saves requests: of all waiters in a process only
  * one asks the store.
  *
- * Invariant: a name is in the map exactly while its place is taken.
+ * Invariant: a name is in the map exactly while its place is taken. It gets a line with its first waiter.
  */
 export class LocalQueues {
-  private readonly waiting = new Map<string, Waiter[]>();
+  private readonly waiting = new Map<string, Line | undefined>();
 
   /** Returns the place at once, or undefined when it is taken. */
   tryEnter(name: string): QueueTicket | undefined {
     if (this.waiting.has(name)) return undefined;
-    this.waiting.set(name, []);
+    this.waiting.set(name, undefined);
     return this.place(name);
   }
 
@@ -35,48 +73,28 @@ export class LocalQueues {
    *
    * @throws CancelledError (rejects) when the signal aborts first.
    */
-  enter(name: string, signal: AbortSignal, onQueued?: (ahead: number) => void): Promise<QueueTicket> {
+  enter(name: string, signal: StopSignal, onQueued?: (ahead: number) => void): Promise<QueueTicket> {
     return new Promise((resolve, reject) => {
       if (signal.aborted) return reject(cancellationOf(signal));
       const place = this.tryEnter(name);
       if (place !== undefined) return resolve(place);
-      const waiter: Waiter = {
-        enter: () => {
-          signal.removeEventListener('abort', onAbort);
-          resolve(this.place(name));
-        },
-        moved: (ahead) => {
-          // `onQueued` runs while another caller leaves the queue. So an error that it throws ends only its
-          // own wait.
-          try {
-            onQueued?.(ahead);
-          } catch (error) {
-            giveUp(error);
-          }
-        },
-      };
+      const line = this.waiting.get(name) ?? new Line();
+      this.waiting.set(name, line);
       const giveUp = (error: unknown): void => {
-        signal.removeEventListener('abort', onAbort);
-        const queue = this.waiting.get(name);
-        const at = queue?.indexOf(waiter) ?? -1;
-        if (at >= 0) {
-          queue?.splice(at, 1);
-          this.tellFrom(name, at);
-        }
+        forget();
+        line.leave(waiter);
         reject(asError(error));
       };
-      const onAbort = (): void => giveUp(cancellationOf(signal));
-      signal.addEventListener('abort', onAbort, { once: true });
-      const queue = this.waiting.get(name) ?? [];
-      queue.push(waiter);
-      waiter.moved(queue.length);
+      const forget = whenAborted(signal, () => giveUp(cancellationOf(signal)));
+      const waiter: Waiter = {
+        enter: () => {
+          forget();
+          resolve(this.place(name));
+        },
+        moved: onQueued && guarded(onQueued, giveUp),
+      };
+      line.join(waiter);
     });
-  }
-
-  /** Tells all waiters from this position on that they have moved up. */
-  private tellFrom(name: string, position: number): void {
-    const queue = this.waiting.get(name) ?? [];
-    for (const [at, waiter] of [...queue].entries()) if (at >= position) waiter.moved(at + 1);
   }
 
   private place(name: string): QueueTicket {
@@ -85,13 +103,21 @@ export class LocalQueues {
       leave: () => {
         if (left) return;
         left = true;
-        const next = this.waiting.get(name)?.shift();
-        if (next === undefined) return void this.waiting.delete(name);
-        next.enter();
-        this.tellFrom(name, 0);
+        if (this.waiting.get(name)?.advance() !== true) this.waiting.delete(name);
       },
     };
   }
+}
+
+/** `onQueued` runs while another caller leaves the queue. So an error that it throws ends only its own wait. */
+function guarded(onQueued: (ahead: number) => void, giveUp: (error: unknown) => void): Waiter['moved'] {
+  return (ahead) => {
+    try {
+      onQueued(ahead);
+    } catch (error) {
+      giveUp(error);
+    }
+  };
 }
 
 function asError(error: unknown): Error {

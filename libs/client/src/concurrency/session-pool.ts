@@ -1,5 +1,6 @@
 import { abortable } from '../base/cancellation.js';
 import { type Holder } from '../base/process-hold.js';
+import { type StopSignal } from '../base/stop.js';
 import { type Leases } from '../lease/leases.js';
 import { Session } from './session.js';
 
@@ -25,7 +26,7 @@ export class SessionPool {
    * Returns the session for this TTL and margin. @throws ConclaveError (rejects) when no lease can be
    * granted; CancelledError when the signal aborts first.
    */
-  async get(ttlMs: number, marginMs: number, signal: AbortSignal): Promise<Session> {
+  async get(ttlMs: number, marginMs: number, signal: StopSignal): Promise<Session> {
     const name = `${ttlMs}/${marginMs}`;
     const session = this.granted.get(name);
     if (session !== undefined && !session.retired && session.isAlive()) return session;

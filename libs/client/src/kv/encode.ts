@@ -18,6 +18,14 @@ const sortTargets = {
   value: pb.RangeRequest_SortTarget.VALUE,
 } as const;
 
+const compareTargets = {
+  version: pb.Compare_CompareTarget.VERSION,
+  create: pb.Compare_CompareTarget.CREATE,
+  mod: pb.Compare_CompareTarget.MOD,
+  lease: pb.Compare_CompareTarget.LEASE,
+  value: pb.Compare_CompareTarget.VALUE,
+} as const;
+
 const relations: Readonly<Record<Relation, pb.Compare_CompareResult>> = {
   '=': pb.Compare_CompareResult.EQUAL,
   '!=': pb.Compare_CompareResult.NOT_EQUAL,
@@ -72,35 +80,26 @@ export function deleteRequest(names: KeyNamespace, key: Key, options: DeleteOpti
 
 export function compareMessage(names: KeyNamespace, comparison: Comparison): pb.Compare {
   const { start, end } = names.range(comparison.key, comparison.selection);
-  const place = { result: relations[comparison.relation], key: start, range_end: end };
-  const target = pb.Compare_CompareTarget;
-  switch (comparison.target) {
+  return {
+    result: relations[comparison.relation],
+    target: compareTargets[comparison.target],
+    key: start,
+    range_end: end,
+    target_union: operandOf(comparison),
+  };
+}
+
+function operandOf({ target, operand }: Comparison): pb.Compare['target_union'] {
+  switch (target) {
     case 'version':
-      return {
-        ...place,
-        target: target.VERSION,
-        target_union: { $case: 'version', value: comparison.operand },
-      };
-    case 'create':
-      return {
-        ...place,
-        target: target.CREATE,
-        target_union: { $case: 'create_revision', value: comparison.operand },
-      };
-    case 'mod':
-      return {
-        ...place,
-        target: target.MOD,
-        target_union: { $case: 'mod_revision', value: comparison.operand },
-      };
     case 'lease':
-      return { ...place, target: target.LEASE, target_union: { $case: 'lease', value: comparison.operand } };
+      return { $case: target, value: operand };
+    case 'create':
+      return { $case: 'create_revision', value: operand };
+    case 'mod':
+      return { $case: 'mod_revision', value: operand };
     case 'value':
-      return {
-        ...place,
-        target: target.VALUE,
-        target_union: { $case: 'value', value: bytesOf(comparison.operand) },
-      };
+      return { $case: 'value', value: bytesOf(operand) };
   }
 }
 

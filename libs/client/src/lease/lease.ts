@@ -18,6 +18,8 @@ export type LeaseState =
 
 /** The pause before the next attempt after a lost stream, in milliseconds; TTL/6 if that is less. */
 const retryMs = 500;
+/** A new holder causes no keep-alive for so long after the last one. */
+const freshMs = 50;
 
 /** A stream of keep-alives. `sent` is the time at which the unanswered request was sent. */
 interface Renewals {
@@ -60,6 +62,8 @@ export class Lease implements AsyncDisposable {
   private current: Renewals | undefined;
   private overdue: Renewals | undefined;
   private timer: Timer | undefined;
+  private keepsProcess = false;
+  private sentAt = -Infinity;
   private beatAt = 0;
   /**
    * The time at which the timer fires: when the next request is due, or at the end of the term if that is
@@ -112,9 +116,12 @@ export class Lease implements AsyncDisposable {
   hold(): void {
     this.holders += 1;
     if (this.holders > 1 || this.loss !== undefined) return;
-    // A new holder should get a fresh term, so a request is sent now. If one is already under way, only the
-    // timer is replaced by one that keeps the process running.
-    this.wake(this.current?.sent === undefined ? 0 : Math.max(0, this.beatAt - this.clock.monotonic()));
+    // A new holder should get a fresh term, so a request is sent now, unless one is under way or was just sent.
+    const now = this.clock.monotonic();
+    const isFresh = this.current?.sent !== undefined || now - this.sentAt < freshMs;
+    // A timer that is due stays. Holders that follow each other closely would otherwise put it off for ever.
+    if (!isFresh && this.beatAt > now) this.wake(0);
+    else if (!this.keepsProcess) this.wake(Math.max(0, this.beatAt - now));
   }
 
   unhold(): void {
@@ -158,7 +165,8 @@ export class Lease implements AsyncDisposable {
     this.beatAt = this.clock.monotonic() + delayMs;
     const waitMs = Math.min(delayMs, Math.max(0, this.term.remainingMs()));
     this.dueAt = this.clock.monotonic() + waitMs;
-    this.timer = this.clock.setTimer(waitMs, () => this.beat(), this.holders > 0);
+    this.keepsProcess = this.holders > 0;
+    this.timer = this.clock.setTimer(waitMs, () => this.beat(), this.keepsProcess);
   }
 
   private beat(): void {
@@ -174,6 +182,7 @@ export class Lease implements AsyncDisposable {
     }
     this.current ??= this.open();
     this.current.sent = stampOf(this.clock);
+    this.sentAt = this.current.sent.monotonicMs;
     this.current.requests.send({ ID: this.id });
     this.events.sent(lateMs);
     this.wake(this.intervalMs());

@@ -12,6 +12,7 @@ import {
 } from '../../base/errors.js';
 import { type CallOptions } from '../../base/kv-store.js';
 import { type Runtime } from '../../base/runtime.js';
+import { whenAborted } from '../../base/stop.js';
 import { TransportError } from '../../base/transport.js';
 import { type Authorization, type Tokens } from '../auth/tokens.js';
 import { type ClusterConnection } from './connection.js';
@@ -209,13 +210,12 @@ export class Caller {
     const { clock } = this.options.runtime;
     const late = new AbortController();
     const timer = clock.setTimer(deadline - clock.monotonic(), () => late.abort(this.neverSent(path)));
-    const onAbort = (): void => late.abort(signal?.reason);
-    signal?.addEventListener('abort', onAbort, { once: true });
+    const forget = whenAborted(signal, () => late.abort(signal?.reason));
     try {
       return await abortable(find(late.signal), late.signal);
     } finally {
       timer.cancel();
-      signal?.removeEventListener('abort', onAbort);
+      forget();
     }
   }
 
