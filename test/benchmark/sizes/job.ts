@@ -28,7 +28,7 @@ export interface Job {
   readonly usualSize: number;
   /** The folder that the user may read and write, if the job has keys outside its prefix. */
   readonly folder?: string;
-  /** Writes the keys that the job needs. The member starts again afterwards. */
+  /** Writes the keys that the job needs. Jobs with the same function get a copy of the same data. */
   readonly fill?: (stage: Stage) => Promise<void>;
   /** Runs in the job's process, before the measurement. */
   readonly prepare: (stage: Stage) => Work | Promise<Work>;

@@ -30,15 +30,14 @@ export async function measureSizes(options: SizeOptions): Promise<SizeRow[]> {
   if (chosen.length === 0)
     throw new Error(`no job has '${options.shape}' in its name:\n${jobs.map(({ name }) => name).join('\n')}`);
   const rows: SizeRow[] = [];
-  for (const [at, job] of chosen.entries()) {
-    process.stderr.write(`  ${at + 1}/${chosen.length} ${job.name}\n`);
-    const member = await ProbedMember.create();
-    try {
-      await member.process.start();
+  const member = await ProbedMember.create();
+  try {
+    for (const [at, job] of chosen.entries()) {
+      process.stderr.write(`  ${at + 1}/${chosen.length} ${job.name}\n`);
       rows.push(...(await measureJob(member, job, options)));
-    } finally {
-      await member.process.remove();
     }
+  } finally {
+    await member.process.remove();
   }
   return rows;
 }
@@ -48,22 +47,21 @@ async function measureJob(member: ProbedMember, job: Job, options: SizeOptions):
   const { name, usualSize, folder = 'sizes' } = job;
   const sizes = options.quick ? [usualSize] : [usualSize, 10 * usualSize];
   const orders = sizes.map((size) => ({ job: name, size, address, prefix: `${folder}/${size}/` }));
-  await fill(member, job, orders);
+  await start(member, job, orders);
   const token = options.user ? await userToken(address, folder) : undefined;
   const rows: SizeRow[] = [];
   for (const order of orders) rows.push(await measureOrder(member, { ...order, token }));
   return rows;
 }
 
-/** The member starts again after the filling, so that no flush and no garbage of it counts for the job. */
-async function fill(member: ProbedMember, job: Job, orders: readonly Order[]): Promise<void> {
-  if (job.fill === undefined) return;
-  for (const order of orders) {
-    const stage = await openStage(order);
-    await job.fill(stage).finally(() => stage.client.close());
-  }
-  await member.process.stop();
-  await member.process.start();
+function start(member: ProbedMember, { fill }: Job, orders: readonly Order[]): Promise<void> {
+  if (fill === undefined) return member.startEmpty();
+  return member.startFilled(fill, async () => {
+    for (const order of orders) {
+      const stage = await openStage(order);
+      await fill(stage).finally(() => stage.client.close());
+    }
+  });
 }
 
 function userToken(address: string, folder: string): Promise<string> {

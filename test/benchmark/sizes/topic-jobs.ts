@@ -7,13 +7,9 @@ const topic = 'orders';
 const body = 'm'.repeat(100);
 
 export const topicJobs: readonly Job[] = [
-  { name: 'SDK: late subscriber of messages', usualSize, fill: fillKept, prepare: lateSubscriber },
+  { name: 'SDK: late subscriber of messages', usualSize, fill: fillExpired, prepare: lateSubscriber },
   { name: 'SDK: removal of expired messages', usualSize, fill: fillExpired, prepare: removal },
 ];
-
-function fillKept({ client, size }: Stage): Promise<void> {
-  return inLanes(size, 200, () => client.topics.publish(topic, body));
-}
 
 /** A message that is kept stands before the expired ones during the filling, so that none is removed yet. */
 async function fillExpired({ client, size }: Stage): Promise<void> {
