@@ -33,7 +33,7 @@ describe('sliced work', () => {
 
   it('counts work that a job starts within the same slice', async () => {
     const { clock, job, done, one, other } = scene();
-    one.call(() => {
+    one.add(() => {
       clock.stall(4);
       other.add(job('abc'));
     });
@@ -61,7 +61,7 @@ describe('sliced work', () => {
     const { job, done, one } = scene();
     const reported = new Promise((resolve) => (config.onUnhandledError = resolve));
     onTestFinished(() => void (config.onUnhandledError = null));
-    one.call(() => {
+    one.add(() => {
       one.add(job('a'));
       throw new Error('refused');
     });
@@ -75,7 +75,7 @@ describe('sliced work', () => {
     onTestFinished(() => storage.disable());
     storage.run('one', () => one.add(job('ab')));
     const seen = new Promise((resolve) =>
-      storage.run('other', () => other.call(() => resolve(storage.getStore()))),
+      storage.run('other', () => other.add(() => resolve(storage.getStore()))),
     );
     expect(await seen).toBe('other');
   });

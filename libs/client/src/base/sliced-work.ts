@@ -5,9 +5,12 @@ import { throwUncaught } from './uncaught.js';
 /** A job that may be interrupted wherever it yields. */
 export type Steps<T = void> = Generator<void, T, void>;
 
+/** A function is one step, and may return further ones. */
+export type Job = Steps | (() => Steps | void);
+
 /** The time that all sliced work together gets in one turn of the event loop. */
 const sliceMs = 8;
-const itemsPerStep = 64;
+export const itemsPerStep = 64;
 /** A longer backlog is worked off at once. That slows the source down, so a slow subscriber cannot fill the memory. */
 const longestBacklog = 256;
 
@@ -72,7 +75,7 @@ const slices = new WeakMap<Clock, Slice>();
  */
 export class SlicedWork {
   private readonly slice: Slice;
-  private readonly jobs: Iterator<void, void>[] = [];
+  private readonly jobs: Job[] = [];
   private isRunning = false;
   private isWaiting = false;
   private isStopped = false;
@@ -83,15 +86,10 @@ export class SlicedWork {
   }
 
   /** An error ends its job only. It is thrown as an uncaught one, like that of a subscriber. */
-  add(job: Iterator<void, void>): void {
+  add(job: Job): void {
     if (this.isStopped) return;
     this.jobs.push(job);
-    if (!this.isRunning) this.slice.spend(this.run);
-  }
-
-  /** Adds a job of one step. */
-  call(step: () => void): void {
-    this.add({ next: () => ({ done: true, value: step() }) });
+    if (!this.isRunning) this.proceed();
   }
 
   /** Drops all jobs, even one that has begun. */
@@ -100,17 +98,29 @@ export class SlicedWork {
     this.jobs.length = 0;
   }
 
+  private get mayStep(): boolean {
+    const { length } = this.jobs;
+    return length > longestBacklog || (length > 0 && !this.slice.isSpent);
+  }
+
+  private proceed(): void {
+    if (this.mayStep) this.slice.spend(this.run);
+    if (this.jobs.length > 0 && !this.isWaiting) this.wait();
+  }
+
   private readonly run = (): void => {
-    const { jobs, slice } = this;
     this.isRunning = true;
-    while (jobs.length > longestBacklog || (jobs.length > 0 && !slice.isSpent)) this.step();
+    do this.step();
+    while (this.mayStep);
     this.isRunning = false;
-    if (jobs.length > 0 && !this.isWaiting) this.wait();
   };
 
   private step(): void {
+    const job = this.jobs[0];
     try {
-      if (this.jobs[0]?.next().done === true) this.jobs.shift();
+      const rest = typeof job === 'function' ? job() : job?.next().done === false ? job : undefined;
+      if (rest === undefined || this.isStopped) this.jobs.shift();
+      else this.jobs[0] = rest;
     } catch (error) {
       this.jobs.shift();
       throwUncaught(error);
@@ -123,7 +133,7 @@ export class SlicedWork {
     const context = new AsyncResource('ConclaveSlicedWork');
     this.slice.wait(() => {
       this.isWaiting = false;
-      context.runInAsyncScope(() => this.slice.spend(this.run));
+      context.runInAsyncScope(() => this.proceed());
     });
   }
 }

@@ -182,7 +182,7 @@ export class NamespaceFeed {
     this.isBusy = true;
     this.fetch(chosen.head.release).then(
       (row) =>
-        this.parsing.call(() => {
+        this.parsing.add(() => {
           const { release, problem: refusal } = this.load(chosen, row);
           this.tell(intake, release, refusal, needs);
           this.isBusy = false;

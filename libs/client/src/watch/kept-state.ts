@@ -71,8 +71,8 @@ class KeptState<T> {
     void this.load();
     this.watching = signals$.subscribe({
       next: (signal) => this.jobs.add(this.take(signal)),
-      error: (error: unknown) => this.jobs.call(() => this.subscriber.error(error)),
-      complete: () => this.jobs.call(() => this.subscriber.complete()),
+      error: (error: unknown) => this.jobs.add(() => this.subscriber.error(error)),
+      complete: () => this.jobs.add(() => this.subscriber.complete()),
     });
   }
 

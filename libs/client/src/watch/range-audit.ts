@@ -50,7 +50,7 @@ export class RangeAudit {
     // After an outage all watches begin at the same moment. The random factor keeps their audits apart.
     const delayMs = this.everyMs * (0.9 + 0.2 * this.runtime.random());
     const { round } = this;
-    this.timer = this.runtime.clock.setTimer(delayMs, () => this.watch.jobs.call(() => this.read(round)));
+    this.timer = this.runtime.clock.setTimer(delayMs, () => this.watch.jobs.add(() => this.read(round)));
   }
 
   stop(): void {

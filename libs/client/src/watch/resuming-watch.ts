@@ -5,7 +5,7 @@ import { asConclaveError, watchCancelError } from '../base/error-mapping.js';
 import { type ConclaveError, UnavailableError } from '../base/errors.js';
 import { type KeyNamespace } from '../base/key-range.js';
 import { type Runtime, type Timer } from '../base/runtime.js';
-import { forEachInSteps, SlicedWork, type Steps } from '../base/sliced-work.js';
+import { forEachInSteps, itemsPerStep, SlicedWork, type Steps } from '../base/sliced-work.js';
 import { KnownKeys } from './known-keys.js';
 import { type AuditedWatch, RangeAudit } from './range-audit.js';
 import {
@@ -234,15 +234,11 @@ class ResumingWatch {
     this.work = work;
     work.add(
       work$.subscribe({
-        next: (value) => this.jobs.add(this.handle(turn, next, value)),
-        error: (error: unknown) => this.jobs.add(this.handle(turn, failed, asConclaveError(error))),
+        next: (value) => this.jobs.add(() => (turn === this.turn ? next(value) : undefined)),
+        error: (error: unknown) =>
+          this.jobs.add(() => (turn === this.turn ? failed(asConclaveError(error)) : undefined)),
       }),
     );
-  }
-
-  private *handle<T>(turn: number, handler: (output: T) => Steps | void, output: T): Steps {
-    const steps = turn === this.turn ? handler(output) : undefined;
-    if (steps !== undefined) yield* steps;
   }
 
   private onResponse(response: pb.WatchResponse): Steps | void {
@@ -255,7 +251,9 @@ class ResumingWatch {
     if (response.canceled) return this.onCanceled(response);
     if (response.created) return this.onCreated(header?.revision ?? 0n);
     if (response.events.length === 0) return this.onProgress(header?.revision ?? 0n);
-    return this.deliver(this.grouper.push(response.events, response.fragment));
+    const revisions = this.grouper.push(response.events, response.fragment);
+    const only = revisions.length === 1 ? revisions[0] : undefined;
+    return only === undefined ? this.deliverEach(revisions) : this.deliver(only);
   }
 
   private onCanceled(response: pb.WatchResponse): void {
@@ -308,16 +306,28 @@ class ResumingWatch {
     if (this.options.progress) this.emit(revision, 'change', [], false);
   }
 
-  private *deliver(revisions: readonly RevisionEvents[]): Steps {
-    for (const { revision, events } of revisions) {
-      if (revision < this.next) continue;
-      this.backoff.reset();
-      this.next = revision + 1n;
-      const changes: KeyChange[] = [];
-      yield* forEachInSteps(events, (event) => this.apply(event, revision, changes));
-      this.emit(revision, 'change', changes, false);
-      if (revisions.length > 1) yield;
+  private *deliverEach(revisions: readonly RevisionEvents[]): Steps {
+    for (const revision of revisions) {
+      yield* this.deliver(revision) ?? [];
+      yield;
     }
+  }
+
+  /** Most revisions are small, and are delivered without the cost of a generator. */
+  private deliver({ revision, events }: RevisionEvents): Steps | void {
+    if (revision < this.next) return;
+    this.backoff.reset();
+    this.next = revision + 1n;
+    if (events.length > itemsPerStep) return this.deliverLarge(revision, events);
+    const changes: KeyChange[] = [];
+    for (const event of events) this.apply(event, revision, changes);
+    this.emit(revision, 'change', changes, false);
+  }
+
+  private *deliverLarge(revision: bigint, events: readonly mvccpb.Event[]): Steps {
+    const changes: KeyChange[] = [];
+    yield* forEachInSteps(events, (event) => this.apply(event, revision, changes));
+    this.emit(revision, 'change', changes, false);
   }
 
   private apply(event: mvccpb.Event, revision: bigint, changes: KeyChange[]): void {

@@ -66,8 +66,8 @@ export function stateOf<T>(
     }
     return signals$.subscribe({
       next: (signal) => jobs.add(take(signal)),
-      error: (error: unknown) => jobs.call(() => subscriber.error(error)),
-      complete: () => jobs.call(() => subscriber.complete()),
+      error: (error: unknown) => jobs.add(() => subscriber.error(error)),
+      complete: () => jobs.add(() => subscriber.complete()),
     });
   });
 }
