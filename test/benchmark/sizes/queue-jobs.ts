@@ -38,7 +38,8 @@ async function join({ client }: Stage, sessions: readonly Session[]): Promise<Pr
 async function joining(stage: Stage): Promise<Work> {
   const sessions = await sessionsOf(stage);
   return async () => {
-    await join(stage, sessions);
+    const [first] = await join(stage, sessions);
+    await first;
     return () => countKeys(stage, 'elections/leader/');
   };
 }

@@ -75,7 +75,9 @@ const slices = new WeakMap<Clock, Slice>();
  */
 export class SlicedWork {
   private readonly slice: Slice;
-  private readonly jobs: Job[] = [];
+  /** The first job. Mostly it is the only one, and the backlog needs no memory. */
+  private current: Job | undefined;
+  private readonly backlog: Job[] = [];
   private isRunning = false;
   private isWaiting = false;
   private isStopped = false;
@@ -88,24 +90,25 @@ export class SlicedWork {
   /** An error ends its job only. It is thrown as an uncaught one, like that of a subscriber. */
   add(job: Job): void {
     if (this.isStopped) return;
-    this.jobs.push(job);
+    if (this.current === undefined) this.current = job;
+    else this.backlog.push(job);
     if (!this.isRunning) this.proceed();
   }
 
   /** Drops all jobs, even one that has begun. */
   stop(): void {
     this.isStopped = true;
-    this.jobs.length = 0;
+    this.current = undefined;
+    this.backlog.length = 0;
   }
 
   private get mayStep(): boolean {
-    const { length } = this.jobs;
-    return length > longestBacklog || (length > 0 && !this.slice.isSpent);
+    return this.current !== undefined && (this.backlog.length >= longestBacklog || !this.slice.isSpent);
   }
 
   private proceed(): void {
     if (this.mayStep) this.slice.spend(this.run);
-    if (this.jobs.length > 0 && !this.isWaiting) this.wait();
+    if (this.current !== undefined && !this.isWaiting) this.wait();
   }
 
   private readonly run = (): void => {
@@ -116,13 +119,12 @@ export class SlicedWork {
   };
 
   private step(): void {
-    const job = this.jobs[0];
+    const job = this.current;
     try {
       const rest = typeof job === 'function' ? job() : job?.next().done === false ? job : undefined;
-      if (rest === undefined || this.isStopped) this.jobs.shift();
-      else this.jobs[0] = rest;
+      this.current = rest === undefined || this.isStopped ? this.backlog.shift() : rest;
     } catch (error) {
-      this.jobs.shift();
+      this.current = this.backlog.shift();
       throwUncaught(error);
     }
   }

@@ -7,7 +7,6 @@ import { type ClientWarning } from '../base/host.js';
 import { type CallOptions } from '../base/kv-store.js';
 import { heldUntil } from '../base/process-hold.js';
 import { type Timer } from '../base/runtime.js';
-import { Stop } from '../base/stop.js';
 import { compare, op } from '../kv/operations.js';
 import { type TxnBuilder, type TxnResult } from '../kv/txn.js';
 import { type WatchSignal } from '../watch/resuming-watch.js';
@@ -60,7 +59,7 @@ function unwatched(what: string, key: string, cause: unknown): ClientWarning {
  * local queue is free, its watch is closed, and it no longer uses its session.
  */
 export abstract class Held implements AsyncDisposable {
-  private readonly abort = new Stop();
+  private readonly abort = new AbortController();
   private readonly validity = new ReplaySubject<Validity>(1);
   private readonly subscriptions: Subscription[] = [];
   private watchTimer: Timer | undefined;
@@ -73,10 +72,7 @@ export abstract class Held implements AsyncDisposable {
    * Aborts on loss, never on release. A timer does this, which may be late after a blocked event loop, so use
    * {@link assertHeld} as well.
    */
-  get signal(): AbortSignal {
-    return this.abort.signal;
-  }
-
+  readonly signal: AbortSignal = this.abort.signal;
   /** Emits the newest validity on subscription. Completes after `lost` or a release. */
   readonly validity$: Observable<Validity>;
 
