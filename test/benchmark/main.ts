@@ -21,6 +21,8 @@ import {
 import { compareRequests } from './requests.js';
 import { type Comparison } from './rounds.js';
 import { measureCrowd, measureSdk, type SdkFigures } from './sdk/sdk.js';
+import { sizeTable } from './sizes/size-table.js';
+import { measureSizes } from './sizes/sizes.js';
 import { measureStart } from './start.js';
 import { Target, type TargetName } from './target.js';
 import { measureUsers } from './users.js';
@@ -31,12 +33,13 @@ const usage = `npm run bench -- [options]
                                cluster-requests, failover, transfer, catch-up; not by default: center, the config
                                center, and crowd, many watches and leases of one client behind nginx;
                                users, requests of a user with 20 permissions; engine, the CPU time of the mix
-                               in the engine alone, and where it goes; start, the time until a member answers
+                               in the engine alone, and where it goes; start, the time until a member answers;
+                               sizes, jobs at their usual size and at ten times that
   --shape=TEXT                 only rows whose name contains this
   --members=3                  three members get the mix, by default one
   --all-settings               the mix on one member, as a user, over TLS and on three members, in one table
   --tls                        the mix goes over TLS
-  --user                       the mix and start are sent as a user with 20 permissions
+  --user                       mix, profile, start and sizes run as a user with 20 permissions
   --rounds=N                   alternating rounds per figure, default 5
   --seconds=N                  length of a round, default 5
   --keys=N                     keys of the parts keys and start, default 1000000
@@ -171,6 +174,7 @@ async function main(): Promise<void> {
   if (parts.includes('users')) await userFigures(effort);
   if (parts.includes('engine')) await engineFigures();
   if (parts.includes('start')) await startFigures(keys);
+  if (parts.includes('sizes')) process.stdout.write(`${sizeTable(await measureSizes(values))}\n\n`);
   const profiles = parts.includes('profile') ? await profileMix(setting, effort, values.shape) : [];
   for (const profile of profiles) process.stdout.write(`${profileTable(profile)}\n\n`);
   const folder = join(repositoryRoot, 'test/benchmark/results');
