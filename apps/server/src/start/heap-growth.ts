@@ -7,7 +7,7 @@ const growthPercent = 60;
  * With less room it marks the whole heap many times a second while large values pass through.
  */
 const growthBytesMin = 48 * 2 ** 20;
-const adjustEveryMs = 5_000;
+const adjustEveryMs = 2_000;
 
 /**
  * The releases of V8 that are known to have the flag: those of Node 20 (11), 22 (12) and 24 (13). V8 cannot
@@ -32,10 +32,13 @@ export function heapFlags(oldBytes: number, release: string = process.versions.v
   return [`--heap-growing-percent=${percent}`, '--no-allocation-site-pretenuring'];
 }
 
-/** Sets the flags, and keeps them in step with the heap. */
-export function boundHeapGrowth(): void {
-  const old = getHeapSpaceStatistics().filter(({ space_name: name }) => !name.startsWith('new_'));
-  const oldBytes = old.reduce((sum, space) => sum + space.space_used_size, 0);
+/** Sets the flags, and keeps them in step with the heap. Recovery fills the heap fast, so it has those of a large one. */
+export function boundHeapGrowth(oldBytes = Infinity): void {
   for (const flag of heapFlags(oldBytes)) setFlagsFromString(flag);
-  setTimeout(boundHeapGrowth, adjustEveryMs).unref();
+  setTimeout(() => boundHeapGrowth(oldGenerationBytes()), adjustEveryMs).unref();
+}
+
+function oldGenerationBytes(): number {
+  const spaces = getHeapSpaceStatistics().filter(({ space_name: name }) => !name.startsWith('new_'));
+  return spaces.reduce((sum, space) => sum + space.space_used_size, 0);
 }
