@@ -87,6 +87,10 @@ export class SlicedWork {
     slices.set(clock, this.slice);
   }
 
+  get isIdle(): boolean {
+    return this.current === undefined;
+  }
+
   /** An error ends its job only. It is thrown as an uncaught one, like that of a subscriber. */
   add(job: Job): void {
     if (this.isStopped) return;

@@ -83,7 +83,7 @@ export class NamespaceFeed {
   private isBusy = false;
   private isCatchingUp = false;
   private readonly stopping = new AbortController();
-  /** Parses fetched documents. Those in the watched rows are parsed within the jobs of the watch. */
+  /** Many documents may arrive together, and parsing each takes milliseconds. */
   private readonly parsing: SlicedWork;
   private readonly subscription: Subscription;
 
@@ -97,12 +97,13 @@ export class NamespaceFeed {
     const prefix = namespacePrefix(id);
     const signals$ = context.watches.open(prefix, { prefix: true, initial: true, auditEveryMs });
     this.subscription = signals$.subscribe({
-      next: (signal) => {
-        if (signal.kind === 'batch') this.take(signal.batch);
-        else if (signal.kind === 'live') observer.live();
-        else observer.stale(signal.error);
-      },
-      error: (error: unknown) => observer.failed(asConclaveError(error)),
+      next: (signal) =>
+        this.parsing.add(() => {
+          if (signal.kind === 'batch') this.take(signal.batch);
+          else if (signal.kind === 'live') observer.live();
+          else observer.stale(signal.error);
+        }),
+      error: (error: unknown) => this.parsing.add(() => observer.failed(asConclaveError(error))),
     });
   }
 
