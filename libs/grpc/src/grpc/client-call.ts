@@ -9,6 +9,7 @@ import { GrpcError } from './error.js';
 import { MessageReader, MessageReadError, prefixBytes, writePrefix } from './message-reader.js';
 import { IncomingMetadata } from './metadata.js';
 import { outcomeOfTrailers, problemOfHeaders } from './response-status.js';
+import { SignalCalls } from './signal-calls.js';
 
 /** The prefix of the message being sent. The core copies it at once, so all calls share this buffer. */
 const prefix = new Uint8Array(prefixBytes);
@@ -57,17 +58,13 @@ export abstract class ClientCall implements Expiring {
   /** The outcome, while it waits until all messages before it are delivered. */
   private waitingOutcome:
     { readonly error: GrpcError | undefined; readonly trailers: IncomingMetadata } | undefined;
-  private readonly onAbort: (() => void) | undefined;
 
   constructor(
     protected readonly host: ClientCallOwner,
     readonly plan: CallPlan,
   ) {
     if (plan.deadline !== Infinity) host.deadlines.add(this);
-    if (plan.signal !== undefined) {
-      this.onAbort = () => this.cancel();
-      plan.signal.addEventListener('abort', this.onAbort, { once: true });
-    }
+    if (plan.signal !== undefined) SignalCalls.of(plan.signal).add(this);
   }
 
   /** The stream is open, so waiting messages can be sent. */
@@ -134,7 +131,7 @@ export abstract class ClientCall implements Expiring {
     if (this.isEnded) return;
     this.isEnded = true;
     if (this.plan.deadline !== Infinity) this.host.deadlines.noteSettled();
-    if (this.onAbort !== undefined) this.plan.signal?.removeEventListener('abort', this.onAbort);
+    if (this.plan.signal !== undefined) SignalCalls.of(this.plan.signal).remove(this);
     if (this.stream === undefined) this.host.forget(this);
     this.returnWindow();
     this.notifyEnd(error, trailers ?? error?.metadata);

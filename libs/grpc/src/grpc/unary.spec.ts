@@ -1,3 +1,4 @@
+import { getEventListeners } from 'node:events';
 import { describe, expect, it } from 'vitest';
 import { GrpcStatus } from '../status.js';
 import { GrpcPair, string, text } from '../testing/grpc-pair.js';
@@ -69,6 +70,22 @@ describe('unary calls', () => {
       );
     },
   );
+
+  it('has one listener on a signal for all calls that it cancels, and none afterwards', async () => {
+    const pair = await GrpcPair.create();
+    const stop = new AbortController();
+    const call = (path: string) => pair.channel.unary(path, text(''), { signal: stop.signal });
+    const listeners = (): number => getEventListeners(stop.signal, 'abort').length;
+    await pair.outcome(call('/t.T/Echo'));
+    expect(listeners()).toBe(0);
+    const waiting = Promise.allSettled(Array.from({ length: 20 }, () => call('/t.T/Wait')));
+    await pair.outcome(call('/t.T/Echo'));
+    expect(listeners()).toBe(1);
+    stop.abort();
+    for (const outcome of await waiting)
+      expect(outcome).toMatchObject({ reason: { code: GrpcStatus.Canceled } });
+    expect(listeners()).toBe(0);
+  });
 
   it('carries status, message and trailers of a failure', async () => {
     const pair = await GrpcPair.create();
