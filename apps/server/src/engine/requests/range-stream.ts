@@ -10,6 +10,8 @@ import { type MemberComponents } from './member-components.js';
 
 /** The number of keys in the first chunk. Later chunks adapt. */
 const firstChunkKeys = 10;
+/** A client decodes a chunk in one piece, and its event loop waits meanwhile. */
+const chunkKeysMax = 1_000;
 
 /**
  * KV.RangeStream (etcd 3.7): one range in chunks, all at the revision of the first one. Only the last chunk
@@ -111,7 +113,7 @@ class RangeStream implements RequestStream {
    */
   private adapt(bytes: number): void {
     const most = this.parts.limits.maxRequestBytes;
-    if (bytes * 2 <= most) this.chunkKeys *= 2;
+    if (bytes * 2 <= most) this.chunkKeys = Math.min(this.chunkKeys * 2, chunkKeysMax);
     else if (bytes > most) this.chunkKeys = Math.max(1, this.chunkKeys >> 1);
   }
 

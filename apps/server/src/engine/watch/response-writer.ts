@@ -14,6 +14,8 @@ export const grpcPrefixBytes = 5;
 const chunkBytes = 64 * 1024;
 const tagFragment = 0x38;
 const fragmentFieldBytes = 2;
+/** A client decodes a fragment in one piece, and its event loop waits meanwhile. */
+const fragmentEventsMax = 2_048;
 
 /**
  * Builds responses with events from encoded parts: the header, which all responses of a revision share, the
@@ -94,7 +96,7 @@ export class ResponseWriter {
     while (from < count) {
       let size = frame + bytesOf(matched[from], prevKv).length;
       let to = from + 1;
-      while (to < count) {
+      while (to < count && to - from < fragmentEventsMax) {
         const grown = size + bytesOf(matched[to], prevKv).length;
         if (grown >= this.fragmentBytes) break;
         size = grown;
