@@ -36,6 +36,15 @@ function stream({ parts }: ReadingMember, request: Partial<etcdserverpb.RangeReq
 }
 
 describe('RangeStream', () => {
+  it('has at most 1,000 keys in a chunk, however small they are', () => {
+    const member = new ReadingMember(silentMeter, 1 << 20);
+    member.put(
+      Array.from({ length: 3_000 }, (_, number) => `k${number}`),
+      '',
+    );
+    expect(Math.max(...stream(member, all).chunks.map(({ kvs }) => kvs.length))).toBe(1_000);
+  });
+
   it.each([
     ['everything', {}],
     ['a limit', { limit: 137n }],

@@ -249,6 +249,15 @@ describe('events', () => {
     ]);
   });
 
+  it('are split into fragments of at most 2,048 events', () => {
+    const bench = new WatchBench({ fragmentBytes: 100_000 });
+    const client = bench.open();
+    client.create({ key: bytes('a'), range_end: bytes('z'), fragment: true });
+    bench.put(...Array.from({ length: 5_000 }, (_, at) => `k${at}`));
+    bench.catchUp();
+    expect(client.received.slice(1).map(({ events }) => events.length)).toEqual([2_048, 2_048, 904]);
+  });
+
   it('are split exactly from the configured size on', () => {
     for (const [fragmentBytes, responses] of [
       [144, 2],

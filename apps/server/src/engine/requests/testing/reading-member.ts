@@ -29,7 +29,7 @@ export class ReadingMember {
   inPause = (): void => undefined;
   readonly turns: RangeTurns;
 
-  constructor(meter: Meter) {
+  constructor(meter: Meter, maxRequestBytes = 4_096) {
     const { store } = this;
     const defer = (next: () => void): void => {
       this.pauses++;
@@ -44,7 +44,7 @@ export class ReadingMember {
       replica: { linearizable: (done: (error: undefined) => void) => done(undefined) },
       clock: { now: () => 0, defer },
       meter,
-      limits: { maxRequestBytes: 4_096 },
+      limits: { maxRequestBytes },
     } as unknown as MemberComponents;
   }
 
