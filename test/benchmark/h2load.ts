@@ -52,7 +52,9 @@ export async function h2load(load: Load): Promise<LoadResult> {
 
 function flagsOf(load: Load, body: string): string[] {
   const { requests, perConnection, logFile, token } = load;
-  const duration = [`--warm-up-time=${load.warmUpSeconds * 1000}ms`, `-D${load.seconds * 1000}ms`];
+  // Without this limit, a connection whose handshake ends after the measured time sends for ever.
+  const limit = `--connection-active-timeout=${Math.ceil(load.warmUpSeconds + load.seconds) + 1}`;
+  const duration = [limit, `--warm-up-time=${load.warmUpSeconds * 1000}ms`, `-D${load.seconds * 1000}ms`];
   return [
     `-c${load.connections}`,
     `-m${load.streamsPerConnection}`,
@@ -75,7 +77,6 @@ function run(
   args: readonly string[],
   { signal, requests, warmUpSeconds, seconds }: Load,
 ): Promise<string> {
-  // h2load never ends when a connection becomes ready after the measured time.
   const timeout = requests === undefined ? (warmUpSeconds + seconds + overdueSeconds) * 1000 : undefined;
   return new Promise((resolve, reject) => {
     const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'inherit'], signal, timeout });
@@ -83,9 +84,7 @@ function run(
     child.stdout.on('data', (chunk: Buffer) => (text += chunk.toString('utf8')));
     child.once('error', reject);
     child.once('exit', (code) =>
-      code === 0
-        ? resolve(text)
-        : reject(new Error(`${command} ended with ${code ?? 'a signal; try longer rounds'}:\n${text}`)),
+      code === 0 ? resolve(text) : reject(new Error(`${command} ended with ${code ?? 'a signal'}:\n${text}`)),
     );
   });
 }

@@ -60,7 +60,10 @@ export async function prepare(call: Call): Promise<Prepared> {
 
 /** The mix has many rows, so a short round has a short warm-up. The handshakes of TLS need a part of it. */
 function shortened(effort: Effort, { tls }: MixSetting): Effort {
-  return { ...effort, warmUpSeconds: Math.min(effort.warmUpSeconds, effort.seconds / (tls ? 1 : 2)) };
+  return {
+    ...effort,
+    warmUpSeconds: Math.min(effort.warmUpSeconds, Math.max(effort.seconds / 2, tls ? 1 : 0)),
+  };
 }
 
 async function compareRow(
