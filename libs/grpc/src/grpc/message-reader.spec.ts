@@ -109,3 +109,20 @@ describe('MessageReader', () => {
     expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(64 * 1024 * 1024);
   });
 });
+
+it('a reader that falls behind moves its backlog only a few times, and overwrites no message', () => {
+  const reader = new MessageReader(100);
+  const frame = Uint8Array.of(0, 0, 0, 0, 1, 0);
+  const messages: Uint8Array[] = [];
+  for (let number = 0; number < 1_000; number++) {
+    frame[5] = number;
+    reader.push(frame);
+    if (number % 10 === 9) messages.push(reader.next()!);
+    reader.settle();
+  }
+  for (let message = reader.next(); message !== undefined; message = reader.next()) messages.push(message);
+  expect(messages.map(([byte]) => byte)).toEqual(Array.from({ length: 1_000 }, (_, number) => number % 256));
+  expect(new Set(messages.map(({ buffer }) => buffer)).size).toBeLessThan(12);
+  reader.settle();
+  expect(reader.keptBytes).toBe(0);
+});

@@ -38,6 +38,8 @@ const bodyGrowth = 8;
 export class MessageReader {
   private chunk: Uint8Array = empty;
   private offset = 0;
+  /** The memory of `chunk`, when that is a copy. Bytes are only appended, so views of it stay valid. */
+  private backlog: Uint8Array | undefined;
   /** The bytes of an incomplete prefix. */
   private prefix: Uint8Array | undefined;
   private prefixFilled = 0;
@@ -60,7 +62,7 @@ export class MessageReader {
 
   /** The memory of the messages that are not complete. Valid after {@link settle}. */
   get keptBytes(): number {
-    return this.chunk.length - this.offset + (this.body?.length ?? 0);
+    return (this.backlog?.length ?? 0) + (this.body?.length ?? 0);
   }
 
   /**
@@ -68,23 +70,19 @@ export class MessageReader {
    * called.
    */
   push(view: Uint8Array): void {
-    if (this.offset === this.chunk.length) {
-      this.chunk = view;
-    } else {
-      const rest = this.chunk.length - this.offset;
-      const joined = new Uint8Array(rest + view.length);
-      joined.set(this.chunk.subarray(this.offset));
-      joined.set(view, rest);
-      this.chunk = joined;
-    }
-    this.offset = 0;
+    if (this.offset === this.chunk.length) return this.begin(view, undefined);
+    let { backlog } = this;
+    // The backlog doubles, so a paused stream does not copy all of it for each frame.
+    if (backlog === undefined || this.chunk.length + view.length > backlog.length)
+      backlog = this.copyRest(this.chunk.length - this.offset + view.length);
+    backlog.set(view, this.chunk.length);
+    this.chunk = backlog.subarray(0, this.chunk.length + view.length);
   }
 
   /** Copies the remaining bytes of the last view, which may then be reused. */
   settle(): void {
-    if (this.offset === this.chunk.length) this.chunk = empty;
-    else this.chunk = new Uint8Array(this.chunk.subarray(this.offset));
-    this.offset = 0;
+    if (this.offset === this.chunk.length) this.begin(empty, undefined);
+    else if (this.backlog === undefined) this.copyRest(0);
   }
 
   /**
@@ -109,6 +107,21 @@ export class MessageReader {
   /** The last message in memory that the caller may keep. It is copied only if it is a part of the pushed bytes. */
   owned(message: Uint8Array): Uint8Array {
     return message.buffer === this.chunk.buffer ? new Uint8Array(message) : message;
+  }
+
+  private begin(chunk: Uint8Array, backlog: Uint8Array | undefined): void {
+    this.chunk = chunk;
+    this.backlog = backlog;
+    this.offset = 0;
+  }
+
+  /** Moves the unread bytes to a new backlog with so much room behind them. */
+  private copyRest(room: number): Uint8Array {
+    const rest = this.chunk.subarray(this.offset);
+    const backlog = new Uint8Array(rest.length + room);
+    backlog.set(rest);
+    this.begin(backlog.subarray(0, rest.length), backlog);
+    return backlog;
   }
 
   private readPrefix(): boolean {
