@@ -6,6 +6,7 @@ import { MvccStore } from './mvcc-store.js';
 import { rangeBounds } from './range-bounds.js';
 import { type RangeQuery, SortOrder, SortTarget } from './range-query.js';
 import { type RangeResult } from './range-result.js';
+import { RangeScan } from './range-scan.js';
 import { encodeKeyValue, NaiveStore, type NaiveRange, type NaiveWrite } from './testing/naive-store.js';
 
 /** Operations that go through the log. They are applied again after a crash. */
@@ -201,7 +202,7 @@ class Member {
     const expected = plain(this.model.range(ranged));
     expect(attempt(() => this.store.range(ranged))).toEqual(expected);
     const sliced = attempt(() => {
-      const scan = this.store.rangeSlices(ranged);
+      const scan = new RangeScan(this.store, ranged);
       for (;;) {
         const result = scan.step(rows);
         if (result !== undefined) return result;

@@ -4,6 +4,7 @@ import { MemoryBackend } from '../backend/memory-backend.js';
 import { MvccStore } from './mvcc-store.js';
 import { rangeBounds } from './range-bounds.js';
 import { type RangeQuery, SortOrder, SortTarget } from './range-query.js';
+import { RangeScan } from './range-scan.js';
 import { CorruptionError } from './storage-errors.js';
 
 const everything = rangeBounds('\0', '\0');
@@ -130,7 +131,7 @@ describe('a range', () => {
     for (let at = 0; at < 5000; at++) txn.put(`key-${at}`, Buffer.from(String((at * 7919) % 5000)), 0n);
     txn.end();
     for (const limit of [0, 10, 3000]) {
-      const scan = bench.store.rangeSlices({
+      const scan = new RangeScan(bench.store, {
         bounds: everything,
         sortTarget: SortTarget.Value,
         sortOrder: SortOrder.Descend,
@@ -152,10 +153,10 @@ describe('a range', () => {
     const txn = bench.store.begin();
     for (let at = 0; at < 5000; at++) txn.put(`key-${at}`, Buffer.of(1), 0n);
     txn.end();
-    const scan = bench.store.rangeSlices({ bounds: everything, limit: 10, uncounted: true });
+    const scan = new RangeScan(bench.store, { bounds: everything, limit: 10, uncounted: true });
     // This one slice is far too short to visit all keys.
     expect(scan.step(1_000)).toMatchObject({ length: 10, more: true });
-    expect(bench.store.rangeSlices({ bounds: everything, limit: 10 }).step(1_000)).toBeUndefined();
+    expect(new RangeScan(bench.store, { bounds: everything, limit: 10 }).step(1_000)).toBeUndefined();
     const exact = { bounds: everything, limit: 5_000, uncounted: true };
     expect(bench.store.range(exact)).toMatchObject({ length: 5_000, count: 5_000, more: false });
   });
@@ -163,11 +164,11 @@ describe('a range', () => {
   it('in slices keeps its revision while keys are written, and ends when that revision is compacted', () => {
     const bench = new Bench();
     for (let at = 0; at < 50; at++) bench.put(`k${at}`, 'old');
-    const scan = bench.store.rangeSlices({ bounds: everything });
+    const scan = new RangeScan(bench.store, { bounds: everything });
     expect(scan.step(10)).toBeUndefined();
     bench.delete('k', 'l');
     bench.put('k49', 'new');
-    const twin = bench.store.rangeSlices({ bounds: everything, revision: 51 });
+    const twin = new RangeScan(bench.store, { bounds: everything, revision: 51 });
     let result = scan.step(10);
     while (result === undefined) result = scan.step(10);
     expect(result.kvs.map((kv) => Buffer.from(kv.value).toString())).toEqual(

@@ -91,19 +91,11 @@ export class MvccStore implements RangeSource, WriteTxnStore {
 
   /**
    * Reads a range at one revision in one call. Use it for single keys and small ranges, and
-   * {@link rangeSlices} for others.
+   * a {@link RangeScan} for others.
    * @throws ProtocolError `Compacted`, `FutureRev`. @throws CorruptionError
    */
   range(query: RangeQuery): RangeResult {
     return this.rangeAt(this, query);
-  }
-
-  /**
-   * Reads a range in slices. All slices read at the revision that is chosen now.
-   * @throws ProtocolError `Compacted`, `FutureRev`
-   */
-  rangeSlices(query: RangeQuery): RangeScan {
-    return new RangeScan(this, query);
   }
 
   /**

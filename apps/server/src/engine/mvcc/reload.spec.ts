@@ -7,6 +7,7 @@ import { MvccStore } from './mvcc-store.js';
 import { rangeBounds } from './range-bounds.js';
 import { type RangeQuery, SortOrder, SortTarget } from './range-query.js';
 import { type RangeResult } from './range-result.js';
+import { RangeScan } from './range-scan.js';
 
 /** A store that counts its entries. */
 class Member {
@@ -138,7 +139,7 @@ describe('reads in slices during which a newer snapshot is installed', () => {
         for (const each of [member, other]) write(each, run.before);
         const revision = Math.max(1, Math.floor((member.store.currentRevision * run.revisionShare) / 100));
         const expected = member.store.range({ ...query, revision });
-        const scan = member.store.rangeSlices({ ...query, revision });
+        const scan = new RangeScan(member.store, { ...query, revision });
         const hash = member.store.hashSlices(revision);
         let result: RangeResult | undefined;
         for (let at = 0; at < run.steps && result === undefined; at++) result = scan.step(3);
