@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { Session } from 'node:inspector/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { joined } from '@conclave/protocol';
+import { joined, type Pieces } from '@conclave/protocol';
 import { createEngine, type Engine } from '../../../apps/server/src/engine/engine.js';
 import { type RequestCaller } from '../../../apps/server/src/engine/requests/method.js';
 import { NoPeers } from '../../../apps/server/src/engine/replica/peer-transport.js';
@@ -13,7 +13,6 @@ import { engineOptionsOf } from '../../../apps/server/src/start/engine-settings.
 import { openDiskHome } from '../../../apps/server/src/start/member-home.js';
 import { optionsDisk } from '../../../apps/server/src/start/options-disk.js';
 import { type CpuProfile, selfTimes } from '../profile.js';
-import { type Call } from '../secured-user.js';
 import { prepare } from './mix.js';
 import { type MixShape, mixShapes } from './shapes.js';
 
@@ -25,6 +24,9 @@ export interface EngineCost {
   /** The functions that take most of it, with their shares. */
   readonly top: readonly string[];
 }
+
+/** The answer stays in pieces, as it does on its way to a socket. */
+type EngineCall = (path: string, message: Uint8Array) => Promise<Pieces>;
 
 const lanes = 50;
 const roundMs = 300;
@@ -39,7 +41,7 @@ export async function measureEngineCost(nameContains: string): Promise<EngineCos
   const { engine, close } = await startEngine(directory);
   try {
     const call = callOf(engine);
-    const shapes = mixShapes(await prepare(call));
+    const shapes = mixShapes(await prepare((path, message) => call(path, message).then(joined)));
     const unary = shapes.filter(({ name, path, connections }) => {
       return (
         connections === undefined && name.includes(nameContains) && engine.methods.get(path)?.kind === 'unary'
@@ -78,7 +80,7 @@ async function startEngine(dataDir: string): Promise<{ engine: Engine; close(): 
   return { engine, close };
 }
 
-function callOf(engine: Engine): Call {
+function callOf(engine: Engine): EngineCall {
   return (path, message) =>
     new Promise((resolve, reject) => {
       const method = engine.methods.get(path);
@@ -86,12 +88,12 @@ function callOf(engine: Engine): Call {
       const caller: RequestCaller = { token: undefined, requireLeader: false, onCancel: undefined };
       method.call(message, caller, (error, response) => {
         if (error !== undefined || response === undefined) reject(new Error(error?.message));
-        else resolve(joined(response));
+        else resolve(response);
       });
     });
 }
 
-async function costOf(call: Call, shape: MixShape): Promise<EngineCost> {
+async function costOf(call: EngineCall, shape: MixShape): Promise<EngineCost> {
   const session = new Session();
   session.connect();
   await run(call, shape);
@@ -111,7 +113,7 @@ async function costOf(call: Call, shape: MixShape): Promise<EngineCost> {
 }
 
 /** Sends a request again and again for a while. Returns how often. */
-async function run(call: Call, { path, message }: MixShape): Promise<number> {
+async function run(call: EngineCall, { path, message }: MixShape): Promise<number> {
   const end = performance.now() + roundMs;
   let requests = 0;
   const lane = async (): Promise<void> => {
