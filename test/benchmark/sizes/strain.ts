@@ -1,4 +1,4 @@
-/** What a job did to one process. */
+/** The load that a job put on one process. */
 export interface Strain {
   readonly longestBlockMs: number;
   /** The highest resident memory, less that at the beginning. */

@@ -3,7 +3,7 @@ import { throwUncaught } from './uncaught.js';
 /** Removes a listener. Idempotent. */
 export type Forget = () => void;
 
-/** What a wait listens to. */
+/** The signal that ends a wait. */
 export type StopSignal = AbortSignal | Stop;
 
 /**

@@ -43,7 +43,7 @@ class Line {
     if (left === undefined) return;
     this.waiters.delete(waiter);
     this.positions.delete(waiter);
-    // A waiter that is told may make others leave or join.
+    // A call of `moved` may make other waiters leave or join.
     for (const [other, position] of [...this.positions])
       if (position.arrival > left && this.positions.has(other)) other.moved?.(--position.ahead);
   }

@@ -9,7 +9,7 @@ import { decodeLogRow, LogRow } from './log-row.js';
 import { type RangeSource } from './range-source.js';
 import { VersionRoots } from './version-chain.js';
 
-/** What a running hash needs from its store. */
+/** The parts of a store that a running hash needs. */
 interface HashSource extends RangeSource {
   readonly backend: Backend;
 }

@@ -4,7 +4,7 @@ import { type KeyPages } from './key-pages.js';
 import { type PageReader } from './page-reader.js';
 import { type ReadView } from './read-view.js';
 
-/** What ranges read from: the store, its write transaction, or the store as it was at one moment. */
+/** The source of a range: the store, its write transaction, or the store as it was at one moment. */
 export interface RangeSource {
   readonly view: ReadView;
   readonly pages: KeyPages;

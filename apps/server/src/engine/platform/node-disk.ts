@@ -32,7 +32,7 @@ export class NodeDisk implements Disk {
   private lastId = 0;
   private thread: Worker | undefined;
   private log: NodeLogWriter | undefined;
-  /** Gives `log` its listener. Defined while `log` was started ahead and nobody has opened it. */
+  /** Gives `log` its listener. Defined while `log` was started ahead and is not open yet. */
   private listenToLog: ((listener: LogWriterListener) => void) | undefined;
   private closed = false;
 
@@ -124,7 +124,7 @@ export class NodeDisk implements Disk {
     thread.on('message', (reply: FileReply) => this.settle(reply));
     thread.on('error', (error) => this.abandon('ETHREAD', error));
     thread.on('exit', () => {
-      // A thread that died before the first call has failed nobody. That call starts another one.
+      // No call fails when the thread dies before the first one. That call starts another thread.
       if (this.lastId === 0) this.thread = undefined;
       this.abandon('ETHREAD');
     });
