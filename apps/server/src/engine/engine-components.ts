@@ -21,6 +21,7 @@ import { ClientList } from './requests/clients/client-list.js';
 import { KeyNotes } from './requests/clients/key-notes.js';
 import { EarlyRequests } from './requests/early-requests.js';
 import { LeaderlessStreams } from './requests/leaderless-streams.js';
+import { LeaseListings } from './requests/lease-listings.js';
 import { OpenWatches } from './requests/open-watches.js';
 import { type MemberComponents } from './requests/member-components.js';
 import { ResponseHeader } from './requests/response-header.js';
@@ -81,6 +82,7 @@ export function assemble(
     machine,
     store,
     lessor,
+    listings: new LeaseListings(lessor, replica, clock),
     hub,
     backend,
     compactor,

@@ -87,7 +87,11 @@ export class StateMachine {
     this.kv = new KvMachine(store, lessor, (lease) => this.writers.attached(lease, this.caller));
     this.chains = new Chains(parts.backend);
     this.auth = new AuthState(parts.backend);
-    this.access = new AccessCheck(this.auth, this.writers, (lease) => lessor.keysOf(lease));
+    this.access = new AccessCheck(
+      this.auth,
+      this.writers,
+      (lease) => (from) => lessor.keysOf(lease, from, 1).at(0),
+    );
     this.isChained = this.cluster.size > 1;
     const { kv, cluster, membership, auth, revocations } = this;
     this.target = { kv, store, lessor, revocations, cluster, membership, auth, ...listener };

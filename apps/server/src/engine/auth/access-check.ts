@@ -1,6 +1,5 @@
 import { GrpcStatus, ProtocolError } from '@conclave/protocol';
-import { type ByteString } from '../backend/backend.js';
-import { rangeBounds } from '../mvcc/range-bounds.js';
+import { type KeySeek } from '../mvcc/interval-set.js';
 import { type AuthState } from './auth-state.js';
 import { type Caller, unnamedByCertificate } from './caller.js';
 import { type LeaseWriters } from './lease-writers.js';
@@ -23,7 +22,7 @@ export class AccessCheck {
   constructor(
     private readonly auth: AuthState,
     private readonly writers: LeaseWriters,
-    private readonly keysOf: (lease: bigint) => Iterable<ByteString>,
+    private readonly keysOf: (lease: bigint) => KeySeek,
   ) {}
 
   /**
@@ -49,17 +48,14 @@ export class AccessCheck {
     const { read, written, leases, readLeases } = touched;
     for (const bounds of read) if (!rights.mayRead(bounds)) return false;
     for (const bounds of written) if (!rights.mayWrite(bounds)) return false;
-    for (const lease of readLeases) {
-      for (const key of this.keysOf(lease)) if (!rights.mayRead(rangeBounds(key, ''))) return false;
-    }
+    for (const lease of readLeases) if (!rights.mayReadAll(this.keysOf(lease))) return false;
     return leases.length === 0 || this.mayWriteLeases(caller, rights, leases);
   }
 
   private mayWriteLeases({ name }: Caller, rights: UserRights, leases: readonly bigint[]): boolean {
     const user = { name, authRevision: this.auth.revision };
-    const mayWrite = (key: ByteString): boolean => rights.mayWrite(rangeBounds(key, ''));
     for (const lease of leases) {
-      if (!this.writers.mayWriteAll(lease, user, () => this.keysOf(lease), mayWrite)) return false;
+      if (!this.writers.mayWriteAll(lease, user, () => rights.mayWriteAll(this.keysOf(lease)))) return false;
     }
     return true;
   }

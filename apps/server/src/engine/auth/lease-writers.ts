@@ -1,4 +1,3 @@
-import { type ByteString } from '../backend/backend.js';
 import { type Caller } from './caller.js';
 
 /** The number of leases that are remembered. All are forgotten when there are more. */
@@ -11,26 +10,18 @@ interface Writer {
 
 /**
  * Remembers for a lease the last user who was found to have the right to write all of its keys. So a renewal,
- * or one more key, costs the same however many keys the lease has.
+ * or one more key, needs no look at its keys.
  *
  * Invariant: a remembered user may write all keys of the lease, as long as the auth revision stays the same.
  */
 export class LeaseWriters {
   private readonly byLease = new Map<bigint, Writer>();
 
-  /**
-   * @param mayWrite Returns true when the user may write this key.
-   * @param keys Gives the keys of the lease. Called only when the user is not remembered.
-   */
-  mayWriteAll(
-    lease: bigint,
-    user: Writer,
-    keys: () => Iterable<ByteString>,
-    mayWrite: (key: ByteString) => boolean,
-  ): boolean {
+  /** @param check Gives the answer when the user is not remembered. */
+  mayWriteAll(lease: bigint, user: Writer, check: () => boolean): boolean {
     const known = this.byLease.get(lease);
     if (known?.name === user.name && known.authRevision === user.authRevision) return true;
-    for (const key of keys()) if (!mayWrite(key)) return false;
+    if (!check()) return false;
     if (this.byLease.size >= rememberedMax) this.byLease.clear();
     this.byLease.set(lease, { name: user.name, authRevision: user.authRevision });
     return true;

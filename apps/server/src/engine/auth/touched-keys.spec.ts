@@ -1,5 +1,6 @@
 import { etcdserverpb, KvOperationReader } from '@conclave/protocol';
 import { describe, expect, it } from 'vitest';
+import { type KeySeek } from '../mvcc/interval-set.js';
 import { SeededRandom } from '../raft/testing/seeded-random.js';
 import { AccessCheck } from './access-check.js';
 import { MemoryBackend } from '../backend/memory-backend.js';
@@ -113,6 +114,10 @@ class Requests {
   }
 }
 
+function seekIn(keys: ReadonlyMap<bigint, readonly string[]>): (lease: bigint) => KeySeek {
+  return (lease) => (from) => (keys.get(lease) ?? []).toSorted().find((key) => key >= from);
+}
+
 describe('the rights that a request needs', () => {
   it('are those of each of its keys, in 10,000 nested transactions', () => {
     const random = new SeededRandom(15);
@@ -124,7 +129,7 @@ describe('the rights that a request needs', () => {
       auth.setRole({ name: 'r', permissions });
       auth.setUser({ name: 'u', password: undefined, roles: ['r'], since: 0 });
       auth.setEnabled(true);
-      const access = new AccessCheck(auth, new LeaseWriters(), (lease) => requests.leases.get(lease) ?? []);
+      const access = new AccessCheck(auth, new LeaseWriters(), seekIn(requests.leases));
       for (let each = 0; each < 10; each++) {
         requests.needs = [];
         const txn = requests.txn(2);
@@ -153,7 +158,7 @@ describe('the rights that a request needs', () => {
       [2n, ['a', 'b']],
       [3n, []],
     ]);
-    const access = new AccessCheck(auth, new LeaseWriters(), (lease) => keys.get(lease) ?? []);
+    const access = new AccessCheck(auth, new LeaseWriters(), seekIn(keys));
     const answers = [...keys.keys()].map((lease) => {
       const touched = new TouchedKeys();
       touched.readLeases.push(lease);

@@ -1,4 +1,4 @@
-import { IntervalSet } from '../mvcc/interval-set.js';
+import { IntervalSet, type KeySeek } from '../mvcc/interval-set.js';
 import { type RangeBounds, rangeBounds } from '../mvcc/range-bounds.js';
 import { type Role, rootRole, type User } from './account.js';
 
@@ -27,6 +27,14 @@ export class UserRights {
 
   mayWrite(bounds: RangeBounds): boolean {
     return this.isAdministrator || covers(this.writable, bounds);
+  }
+
+  mayReadAll(keys: KeySeek): boolean {
+    return this.isAdministrator || this.readable.hasAll(keys);
+  }
+
+  mayWriteAll(keys: KeySeek): boolean {
+    return this.isAdministrator || this.writable.hasAll(keys);
   }
 }
 

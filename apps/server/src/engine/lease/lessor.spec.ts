@@ -164,7 +164,6 @@ describe('the time of leases on a leader', () => {
     ] as const)
       lessor.grant(id, ttl, 1);
     lessor.promote(0, 0);
-    expect(lessor.leases()).toEqual([1n, 2n, 3n]);
     expect(lessor.expired(60_000, 2)).toEqual([1n, 2n]);
     expect(lessor.expired(60_000, 2)).toEqual([3n]);
   });

@@ -2,7 +2,8 @@ import { ProtocolError } from '@conclave/protocol';
 import { type Backend, type ByteString } from '../backend/backend.js';
 import { assert } from '../platform/assert.js';
 import { attachedKeys, detachAll } from './attached-keys.js';
-import { LeaseQueue, type Queued } from './lease-queue.js';
+import { type Lease, type LeaseEnd } from './lease.js';
+import { LeaseQueue } from './lease-queue.js';
 import { decodeLeaseId, decodeLeaseRow, encodeLeaseId, encodeLeaseRow, type LeaseRow } from './lease-row.js';
 
 /** The longest TTL in seconds, the same as in etcd. */
@@ -56,23 +57,6 @@ export interface LessorCounts {
   readonly expired: number;
 }
 
-/**
- * One lease. The first four fields are replicated. The others exist only on a leader, which measures the
- * time.
- *
- * Invariants: `expiresAtMs` never decreases while the clock runs; `dueAtMs <= expiresAtMs` until the lease
- * was handed out as expired; `place` is -1 exactly while no time is measured for the lease.
- */
-interface Lease extends Queued {
-  readonly id: bigint;
-  readonly ttlSeconds: number;
-  readonly grantedAt: number;
-  checkpointSeconds: number;
-  expiresAtMs: number;
-  checkpointedAtMs: number;
-  wasHandedOut: boolean;
-}
-
 const never = Number.POSITIVE_INFINITY;
 
 /**
@@ -92,6 +76,7 @@ export class Lessor {
   /** Leases granted since the last call that passed the time. Their time starts with the next such call. */
   private unarmed: Lease[] = [];
   private isLeading = false;
+  private lastKeysVersion = 0;
   private readonly totals = { granted: 0, revoked: 0, renewed: 0, expired: 0 };
   private readonly revokeRetryMs: number;
   private readonly expiriesPerSecondMax: number;
@@ -198,18 +183,27 @@ export class Lessor {
 
   /** Attaches a key. A key has at most one lease, so the caller must detach it from the former one. */
   attach(id: bigint, key: ByteString): void {
-    assert(this.byId.has(id), 'keys are attached to existing leases');
+    const lease = this.byId.get(id);
+    assert(lease !== undefined, 'keys are attached to existing leases');
+    lease.keysVersion = ++this.lastKeysVersion;
     this.backend.put('leaseKey', encodeLeaseId(id) + key, noBytes);
   }
 
   /** Detaches a key. Does nothing when the key is not attached. */
   detach(id: bigint, key: ByteString): void {
+    const lease = this.byId.get(id);
+    if (lease !== undefined) lease.keysVersion = ++this.lastKeysVersion;
     this.backend.delete('leaseKey', encodeLeaseId(id) + key);
   }
 
-  /** The keys attached to a lease, sorted; none for an unknown lease. */
-  keysOf(id: bigint): ByteString[] {
-    return attachedKeys(this.backend, id);
+  /** The keys attached to a lease, sorted: at most `limit`, from a key on. An unknown lease has none. */
+  keysOf(id: bigint, from?: ByteString, limit?: number): ByteString[] {
+    return attachedKeys(this.backend, id, from, limit);
+  }
+
+  /** A number that changes with the keys of the lease, and is never used again. Undefined for an unknown lease. */
+  keysVersion(id: bigint): number | undefined {
+    return this.byId.get(id)?.keysVersion;
   }
 
   /**
@@ -324,13 +318,9 @@ export class Lessor {
     return { remainingSeconds: Math.max(0, Math.floor(leftMs / 1000)), grantedTtlSeconds: lease.ttlSeconds };
   }
 
-  /** All ids. On a leader they are ordered by expiry and then by id, elsewhere by id. */
-  leases(): readonly bigint[] {
-    const all = [...this.byId.values()];
-    all.sort((a, b) =>
-      a.expiresAtMs === b.expiresAtMs ? compareIds(a.id, b.id) : a.expiresAtMs < b.expiresAtMs ? -1 : 1,
-    );
-    return all.map((lease) => lease.id);
+  /** All leases with their present ends, in no order. An end is infinite while its time is not measured. */
+  leases(): LeaseEnd[] {
+    return Array.from(this.byId.values(), ({ id, expiresAtMs }) => ({ id, expiresAtMs }));
   }
 
   /**
@@ -358,6 +348,7 @@ export class Lessor {
       ttlSeconds,
       grantedAt,
       checkpointSeconds,
+      keysVersion: ++this.lastKeysVersion,
       expiresAtMs: never,
       checkpointedAtMs: 0,
       wasHandedOut: false,
@@ -390,7 +381,3 @@ export class Lessor {
 }
 
 const noBytes = new Uint8Array(0);
-
-function compareIds(a: bigint, b: bigint): number {
-  return a < b ? -1 : a > b ? 1 : 0;
-}

@@ -6,6 +6,21 @@ const key = fc.string({ unit: fc.constantFrom('a', 'b', 'c', 'd'), maxLength: 3 
 const interval = fc.tuple(key, fc.option(key, { nil: undefined }));
 
 describe('IntervalSet', () => {
+  it('knows whether it has all of some keys, and looks at only one for each interval', () => {
+    const law = fc.property(fc.array(interval, { maxLength: 6 }), fc.array(key), (intervals, keys) => {
+      const set = new IntervalSet();
+      for (const [start, end] of intervals) set.add(start, end);
+      let seeks = 0;
+      const hasAll = set.hasAll((from) => {
+        seeks++;
+        return keys.toSorted().find((each) => each >= from);
+      });
+      expect(hasAll).toBe(keys.every((each) => set.has(each)));
+      expect(seeks).toBeLessThanOrEqual(intervals.length + 1);
+    });
+    fc.assert(law, { numRuns: 1_000 });
+  });
+
   it('answers like a list of intervals', () => {
     fc.assert(
       fc.property(

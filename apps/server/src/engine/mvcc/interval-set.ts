@@ -1,5 +1,8 @@
 import { type ByteString } from '../backend/backend.js';
 
+/** Sorted keys. Returns the first one that is not below `from`. */
+export type KeySeek = (from: ByteString) => ByteString | undefined;
+
 /**
  * A set of byte strings in the form of half-open ranges. The ranges are sorted, disjoint and merged, so that
  * one binary search finds out whether a string is in the set. An `end` of undefined means no upper bound.
@@ -47,6 +50,16 @@ export class IntervalSet {
       if (start < last) return end !== undefined && end <= last;
     }
     return false;
+  }
+
+  /** True when the set has all of these keys. It looks at one key for each of its ranges, and at one more. */
+  hasAll(seek: KeySeek): boolean {
+    for (let key = seek(''); key !== undefined;) {
+      if (!this.has(key)) return false;
+      const end = this.ends[this.firstEndingAtOrAfter(key)];
+      key = end === undefined ? undefined : seek(end);
+    }
+    return true;
   }
 
   private firstEndingAtOrAfter(key: ByteString): number {

@@ -226,6 +226,20 @@ describe('users and roles', () => {
     expect(await renew(root, follower)).toBe('for 60 s');
   });
 
+  it('hide a key that is attached to a lease while its keys are being asked for', async () => {
+    const { leader, cluster } = secured;
+    const root = await secured.logIn('root');
+    const grant = { ID: 7n, TTL: 60n };
+    await cluster.answered(
+      leader.call('Lease/LeaseGrant', pb.LeaseGrantRequest, grant, pb.LeaseGrantResponse, ann),
+    );
+    const { LeaseTimeToLiveRequest: requests, LeaseTimeToLiveResponse: responses } = pb;
+    cluster.network.fateOf = ({ kind }) => (kind === 'heartbeat-reply' ? [300] : delivered);
+    const asked = leader.call('Lease/LeaseTimeToLive', requests, { ID: 7n, keys: true }, responses, ann);
+    expect(await secured.put('secret', root, leader, 7n)).toBeUndefined();
+    expect(await cluster.answered(asked)).toMatchObject({ answer: undefined, error: 'PermissionDenied' });
+  });
+
   it('let the members themselves go on: leases expire, and alarms are raised', async () => {
     const grant = pb.LeaseGrantRequest.fromPartial({ ID: 9n, TTL: 2n });
     secured.leader.call('Lease/LeaseGrant', pb.LeaseGrantRequest, grant, pb.LeaseGrantResponse, ann);

@@ -7,6 +7,7 @@ import { type QueryDone } from '../replica/queries.js';
 import { type NeededAccess } from '../auth/access-check.js';
 import { type Caller } from '../auth/caller.js';
 import { neededForKeepAlive, neededForTimeToLive } from './lease-access.js';
+import { type ListingDone } from './lease-listings.js';
 import { asProtocolError, decodeRequest } from './decode.js';
 import { addMember, promoteMember, removeMember, updateMember } from './membership.js';
 import { changeMembers } from './members-change.js';
@@ -40,7 +41,7 @@ export function leaderAnswers(parts: MemberComponents): Answerer {
         case 'lease-keep-alive':
           return keepAlive(parts, payload, reply);
         case 'lease-time-to-live':
-          return timeToLive(parts, payload, reply);
+          return timeToLive(parts, caller, payload, reply);
         case 'member-add': {
           const request = decodeRequest(etcdserverpb.MemberAddRequest, payload);
           return whenSettled(parts, reply, () => addMember(parts, caller, request, reply));
@@ -108,23 +109,26 @@ function keepAlive(parts: MemberComponents, payload: Uint8Array, reply: QueryDon
  * Waits for a confirmed read index first. So a former leader does not answer with times that are no longer
  * valid.
  */
-function timeToLive(parts: MemberComponents, payload: Uint8Array, reply: QueryDone): void {
-  const request = decodeRequest(etcdserverpb.LeaseTimeToLiveRequest, payload);
-  parts.replica.linearizable((error) => {
-    if (error !== undefined) return reply(error, undefined);
+function timeToLive(parts: MemberComponents, caller: Caller, payload: Uint8Array, reply: QueryDone): void {
+  const { ID, keys } = decodeRequest(etcdserverpb.LeaseTimeToLiveRequest, payload);
+  const listed: ListingDone = (listing) => {
+    if (listing instanceof ProtocolError) return reply(listing, undefined);
     if (!parts.replica.leads) return reply(ProtocolError.of('NotLeader'), undefined);
-    reply(undefined, timeToLiveBody(parts, request));
+    // Keys that the caller may not read can have been attached since the question came.
+    const refusal = keys ? parts.machine.access.refusalOf(caller, neededForTimeToLive(payload)) : undefined;
+    if (refusal !== undefined) return reply(refusal, undefined);
+    reply(undefined, Buffer.concat([timeFields(parts, ID), listing]));
+  };
+  parts.replica.linearizable((error) => {
+    if (error === undefined && keys) parts.listings.keys(ID, listed);
+    else listed(error ?? noBody);
   });
 }
 
-/** The fields of a LeaseTimeToLiveResponse after its header. */
-function timeToLiveBody(parts: MemberComponents, request: etcdserverpb.LeaseTimeToLiveRequest): Uint8Array {
-  const found = parts.lessor.timeToLive(request.ID, parts.clock.now());
-  const writer = new WireWriter().bigint(2, request.ID);
+/** The fields of a LeaseTimeToLiveResponse between its header and its keys. */
+function timeFields({ lessor, clock }: MemberComponents, id: bigint): Uint8Array {
+  const found = lessor.timeToLive(id, clock.now());
+  const writer = new WireWriter().bigint(2, id);
   if (found === undefined) return writer.bigint(3, -1n).take();
-  writer.bigint(3, BigInt(found.remainingSeconds)).uint(4, found.grantedTtlSeconds);
-  if (request.keys) {
-    for (const key of parts.lessor.keysOf(request.ID)) writer.message(5, Buffer.from(key, 'latin1'));
-  }
-  return writer.take();
+  return writer.bigint(3, BigInt(found.remainingSeconds)).uint(4, found.grantedTtlSeconds).take();
 }

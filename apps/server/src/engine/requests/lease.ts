@@ -1,4 +1,4 @@
-import { etcdserverpb, ProtocolError, WireWriter } from '@conclave/protocol';
+import { etcdserverpb, ProtocolError } from '@conclave/protocol';
 import { CommandKind } from '../apply/command.js';
 import { nobody } from '../auth/caller.js';
 import { TouchedKeys } from '../auth/touched-keys.js';
@@ -10,7 +10,7 @@ import { neededForKeepAlive, neededForTimeToLive } from './lease-access.js';
 import { keepAliveMethod } from './lease-keep-alive.js';
 import { type MemberComponents } from './member-components.js';
 import { type SpaceQuota } from './space-quota.js';
-import { answerLinearizably, proposeAndReply, unary } from './unary.js';
+import { proposeAndReply, unary } from './unary.js';
 
 /** The longest TTL of a lease in seconds. */
 const maxTtlSeconds = 9_000_000_000n;
@@ -55,7 +55,7 @@ export const leaseMethods: readonly MethodDefinition[] = [
     json: ['lease/leases', 'kv/lease/leases'],
     ...byLeader,
     access: 'user',
-    create: (parts) => unary((_bytes, reply) => answerLinearizably(parts, reply, () => leasesBody(parts))),
+    create: (parts) => unary((_bytes, reply) => listLeases(parts, reply)),
   },
   {
     path: '/etcdserverpb.Lease/LeaseKeepAlive',
@@ -114,8 +114,12 @@ function normalisedGrant(parts: MemberComponents, request: etcdserverpb.LeaseGra
   return etcdserverpb.LeaseGrantRequest.encode({ TTL: ttl, ID }).finish();
 }
 
-function leasesBody(parts: MemberComponents): Uint8Array {
-  const writer = new WireWriter();
-  for (const id of parts.lessor.leases()) writer.message(2, new WireWriter(16).bigint(1, id).take());
-  return writer.take();
+function listLeases(parts: MemberComponents, reply: Reply): void {
+  parts.replica.linearizable((error) => {
+    if (error !== undefined) return reply(error, undefined);
+    parts.listings.leases((listing) => {
+      if (listing instanceof ProtocolError) reply(listing, undefined);
+      else reply(undefined, parts.header.before(parts.store.currentRevision, listing));
+    });
+  });
 }

@@ -21,6 +21,7 @@ import { type ClientList } from './clients/client-list.js';
 import { type KeyNotes } from './clients/key-notes.js';
 import { type EarlyRequests } from './early-requests.js';
 import { type LeaderlessStreams } from './leaderless-streams.js';
+import { type LeaseListings } from './lease-listings.js';
 import { type OpenWatches } from './open-watches.js';
 import { type ResponseHeader } from './response-header.js';
 
@@ -45,6 +46,7 @@ export interface MemberComponents {
   readonly machine: StateMachine;
   readonly store: MvccStore;
   readonly lessor: Lessor;
+  readonly listings: LeaseListings;
   readonly hub: WatchHub;
   readonly backend: Backend;
   readonly compactor: Compactor;
