@@ -3,6 +3,8 @@ import { assert } from '../platform/assert.js';
 import { copyShared } from '../platform/shared-copy.js';
 import { type ByteString } from './backend.js';
 import {
+  chunkUnitBits,
+  chunkUnitMask,
   firstAlignedRecordAt,
   logHeaderBytes,
   recordAlignmentShift,
@@ -14,8 +16,6 @@ import {
 
 export const chunkBytes = 1 << 20;
 const unitShift = recordAlignmentShift;
-const chunkUnitBits = 17;
-const chunkUnitMask = (1 << chunkUnitBits) - 1;
 /**
  * Addresses stay below 2^28, so that an address with two flags is still a small integer, which the JavaScript
  * engine stores without a heap object.

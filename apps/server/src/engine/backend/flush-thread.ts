@@ -78,8 +78,8 @@ export class UnopenedFlushThread {
   private readonly worker = new Worker(workerUrl(import.meta.url, './flush-worker.js'), {
     name: 'flush',
     execArgv: [],
-    // The thread keeps one generation's keys in memory, about 100 bytes each.
-    resourceLimits: { maxYoungGenerationSizeMb: 8, maxOldGenerationSizeMb: 1024 },
+    // The thread keeps only a number for each change of a generation.
+    resourceLimits: { maxYoungGenerationSizeMb: 4, maxOldGenerationSizeMb: 1024 },
   });
   private readonly answer = firstAnswer(this.worker);
   private isUsed = false;

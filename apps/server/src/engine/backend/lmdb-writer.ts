@@ -3,6 +3,7 @@ import { copyShared } from '../platform/shared-copy.js';
 import { chunkBytes } from './arena.js';
 import { type AppliedMark, type ByteString } from './backend.js';
 import { type BackendError } from './backend-error.js';
+import { visitLastChanges } from './last-changes.js';
 import { asBackendError, noSpace } from './lmdb-error.js';
 import {
   type FileFigures,
@@ -14,7 +15,7 @@ import {
 } from './lmdb-tables.js';
 import { changeOddEntry, decodeOddRow, encodeOddRow } from './odd-row.js';
 import { firstRecordAt, RecordKind, RedoCursor, type RedoChunk } from './redo-list.js';
-import { encodeMark, isOddKey, oddRowKey, oddKeyBytesMin, tableNames } from './schema.js';
+import { encodeMark, isOddKey, oddRowKey, oddKeyBytesMin } from './schema.js';
 import { canGrow } from './space-probe.js';
 
 const probeBytesMax = 16 * 1024 * 1024;
@@ -80,7 +81,7 @@ export class LmdbWriter {
     // Tables are written before the log. They reuse the pages that earlier flushes freed, and the log gets
     // the pages behind them. If both were mixed, reading a row of a table would also load neighbouring pages
     // of the log into resident memory.
-    for (const [table, changes] of lastChanges(chunks).entries()) this.writeTable(table, changes);
+    visitLastChanges(chunks, (change) => this.writeChange(change));
     for (const [number, chunk] of chunks.entries()) this.writeLog(number, chunk);
   }
 
@@ -105,14 +106,13 @@ export class LmdbWriter {
     }
   }
 
-  private writeTable(table: number, changes: ReadonlyMap<ByteString, Uint8Array | undefined>): void {
-    const rows = this.tables.tables[table];
-    for (const key of [...changes.keys()].sort()) {
-      const value = changes.get(key);
-      if (isOddKey(key)) this.writeOdd(table, key, value);
-      else if (value === undefined) rows.removeSync(key);
-      else rows.putSync(key, this.place(value).asValue());
-    }
+  private writeChange(change: RedoCursor): void {
+    const rows = this.tables.tables[change.table];
+    const key = change.key();
+    const value = change.kind === RecordKind.put ? change.value() : undefined;
+    if (isOddKey(key)) this.writeOdd(change.table, key, value);
+    else if (value === undefined) rows.removeSync(key);
+    else rows.putSync(key, this.place(value).asValue());
   }
 
   private writeOdd(table: number, key: ByteString, value: Uint8Array | undefined): void {
@@ -137,21 +137,4 @@ export class LmdbWriter {
     placed.end = bytes.length;
     return placed;
   }
-}
-
-/** The last change of each key, by table. Undefined means that the key is deleted. */
-function lastChanges(chunks: readonly RedoChunk[]): Map<ByteString, Uint8Array | undefined>[] {
-  const last = tableNames.map(() => new Map<ByteString, Uint8Array | undefined>());
-  for (const [number, { memory, usedBytes }] of chunks.entries()) {
-    const cursor = new RedoCursor(memory, firstRecordAt(number), usedBytes);
-    while (cursor.next()) {
-      const { kind } = cursor;
-      if (kind === RecordKind.put) {
-        if (!cursor.isSuperseded) last[cursor.table].set(cursor.key(), cursor.value());
-      } else if (kind === RecordKind.delete) {
-        last[cursor.table].set(cursor.key(), undefined);
-      }
-    }
-  }
-  return last;
 }

@@ -33,6 +33,10 @@ export const logHeaderBytes = 24;
  */
 export const firstAlignedRecordAt = 1 << recordAlignmentShift;
 
+/** An address counts units of 8 bytes. Its low bits are the unit within a chunk, the others the chunk's number. */
+export const chunkUnitBits = 17;
+export const chunkUnitMask = (1 << chunkUnitBits) - 1;
+
 /** A chunk as the flush thread gets it: the memory, and how much of it is in use, a multiple of 8. */
 export interface RedoChunk {
   readonly memory: SharedArrayBuffer;
@@ -52,6 +56,8 @@ export class RedoCursor {
   sub = 0;
   start = 0;
   end = 0;
+  /** The offset of the record. */
+  recordAt = 0;
   private keyStart = 0;
   private readonly bytes: Buffer;
   private readonly words: Uint32Array;
@@ -75,6 +81,7 @@ export class RedoCursor {
       assert(this.at === this.usedBytes, 'a chunk ends with the end of a record');
       return false;
     }
+    this.recordAt = this.at;
     const word = this.at >>> 2;
     const first = this.words[word];
     this.kind = (first & kindMask) as RecordKind;
@@ -82,6 +89,13 @@ export class RedoCursor {
     else this.readLogChange(word);
     this.at = (this.end + 7) & ~7;
     return true;
+  }
+
+  /** Moves to the record at this offset. */
+  seek(at: number): this {
+    this.at = at;
+    assert(this.next(), 'a record begins at the offset');
+    return this;
   }
 
   /** The key that is put or deleted. */
