@@ -216,3 +216,11 @@ describe('process metrics', () => {
     }
   });
 });
+
+it('gives the total of a metric over its series, and 0 before it is registered', () => {
+  const registry = new MetricRegistry();
+  expect(registry.total('puts')).toBe(0);
+  registry.observed('puts', 'Puts.', () => 2, { size: 'small' });
+  registry.observed('puts', 'Puts.', () => 5, { size: 'large' });
+  expect(registry.total('puts')).toBe(7);
+});

@@ -50,6 +50,14 @@ export class MetricRegistry implements Meter {
     return this.registered;
   }
 
+  /** The sum of all series of a counter or gauge; 0 until it is registered. */
+  total(name: string): number {
+    const family = this.registered.get(name);
+    if (family === undefined || family.kind === 'histogram') return 0;
+    const samples = [...family.sources.values()].flatMap((source) => [...source()]);
+    return samples.reduce((sum, { value }) => sum + value, 0);
+  }
+
   counter(name: string, help: string, labels: Labels = {}): Counter {
     return this.instrument('counter', name, help, labels, () => new NumberCounter());
   }

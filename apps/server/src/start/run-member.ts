@@ -19,10 +19,13 @@ export async function runMember(
   env: Environment,
   threads: StorageThreads,
 ): Promise<void> {
+  const registry = new MetricRegistry();
   // Threads start more slowly after a flag of V8 has changed, so they come first. Recovery needs the bound:
   // without it the segments that were read stay in memory.
-  boundHeapGrowth();
-  const registry = new MetricRegistry();
+  boundHeapGrowth(() => ({
+    puts: registry.total('etcd_mvcc_put_total'),
+    bytes: registry.total('etcd_mvcc_total_put_size_in_bytes'),
+  }));
   const opened = openLoggerOrExit(options, registry);
   if (opened === undefined) return threads.close();
   const { logger, sink } = opened;
