@@ -32,6 +32,7 @@ export async function installHttpApplication(
   host: ApplicationListener,
 ): Promise<HttpApplication> {
   let application: RequestListener | undefined;
+  await nextTurn();
   const adapter = new FastifyAdapter({
     serverFactory: (handler: RequestListener) => {
       application = handler;
@@ -74,9 +75,9 @@ function noSchemas(): never {
   throw new Error('a route has a schema, but there is no compiler for it; see installHttpApplication');
 }
 
-/** Lets heartbeats and clients proceed between two long steps. */
+/** Lets heartbeats and clients proceed between two long steps. An immediate could run before the timers. */
 function nextTurn(): Promise<void> {
-  return new Promise((turn) => setImmediate(turn));
+  return new Promise((turn) => setTimeout(turn));
 }
 
 function nestLogger(host: ApplicationListener): LoggerService {

@@ -126,3 +126,20 @@ it('a reader that falls behind moves its backlog only a few times, and overwrite
   reader.settle();
   expect(reader.keptBytes).toBe(0);
 });
+
+it('takes at most eight times the memory of what has arrived, and moves little of a large message', () => {
+  const length = 1_000_000;
+  const reader = new MessageReader(length);
+  const prefix = new Uint8Array(5);
+  writePrefix(prefix, 0, false, length);
+  reader.push(prefix);
+  reader.next();
+  const sizes = new Set<number>();
+  for (let arrived = 1_000; arrived < length; arrived += 1_000) {
+    reader.push(new Uint8Array(1_000));
+    reader.next();
+    expect(reader.keptBytes).toBeLessThanOrEqual(8 * arrived);
+    sizes.add(reader.keptBytes);
+  }
+  expect([...sizes].slice(-2)).toEqual([length / 8, length]);
+});

@@ -161,9 +161,7 @@ export class MessageReader {
     const filled = this.bodyFilled + taken;
     if (filled > body.length) {
       // Every byte is written before the message is returned.
-      const larger = new Uint8Array(
-        Buffer.allocUnsafeSlow(Math.min(this.length, filled * bodyGrowth)).buffer,
-      );
+      const larger = new Uint8Array(Buffer.allocUnsafeSlow(bodyBytes(this.length, filled)).buffer);
       larger.set(body.subarray(0, this.bodyFilled));
       body = larger;
       this.body = larger;
@@ -178,6 +176,13 @@ export class MessageReader {
 }
 
 const empty = new Uint8Array(0);
+
+/** The size of a message's next buffer. Sizes are counted down from its length, so the last growth copies an eighth. */
+function bodyBytes(length: number, arrived: number): number {
+  let bytes = length;
+  while (bytes > arrived * bodyGrowth) bytes = Math.ceil(bytes / bodyGrowth);
+  return bytes;
+}
 
 /** The message of grpc-go, which etcd's clients show. */
 export function messageTooLarge(length: number, maxBytes: number): string {
