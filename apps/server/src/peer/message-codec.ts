@@ -212,7 +212,7 @@ export function decodeMessage(bytes: Uint8Array, { from, to }: Addresses): WireM
   if (kind === undefined) throw new MalformedMessageError(`there is no message of kind ${number}`);
   const term = cursor.counter();
   const caller = number === callerQueryNumber ? readCaller(cursor) : nobody;
-  const message = readFields(cursor, kind, { from, to, term, caller });
+  const message = readFields(cursor, kind, { from, to, term }, caller);
   cursor.finish();
   return message;
 }
@@ -229,54 +229,53 @@ function readCaller(cursor: FieldCursor): Caller {
 }
 
 /** The fields that come before those of the kind. */
-interface Head extends Addresses {
+interface Envelope extends Addresses {
   readonly term: number;
-  /** Only queries have one. */
-  readonly caller: Caller;
 }
 
-type Envelope = Omit<Head, 'caller'>;
-
+/** @param caller Only queries have one. */
 function readFields(
   cursor: FieldCursor,
   kind: WireMessage['kind'],
-  { caller, ...envelope }: Head,
+  envelope: Envelope,
+  caller: Caller,
 ): WireMessage {
+  const { from, to, term } = envelope;
   switch (kind) {
     case 'pre-vote':
-      return { kind, ...envelope, lastIndex: cursor.counter(), lastTerm: cursor.counter() };
+      return { kind, from, to, term, lastIndex: cursor.counter(), lastTerm: cursor.counter() };
     case 'vote': {
       const last = { lastIndex: cursor.counter(), lastTerm: cursor.counter() };
-      return { kind, ...envelope, ...last, transfer: cursor.flag() };
+      return { kind, from, to, term, ...last, transfer: cursor.flag() };
     }
     case 'pre-vote-reply':
     case 'vote-reply':
-      return { kind, ...envelope, granted: cursor.flag() };
+      return { kind, from, to, term, granted: cursor.flag() };
     case 'append':
       return readAppend(cursor, envelope);
     case 'append-reply':
-      return { kind, ...envelope, index: cursor.counter() };
+      return { kind, from, to, term, index: cursor.counter() };
     case 'append-rejection': {
       const previousIndex = cursor.counter();
       const hint = { hintIndex: cursor.counter(), hintTerm: cursor.counter() };
-      return { kind, ...envelope, previousIndex, ...hint, needsSnapshot: cursor.flag() };
+      return { kind, from, to, term, previousIndex, ...hint, needsSnapshot: cursor.flag() };
     }
     case 'committed':
-      return { kind, ...envelope, index: cursor.counter(), entryTerm: cursor.counter() };
+      return { kind, from, to, term, index: cursor.counter(), entryTerm: cursor.counter() };
     case 'heartbeat':
-      return { kind, ...envelope, commit: cursor.counter(), readSequence: cursor.counter() };
+      return { kind, from, to, term, commit: cursor.counter(), readSequence: cursor.counter() };
     case 'heartbeat-reply':
-      return { kind, ...envelope, readSequence: cursor.counter() };
+      return { kind, from, to, term, readSequence: cursor.counter() };
     case 'read-index':
     case 'read-index-refusal':
-      return { kind, ...envelope, request: cursor.counter() };
+      return { kind, from, to, term, request: cursor.counter() };
     case 'read-index-reply': {
       const request = cursor.counter();
-      return { kind, ...envelope, request, sequence: cursor.counter(), index: cursor.counter() };
+      return { kind, from, to, term, request, sequence: cursor.counter(), index: cursor.counter() };
     }
     case 'stale-term':
     case 'timeout-now':
-      return { kind, ...envelope };
+      return { kind, from, to, term };
     case 'query':
       return { ...readQuery(cursor, envelope), caller };
     default:

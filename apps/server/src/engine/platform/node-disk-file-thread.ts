@@ -50,7 +50,8 @@ export interface FileReply {
 }
 
 const flags = { create: 'wx+', edit: 'r+', read: 'r' } as const;
-const zeros = new Uint8Array(1024 * 1024);
+/** Linux caches a file in pieces as large as its writes, and each later append walks all blocks of its piece. */
+const zeros = new Uint8Array(64 * 1024);
 
 /** An error with its offset in the file. */
 class PlacedError extends Error {
