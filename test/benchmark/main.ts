@@ -1,8 +1,9 @@
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { register } from 'node:module';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { hasProgram, repositoryRoot } from '../members/member-process.js';
+import { ceilingTable } from './ceiling/ceiling.js';
 import { measureCenter } from './center/center.js';
 import { type ClusterEffort, type ClusterFigures, measureCluster } from './cluster/cluster.js';
 import { measureMillionKeys } from './million-keys.js';
@@ -34,10 +35,12 @@ const usage = `npm run bench -- [options]
                                center, and crowd, many watches and leases of one client behind nginx;
                                users, requests of a user with 20 permissions; engine, the CPU time of the mix
                                in the engine alone, and where it goes; start, the time until a member answers;
-                               sizes, jobs at their usual size and at ten times that
+                               sizes, jobs at their usual size and at ten times that; ceiling, what this
+                               machine allows a server without a store
+  --against=FOLDER             instead of all parts: requests, watch and keys beside another checkout, which is built
   --shape=TEXT                 only rows whose name contains this
   --members=3                  three members get the mix, by default one
-  --all-settings               the mix on one member, as a user, over TLS and on three members, in one table
+  --all-settings               the mix on one member, as a user, over TLS, on three members and with all three
   --tls                        the mix goes over TLS
   --user                       mix, profile, start and sizes run as a user with 20 permissions
   --rounds=N                   alternating rounds per figure, default 5
@@ -49,6 +52,7 @@ const usage = `npm run bench -- [options]
 const { values } = parseArgs({
   options: {
     only: { type: 'string', default: 'requests,mix,watch,keys,cluster,sdk,profile' },
+    against: { type: 'string' },
     shape: { type: 'string', default: '' },
     members: { type: 'string', default: '1' },
     'all-settings': { type: 'boolean', default: false },
@@ -63,8 +67,11 @@ const { values } = parseArgs({
   },
 });
 
-async function withTargets<T>(run: (targets: Record<TargetName, Target>) => Promise<T>): Promise<T> {
-  const targets = { conclave: await Target.create('conclave'), etcd: await Target.create('etcd') };
+async function withTargets<T>(
+  run: (targets: Record<TargetName, Target>) => Promise<T>,
+  peer?: string,
+): Promise<T> {
+  const targets = { conclave: await Target.create('conclave'), etcd: await Target.create('etcd', peer) };
   try {
     await targets.conclave.start();
     await targets.etcd.start();
@@ -89,6 +96,7 @@ function effortOf(): ClusterEffort {
   };
 }
 
+const keys = values.quick ? 20_000 : Number(values.keys);
 const setting = { members: values.members === '3' ? 3 : 1, tls: values.tls, asUser: values.user } as const;
 
 async function mixFigures(effort: ClusterEffort): Promise<Comparison[]> {
@@ -129,7 +137,7 @@ async function userFigures(effort: ClusterEffort): Promise<void> {
   process.stdout.write(`${limitTable(await measureUsers(effort), 'a user with 20 permissions')}\n\n`);
 }
 
-async function startFigures(keys: number): Promise<void> {
+async function startFigures(): Promise<void> {
   const limits = await measureStart({ keys, isQuick: values.quick, asUser: values.user });
   process.stdout.write(`${limitTable(limits, 'from spawn to the first linearizable read')}\n\n`);
 }
@@ -146,12 +154,30 @@ async function centerFigures(effort: ClusterEffort): Promise<void> {
   process.stdout.write(`${limitTable(limits, 'the config center')}\n\n`);
 }
 
+async function ceilingFigures(effort: ClusterEffort): Promise<void> {
+  process.stdout.write(`${await withTargets((targets) => ceilingTable(targets, effort))}\n\n`);
+}
+
+/** The member of another checkout takes the place of etcd. */
+async function compareBuilds(folder: string, effort: ClusterEffort): Promise<void> {
+  const program = resolve(folder, 'bin/conclave');
+  if (!existsSync(program))
+    throw new Error(`--against: ${program} is missing; name the folder of a checkout`);
+  const rates = [
+    ...(await withTargets((targets) => compareRequests(targets, effort, values.shape), program)),
+    await withTargets((targets) => compareWatch(targets, effort), program),
+  ];
+  const rows = rates.map((row) => ({ ...row, floor: 1, note: '' }));
+  process.stdout.write(`${comparisonTable(rows, 'the other build')}\n\n`);
+  const filled = await withTargets((targets) => measureMillionKeys(targets, keys, effort.seconds), program);
+  process.stdout.write(`${millionKeyTable(filled, 'the other build')}\n\n`);
+}
+
 async function main(): Promise<void> {
   const missing = ['etcd', 'h2load'].filter((program) => !hasProgram(program));
   if (missing.length > 0)
     throw new Error(`install these first: ${missing.join(', ')} (Debian: etcd-server, nghttp2-client)`);
   const effort = effortOf();
-  const keys = values.quick ? 20_000 : Number(values.keys);
   const parts = values.only.split(',');
   const machine = describeMachine();
   process.stdout.write(`${JSON.stringify(machine)}\n\n`);
@@ -172,8 +198,9 @@ async function main(): Promise<void> {
   if (parts.includes('crowd')) await crowdFigures();
   if (parts.includes('center')) await centerFigures(effort);
   if (parts.includes('users')) await userFigures(effort);
+  if (parts.includes('ceiling')) await ceilingFigures(effort);
   if (parts.includes('engine')) await engineFigures();
-  if (parts.includes('start')) await startFigures(keys);
+  if (parts.includes('start')) await startFigures();
   if (parts.includes('sizes')) process.stdout.write(`${sizeTable(await measureSizes(values))}\n\n`);
   const profiles = parts.includes('profile') ? await profileMix(setting, effort, values.shape) : [];
   for (const profile of profiles) process.stdout.write(`${profileTable(profile)}\n\n`);
@@ -193,4 +220,5 @@ async function main(): Promise<void> {
 }
 
 if (values.help) process.stdout.write(`${usage}\n`);
+else if (values.against !== undefined) await compareBuilds(values.against, effortOf());
 else await main();

@@ -33,7 +33,7 @@ export function describeMachine(): Machine {
 }
 
 /** Formats a table in Markdown with medians, the ratio and its required minimum. */
-export function comparisonTable(comparisons: readonly Comparison[]): string {
+export function comparisonTable(comparisons: readonly Comparison[], peer = 'etcd'): string {
   const rows = comparisons.map(({ name, unit, conclave, etcd, ratio, floor, note }) => [
     `${name} (${unit})`,
     thousands(median(conclave)),
@@ -43,7 +43,7 @@ export function comparisonTable(comparisons: readonly Comparison[]): string {
     floor === undefined ? '' : `${floor} ${ratio >= floor ? 'met' : 'MISSED'}`,
     note,
   ]);
-  return table(['what', 'conclave', 'etcd', 'ratio', 'by round', 'floor', 'note'], rows);
+  return table(['what', 'conclave', peer, 'ratio', 'by round', 'floor', 'note'], rows);
 }
 
 /** Formats the ratios of the same rows in several settings. Those below their floor are bold. */
@@ -107,14 +107,17 @@ export function sdkTable(rows: readonly SdkRow[]): string {
   );
 }
 
-export function millionKeyTable(figures: Readonly<Record<TargetName, MillionKeyFigures>>): string {
+export function millionKeyTable(
+  figures: Readonly<Record<TargetName, MillionKeyFigures>>,
+  peer = 'etcd',
+): string {
   const row = (name: string, pick: (one: MillionKeyFigures) => number, digits = 0): string[] => [
     name,
     pick(figures.conclave).toFixed(digits),
     pick(figures.etcd).toFixed(digits),
   ];
   return table(
-    [`${thousands(figures.conclave.keys)} keys`, 'conclave', 'etcd'],
+    [`${thousands(figures.conclave.keys)} keys`, 'conclave', peer],
     [
       row('resident MB', (one) => one.residentMegabytes),
       row('anonymous MB', (one) => one.anonymousMegabytes),
@@ -157,6 +160,6 @@ export function table(head: readonly string[], rows: readonly (readonly string[]
   );
 }
 
-function thousands(value: number): string {
+export function thousands(value: number): string {
   return Math.round(value).toLocaleString('en-US');
 }

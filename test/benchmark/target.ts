@@ -10,11 +10,12 @@ export class Target {
     private readonly member: MemberProcess,
   ) {}
 
-  static async create(name: TargetName): Promise<Target> {
-    return new Target(
-      name,
-      await MemberProcess.create(name, { flags: ['--quota-backend-bytes=8589934592'] }),
-    );
+  /** @param program Another build of our own server, which then runs under this name. */
+  static async create(name: TargetName, program?: string): Promise<Target> {
+    const flags = ['--quota-backend-bytes=8589934592'];
+    const member = await MemberProcess.create(program === undefined ? name : 'conclave', { flags });
+    if (program !== undefined) member.program = program;
+    return new Target(name, member);
   }
 
   get url(): string {

@@ -19,6 +19,7 @@ export const mixSettings: Readonly<Record<string, MixSetting>> = {
   'as a user': { members: 1, tls: false, asUser: true },
   'over TLS': { members: 1, tls: true, asUser: false },
   'three members': { members: 3, tls: false, asUser: false },
+  'all three together': { members: 3, tls: true, asUser: true },
 };
 
 /** Compares the requests that people send. */
