@@ -7,10 +7,10 @@ import { tableNames } from './schema.js';
 import { SortedMap, type SortedMapCursor } from './sorted-map.js';
 
 /**
- * New keys are sorted when a scan needs them, so keys that are flushed before that cost no sorting. Beyond this number
- * they are sorted at once, and a scan takes about 10 ms at most for the rest.
+ * The limit for new keys that are not sorted yet. They are sorted when a scan needs them or when the limit is
+ * reached, which takes about half a millisecond.
  */
-const unsortedMax = 16_384;
+const unsortedMax = 512;
 
 /**
  * Whether a key exists in the layers below the generation, once that is known. It never changes, because
@@ -166,8 +166,8 @@ export class Generation {
       return;
     }
     table.slots.set(key, address << 2);
-    if (table.unsorted.length < unsortedMax) table.unsorted.push(key);
-    else table.sorted.set(key, undefined);
+    table.unsorted.push(key);
+    if (table.unsorted.length >= unsortedMax) sortPending(table);
   }
 }
 
