@@ -22,7 +22,6 @@ export const writeJobs: readonly Job[] = [
     fill: fillKeys,
     prepare: (stage) => deletePrefix(stage, true),
   },
-  { name: 'server: revoke of a lease with keys', usualSize, fill: fillLease, prepare: revoke },
   { name: 'server: compaction of old values', usualSize, fill: fillTwice, prepare: compaction },
 ];
 
@@ -51,23 +50,6 @@ function deletePrefix(stage: Stage, prev_kv: boolean): Promise<Work> {
     const { deleted, prev_kvs } = pb.DeleteRangeResponse.decode(answer);
     return prev_kv ? prev_kvs.length : Number(deleted);
   });
-}
-
-/** The id of the lease is the size. */
-async function fillLease(stage: Stage): Promise<void> {
-  const { ID } = await stage.client.store.leaseGrant({ ID: BigInt(stage.size), TTL: 3_600n });
-  await fillKeys(stage, { lease: ID });
-}
-
-async function revoke(stage: Stage): Promise<Work> {
-  const before = await countKeys(stage, keyFolder);
-  const request = pb.LeaseRevokeRequest.encode({ ID: BigInt(stage.size) });
-  return oneCall(
-    stage,
-    'Lease/LeaseRevoke',
-    request,
-    async () => before - (await countKeys(stage, keyFolder)),
-  );
 }
 
 async function fillTwice(stage: Stage): Promise<void> {

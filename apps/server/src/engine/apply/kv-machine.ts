@@ -7,6 +7,7 @@ import {
 } from '@conclave/protocol';
 import { type ByteString } from '../backend/backend.js';
 import { type Lessor } from '../lease/lessor.js';
+import { rowsPerDelete } from '../mvcc/delete-cursor.js';
 import { type LeaseChangeListener, type MvccStore, type WriteTxn } from '../mvcc/mvcc-store.js';
 import { rangeBounds } from '../mvcc/range-bounds.js';
 import { checkedRevision, type RangeSource } from '../mvcc/range-source.js';
@@ -59,13 +60,13 @@ export class KvMachine {
     return this.finish(txn, body);
   }
 
-  /** Deletes these keys in order, in one revision. */
+  /** Deletes keys that are detached from their lease already, in order and in one revision. */
   *deleteKeys(keys: Iterable<ByteString>): Slices<Effect> {
-    const txn = this.store.begin(this.onLeaseChange);
+    const txn = this.store.begin();
     const budget = new SliceBudget();
     for (const key of keys) {
       if (budget.endsSlice()) yield;
-      budget.spend(1);
+      budget.spend(rowsPerDelete);
       this.counts.deletes++;
       txn.delete(key);
     }

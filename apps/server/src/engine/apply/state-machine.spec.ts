@@ -201,7 +201,7 @@ describe('StateMachine', () => {
       CommandKind.LeaseRevoke,
       etcdserverpb.LeaseRevokeRequest.encode({ ID: 7n }).finish(),
     );
-    expect([machine.slices, result.revision]).toEqual([3, revision + 1]);
+    expect([machine.slices, result.revision]).toEqual([7, revision + 1]);
     expect([machine.keys(), machine.lessor.attachments]).toEqual([['other'], 0]);
   });
 

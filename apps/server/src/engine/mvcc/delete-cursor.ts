@@ -12,6 +12,8 @@ export interface DeleteResult {
   readonly previous: KvParts;
 }
 
+/** A delete writes several rows, so a slice counts it as so many. */
+export const rowsPerDelete = 3;
 const batchRows = 512;
 /** The tag of `DeleteRangeResponse.prev_kvs`: field 3, length-delimited. */
 const tagPrevious = 0x1a;
@@ -43,7 +45,8 @@ export class DeleteCursor implements DeleteResult {
       this.isDone = true;
       this.deleteKey(this.bounds.from);
     }
-    while (!this.isDone && this.left > 0) this.deleteBatch(Math.min(this.left, batchRows));
+    while (!this.isDone && this.left > 0)
+      this.deleteBatch(Math.min(Math.ceil(this.left / rowsPerDelete), batchRows));
     return this.isDone;
   }
 
@@ -75,6 +78,6 @@ export class DeleteCursor implements DeleteResult {
     const before = view.work;
     if (this.wantsPrevious && view.find(key, txn.currentRevision)) this.previous.copy(view.row);
     if (txn.delete(key)) this.deleted++;
-    this.left -= 1 + view.work - before;
+    this.left -= rowsPerDelete + view.work - before;
   }
 }

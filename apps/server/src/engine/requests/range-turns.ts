@@ -30,9 +30,9 @@ interface Range {
 }
 
 /**
- * Lets ranges over several keys, and transactions of them, take turns when there are many. Connections follow each other, so a client with
- * thousands of ranges delays others by one of them, and a client that does not read delays nobody. Below
- * {@link runningMax} nothing waits, and reads of a single key never do.
+ * Lets ranges over several keys, and transactions of them, take turns when there are many. Connections follow each
+ * other, so a client with thousands of ranges delays others by one of them, and a client that does not read causes no
+ * delay. Below {@link runningMax} nothing waits, and reads of a single key never do.
  *
  * Invariants: `running` ranges were begun and are neither answered nor cancelled; `waiting` has no empty lists;
  * `heldBytes` is the memory of the requests that were held and not begun, refused or cancelled since.
