@@ -29,5 +29,6 @@ export function engineOptions(profile: Profile, own: Identity, founders: readonl
     walSegmentBytes: profile.segmentBytes,
     walBatchBytes: profile.batchBytes,
     retainedEntries: profile.retainedEntries,
+    maxRetainedEntries: 2 * profile.retainedEntries,
   };
 }

@@ -204,6 +204,7 @@ function raftConfig(
     get retainedEntries() {
       return hasPeers() ? (options.retainedEntries ?? 5_000) : 0;
     },
+    maxRetainedEntries: options.maxRetainedEntries ?? 100_000,
     get maxRetainedBytes() {
       return hasPeers() ? 64 << 20 : 0;
     },

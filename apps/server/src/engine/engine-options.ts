@@ -64,4 +64,6 @@ export interface EngineOptions {
    * snapshot. Default 5,000.
    */
   readonly retainedEntries?: number | undefined;
+  /** The same for a member whose connection has not failed. Default 100,000. */
+  readonly maxRetainedEntries?: number | undefined;
 }

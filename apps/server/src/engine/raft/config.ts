@@ -45,6 +45,8 @@ export interface RaftConfig {
    * `maxRetainedBytes`.
    */
   readonly retainedEntries: number;
+  /** A leader keeps up to so many for a member that it replicates to, while that member lacks them. Default: no more. */
+  readonly maxRetainedEntries?: number;
   readonly maxRetainedBytes: number;
 }
 

@@ -3,6 +3,7 @@ import { type ConfChange } from './confchange/conf-change.js';
 import { type RaftConfig, type RecoveredState } from './config.js';
 import { type ConfState, type EntryKind, type MemberId, type Message, noMember } from './message.js';
 import { Raft } from './raft.js';
+import { entriesToRetain } from './replication.js';
 import { type RaftStatus } from './status.js';
 import {
   type PersistBatch,
@@ -238,7 +239,7 @@ export class RawNode {
     const { log, config, unstable, isInstalling } = this.raft;
     if (isInstalling) return;
     assert(log.applied <= unstable.persisted, 'only durable entries are applied');
-    log.compact(upTo, config.retainedEntries, config.maxRetainedBytes);
+    log.compact(upTo, entriesToRetain(this.raft), config.maxRetainedBytes);
   }
 
   /**

@@ -44,3 +44,17 @@ export function sendAppends(raft: Raft, progress: Progress): void {
     raft.outbox.send(append);
   }
 }
+
+/**
+ * How many applied entries stay in memory. Under load, a member that pauses for a moment lacks more than the usual
+ * number. They are kept for it, because a snapshot would cost as much as the whole store.
+ */
+export function entriesToRetain({ config, log, role }: Raft): number {
+  let retained = config.retainedEntries;
+  for (const { state, match } of role.status().progress) {
+    const lacked = log.applied - match;
+    const canFollow = state === 'replicate' && log.knows(match) && lacked <= (config.maxRetainedEntries ?? 0);
+    if (canFollow) retained = Math.max(retained, lacked);
+  }
+  return retained;
+}
