@@ -183,15 +183,10 @@ function checkMethods({ methods, signatures }: Checked): void {
     const { rejects, parameters } = signature;
     const guarded = function (this: unknown, ...given: unknown[]): unknown {
       const refusal = refusalOf(parameters, given);
+      if (refusal !== undefined && rejects) return Promise.reject(refusal);
+      if (refusal !== undefined) throw refusal;
       // JavaScript callers also write null for an option that they leave out.
-      if (refusal === undefined)
-        return Reflect.apply(
-          method,
-          this,
-          given.map((one) => one ?? undefined),
-        );
-      if (rejects) return Promise.reject(refusal);
-      throw refusal;
+      return Reflect.apply(method, this, given.includes(null) ? given.map((one) => one ?? undefined) : given);
     };
     Object.defineProperty(methods, name, { value: guarded, writable: true, configurable: true });
   }
@@ -201,7 +196,8 @@ function refusalOf(
   parameters: readonly Parameter[],
   given: readonly unknown[],
 ): InvalidArgumentError | undefined {
-  const at = parameters.findIndex((parameter, index) => !parameter.fits(given[index]));
+  let at = 0;
+  while (parameters[at]?.fits(given[at]) === true) at++;
   const parameter = parameters[at];
   if (parameter === undefined) return undefined;
   return new InvalidArgumentError(

@@ -240,7 +240,7 @@ export class StoreClient implements ConclaveClient {
       host: this.host,
       outage: this.outage,
       sessions: new SessionPool(this.background.leases, this.host),
-      queues: new LocalQueues(),
+      queues: new LocalQueues(this.host),
       heads: new QueueHeads(),
       closing: this.closing.signal,
       acquiring: this.acquiring.signal,

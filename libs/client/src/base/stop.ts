@@ -6,6 +6,11 @@ export type Forget = () => void;
 /** The signal that ends a wait. */
 export type StopSignal = AbortSignal | Stop;
 
+/** A wait that is its own listener needs no closure. */
+export interface AbortListener {
+  onAbort(): void;
+}
+
 /**
  * An AbortController and its signal in one, for waits inside the SDK. Node's own signal takes microseconds to make,
  * and searches all of its listeners whenever one is added or removed.
@@ -13,7 +18,9 @@ export type StopSignal = AbortSignal | Stop;
 export class Stop {
   aborted = false;
   reason: unknown;
-  private listeners: Set<() => void> | undefined;
+  /** The oldest listener. Mostly it is the only one, and no set is made. */
+  private first: AbortListener | undefined;
+  private others: Set<AbortListener> | undefined;
   private controller: AbortController | undefined;
 
   /** A signal that aborts with this. It is made on first use. */
@@ -24,27 +31,35 @@ export class Stop {
   }
 
   get hasListeners(): boolean {
-    return (this.listeners?.size ?? 0) > 0;
+    return this.first !== undefined || (this.others?.size ?? 0) > 0;
   }
 
-  listen(listener: () => void): Forget {
-    const listeners = (this.listeners ??= new Set()).add(listener);
-    return () => void listeners.delete(listener);
+  add(listener: AbortListener): void {
+    if (this.hasListeners) (this.others ??= new Set()).add(listener);
+    else this.first = listener;
+  }
+
+  remove(listener: AbortListener): void {
+    if (this.first === listener) this.first = undefined;
+    else this.others?.delete(listener);
   }
 
   abort(reason?: unknown): void {
     if (this.aborted) return;
     this.aborted = true;
     this.reason = reason;
-    for (const listener of this.listeners ?? []) {
-      try {
-        listener();
-      } catch (error) {
-        throwUncaught(error);
-      }
-    }
-    this.listeners = undefined;
+    if (this.first !== undefined) notify(this.first);
+    this.others?.forEach(notify);
+    this.first = this.others = undefined;
     this.controller?.abort(reason);
+  }
+}
+
+function notify(listener: AbortListener): void {
+  try {
+    listener.onAbort();
+  } catch (error) {
+    throwUncaught(error);
   }
 }
 
@@ -59,20 +74,31 @@ const relays = new WeakMap<AbortSignal, Relay>();
  * Calls the listener when the signal aborts, but not for a signal that has aborted already. All waits on one
  * AbortSignal share one listener of it, which is removed with the last wait.
  */
-export function whenAborted(signal: StopSignal | undefined, listener: () => void): Forget {
+export function addAbortListener(signal: StopSignal | undefined, listener: AbortListener): void {
   // JavaScript callers also write null for a signal that they leave out.
-  if (!signal || signal.aborted) return ignore;
-  if (signal instanceof Stop) return signal.listen(listener);
+  if (!signal || signal.aborted) return;
+  if (signal instanceof Stop) return signal.add(listener);
   const relay = relays.get(signal) ?? new Relay();
   if (!relay.hasListeners) {
     relays.set(signal, relay);
     signal.addEventListener('abort', relay.onAbort, { once: true });
   }
-  const forget = relay.listen(listener);
-  return () => {
-    forget();
-    if (!relay.hasListeners) signal.removeEventListener('abort', relay.onAbort);
-  };
+  relay.add(listener);
 }
 
-function ignore(): void {}
+/** Idempotent. */
+export function removeAbortListener(signal: StopSignal | undefined, listener: AbortListener): void {
+  if (!signal) return;
+  if (signal instanceof Stop) return signal.remove(listener);
+  const relay = relays.get(signal);
+  if (relay?.hasListeners !== true) return;
+  relay.remove(listener);
+  if (!relay.hasListeners) signal.removeEventListener('abort', relay.onAbort);
+}
+
+/** Like {@link addAbortListener}, for a function. */
+export function whenAborted(signal: StopSignal | undefined, onAbort: () => void): Forget {
+  const listener = { onAbort };
+  addAbortListener(signal, listener);
+  return () => removeAbortListener(signal, listener);
+}

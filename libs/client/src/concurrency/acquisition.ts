@@ -1,12 +1,13 @@
-import { oneCancellationOf, pause, settledWithin, throwIfCancelled } from '../base/cancellation.js';
+import { pause, settledWithin, throwIfCancelled } from '../base/cancellation.js';
 import { type Duration, durationMs } from '../base/duration.js';
 import { DeadlockError, isConclaveError, LeaseExpiredError, LockTimeoutError } from '../base/errors.js';
 import { type Value } from '../base/key-range.js';
-import { type Forget, Stop, whenAborted } from '../base/stop.js';
+import { heldUntil } from '../base/process-hold.js';
+import { AcquisitionStop } from './acquisition-stop.js';
 import { Claim, StandBack } from './claim.js';
 import { type ConcurrencyContext } from './context.js';
 import { holdsAlready } from './held-chain.js';
-import { type QueueTicket } from './local-queue.js';
+import { type QueueTicket, type Turn } from './local-queue.js';
 import { type Session } from './session.js';
 
 export interface AcquireOptions {
@@ -20,6 +21,8 @@ export interface AcquireOptions {
    */
   readonly onQueued?: (ahead: number) => void;
 }
+
+type OnQueued = AcquireOptions['onQueued'];
 
 /** Describes what to acquire and the session to use. */
 export interface Target {
@@ -41,6 +44,8 @@ export interface Target {
    * this process.
    */
   readonly concurrent: boolean;
+  /** The name of the queue in this process. Callers that would share a key share it. */
+  readonly localQueue: string;
   readonly cession?: string;
   /** The prefix of readers' keys, for a read-write lock. */
   readonly readers?: string;
@@ -69,91 +74,129 @@ const cleanUpGraceMs = 1_000;
 /** The ticket of a claim that needs no place in the local queue. */
 const free: QueueTicket = { leave: () => undefined };
 
-/** One attempt to acquire, from the local queue to the ownership. */
-export class Acquisition {
-  private readonly stop = new Stop();
+/**
+ * Makes the function that acquires a target, and resolves with the result of `own`. It waits in the local queue, then
+ * in the store, and keeps the process running meanwhile. When a shared session is lost, a new one takes its place and
+ * the claim starts again at the end of the queue.
+ *
+ * When it rejects, the key is deleted or being deleted.
+ *
+ * @throws LockTimeoutError, CancelledError, ClosedError; LeaseExpiredError for the caller's own session;
+ * UnavailableError when `wait` is 0 and no member can be reached (rejects).
+ */
+export function acquirer<T>(
+  context: ConcurrencyContext,
+  target: Target,
+  own: (acquired: Acquired) => T,
+): (options: AcquireOptions) => Promise<T> {
+  const proceed = (turn: Turn<AcquisitionStop>): Promise<T> => takeTurn(context, target, turn).then(own);
+  // An async function would keep its frame for each waiter in the local queue.
+  return (options) => {
+    try {
+      const { wait = 'forever', signal, onQueued } = options;
+      const waitMs = wait === 'forever' ? undefined : durationMs(wait, 'wait');
+      if (waitMs === 0) return acquireNow(context, target, options).then(own);
+      refuseDeadlock(context, target, undefined);
+      const mayEndAlone = waitMs !== undefined || onQueued !== undefined;
+      const stop = mayEndAlone
+        ? new AcquisitionStop(context, signal)
+        : AcquisitionStop.shared(context, signal);
+      if (waitMs !== undefined) stop.limit(waitMs, target.what);
+      return enter(context, target, stop, onQueued).then(proceed);
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  };
+}
 
+/** Returns null when the lock is held, or when somebody waits for it. */
+export function tryAcquire(
+  context: ConcurrencyContext,
+  target: Target,
+  { signal }: Omit<AcquireOptions, 'wait'>,
+): Promise<Acquired | null> {
+  return heldUntil(context.host, () =>
+    new Acquisition(context, target, new AcquisitionStop(context, signal)).contendIfFree(),
+  );
+}
+
+async function acquireNow(
+  context: ConcurrencyContext,
+  target: Target,
+  options: AcquireOptions,
+): Promise<Acquired> {
+  const acquired = await tryAcquire(context, target, options);
+  if (acquired !== null) return acquired;
+  throw new LockTimeoutError(`${target.what} is taken`);
+}
+
+function enter(
+  context: ConcurrencyContext,
+  target: Target,
+  stop: AcquisitionStop,
+  onQueued: OnQueued,
+): Promise<Turn<AcquisitionStop>> {
+  if (!target.concurrent) return context.queues.enter(target.localQueue, stop, onQueued);
+  throwIfCancelled(stop);
+  return Promise.resolve({ place: free, stop, onQueued });
+}
+
+async function takeTurn(
+  context: ConcurrencyContext,
+  target: Target,
+  { place, stop, onQueued }: Turn<AcquisitionStop>,
+): Promise<Acquired> {
+  const release = context.host.hold?.();
+  try {
+    return await new Acquisition(context, target, stop).contendUntilOwner(place, onQueued);
+  } finally {
+    stop.leave();
+    release?.();
+  }
+}
+
+/**
+ * Throws when the calling chain already holds this lock. Without a cluster id only locks of this very
+ * client are recognised.
+ */
+function refuseDeadlock(context: ConcurrencyContext, target: Target, clusterId: bigint | undefined): void {
+  if (target.reentry === 'wait' || !holdsAlready(context, target.prefix, clusterId)) return;
+  throw new DeadlockError(
+    `${target.what} is held by the chain of calls that asks for it, so the wait would never end: ` +
+      `pass the handle on (currentLock() finds it), or give reentry: 'wait' if somebody else releases it`,
+  );
+}
+
+/** One attempt to acquire, from its turn in the local queue to the ownership. */
+class Acquisition {
   constructor(
     private readonly context: ConcurrencyContext,
     private readonly target: Target,
+    private readonly stop: AcquisitionStop,
   ) {}
 
-  /**
-   * Waits in the local queue, then in the store. When a shared session is lost meanwhile, a new one takes its
-   * place and the claim starts again at the end of the queue.
-   *
-   * When this rejects, the key is deleted or being deleted.
-   *
-   * @throws LockTimeoutError, CancelledError, ClosedError; LeaseExpiredError for the caller's own session;
-   * UnavailableError when `wait` is 0 and no member can be reached (rejects).
-   */
-  async acquire(options: AcquireOptions): Promise<Acquired> {
-    const { wait = 'forever' } = options;
-    if (wait !== 'forever' && durationMs(wait, 'wait') === 0) {
-      const acquired = await this.tryAcquire(options);
-      if (acquired !== null) return acquired;
-      throw new LockTimeoutError(`${this.target.what} is taken`);
-    }
-    this.refuseDeadlock(undefined);
-    const disconnect = this.connectStop(options.signal, wait);
-    try {
-      return await this.contendUntilOwner(await this.enter(options.onQueued), options);
-    } finally {
-      disconnect();
-    }
-  }
-
-  /** Returns null when the lock is held, or when somebody waits for it. */
-  async tryAcquire(options: Omit<AcquireOptions, 'wait'>): Promise<Acquired | null> {
+  async contendIfFree(): Promise<Acquired | null> {
     // While no member can be reached, nobody knows whether the lock is free. So the attempt ends instead of
     // waiting.
     const forget = this.context.outage.whenAway(() => this.stop.abort(this.context.outage.error()));
-    const disconnect = this.connectStop(options.signal, 'forever');
     try {
-      const place = this.target.concurrent ? free : this.context.queues.tryEnter(this.queueName());
+      const place = this.target.concurrent ? free : this.context.queues.tryEnter(this.target.localQueue);
       if (place === undefined) return null;
       return await this.contend(place, (claim) => claim.enqueueIfFree(this.stop));
     } finally {
-      disconnect();
+      this.stop.leave();
       forget();
     }
   }
 
-  /** Connects `stop` to all reasons to stop: the caller's signal, the time limit, and `acquiring`. */
-  private connectStop(signal: AbortSignal | undefined, wait: Duration | 'forever'): Forget {
-    const { clock, acquiring } = this.context;
-    const waitMs = wait === 'forever' ? undefined : durationMs(wait, 'wait');
-    const onAbort = (): void =>
-      this.stop.abort(oneCancellationOf(signal?.aborted === true ? signal : acquiring));
-    if (signal?.aborted === true || acquiring.aborted) onAbort();
-    const forgetSignal = whenAborted(signal, onAbort);
-    const forgetEnd = whenAborted(acquiring, onAbort);
-    const timer =
-      waitMs === undefined ? undefined : clock.setTimer(waitMs, () => this.stop.abort(this.timedOut(waitMs)));
-    return () => {
-      timer?.cancel();
-      forgetSignal();
-      forgetEnd();
-    };
-  }
-
-  private timedOut(waitMs: number): LockTimeoutError {
-    const { what } = this.target;
-    const away = this.context.outage.error();
-    if (away === undefined) return new LockTimeoutError(`${what} did not become free in ${waitMs} ms`);
-    return new LockTimeoutError(`${what} was not asked for in ${waitMs} ms: ${away.message}`, {
-      cause: away,
-    });
-  }
-
-  private async contendUntilOwner(place: QueueTicket, options: AcquireOptions): Promise<Acquired> {
+  async contendUntilOwner(place: QueueTicket, onQueued: OnQueued): Promise<Acquired> {
     const backoff = this.context.newBackoff();
     for (;;) {
       try {
         const acquired = await this.contend(place, async (claim) => {
           if (await claim.enqueue(this.stop)) return true;
-          this.refuseDeadlock(claim.clusterId);
-          await claim.waitForTurn(this.stop, options.onQueued);
+          refuseDeadlock(this.context, this.target, claim.clusterId);
+          await claim.waitForTurn(this.stop, onQueued);
           return true;
         });
         if (acquired !== null) return acquired;
@@ -163,27 +206,8 @@ export class Acquisition {
       // The failed claim has given up its place in the local queue. The caller takes a new place after the
       // pause.
       await pause(this.context.clock, backoff.next(), this.stop);
-      place = await this.enter(options.onQueued);
+      ({ place } = await enter(this.context, this.target, this.stop, onQueued));
     }
-  }
-
-  private enter(onQueued: AcquireOptions['onQueued']): Promise<QueueTicket> {
-    throwIfCancelled(this.stop);
-    if (this.target.concurrent) return Promise.resolve(free);
-    return this.context.queues.enter(this.queueName(), this.stop, onQueued);
-  }
-
-  /**
-   * Rejects when the calling chain already holds this lock. Without a cluster id only locks of this very
-   * client are recognised.
-   */
-  private refuseDeadlock(clusterId: bigint | undefined): void {
-    const { prefix, reentry, what } = this.target;
-    if (reentry === 'wait' || !holdsAlready(this.context, prefix, clusterId)) return;
-    throw new DeadlockError(
-      `${what} is held by the chain of calls that asks for it, so the wait would never end: ` +
-        `pass the handle on (currentLock() finds it), or give reentry: 'wait' if somebody else releases it`,
-    );
   }
 
   /** True when a lost shared session can be replaced, and while no member can be reached. */
@@ -246,11 +270,5 @@ export class Acquisition {
     // While no member can be reached the key cannot be deleted, so the caller does not wait for it.
     if (this.context.outage.error() !== undefined) return;
     await settledWithin(this.context.clock, cleanUpGraceMs, withdrawn);
-  }
-
-  private queueName(): string {
-    const { session, ttlMs, marginMs, prefix } = this.target;
-    const owner = session === undefined ? `${ttlMs}/${marginMs}` : session.leaseId.toString(16);
-    return `${owner} ${prefix}`;
   }
 }

@@ -6,6 +6,7 @@ import { type Kv } from '../kv/kv.js';
 import { type TxnBuilder } from '../kv/txn.js';
 import { type Leases } from '../lease/leases.js';
 import { type Watches } from '../watch/watches.js';
+import { type AcquisitionStop } from './acquisition-stop.js';
 import { type LocalQueues } from './local-queue.js';
 import { type QueueHeads } from './queue-head.js';
 import { type SessionPool } from './session-pool.js';
@@ -25,7 +26,7 @@ export interface ConcurrencyContext {
   readonly host: Host;
   readonly outage: StoreOutage;
   readonly sessions: SessionPool;
-  readonly queues: LocalQueues;
+  readonly queues: LocalQueues<AcquisitionStop>;
   readonly heads: QueueHeads;
   /** Aborts with a ClosedError when the client closes. */
   readonly closing: AbortSignal;

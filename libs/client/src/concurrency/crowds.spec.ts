@@ -31,6 +31,55 @@ describe('many waiters in one process', () => {
     expect((await patient).isHeld()).toBe(true);
   });
 
+  it('give up alone at their own limit or error, although they share a signal', async () => {
+    const world = new FakeWorld();
+    const mutex = world.client().locks.mutex('m');
+    const holder = await mutex.acquire();
+    const { signal } = new AbortController();
+    const patient = mutex.acquire({ signal });
+    const onQueued = (): never => {
+      throw new Error('too long');
+    };
+    const others = Promise.allSettled([
+      mutex.acquire({ signal, wait: 5 }),
+      mutex.acquire({ signal, onQueued }),
+    ]);
+    await world.clock.advance(5);
+    expect(await others).toMatchObject([
+      { reason: { code: 'lock-timeout' } },
+      { reason: { message: 'too long' } },
+    ]);
+    await holder.release();
+    expect((await patient).isHeld()).toBe(true);
+    expect(getEventListeners(signal, 'abort')).toHaveLength(0);
+  });
+
+  it('follow their own client and their signal, which others have used before', async () => {
+    const world = new FakeWorld();
+    const [closing, staying] = [world.client(), world.client()];
+    const stop = new AbortController();
+    await closing.locks.mutex('m').acquire({ signal: stop.signal });
+    const waits = [closing, staying].map(({ locks }) => locks.mutex('m').acquire({ signal: stop.signal }));
+    closing.stopAcquiring();
+    stop.abort();
+    expect(await Promise.allSettled(waits)).toMatchObject([
+      { reason: { code: 'closed' } },
+      { reason: { code: 'cancelled' } },
+    ]);
+  });
+
+  it('keep the process running with one hold, until the last has left', () => {
+    let holds = 0;
+    const queues = new LocalQueues({ hold: () => (holds++, () => holds--) });
+    const place = queues.tryEnter('q');
+    const stop = new Stop();
+    for (let count = 0; count < 3; count++) queues.enter('q', stop).catch(() => undefined);
+    place?.leave();
+    expect(holds).toBe(1);
+    stop.abort();
+    expect(holds).toBe(0);
+  });
+
   it('are told their position when somebody ahead leaves, not somebody behind', () => {
     const queues = new LocalQueues();
     const place = queues.tryEnter('q');

@@ -10,7 +10,7 @@ import {
 import { type Value } from '../base/key-range.js';
 import { type CallOptions } from '../base/kv-store.js';
 import { heldUntil, heldWhileSubscribed } from '../base/process-hold.js';
-import { Acquisition, type AcquireOptions, type Target } from './acquisition.js';
+import { acquirer, type AcquireOptions, type Target } from './acquisition.js';
 import { Claim } from './claim.js';
 import { type ConcurrencyContext } from './context.js';
 import { type FencingToken } from './fence.js';
@@ -78,8 +78,8 @@ export class Election {
     const { clock, kv, host } = this.context;
     const queueLength = () => queueLengthOf(kv, this.target.prefix);
     const acquiring = { span: 'conclave.campaign', name: this.name, clock, queueLength } as const;
-    const acquire = () => new Acquisition(this.context, { ...this.target, value }).acquire(options);
-    const acquired = await heldUntil(host, () => tracedAcquiring(host.telemetry, acquiring, acquire));
+    const acquire = acquirer(this.context, { ...this.target, value }, (acquired) => acquired);
+    const acquired = await tracedAcquiring(host.telemetry, acquiring, () => acquire(options));
     return this.begun(acquired.claim, acquired.done);
   }
 

@@ -34,16 +34,12 @@ export function runHolding<T>(link: HeldLink, fn: () => T): T {
   return chains.run({ ...link, outer: chains.getStore() }, fn);
 }
 
-function* links(): Generator<HeldLink> {
-  for (let link = storage().getStore(); link !== undefined; link = link.outer) yield link;
-}
-
 /**
  * True when the calling chain already holds a place in this queue, through the same client or the same
  * cluster.
  */
 export function holdsAlready(owner: object, prefix: string, clusterId: bigint | undefined): boolean {
-  for (const link of links()) {
+  for (let link = storage().getStore(); link !== undefined; link = link.outer) {
     const isSameStore = link.owner === owner || (clusterId !== undefined && link.clusterId === clusterId);
     if (isSameStore && link.prefix === prefix && link.held.isHeld()) return true;
   }
@@ -52,7 +48,7 @@ export function holdsAlready(owner: object, prefix: string, clusterId: bigint | 
 
 /** The innermost lock or leadership of this type and name that the calling chain holds. */
 export function heldByChain(type: HeldLink['type'], name: string | undefined): HeldLink['held'] | undefined {
-  for (const link of links()) {
+  for (let link = storage().getStore(); link !== undefined; link = link.outer) {
     if (link.type === type && (name === undefined || link.name === name)) return link.held;
   }
   return undefined;

@@ -1,51 +1,93 @@
 import { cancellationOf } from '../base/cancellation.js';
-import { type StopSignal, whenAborted } from '../base/stop.js';
+import { type Holder, type Release } from '../base/process-hold.js';
+import { type AbortListener, type Stop } from '../base/stop.js';
 
 /** A place in a local queue. `leave` is idempotent. */
 export interface QueueTicket {
   leave(): void;
 }
 
-interface Waiter {
-  readonly enter: () => void;
-  /** Called with the number of callers that are still ahead. */
-  readonly moved: ((ahead: number) => void) | undefined;
+/** The place of a caller, with the arguments of its wait. So the caller needs no closure to go on. */
+export interface Turn<S extends Stop> {
+  readonly place: QueueTicket;
+  readonly stop: S;
+  readonly onQueued: ((ahead: number) => void) | undefined;
 }
 
-/** The callers that wait for one place. Joining and leaving cost nothing for waiters without `moved`. */
-class Line {
+/** A caller in a line. Thousands may wait, so a waiter is one object without closures. */
+class Waiter<S extends Stop> implements AbortListener {
+  constructor(
+    private readonly line: Line<S>,
+    private readonly stop: S,
+    private readonly resolve: (turn: Turn<S>) => void,
+    private readonly reject: (error: Error) => void,
+    readonly onQueued: ((ahead: number) => void) | undefined,
+  ) {
+    stop.add(this);
+  }
+
+  enter(place: QueueTicket): void {
+    this.stop.remove(this);
+    this.resolve({ place, stop: this.stop, onQueued: this.onQueued });
+  }
+
+  /** `onQueued` runs while another caller leaves the queue. So an error that it throws ends only its own wait. */
+  moved(ahead: number): void {
+    try {
+      this.onQueued?.call(undefined, ahead);
+    } catch (error) {
+      this.reject(asError(error));
+      this.stop.abort(error);
+    }
+  }
+
+  onAbort(): void {
+    this.line.leave(this);
+    this.reject(cancellationOf(this.stop));
+  }
+}
+
+/** The callers that wait for one place. Joining and leaving cost nothing for waiters without `onQueued`. */
+class Line<S extends Stop> {
   /** The waiters in order, each with its number of arrival. */
-  private readonly waiters = new Map<Waiter, number>();
+  private readonly waiters = new Map<Waiter<S>, number>();
   /** An iterator of a map sees later entries too, and skips deleted ones. */
   private readonly turns = this.waiters.keys();
-  private readonly positions = new Map<Waiter, { readonly arrival: number; ahead: number }>();
+  private readonly positions = new Map<Waiter<S>, { readonly arrival: number; ahead: number }>();
   private arrivals = 0;
+  /** One hold keeps the process running for all waiters. */
+  private release: Release | undefined;
 
-  join(waiter: Waiter): void {
+  constructor(private readonly holder: Holder) {}
+
+  join(waiter: Waiter<S>): void {
     const arrival = ++this.arrivals;
     const { size: ahead } = this.waiters.set(waiter, arrival);
-    if (waiter.moved === undefined) return;
+    if (ahead === 1) this.release = this.holder.hold?.();
+    if (waiter.onQueued === undefined) return;
     this.positions.set(waiter, { arrival, ahead });
     waiter.moved(ahead);
   }
 
   /** Lets the first waiter enter. False when there is none; the line cannot be used again then. */
-  advance(): boolean {
+  advance(place: QueueTicket): boolean {
     const { value: first } = this.turns.next();
     if (first === undefined) return false;
-    first.enter();
+    first.enter(place);
     this.leave(first);
     return true;
   }
 
-  leave(waiter: Waiter): void {
+  leave(waiter: Waiter<S>): void {
     const left = this.waiters.get(waiter);
     if (left === undefined) return;
     this.waiters.delete(waiter);
+    if (this.waiters.size === 0) this.release?.();
+    if (this.positions.size === 0) return;
     this.positions.delete(waiter);
     // A call of `moved` may make other waiters leave or join.
     for (const [other, position] of [...this.positions])
-      if (position.arrival > left && this.positions.has(other)) other.moved?.(--position.ahead);
+      if (position.arrival > left && this.positions.has(other)) other.moved(--position.ahead);
   }
 }
 
@@ -57,8 +99,10 @@ class Line {
  *
  * Invariant: a name is in the map exactly while its place is taken. It gets a line with its first waiter.
  */
-export class LocalQueues {
-  private readonly waiting = new Map<string, Line | undefined>();
+export class LocalQueues<S extends Stop> {
+  private readonly waiting = new Map<string, Line<S> | undefined>();
+
+  constructor(private readonly holder: Holder = {}) {}
 
   /** Returns the place at once, or undefined when it is taken. */
   tryEnter(name: string): QueueTicket | undefined {
@@ -71,29 +115,16 @@ export class LocalQueues {
    * Waits for the place until all earlier callers have left. `onQueued` is called with their number, at first
    * and after each change.
    *
-   * @throws CancelledError (rejects) when the signal aborts first.
+   * @throws CancelledError (rejects) when `stop` aborts first. An error of `onQueued` rejects, and aborts `stop`.
    */
-  enter(name: string, signal: StopSignal, onQueued?: (ahead: number) => void): Promise<QueueTicket> {
+  enter(name: string, stop: S, onQueued?: (ahead: number) => void): Promise<Turn<S>> {
     return new Promise((resolve, reject) => {
-      if (signal.aborted) return reject(cancellationOf(signal));
+      if (stop.aborted) return reject(cancellationOf(stop));
       const place = this.tryEnter(name);
-      if (place !== undefined) return resolve(place);
-      const line = this.waiting.get(name) ?? new Line();
+      if (place !== undefined) return resolve({ place, stop, onQueued });
+      const line = this.waiting.get(name) ?? new Line<S>(this.holder);
       this.waiting.set(name, line);
-      const giveUp = (error: unknown): void => {
-        forget();
-        line.leave(waiter);
-        reject(asError(error));
-      };
-      const forget = whenAborted(signal, () => giveUp(cancellationOf(signal)));
-      const waiter: Waiter = {
-        enter: () => {
-          forget();
-          resolve(this.place(name));
-        },
-        moved: onQueued && guarded(onQueued, giveUp),
-      };
-      line.join(waiter);
+      line.join(new Waiter(line, stop, resolve, reject, onQueued));
     });
   }
 
@@ -103,21 +134,10 @@ export class LocalQueues {
       leave: () => {
         if (left) return;
         left = true;
-        if (this.waiting.get(name)?.advance() !== true) this.waiting.delete(name);
+        if (this.waiting.get(name)?.advance(this.place(name)) !== true) this.waiting.delete(name);
       },
     };
   }
-}
-
-/** `onQueued` runs while another caller leaves the queue. So an error that it throws ends only its own wait. */
-function guarded(onQueued: (ahead: number) => void, giveUp: (error: unknown) => void): Waiter['moved'] {
-  return (ahead) => {
-    try {
-      onQueued(ahead);
-    } catch (error) {
-      giveUp(error);
-    }
-  };
 }
 
 function asError(error: unknown): Error {

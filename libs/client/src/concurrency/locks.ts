@@ -79,15 +79,19 @@ const words: Readonly<Record<QueueKind, string>> = {
 
 function target(context: ConcurrencyContext, kind: QueueKind, name: string, options: LockOptions): Target {
   const prefix = queuePrefix(kind, name, context.keyPrefix, options.raw ?? false);
+  const { ttlMs, marginMs } = leaseTimes(options);
+  const owner = options.session?.leaseId.toString(16) ?? `${ttlMs}/${marginMs}`;
   return {
     what: `${words[kind]} '${name}'`,
     prefix,
     blockers: prefix,
     keyFor: (session) => prefix + session.leaseId.toString(16),
     concurrent: false,
+    localQueue: `${owner} ${prefix}`,
     reentry: options.reentry ?? 'refuse',
     value: options.value ?? context.host.identity,
-    ...leaseTimes(options),
+    ttlMs,
+    marginMs,
     session: options.session,
   };
 }

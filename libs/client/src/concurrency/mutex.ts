@@ -2,8 +2,8 @@ import { Observable } from 'rxjs';
 import { type Duration, durationMs } from '../base/duration.js';
 import { LockLostError, type LossReason } from '../base/errors.js';
 import { type Value } from '../base/key-range.js';
-import { heldUntil, heldWhileSubscribed } from '../base/process-hold.js';
-import { Acquisition, type AcquireOptions, type Acquired, type Target } from './acquisition.js';
+import { heldWhileSubscribed } from '../base/process-hold.js';
+import { acquirer, type AcquireOptions, type Acquired, type Target, tryAcquire } from './acquisition.js';
 import { type ConcurrencyContext } from './context.js';
 import { runGuarded } from './guarded-run.js';
 import { heldByChain } from './held-chain.js';
@@ -38,6 +38,8 @@ export interface RunOptions extends AcquireOptions {
   /** How long to wait after a loss for the function to end, before rejecting; default 5 s. */
   readonly abortGrace?: Duration;
 }
+
+type HandleAcquirer = (options: AcquireOptions) => Promise<LockHandle>;
 
 /** The words for messages about a lock. */
 class LockKind implements HeldKind {
@@ -75,6 +77,8 @@ export function currentLock(name?: string): LockHandle | undefined {
  */
 export class DistributedMutex {
   private readonly kind: LockKind;
+  private acquireHandle: HandleAcquirer | undefined;
+  private acquireForRun: HandleAcquirer | undefined;
 
   constructor(
     private readonly context: ConcurrencyContext,
@@ -89,13 +93,14 @@ export class DistributedMutex {
    * client closed; LeaseExpiredError when the given session is lost; DeadlockError when the chain of calls
    * holds it (rejects). The key is deleted, or being deleted, then.
    */
-  async acquire(options: AcquireOptions = {}): Promise<LockHandle> {
-    return this.handle(await this.acquired(options), true);
+  acquire(options: AcquireOptions = {}): Promise<LockHandle> {
+    this.acquireHandle ??= this.handleAcquirer(true);
+    return this.acquireHandle(options);
   }
 
   /** Returns the lock, or null when anybody holds it or waits for it. */
   async tryAcquire(options: Omit<AcquireOptions, 'wait'> = {}): Promise<LockHandle | null> {
-    const acquired = await this.traced(() => new Acquisition(this.context, this.target).tryAcquire(options));
+    const acquired = await this.traced(() => tryAcquire(this.context, this.target, options));
     return acquired === null ? null : this.handle(acquired, true);
   }
 
@@ -108,17 +113,23 @@ export class DistributedMutex {
    * after the loss.
    */
   async run<T>(fn: (handle: LockHandle) => Promise<T>, options: RunOptions = {}): Promise<T> {
-    return heldUntil(this.context.host, () => this.runHeld(fn, options));
+    const graceMs = durationMs(options.abortGrace ?? '5s', 'abortGrace');
+    this.acquireForRun ??= this.handleAcquirer(false);
+    return this.runHeld(await this.acquireForRun(options), fn, graceMs);
   }
 
-  private async runHeld<T>(fn: (handle: LockHandle) => Promise<T>, options: RunOptions): Promise<T> {
-    const graceMs = durationMs(options.abortGrace ?? '5s', 'abortGrace');
-    const handle = this.handle(await this.acquired(options), false);
+  private async runHeld<T>(
+    handle: LockHandle,
+    fn: (handle: LockHandle) => Promise<T>,
+    graceMs: number,
+  ): Promise<T> {
+    const release = this.context.host.hold?.();
     const work = () => runGuarded(this.context.clock, handle, this.kind.what, () => fn(handle), graceMs);
     try {
       return await tracedHolding(this.context.host.telemetry, handle, this.name, work);
     } finally {
       await handle.release();
+      release?.();
     }
   }
 
@@ -168,15 +179,19 @@ export class DistributedMutex {
     return observeWaiters(this.context.watches, this.target);
   }
 
-  private acquired(options: AcquireOptions): Promise<Acquired> {
-    return this.traced(() => new Acquisition(this.context, this.target).acquire(options));
+  private handleAcquirer(span: boolean): HandleAcquirer {
+    const { context, target } = this;
+    const own = (acquired: Acquired): LockHandle => this.handle(acquired, span);
+    if (context.host.telemetry?.tracing === undefined) return acquirer(context, target, own);
+    const acquire = acquirer(context, target, (acquired) => acquired);
+    return (options) => this.traced(() => acquire(options)).then(own);
   }
 
-  private traced<T extends Acquired | null>(acquire: () => Promise<T>): Promise<T> {
+  private async traced<T extends Acquired | null>(attempt: () => Promise<T>): Promise<T> {
     const { clock, kv, host } = this.context;
     const queueLength = () => queueLengthOf(kv, this.target.prefix);
     const acquiring = { span: 'conclave.lock.acquire', name: this.name, clock, queueLength } as const;
-    return heldUntil(host, () => tracedAcquiring(host.telemetry, acquiring, acquire));
+    return tracedAcquiring(host.telemetry, acquiring, attempt);
   }
 
   /**
