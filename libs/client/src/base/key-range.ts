@@ -108,6 +108,9 @@ export class KeyNamespace {
   }
 }
 
+/** A loop is faster than a view and a native comparison, and every key that arrives is checked. */
 function startsWith(key: Buffer, prefix: Buffer): boolean {
-  return key.length >= prefix.length && key.subarray(0, prefix.length).equals(prefix);
+  if (key.length < prefix.length) return false;
+  for (let at = 0; at < prefix.length; at++) if (key[at] !== prefix[at]) return false;
+  return true;
 }

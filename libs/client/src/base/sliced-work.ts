@@ -15,10 +15,19 @@ export const itemsPerStep = 64;
 const longestBacklog = 256;
 
 export function* forEachInSteps<T>(items: Iterable<T>, each: (item: T) => void): Steps {
+  if (Array.isArray(items)) return yield* forEachOfArray(items as T[], each);
   let count = 0;
   for (const item of items) {
     each(item);
     if (++count % itemsPerStep === 0) yield;
+  }
+}
+
+/** An iterator makes an object for each item until the loop is compiled, and a first state is over by then. */
+function* forEachOfArray<T>(items: readonly T[], each: (item: T) => void): Steps {
+  for (let from = 0; from < items.length; from += itemsPerStep) {
+    items.slice(from, from + itemsPerStep).forEach((item) => each(item));
+    if (from + itemsPerStep <= items.length) yield;
   }
 }
 
@@ -97,6 +106,11 @@ export class SlicedWork {
     if (this.current === undefined) this.current = job;
     else this.backlog.push(job);
     if (!this.isRunning) this.proceed();
+  }
+
+  /** Works off all jobs now, whatever time that takes. It does nothing when a job calls it. */
+  flush(): void {
+    while (!this.isRunning && this.current !== undefined) this.slice.spend(this.run);
   }
 
   /** Drops all jobs, even one that has begun. */

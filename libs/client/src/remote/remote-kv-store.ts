@@ -9,11 +9,13 @@ import {
   type StoreReplacement,
   type StreamObserver,
 } from '../base/kv-store.js';
+import { type Clock } from '../base/runtime.js';
 import { type Metadata } from '../base/transport.js';
 import { DeniedWatch } from './auth/denied-watch.js';
 import { type Tokens } from './auth/tokens.js';
 import { type Caller, type MessageCodec } from './connection/caller.js';
 import { type ClusterConnection } from './connection/connection.js';
+import { decodeLargeWatchResponse } from './connection/large-watch-response.js';
 import { method } from './connection/method.js';
 import { RangeStreams } from './connection/range-streams.js';
 import { RemoteStream } from './connection/remote-stream.js';
@@ -23,6 +25,7 @@ import { WatchStreams } from './connection/watch-streams.js';
 export interface RemoteKvStoreOptions {
   /** When true, watch and lease streams ask the member to refuse them while it has no leader. */
   readonly requireLeader: boolean;
+  readonly clock: Clock;
 }
 
 const methods = {
@@ -63,7 +66,10 @@ const methods = {
     pb.LeaseLeasesRequest,
     pb.LeaseLeasesResponse,
   ),
-  watch: method('/etcdserverpb.Watch/Watch', 'read', pb.WatchRequest, { decode: decodeWatchResponse }),
+  watch: {
+    ...method('/etcdserverpb.Watch/Watch', 'read', pb.WatchRequest, { decode: decodeWatchResponse }),
+    decodeInSteps: decodeLargeWatchResponse,
+  },
   leaseKeepAlive: method(
     '/etcdserverpb.Lease/LeaseKeepAlive',
     'read',
@@ -84,7 +90,7 @@ export class RemoteKvStore implements KvStore {
     private readonly connection: ClusterConnection,
     private readonly caller: Caller,
     private readonly tokens: Tokens,
-    options: RemoteKvStoreOptions,
+    private readonly options: RemoteKvStoreOptions,
   ) {
     this.replaced$ = connection.identity.replaced$;
     this.streamMetadata = options.requireLeader ? { hasleader: 'true' } : {};
@@ -196,7 +202,14 @@ export class RemoteKvStore implements KvStore {
     codec: MessageCodec<Q, S>,
     observer: StreamObserver<S>,
   ): RemoteStream<Q, S> {
-    return new RemoteStream(this.connection, this.tokens, codec, this.streamMetadata, observer);
+    return new RemoteStream(
+      this.connection,
+      this.tokens,
+      codec,
+      this.streamMetadata,
+      observer,
+      this.options.clock,
+    );
   }
 
   /**

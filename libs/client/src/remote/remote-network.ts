@@ -142,7 +142,7 @@ export function remoteNetwork(
     },
   };
   const requireLeader = options.requireLeader ?? true;
-  return { store: new RemoteKvStore(connection, caller, tokens, { requireLeader }), network };
+  return { store: new RemoteKvStore(connection, caller, tokens, { requireLeader, clock }), network };
 }
 
 function discoveryOf(

@@ -12,6 +12,7 @@ import {
 } from '../../base/errors.js';
 import { type CallOptions } from '../../base/kv-store.js';
 import { type Runtime } from '../../base/runtime.js';
+import { type Steps } from '../../base/sliced-work.js';
 import { whenAborted } from '../../base/stop.js';
 import { TransportError } from '../../base/transport.js';
 import { type Authorization, type Tokens } from '../auth/tokens.js';
@@ -30,6 +31,8 @@ export interface MessageCodec<Q, S> {
   readonly repeat: 'read' | 'harmless' | 'write';
   encode(message: Q): Uint8Array;
   decode(bytes: Uint8Array): S;
+  /** Decodes a large message of a stream. */
+  readonly decodeInSteps?: (bytes: Uint8Array) => Steps<S>;
 }
 
 export interface CallerOptions {

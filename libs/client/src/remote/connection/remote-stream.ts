@@ -1,17 +1,24 @@
 import { type etcdserverpb, GrpcStatus } from '@conclave/protocol';
+import { Buffer } from 'node:buffer';
 import { abortable } from '../../base/cancellation.js';
 import { asConclaveError, classify, toConclaveError } from '../../base/error-mapping.js';
 import { type ConclaveError, StoreReplacedError, UnavailableError } from '../../base/errors.js';
 import { type RequestStream, type StreamObserver } from '../../base/kv-store.js';
+import { type Clock } from '../../base/runtime.js';
+import { SlicedWork, type Steps } from '../../base/sliced-work.js';
 import { type Metadata, TransportError, type TransportStream } from '../../base/transport.js';
 import { type Authorization, type Tokens } from '../auth/tokens.js';
 import { type MessageCodec } from './caller.js';
 import { type ClusterConnection } from './connection.js';
 import { type Link } from './link.js';
+import { type ReadMark } from './store-identity.js';
 
 interface Headed {
   readonly header: etcdserverpb.ResponseHeader | undefined;
 }
+
+/** A smaller message is decoded at once, unless others wait. */
+const largeBytes = 8 * 1024;
 
 /**
  * A stream on the current link, or on the next one. Messages wait here until there is a link. The stream
@@ -20,6 +27,7 @@ interface Headed {
 export class RemoteStream<Q, S extends Headed> implements RequestStream<Q> {
   private readonly waiting: Uint8Array[] = [];
   private readonly stop = new AbortController();
+  private readonly decoding: SlicedWork;
   private link: Link | undefined;
   private stream: TransportStream | undefined;
   private used: Authorization | undefined;
@@ -31,7 +39,9 @@ export class RemoteStream<Q, S extends Headed> implements RequestStream<Q> {
     /** Metadata besides the token. */
     private readonly metadata: Metadata,
     private readonly observer: StreamObserver<S>,
+    clock: Clock,
   ) {
+    this.decoding = new SlicedWork(clock);
     void this.begin();
   }
 
@@ -50,6 +60,7 @@ export class RemoteStream<Q, S extends Headed> implements RequestStream<Q> {
   cancel(why: 'done' | 'stalled' = 'done'): void {
     if (this.stop.signal.aborted) return;
     this.stop.abort();
+    this.decoding.stop();
     this.stream?.cancel();
     if (why === 'stalled') this.doubt();
   }
@@ -89,25 +100,41 @@ export class RemoteStream<Q, S extends Headed> implements RequestStream<Q> {
 
   private onMessage(bytes: Uint8Array, link: Link): void {
     if (this.stop.signal.aborted) return;
+    // The revision in the header of a stream is that of the member itself. It may lag behind what other calls
+    // have seen.
+    const mark = { ...this.connection.identity.mark(), revision: 0n };
+    // The bytes are valid only during this call.
+    if (bytes.length >= largeBytes || !this.decoding.isIdle)
+      return this.decoding.add(this.receive(Buffer.from(bytes), link, mark));
     let message: S;
     try {
       message = this.codec.decode(bytes);
     } catch (error) {
-      const broken = new TransportError(
-        GrpcStatus.Internal,
-        `${this.codec.path}: undecodable message`,
-        true,
-        {
-          cause: error,
-        },
-      );
-      this.stream?.cancel();
-      return this.finish(toConclaveError(broken, link.endpoint));
+      return this.onUndecodable(error, link);
     }
-    const { identity } = this.connection;
-    // The revision in the header of a stream is that of the member itself. It may lag behind what other calls
-    // have seen.
-    const verdict = identity.admit(message.header, { ...identity.mark(), revision: 0n });
+    this.deliver(message, link, mark);
+  }
+
+  private *receive(bytes: Uint8Array, link: Link, mark: ReadMark): Steps {
+    const { codec } = this;
+    let message: S;
+    try {
+      message = codec.decodeInSteps === undefined ? codec.decode(bytes) : yield* codec.decodeInSteps(bytes);
+    } catch (error) {
+      return this.onUndecodable(error, link);
+    }
+    this.deliver(message, link, mark);
+  }
+
+  private onUndecodable(cause: unknown, link: Link): void {
+    const message = `${this.codec.path}: undecodable message`;
+    const broken = new TransportError(GrpcStatus.Internal, message, true, { cause });
+    this.stream?.cancel();
+    this.finish(toConclaveError(broken, link.endpoint));
+  }
+
+  private deliver(message: S, link: Link, mark: ReadMark): void {
+    const verdict = this.connection.identity.admit(message.header, mark);
     if (verdict !== 'foreign') return this.observer.next(message);
     const error = new StoreReplacedError(`${link.endpoint} answered for another cluster`, {
       endpoint: link.endpoint,
@@ -118,6 +145,9 @@ export class RemoteStream<Q, S extends Headed> implements RequestStream<Q> {
   }
 
   private onEnd(error: TransportError | undefined, link: Link): void {
+    // The messages must be judged before another link may reach another cluster.
+    this.decoding.flush();
+    if (this.stop.signal.aborted) return;
     if (error === undefined) {
       return this.finish(new UnavailableError(`${this.codec.path} was ended by ${link.endpoint}`));
     }
@@ -136,6 +166,7 @@ export class RemoteStream<Q, S extends Headed> implements RequestStream<Q> {
   private finish(error: ConclaveError): void {
     if (this.stop.signal.aborted) return;
     this.stop.abort();
+    this.decoding.stop();
     this.observer.error(error);
   }
 }
