@@ -1,6 +1,9 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
+import { nextTurn } from '../base/runtime.js';
 import { MemoryCache } from '../config/testing/fake-center.js';
+import { op } from '../kv/operations.js';
 import { FakeWorld } from '../testing/fake-client.js';
+import { keptStateOf } from './kept-state.js';
 import { type StateView } from './state.js';
 
 const text = { decode: (bytes: Uint8Array) => Buffer.from(bytes).toString() };
@@ -104,6 +107,36 @@ describe('a state with a cache', () => {
     expect(saved).toHaveLength(3);
     expect(cache.states.get('state/p/s/*')).toMatchObject({ revision: 61n, clusterId: 0x1001n });
     expect(world.clock.timers).toBe(0);
+  });
+
+  it('saves the last view that it showed when it stops within a large batch', async () => {
+    const { world, cache } = await savedWorld();
+    world.store.putKey('p/s/a', '2');
+    const { kv, watch: watches } = world.client('p/');
+    let decoded = 0;
+    const codec = { decode: () => (world.clock.stall(1), decoded++) };
+    const shown: bigint[] = [];
+    const { clock } = world;
+    const keeping = { store: cache, id: ['state', 'p/s/*'], clock, warn: vi.fn(), clusterIdSeen: () => 0n };
+    const signals$ = watches.open('s/', { prefix: true, initial: true });
+    const subscription = keptStateOf(signals$, { codec }, keeping).subscribe((view) =>
+      shown.push(view.revision),
+    );
+    await world.clock.settle();
+    const puts = Array.from({ length: 120 }, (_, at) => op.put(`s/${at}`, '3'));
+    await kv
+      .txn()
+      .do(op.put('s/a', '3'), op.delete('s/b'), ...puts)
+      .commit();
+    while (decoded < 10) await nextTurn();
+    subscription.unsubscribe();
+    await world.clock.advance(0);
+    const saved = cache.states.get('state/p/s/*');
+    expect([shown.at(-1), saved?.revision]).toEqual([4n, 4n]);
+    expect(saved?.entries.map(({ key, value }) => `${key}=${text.decode(value)}`)).toEqual([
+      's/a=2',
+      's/b=1',
+    ]);
   });
 
   it('keeps the last good version of a value that the codec refuses, in the cache too', async () => {

@@ -2,7 +2,8 @@ import { Buffer } from 'node:buffer';
 import { Entry } from '../base/entry.js';
 import { type Clock } from '../base/runtime.js';
 import { forEachInSteps, type Steps } from '../base/sliced-work.js';
-import { type CachedEntry, type CachedState, type PinnedState } from '../cache/cache-store.js';
+import { type CachedState, type PinnedState } from '../cache/cache-store.js';
+import { KeptRows } from './kept-rows.js';
 import { type WatchSignal } from './resuming-watch.js';
 import { type KeyChange, type RevisionBatch } from './revision-batch.js';
 import { SortedMap } from './sorted-map.js';
@@ -18,22 +19,21 @@ const live: Freshness = Object.freeze({ kind: 'live' });
  *
  * Invariants: `entries` is the content of `view`. `isSeeded` is true exactly while all of it comes from a
  * cache, which is before the first batch. `rows`, when requested, has the bytes of every entry. They do not hold
- * while `isFolding`, so the steps of one call must be over before those of the next begin.
+ * within a batch, so the steps of one call must be over before those of the next begin.
  */
 export class StateFold<T> {
   private entries = SortedMap.of<StateEntry<T>>();
   private view: StateView<T> | undefined;
   private isSeeded = false;
-  private isFolding = false;
   private clusterId = 0n;
-  private readonly rows: Map<string, CachedEntry> | undefined;
+  private readonly rows: KeptRows | undefined;
 
   constructor(
     private readonly reading: StateReading<T>,
     private readonly clock: Clock,
     options: { readonly keepsRows?: boolean } = {},
   ) {
-    if (options.keepsRows === true) this.rows = new Map();
+    if (options.keepsRows === true) this.rows = new KeptRows();
   }
 
   /** True when the view shows data of the store. */
@@ -56,7 +56,7 @@ export class StateFold<T> {
     yield* forEachInSteps(cached.entries, ({ key, value, modRevision }) => {
       const entry = this.decoded(key, value, modRevision);
       if (entry === undefined) return;
-      this.rows?.set(key, { key, value, modRevision });
+      this.rows?.set({ key, value, modRevision });
       decoded.push([key, entry]);
     });
     this.entries = yield* SortedMap.inSteps(decoded);
@@ -90,22 +90,19 @@ export class StateFold<T> {
     return view && Object.freeze({ ...view, changed: differing(shown?.entries, view.entries) });
   }
 
-  /** The state to cache; undefined while nothing of the store is known, within a batch, or without `keepsRows`. */
+  /** The newest view for the cache; undefined while nothing of the store is known, or without `keepsRows`. */
   toCache(): CachedState | undefined {
-    if (this.isFolding) return undefined;
     const { rows, view, clusterId } = this;
     if (rows === undefined || view === undefined || this.isSeeded || clusterId === 0n) return undefined;
-    return { clusterId, revision: view.revision, savedAt: this.clock.wall(), entries: [...rows.values()] };
+    return { clusterId, revision: view.revision, savedAt: this.clock.wall(), entries: rows.committed() };
   }
 
   private *fold(batch: RevisionBatch, clusterId: bigint): Steps {
-    this.isFolding = true;
     // The cached state may come from another store, or from a revision after the one to which this store was
     // restored.
     const isForeign =
       this.isSeeded && (clusterId !== this.clusterId || batch.revision < (this.view?.revision ?? 0n));
     const cause = isForeign ? 'store-replaced' : batch.cause;
-    this.clusterId = clusterId;
     const changed = new Set<string>();
     if (batch.complete) yield* this.removeUnnamed(batch.changes, changed);
     const isSameStore = cause !== 'store-replaced';
@@ -116,11 +113,12 @@ export class StateFold<T> {
       });
     const freshness = cause === 'change' ? (this.view?.freshness ?? live) : live;
     this.isSeeded = false;
-    this.isFolding = false;
+    this.clusterId = clusterId;
     this.show({ revision: batch.revision, freshness, changed, cause });
   }
 
   private show(view: Omit<StateView<T>, 'entries'>): StateView<T> {
+    this.rows?.commit();
     this.view = Object.freeze({ entries: this.entries, ...view });
     return this.view;
   }
@@ -174,7 +172,7 @@ export class StateFold<T> {
     const { key, value, modRevision } = change;
     try {
       const entry = this.entry(key, value, modRevision);
-      this.rows?.set(key, { key, value, modRevision });
+      this.rows?.set({ key, value, modRevision });
       return entry;
     } catch (error) {
       this.reading.onInvalid?.(entryOf(change), error);
