@@ -32,9 +32,15 @@ export class KnownKeys {
   }
 
   static *listed(kvs: Iterable<mvccpb.KeyValue>): Steps<KnownKeys> {
-    const versions = new Map<string, bigint>();
-    yield* forEachInSteps(kvs, (kv) => versions.set(kv.key.toString('latin1'), kv.mod_revision));
-    return new KnownKeys(versions);
+    const known = KnownKeys.named([]);
+    yield* forEachInSteps(kvs, (kv) => known.add(kv));
+    return known;
+  }
+
+  /** @param text the key as UTF-8. Mostly it equals the name, and saves making and keeping another string. */
+  add({ key, mod_revision }: mvccpb.KeyValue, text?: string): void {
+    const isAscii = text?.length === key.length && !text.includes('\uFFFD');
+    this.versions.set(isAscii ? text : key.toString('latin1'), mod_revision);
   }
 
   /** Applies an event, and returns the name of its key. */

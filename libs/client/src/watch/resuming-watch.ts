@@ -7,14 +7,9 @@ import { type KeyNamespace } from '../base/key-range.js';
 import { type Runtime, type Timer } from '../base/runtime.js';
 import { forEachInSteps, itemsPerStep, SlicedWork, type Steps } from '../base/sliced-work.js';
 import { KnownKeys } from './known-keys.js';
+import { ListedChanges } from './listed-changes.js';
 import { type AuditedWatch, RangeAudit } from './range-audit.js';
-import {
-  type BatchCause,
-  changeOf,
-  type KeyChange,
-  putChange,
-  type RevisionBatch,
-} from './revision-batch.js';
+import { type BatchCause, changeOf, type KeyChange, type RevisionBatch } from './revision-batch.js';
 import { type RevisionEvents, RevisionGrouper } from './revision-grouper.js';
 import { type ResyncReason, type WatchMonitor } from './watch-monitor.js';
 import { type Listing, type ListOptions, type WatchSource } from './watch-source.js';
@@ -137,7 +132,7 @@ class ResumingWatch {
   start(): void {
     const { initial, fromRevision, trackKeys } = this.options;
     if (initial) {
-      this.listChanges((listing, changes) => this.begin(listing, changes));
+      this.listChanges((listing, listed) => this.begin(listing, listed));
     } else if (fromRevision === undefined) {
       this.list({ values: false, revision: 0n }, (listing) => this.begin(listing, undefined));
     } else if (this.known === undefined && trackKeys) {
@@ -156,16 +151,15 @@ class ResumingWatch {
     this.resynced?.(undefined);
   }
 
-  private *begin(listing: Listing, initial: readonly KeyChange[] | undefined): Steps {
+  private *begin(listing: Listing, initial: ListedChanges | undefined): Steps {
     this.clusterId = listing.clusterId;
     this.next = listing.revision + 1n;
-    if (initial !== undefined) this.emit(listing.revision, 'initial', initial, true);
-    // The names are needed only for later gaps, so the first state does not wait for them.
-    yield* this.openAfter(listing);
+    if (initial !== undefined) this.emit(listing.revision, 'initial', initial.changes, true);
+    yield* this.openAfter(listing, initial?.keys);
   }
 
-  private *openAfter(listing: Listing): Steps {
-    if (this.options.trackKeys) this.known = yield* KnownKeys.listed(listing.kvs);
+  private *openAfter(listing: Listing, keys?: KnownKeys): Steps {
+    if (this.options.trackKeys) this.known = keys ?? (yield* KnownKeys.listed(listing.kvs));
     this.open();
   }
 
@@ -209,19 +203,12 @@ class ResumingWatch {
     });
   }
 
-  /**
-   * Lists everything and turns it into changes. The conversion runs while the rest of the list is still
-   * arriving.
-   */
-  private listChanges(found: (listing: Listing, changes: readonly KeyChange[]) => Steps): void {
+  private listChanges(found: (listing: Listing, listed: ListedChanges) => Steps): void {
     if (this.subscriber.closed) return;
-    const changes: KeyChange[] = [];
-    const arrived = (kvs: readonly mvccpb.KeyValue[]): void => {
-      this.jobs.add(forEachInSteps(kvs, (kv) => changes.push(putChange(kv, true, this.names))));
-    };
+    const listed = new ListedChanges(this.names, this.options.trackKeys);
     this.replaceWork(
-      this.source.list({ values: true, revision: 0n, arrived }),
-      (listing) => found(listing, changes),
+      this.source.list({ values: true, revision: 0n, arrived: (kvs) => this.jobs.add(listed.add(kvs)) }),
+      (listing) => found(listing, listed),
       (error) => this.onFailure(error, () => this.listChanges(found)),
     );
   }
@@ -366,17 +353,19 @@ class ResumingWatch {
     this.listChanges((listing, all) => this.deliverDifference(cause, listing, all));
   }
 
-  private *deliverDifference(cause: BatchCause, listing: Listing, all: readonly KeyChange[]): Steps {
+  private *deliverDifference(cause: BatchCause, listing: Listing, all: ListedChanges): Steps {
     const delivered = this.next - 1n;
     this.clusterId = listing.clusterId;
     this.next = listing.revision + 1n;
     const { known } = this;
     const replaced = cause === 'store-replaced';
-    const changes = known ? yield* known.changesTo(listing.kvs, delivered, replaced, this.names) : all;
+    const changes = known
+      ? yield* known.changesTo(listing.kvs, delivered, replaced, this.names)
+      : all.changes;
     this.resynced?.({ revision: listing.revision, changes: changes.length });
     this.resynced = undefined;
     this.emit(listing.revision, cause, changes, known === undefined || replaced);
-    yield* this.openAfter(listing);
+    yield* this.openAfter(listing, all.keys);
   }
 
   private emit(revision: bigint, cause: BatchCause, all: readonly KeyChange[], complete: boolean): void {

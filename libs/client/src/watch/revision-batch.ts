@@ -49,7 +49,7 @@ export function putChange(
   const keyBytes = names.strip(kv.key);
   const change: Writable<Extract<KeyChange, { type: 'put' }>> = {
     type: 'put',
-    key: keyBytes.toString('utf8'),
+    key: keyBytes.toString(),
     keyBytes,
     value: kv.value,
     created,
@@ -69,7 +69,7 @@ export function deleteChange(key: Buffer, names: KeyNamespace, prev?: Uint8Array
   const keyBytes = names.strip(key);
   return {
     type: 'delete',
-    key: keyBytes.toString('utf8'),
+    key: keyBytes.toString(),
     keyBytes,
     ...(prev === undefined ? {} : { prev }),
   };

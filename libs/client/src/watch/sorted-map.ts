@@ -33,23 +33,24 @@ export class SortedMap<V> implements ReadonlyMap<string, V> {
 
   /** Makes a map in linear time from entries in ascending order. Of equal keys the last entry counts. */
   static of<V>(entries: readonly (readonly [string, V])[] = []): SortedMap<V> {
-    const steps = SortedMap.inSteps(entries);
+    const steps = SortedMap.inSteps(
+      entries.map(([key]) => key),
+      entries.map(([, value]) => value),
+    );
     for (;;) {
       const step = steps.next();
       if (step.done === true) return step.value;
     }
   }
 
-  /** Like {@link of}, for many entries. */
-  static *inSteps<V>(entries: readonly (readonly [string, V])[]): Steps<SortedMap<V>> {
-    const ascending: (readonly [string, V])[] = [];
-    const others: (readonly [string, V])[] = [];
-    yield* forEachInSteps(entries, (entry) => {
-      const last = ascending.at(-1);
-      (last === undefined || last[0] < entry[0] ? ascending : others).push(entry);
-    });
-    let root = yield* builtInSteps(ascending, 0, ascending.length);
-    yield* forEachInSteps(others, ([key, value]) => (root = inserted(root, key, value)));
+  /** Like {@link of}, for many entries. Each key has its value at the same index. */
+  static *inSteps<V>(keys: readonly string[], values: readonly V[]): Steps<SortedMap<V>> {
+    let ascending = Math.min(1, keys.length);
+    while (ascending < keys.length && keys[ascending - 1]! < keys[ascending]!)
+      if (++ascending % nodesPerStep === 0) yield;
+    let root = yield* builtInSteps(keys, values, 0, ascending);
+    let at = ascending;
+    yield* forEachInSteps(keys.slice(ascending), (key) => (root = inserted(root, key, values[at++] as V)));
     return new SortedMap(root);
   }
 
@@ -116,24 +117,24 @@ function joined<V>(key: string, value: V, left: Tree<V>, right: Tree<V>): Node<V
   return { key, value, left, right, size: sizeOf(left) + sizeOf(right) + 1 };
 }
 
-function built<V>(entries: readonly (readonly [string, V])[], from: number, to: number): Tree<V> {
+function built<V>(keys: readonly string[], values: readonly V[], from: number, to: number): Tree<V> {
+  if (from >= to) return undefined;
   const middle = (from + to) >> 1;
-  const entry = entries[middle];
-  if (from >= to || entry === undefined) return undefined;
-  return joined(entry[0], entry[1], built(entries, from, middle), built(entries, middle + 1, to));
+  const left = built(keys, values, from, middle);
+  return joined(keys[middle]!, values[middle] as V, left, built(keys, values, middle + 1, to));
 }
 
 function* builtInSteps<V>(
-  entries: readonly (readonly [string, V])[],
+  keys: readonly string[],
+  values: readonly V[],
   from: number,
   to: number,
 ): Steps<Tree<V>> {
+  if (to - from <= nodesPerStep) return built(keys, values, from, to);
   const middle = (from + to) >> 1;
-  const entry = entries[middle];
-  if (to - from <= nodesPerStep || entry === undefined) return built(entries, from, to);
-  const left = yield* builtInSteps(entries, from, middle);
+  const left = yield* builtInSteps(keys, values, from, middle);
   yield;
-  return joined(entry[0], entry[1], left, yield* builtInSteps(entries, middle + 1, to));
+  return joined(keys[middle]!, values[middle] as V, left, yield* builtInSteps(keys, values, middle + 1, to));
 }
 
 function find<V>(tree: Tree<V>, key: string): Tree<V> {

@@ -52,14 +52,16 @@ export class StateFold<T> {
   /** Shows the cached state, unless there is a view already. */
   *seed(cached: CachedState): Steps<StateView<T> | undefined> {
     if (this.view !== undefined) return undefined;
-    const decoded: (readonly [string, StateEntry<T>])[] = [];
+    const decoded: StateEntry<T>[] = [];
+    const keys: string[] = [];
     yield* forEachInSteps(cached.entries, ({ key, value, modRevision }) => {
       const entry = this.decoded(key, value, modRevision);
       if (entry === undefined) return;
       this.rows?.set({ key, value, modRevision });
-      decoded.push([key, entry]);
+      decoded.push(entry);
+      keys.push(key);
     });
-    this.entries = yield* SortedMap.inSteps(decoded);
+    this.entries = yield* SortedMap.inSteps(keys, decoded);
     const changed = new Set<string>();
     yield* forEachInSteps(this.entries.keys(), (key) => changed.add(key));
     this.isSeeded = true;
@@ -141,14 +143,16 @@ export class StateFold<T> {
 
   /** Applies a first batch in linear time. */
   private *fill(changes: readonly KeyChange[], changed: Set<string>): Steps {
-    const entries: (readonly [string, StateEntry<T>])[] = [];
+    const entries: StateEntry<T>[] = [];
+    const keys: string[] = [];
     yield* forEachInSteps(changes, (change) => {
       const entry = change.type === 'put' ? this.read(change) : undefined;
       if (entry === undefined) return;
-      entries.push([change.key, entry]);
+      entries.push(entry);
+      keys.push(change.key);
       changed.add(change.key);
     });
-    this.entries = yield* SortedMap.inSteps(entries);
+    this.entries = yield* SortedMap.inSteps(keys, entries);
   }
 
   /** Applies a change. True when the view shows another value afterwards. */
