@@ -13,6 +13,7 @@ export {
   type ParsedDocument,
   parseDocument,
   parseReleased,
+  parseReleasedInSteps,
   type ReleasedDocument,
   renderDocument,
 } from './formats/document.js';
@@ -101,3 +102,4 @@ export {
   type SealedText,
 } from './secrets/sealed-text.js';
 export { type ConfigTree, type ConfigValue, isTree, sameValue, setMember } from './value.js';
+export { atOnce } from './steps.js';

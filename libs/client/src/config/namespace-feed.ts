@@ -11,8 +11,9 @@ import { pause } from '../base/cancellation.js';
 import { asConclaveError } from '../base/error-mapping.js';
 import { type ConclaveError } from '../base/errors.js';
 import { type Clock } from '../base/runtime.js';
-import { SlicedWork } from '../base/sliced-work.js';
+import { SlicedWork, type Steps } from '../base/sliced-work.js';
 import { type Kv, type RangeResult } from '../kv/kv.js';
+import { type WatchSignal } from '../watch/resuming-watch.js';
 import { type RevisionBatch } from '../watch/revision-batch.js';
 import { type Watches } from '../watch/watches.js';
 import { isPast } from './past-revision.js';
@@ -97,12 +98,7 @@ export class NamespaceFeed {
     const prefix = namespacePrefix(id);
     const signals$ = context.watches.open(prefix, { prefix: true, initial: true, auditEveryMs });
     this.subscription = signals$.subscribe({
-      next: (signal) =>
-        this.parsing.add(() => {
-          if (signal.kind === 'batch') this.take(signal.batch);
-          else if (signal.kind === 'live') observer.live();
-          else observer.stale(signal.error);
-        }),
+      next: (signal) => this.parsing.add(this.onSignal(signal)),
       error: (error: unknown) => this.parsing.add(() => observer.failed(asConclaveError(error))),
     });
   }
@@ -136,7 +132,7 @@ export class NamespaceFeed {
       version: entry.version,
     }));
     const cause = revision === undefined ? 'store-replaced' : 'change';
-    this.take({ revision: found.revision, cause, changes, complete: true });
+    this.parsing.add(this.take({ revision: found.revision, cause, changes, complete: true }));
   }
 
   private async read(revision: bigint | undefined): Promise<Pick<RangeResult, 'revision' | 'entries'>> {
@@ -154,21 +150,27 @@ export class NamespaceFeed {
     }
   }
 
-  private take(intake: Intake): void {
-    this.inbox.push(intake);
-    this.work();
+  private *onSignal(signal: WatchSignal): Steps {
+    if (signal.kind === 'batch') yield* this.take(signal.batch);
+    else if (signal.kind === 'live') this.observer.live();
+    else this.observer.stale(signal.error);
   }
 
-  private work(): void {
+  private *take(intake: Intake): Steps {
+    this.inbox.push(intake);
+    yield* this.work();
+  }
+
+  private *work(): Steps {
     while (!this.isBusy) {
       const intake = this.inbox.shift();
       if (intake === undefined) return;
       if (isPast(intake, this.position)) continue;
-      this.step(intake);
+      yield* this.step(intake);
     }
   }
 
-  private step(intake: Intake): void {
+  private *step(intake: Intake): Steps {
     const needs = this.apply(intake);
     const { chosen, problem } = this.choose();
     if (chosen === undefined) return this.tell(intake, undefined, problem, needs);
@@ -177,21 +179,27 @@ export class NamespaceFeed {
       return this.tell(intake, good, undefined, needs);
     }
     if (chosen.head.content !== undefined) {
-      const { release, problem: refusal } = this.load(chosen, undefined);
+      const { release, problem: refusal } = yield* this.load(chosen, undefined);
       return this.tell(intake, release, refusal, needs);
     }
     this.isBusy = true;
     this.fetch(chosen.head.release).then(
-      (row) =>
-        this.parsing.add(() => {
-          const { release, problem: refusal } = this.load(chosen, row);
-          this.tell(intake, release, refusal, needs);
-          this.isBusy = false;
-          this.work();
-        }),
+      (row) => this.parsing.add(this.fetched(intake, chosen, row, needs)),
       // `fetch` retries until the feed is closed, so this rejection means nothing else.
       () => undefined,
     );
+  }
+
+  private *fetched(
+    intake: Intake,
+    chosen: ReleaseChoice,
+    row: StoredRow | undefined,
+    needs: readonly GateNeed[],
+  ): Steps {
+    const { release, problem } = yield* this.load(chosen, row);
+    this.tell(intake, release, problem, needs);
+    this.isBusy = false;
+    yield* this.work();
   }
 
   /** Applies the changes to the rows. Returns the namespaces that must be shown together with them. */
@@ -231,9 +239,9 @@ export class NamespaceFeed {
     }
   }
 
-  private load(chosen: ReleaseChoice, row: StoredRow | undefined) {
+  private *load(chosen: ReleaseChoice, row: StoredRow | undefined) {
     try {
-      const release = loadRelease(chosen, row);
+      const release = yield* loadRelease(chosen, row);
       if (release.warnings.length > 0)
         this.observer.corrected(chosen.head.release, correctionsOf(release.warnings));
       return { release, problem: undefined };

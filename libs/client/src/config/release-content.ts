@@ -4,11 +4,12 @@ import {
   type NamespaceId,
   type DocumentWarning,
   type ParsedDocument,
-  parseReleased,
+  parseReleasedInSteps,
   releaseKey,
 } from '@conclave/config-model';
 import { createHash } from 'node:crypto';
 import { type Revision } from '../base/entry.js';
+import { type Steps } from '../base/sliced-work.js';
 import { type Kv } from '../kv/kv.js';
 import { type ReleaseChoice, type StoredRow, textOf } from './release-choice.js';
 
@@ -38,7 +39,7 @@ export class UnusableReleaseError extends Error {
  * @throws UnusableReleaseError when the content does not match the released hash; ConfigModelError when it
  * cannot be parsed.
  */
-export function loadRelease(choice: ReleaseChoice, contentRow: StoredRow | undefined): LoadedRelease {
+export function* loadRelease(choice: ReleaseChoice, contentRow: StoredRow | undefined): Steps<LoadedRelease> {
   const { head } = choice;
   const text =
     head.content ?? (contentRow === undefined ? undefined : decodeRelease(textOf(contentRow.value)).content);
@@ -53,7 +54,7 @@ export function loadRelease(choice: ReleaseChoice, contentRow: StoredRow | undef
       `the document of release ${head.release} has the checksum ${sha256}, it was released with ${head.sha256}; publish it again`,
     );
   }
-  return { ...choice, text, ...parseReleased(head.format, text), contentRow };
+  return { ...choice, text, ...(yield* parseReleasedInSteps(head.format, text)), contentRow };
 }
 
 const namedWarnings = 5;

@@ -1,4 +1,4 @@
-import { type InstanceTraits, parseKey } from '@conclave/config-model';
+import { atOnce, type InstanceTraits, parseKey } from '@conclave/config-model';
 import { type OnConfigWarning } from '../base/config-warning.js';
 import { type Clock, type Timer } from '../base/runtime.js';
 import { type CachedState, type CacheStore } from '../cache/cache-store.js';
@@ -85,7 +85,7 @@ export class StateCache {
         const key = parseKey(row.key);
         return key?.kind === 'release' && key.number === chosen?.head.release;
       });
-      const release = chosen === undefined ? undefined : loadRelease(chosen, contents[0]);
+      const release = chosen === undefined ? undefined : atOnce(loadRelease(chosen, contents[0]));
       if (release !== undefined && release.warnings.length > 0) {
         const corrections = correctionsOf(release.warnings);
         this.warn(

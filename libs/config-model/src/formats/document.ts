@@ -1,4 +1,5 @@
 import { ConfigModelError } from '../error.js';
+import { atOnce, type Steps } from '../steps.js';
 import { type ConfigTree, type ConfigValue, isTree } from '../value.js';
 import { flatten, unflatten } from './flatten.js';
 import { parseJson } from './json.js';
@@ -44,7 +45,7 @@ export interface ReleasedDocument {
  * @throws ConfigModelError `invalid-document` with the position.
  */
 export function parseDocument(format: DocumentFormat, text: string): ParsedDocument {
-  return read(format, text, refuse);
+  return atOnce(read(format, text, refuse));
 }
 
 /**
@@ -55,13 +56,18 @@ export function parseDocument(format: DocumentFormat, text: string): ParsedDocum
  * @throws ConfigModelError `invalid-document` for documents that no version accepted.
  */
 export function parseReleased(format: DocumentFormat, text: string): ReleasedDocument {
+  return atOnce(parseReleasedInSteps(format, text));
+}
+
+/** Like {@link parseReleased}, for a caller that lets its event loop turn. Only YAML takes several steps. */
+export function* parseReleasedInSteps(format: DocumentFormat, text: string): Steps<ReleasedDocument> {
   const warnings: DocumentWarning[] = [];
-  const document = read(format, text, (warning) => warnings.push(warning));
+  const document = yield* read(format, text, (warning) => warnings.push(warning));
   warnings.sort(({ position: a }, { position: b }) => a.line - b.line || a.column - b.column);
   return { document, warnings };
 }
 
-function read(format: DocumentFormat, given: string, object: Objection): ParsedDocument {
+function* read(format: DocumentFormat, given: string, object: Objection): Steps<ParsedDocument> {
   if (format === 'text') return { format, values: new Map([['', given]]), tree: {} };
   // Some editors begin a file with a byte-order mark.
   const text = given.startsWith('\uFEFF') ? given.slice(1) : given;
@@ -70,10 +76,10 @@ function read(format: DocumentFormat, given: string, object: Objection): ParsedD
     return { format, values, tree: unflatten(values) };
   }
   const value =
-    text.trim() === '' ? {} : format === 'json' ? parseJson(text) : (parseYaml(text, object) ?? {});
+    text.trim() === '' ? {} : format === 'json' ? parseJson(text) : ((yield* parseYaml(text, object)) ?? {});
   if (!isTree(value)) throw notAnObject(format, value);
   checkNames(value, object, (note) =>
-    format === 'json' ? parseJson(text, note) : parseYaml(text, () => undefined, note),
+    format === 'json' ? parseJson(text, note) : atOnce(parseYaml(text, () => undefined, note)),
   );
   return { format, values: flatten(value), tree: value };
 }

@@ -1,5 +1,6 @@
 import { Composer, type CST, type Document, Lexer, LineCounter, Parser, stringify } from 'yaml';
 import { ConfigModelError, type Position } from '../error.js';
+import { type Steps } from '../steps.js';
 import { type ConfigTree, type ConfigValue } from '../value.js';
 import { type MemberNotes, type Objection, refuse } from './objection.js';
 import { mostDepth } from './path.js';
@@ -10,6 +11,7 @@ import { YamlReader } from './yaml-reader.js';
  * current value.
  */
 const mostParts = mostDepth + 3;
+const lexemesPerStep = 128;
 
 /**
  * Parses one YAML 1.2 document with the core schema: text, numbers, booleans, null, sequences and maps.
@@ -17,14 +19,15 @@ const mostParts = mostDepth + 3;
  *
  * @throws ConfigModelError `invalid-document` with the position.
  */
-export function parseYaml(text: string, object: Objection = refuse, note?: MemberNotes): ConfigValue {
+export function* parseYaml(text: string, object: Objection = refuse, note?: MemberNotes): Steps<ConfigValue> {
   const lines = new LineCounter();
   const at = (offset: number): Position => {
     const { line, col } = lines.linePos(offset);
     return { line: Math.max(1, line), column: Math.max(1, col) };
   };
   // In YAML a single carriage return ends a line, but the parser treats it as text.
-  const document = composed(text.replace(/\r(?!\n)/g, '\n'), lines, at);
+  const document = yield* composed(text.replace(/\r(?!\n)/g, '\n'), lines, at);
+  yield;
   const [error] = document.errors;
   if (error !== undefined) throw new ConfigModelError('invalid-document', error.message, at(error.pos[0]));
   for (const { message, pos } of document.warnings) {
@@ -50,13 +53,19 @@ const remedies: Readonly<Record<string, string>> = {
  * Composes the document. Documents that are nested too deeply are refused before, because the composer
  * recurses for every level.
  */
-function composed(text: string, lines: LineCounter, at: (offset: number) => Position): Document.Parsed {
+function* composed(
+  text: string,
+  lines: LineCounter,
+  at: (offset: number) => Position,
+): Steps<Document.Parsed> {
   const parser = new Parser(lines.addNewLine);
   const tokens: CST.Token[] = [];
   lines.addNewLine(0);
+  let lexemes = 0;
   for (const lexeme of new Lexer().lex(text)) {
     tokens.push(...parser.next(lexeme));
     if (parser.stack.length > mostParts) throw tooDeep(at(parser.offset));
+    if (++lexemes % lexemesPerStep === 0) yield;
   }
   tokens.push(...parser.end());
   const composer = new Composer({
