@@ -36,8 +36,8 @@ async function carriedOut({ library, address, task }: Order): Promise<Figures> {
   if (task.kind === 'fleet') return followReleases(address, task);
   const opened = openLibrary(library, address);
   try {
-    if (task.kind === 'lock') return await lockLoad(opened, task.inFlight, task.seconds);
-    return await requestLoad(opened, task.kind, task.inFlight, task.seconds);
+    if (task.kind === 'lock') return await lockLoad(opened, task);
+    return await requestLoad(opened, task.kind, task);
   } finally {
     await opened.close();
   }

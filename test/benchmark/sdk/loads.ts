@@ -1,29 +1,28 @@
-import { type Figures } from './task.js';
+import { type Figures, type Load } from './task.js';
 import { type KvLibrary } from './kv-library.js';
 
 const value = 'v'.repeat(256);
 const keyCount = 1_000;
 
-/** Measures requests per second with a constant number of running requests, after a second of warm-up. */
-export async function requestLoad(
-  library: KvLibrary,
-  kind: 'put' | 'get',
-  inFlight: number,
-  seconds: number,
-): Promise<Figures> {
+/** Measures requests per second with a constant number of running requests. */
+export async function requestLoad(library: KvLibrary, kind: 'put' | 'get', load: Load): Promise<Figures> {
   let next = 0;
   const key = (): string => `benchmark/sdk/${next++ % keyCount}`;
   const once = kind === 'put' ? () => library.put(key(), value) : () => library.get(key());
   if (kind === 'get') await filled(library);
-  await perSecond(once, inFlight, 1);
-  return { perSecond: await perSecond(once, inFlight, seconds) };
+  return warmRate(once, load);
 }
 
 /** Measures cycles of acquire and release per second. Each concurrent cycle has its own lock. */
-export async function lockLoad(library: KvLibrary, inFlight: number, seconds: number): Promise<Figures> {
+export function lockLoad(library: KvLibrary, load: Load): Promise<Figures> {
   const once = (lane: number): Promise<unknown> => library.lockCycle(`benchmark-${lane}`);
-  await perSecond(once, inFlight, 1);
-  return { perSecond: await perSecond(once, inFlight, seconds) };
+  return warmRate(once, load);
+}
+
+/** V8 compiles a function after a number of calls. So a warm-up by time alone leaves the slower library colder. */
+async function warmRate(once: (lane: number) => Promise<unknown>, load: Load): Promise<Figures> {
+  for (let calls = 0; calls < load.warmUpCalls;) calls += await perSecond(once, load.inFlight, 1);
+  return { perSecond: await perSecond(once, load.inFlight, load.seconds) };
 }
 
 async function filled(library: KvLibrary): Promise<void> {

@@ -6,7 +6,7 @@ import { type KvLibrary, openLibrary } from './kv-library.js';
 
 // A program that shows where a client spends the time of "lock and release, one after the other".
 
-const cycles = 3_000;
+const cycles = 5_000;
 const rowsShown = 25;
 
 /** Returns the microseconds of one cycle: in all, and those in which the client's event loop is busy. */
@@ -36,6 +36,7 @@ async function report(library: KvLibrary): Promise<string> {
   const times = [
     ['lock and release, first cycles', ...(await timed(lock))],
     ['lock and release', ...(await timed(lock))],
+    ['two puts, first cycles', ...(await timed(twoPuts))],
     ['two puts', ...(await timed(twoPuts))],
   ];
   const functions = table(['function', 'µs per cycle'], await profiled(lock));

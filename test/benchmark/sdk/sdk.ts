@@ -33,25 +33,25 @@ const pairs: Readonly<Record<Pair, { readonly library: LibraryName; readonly tar
   etcd3OnEtcd: { library: 'etcd3', target: 'etcd' },
 };
 
+/** The usual effort gives 5,000 calls. The rate of locks rises until then, with both libraries. */
+const callsPerWarmUpSecond = 2_500;
+
 /**
  * Compares the SDK with npm `etcd3`. Each measurement has a new client process, and the rounds alternate
  * between the combinations.
  */
 export async function measureSdk(targets: Targets, effort: Effort): Promise<SdkFigures> {
   const { seconds } = effort;
+  const many = { inFlight: 100, seconds, warmUpCalls: callsPerWarmUpSecond * effort.warmUpSeconds };
   const rows = [
-    await row(targets, effort, 'put, 100 in flight', 5, { kind: 'put', inFlight: 100, seconds }),
-    await row(targets, effort, 'get, 100 in flight', 5, { kind: 'get', inFlight: 100, seconds }),
+    await row(targets, effort, 'put, 100 in flight', 5, { ...many, kind: 'put' }),
+    await row(targets, effort, 'get, 100 in flight', 5, { ...many, kind: 'get' }),
     await row(targets, effort, 'lock and release, one after the other', 3, {
+      ...many,
       kind: 'lock',
       inFlight: 1,
-      seconds,
     }),
-    await row(targets, effort, 'lock and release, 100 locks at once', 3, {
-      kind: 'lock',
-      inFlight: 100,
-      seconds,
-    }),
+    await row(targets, effort, 'lock and release, 100 locks at once', 3, { ...many, kind: 'lock' }),
   ];
   return {
     rows,

@@ -1,9 +1,16 @@
 import { type FleetTask } from '../center/fleet.js';
 
+export interface Load {
+  readonly inFlight: number;
+  readonly seconds: number;
+  /** The least number of calls before the measurement. */
+  readonly warmUpCalls: number;
+}
+
 /** The task and the answer of a client process. Each is one line of JSON. */
 export type Task =
-  | { readonly kind: 'put' | 'get'; readonly inFlight: number; readonly seconds: number }
-  | { readonly kind: 'lock'; readonly inFlight: number; readonly seconds: number }
+  | (Load & { readonly kind: 'put' | 'get' })
+  | (Load & { readonly kind: 'lock' })
   | { readonly kind: 'state'; readonly prefix: string; readonly keys: number }
   | { readonly kind: 'fan-out'; readonly subscribers: number; readonly seconds: number }
   | { readonly kind: 'idle'; readonly seconds: number }
