@@ -52,9 +52,7 @@ export function assemble(
   const { clock, random, logger } = platform;
   const { backend, identity } = storage;
   const store = MvccStore.open(backend);
-  const { leaseCheckpointIntervalSeconds: checkpointIntervalSeconds } = options;
-  const onGranted = leaseTtlObserver(platform.meter);
-  const lessor = Lessor.recover(backend, { checkpointIntervalSeconds, onGranted });
+  const lessor = recoverLeases(options, platform, storage);
   const streams = new CheckedStreams();
   const clients = new ClientList(clock.now());
   const sessions = new Sessions(clock, 1_000 * (options.authTokenTtlSeconds ?? 300));
@@ -112,6 +110,11 @@ export function assemble(
     requiresAuth: options.requiresAuth === true,
     identity,
   };
+}
+
+function recoverLeases(options: EngineOptions, { meter }: EnginePlatform, { backend }: Storage): Lessor {
+  const checkpointIntervalSeconds = options.leaseCheckpointIntervalSeconds;
+  return Lessor.recover(backend, { checkpointIntervalSeconds, onGranted: leaseTtlObserver(meter) });
 }
 
 /** The members that have not said that they read the newest command format. */
