@@ -178,7 +178,7 @@ export class TestMember {
       limits: { maxRequestBytes: 1_572_864, maxTxnOps: 128, quotaBackendBytes: 0, minLeaseTtlSeconds: 2 },
       autoCompaction: { mode: 'periodic', retention: 0 },
       watchProgressIntervalMs: 600_000,
-      // An isolated member is to need a snapshot as early as one that has failed.
+      // Tests isolate a member to make it need a snapshot.
       maxRetainedEntries: 0,
       walSegmentBytes: 1 << 16,
       ...this.overrides,
