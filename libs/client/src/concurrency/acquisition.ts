@@ -109,7 +109,7 @@ export function acquirer<T>(
   };
 }
 
-/** Returns null when the lock is held, or when somebody waits for it. */
+/** Returns null when the lock has a holder or a waiter. */
 export function tryAcquire(
   context: ConcurrencyContext,
   target: Target,
