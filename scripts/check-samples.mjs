@@ -9,10 +9,10 @@ import { fileURLToPath } from 'node:url';
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const nestPages = [
   'README.md',
-  'docs/nest.md',
-  'docs/nest-locks.md',
-  'docs/fencing.md',
-  'docs/config-center.md',
+  'docs/guides/nest.md',
+  'docs/guides/nest-locks.md',
+  'docs/guides/fencing.md',
+  'docs/guides/config-center.md',
 ];
 
 const nodeNext = {
@@ -66,7 +66,7 @@ const [project, major] = process.argv.slice(2);
 const { type, compilerOptions } = generated[major];
 const folder = join(project, 'samples');
 // The programs of the guide are ES modules.
-writeSamples(folder, type === 'module' ? [...nestPages, 'docs/sdk.md'] : nestPages);
+writeSamples(folder, type === 'module' ? [...nestPages, 'docs/guides/sdk.md'] : nestPages);
 writeFileSync(join(folder, 'package.json'), JSON.stringify({ type }));
 writeFileSync(
   join(folder, 'tsconfig.json'),

@@ -6,7 +6,7 @@ import { methodTable } from '../../apps/server/src/engine/requests/method-table.
 import { unservedMethods } from '../../apps/server/src/engine/requests/unserved-methods.js';
 import { repositoryRoot } from './source-tree.js';
 
-const page = join(repositoryRoot, 'docs/api.md');
+const page = join(repositoryRoot, 'docs/reference/api.md');
 const isUpdate = process.env['UPDATE_API_PAGE'] === '1';
 
 const needs = { true: 'yes', false: 'no', undefined: 'as asked' } as const;
@@ -42,7 +42,7 @@ function tables(): string {
   ].join('\n');
 }
 
-it('docs/api.md lists the methods as the server serves them', () => {
+it('docs/reference/api.md lists the methods as the server serves them', () => {
   const text = readFileSync(page, 'utf8');
   const begin = text.indexOf('| method |');
   if (isUpdate) return writeFileSync(page, text.slice(0, begin) + tables());

@@ -31,7 +31,7 @@ describe.each(quickTargets)('conclave config on %s', (kind) => {
   afterAll(() => fixture.end());
 
   it('releases to running instances from a pipeline, and waits for them', async () => {
-    const guide = readFileSync(join(repositoryRoot, 'docs/config-center.md'), 'utf8');
+    const guide = readFileSync(join(repositoryRoot, 'docs/guides/config-center.md'), 'utf8');
     const pipeline = /## From a pipeline.*?```sh\n(.*?)```/s.exec(guide)?.[1] ?? '';
     expect(retries.value.max).toBe(3);
     const { code, stdout, stderr } = await fixture.script(pipeline);

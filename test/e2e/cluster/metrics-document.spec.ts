@@ -9,9 +9,9 @@ interface DocumentedMetric {
   readonly isLate: boolean;
 }
 
-/** Reads the rows of the tables in docs/metrics.md that begin with the name of a metric. */
+/** Reads the rows of the tables in docs/reference/metrics.md that begin with the name of a metric. */
 function readDocument(): Map<string, DocumentedMetric> {
-  const text = readFileSync(new URL('../../../docs/metrics.md', import.meta.url), 'utf8');
+  const text = readFileSync(new URL('../../../docs/reference/metrics.md', import.meta.url), 'utf8');
   const metrics = new Map<string, DocumentedMetric>();
   for (const [, name, late, type] of text.matchAll(
     /^\| `(\w+)`( †)? +\| (counter|gauge|histogram) +\| \S.*\|$/gm,
@@ -22,7 +22,7 @@ function readDocument(): Map<string, DocumentedMetric> {
   return metrics;
 }
 
-describe('docs/metrics.md', () => {
+describe('docs/reference/metrics.md', () => {
   let fixture: ClusterFixture;
 
   beforeAll(async () => {

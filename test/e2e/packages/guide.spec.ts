@@ -8,7 +8,7 @@ import { PackedPackages } from './packed-packages.js';
 
 /** The programs of the guide, with their chapters. */
 function programs(): [chapter: string, code: string][] {
-  const guide = readFileSync(join(repositoryRoot, 'docs/sdk.md'), 'utf8');
+  const guide = readFileSync(join(repositoryRoot, 'docs/guides/sdk.md'), 'utf8');
   return guide.split(/^## /m).flatMap((part): [string, string][] => {
     const [chapter = ''] = part.split('\n');
     return [...part.matchAll(/^```ts\n([^]*?)^```$/gm)].map(([, code = '']) => [chapter, code]);

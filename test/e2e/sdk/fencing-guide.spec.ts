@@ -10,7 +10,7 @@ import { postgresPrograms, PostgresServer } from './postgres-server.js';
 
 const files = new PageFiles('fencing.md');
 
-describe('docs/fencing.md', () => {
+describe('docs/guides/fencing.md', () => {
   let fixture: Fixture;
   let print: ReturnType<typeof vi.spyOn>;
 

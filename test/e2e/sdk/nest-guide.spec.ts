@@ -17,7 +17,7 @@ afterEach(async () => {
   for (const item of started.splice(0).reverse()) await item.stop();
 });
 
-describe('docs/nest-locks.md', () => {
+describe('docs/guides/nest-locks.md', () => {
   it.each(targets)('shows an application that does what the page says, on %s', async (kind) => {
     const fixture = await Fixture.start(kind);
     started.push({ stop: () => fixture.end() });

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { repositoryRoot } from '../../members/member-process.js';
 
 /**
- * Writes the complete files of a page in docs/ into a folder. The folder is inside the repository, so that
+ * Writes the complete files of a page in docs/guides into a folder. The folder is inside the repository, so that
  * the files find the same packages as the tests.
  */
 export class PageFiles {
@@ -14,7 +14,7 @@ export class PageFiles {
    * @param use separates folders. Node caches imported modules by path, even if the file is written again.
    */
   constructor(page: string, use = 'all') {
-    const text = readFileSync(join(repositoryRoot, 'docs', page), 'utf8');
+    const text = readFileSync(join(repositoryRoot, 'docs/guides', page), 'utf8');
     this.files = [...text.matchAll(/^```ts\n\/\/ (\S+)\n([^]*?)^```$/gm)].map(
       ([, name = '', code = '']) => [name, code] as const,
     );

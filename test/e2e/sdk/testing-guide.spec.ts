@@ -9,8 +9,8 @@ import { repositoryRoot } from '../../members/member-process.js';
 const folder = join(repositoryRoot, `test/e2e/sdk/.guide-${process.pid}`);
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
-it('every example of docs/testing.md is a test that passes', async () => {
-  const guide = readFileSync(join(repositoryRoot, 'docs/testing.md'), 'utf8');
+it('every example of docs/guides/testing.md is a test that passes', async () => {
+  const guide = readFileSync(join(repositoryRoot, 'docs/guides/testing.md'), 'utf8');
   const examples = [...guide.matchAll(/```ts\n([\s\S]*?)```/g)].map(([, code = '']) => code);
   expect(examples).toHaveLength(3);
   mkdirSync(folder);

@@ -212,7 +212,7 @@ async function loseLogLines(seen: Observations): Promise<void> {
 it.skipIf(process.platform !== 'linux')('every metric moves when it should', async () => {
   const seen = new Observations();
   await Promise.all([useOne(seen), loseMajority(seen), loseLogLines(seen)]);
-  const page = readFileSync(join(repositoryRoot, 'docs/metrics.md'), 'utf8');
+  const page = readFileSync(join(repositoryRoot, 'docs/reference/metrics.md'), 'utf8');
   const documented = [...page.matchAll(/^\| `(\w+)`/gm)].map(([, name = '']) => name);
   const moved = documented.filter((name) => seen.has(name) && !seen.still.includes(name));
   const judged = new Set([...moved, ...constant, ...Object.values(elsewhere).flat()]);

@@ -10,7 +10,7 @@ import { applicationMetrics } from './metrics/application-metrics.js';
 import { ConclaveModule } from './index.js';
 import { connectedTo } from './testing/connected-to.js';
 
-const page = readFileSync(fileURLToPath(new URL('../../../../docs/nest.md', import.meta.url)), 'utf8');
+const page = readFileSync(fileURLToPath(new URL('../../../../docs/guides/nest.md', import.meta.url)), 'utf8');
 /** The folder is inside the repository, so that the files of the page find the same packages as this one. */
 const folder = fileURLToPath(new URL(`.nest-page-${process.pid}`, import.meta.url));
 
@@ -40,7 +40,7 @@ beforeAll(async () => {
 
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-describe('docs/nest.md', () => {
+describe('docs/guides/nest.md', () => {
   it('has complete files only', () => {
     expect(page.match(/^```ts$/gm)).toHaveLength(5);
     expect(Object.keys(shown)).toEqual(expect.arrayContaining(['AppModule', 'EarlyConfigModule', 'Mailer']));
