@@ -4,8 +4,8 @@ import { documentFormats } from '@conclave/config-model';
 import { exitCodeOf } from '../exit-codes.js';
 import { type Terminal } from '../terminal.js';
 import { diff, edit, get, set } from './edit-commands.js';
-import { exportFolder } from './export-command.js';
-import { importFiles } from './import-command.js';
+import { exportArguments, exportFolder } from './export-command.js';
+import { importArguments, importFiles } from './import-command.js';
 import { history, instances, release, rollback, watch } from './release-commands.js';
 import { type ConfigFlags, ConfigSession } from './session.js';
 import { tryOn } from './try-command.js';
@@ -84,7 +84,7 @@ function addReading(make: MakeCommand): void {
     .option('--limit <number>', 'at most so many', '20')
     .option('--changed <path>', 'only releases that changed this value');
   make('instances', 'who runs what', instances).argument('[app]');
-  make('export', 'write what is in force into a folder', exportFolder).argument('<folder>').argument('[app]');
+  exportArguments(make('export', 'write the current releases to a folder', exportFolder));
   make('watch', 'follow the releases of a namespace, and who runs them', watch).argument(
     '<namespace>',
     namespaceHelp,
@@ -99,14 +99,7 @@ function addEditing(make: MakeCommand): void {
     .option('--create', 'make the environment, the app and the namespace if they are not there')
     .addOption(new Option('--format <format>', 'of a namespace that is made').choices([...documentFormats]));
   make('edit', 'change the draft in $EDITOR', edit).argument('<namespace>', namespaceHelp);
-  make(
-    'import',
-    "make drafts of a folder, as `conclave dev` reads it, or of Apollo's or Nacos's export",
-    importFiles,
-  )
-    .argument('<source>', 'a folder, or a zip archive')
-    .option('--dry-run', 'only say what would happen')
-    .option('--create', 'make apps and namespaces that are not there');
+  importArguments(make('import', 'create drafts from files, or from an Apollo or Nacos export', importFiles));
 }
 
 function addReleasing(make: MakeCommand): void {

@@ -1,6 +1,7 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { exportDocuments } from '@conclave/center-api/archive';
+import { type Command } from 'commander';
 import { counted } from './changes.js';
 import { type ConfigSession } from './session.js';
 
@@ -19,4 +20,8 @@ export async function exportFolder(
   }
   const files = documents.map(({ file }) => file);
   session.show(files, () => [...files, `${counted(files.length, 'file')} in ${folder}`]);
+}
+
+export function exportArguments(command: Command): void {
+  command.argument('<folder>', 'target folder').argument('[app]', 'export only this app');
 }

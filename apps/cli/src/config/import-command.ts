@@ -8,6 +8,7 @@ import {
   readArchive,
 } from '@conclave/center-api/archive';
 import { ConfigModelError, decodeText, placeOf, refText } from '@conclave/config-model';
+import { type Command } from 'commander';
 import { UsageError } from '../exit-codes.js';
 import { tableLines } from '../table.js';
 import { counted } from './changes.js';
@@ -96,4 +97,11 @@ async function readFolder(folder: string, env: string): Promise<readonly Archive
   }
   if (mistakes.length > 0) throw new UsageError(`nothing was imported\n${mistakes.join('\n')}`);
   return documents;
+}
+
+export function importArguments(command: Command): void {
+  command
+    .argument('<source>', 'a folder or a zip archive')
+    .option('--dry-run', 'print the plan and write nothing')
+    .option('--create', 'create missing environments, apps and namespaces');
 }

@@ -1,6 +1,7 @@
 import { accessEn } from './access.js';
 import { bringingEn } from './bringing.js';
 import { findingEn } from './finding.js';
+import { importEn } from './import-export.js';
 import { loginEn } from './login.js';
 import { trialEn } from './trial.js';
 
@@ -161,6 +162,7 @@ export const en = {
   ...bringingEn,
   ...findingEn,
   ...trialEn,
+  ...importEn,
   ...loginEn,
 } as const;
 

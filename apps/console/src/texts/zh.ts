@@ -2,6 +2,7 @@ import { accessZh } from './access.js';
 import { bringingZh } from './bringing.js';
 import { type Texts } from './en.js';
 import { findingZh } from './finding.js';
+import { importZh } from './import-export.js';
 import { loginZh } from './login.js';
 import { trialZh } from './trial.js';
 
@@ -149,5 +150,6 @@ export const zh: Texts = {
   ...bringingZh,
   ...findingZh,
   ...trialZh,
+  ...importZh,
   ...loginZh,
 };
