@@ -114,7 +114,7 @@ describe('a member starts with what was written for etcd', () => {
     writeFileSync(file, sample(join(folder, 'sample'), client ?? '', peer ?? ''));
     const output = await serve([`--config-file=${file}`]);
     expect(output).toMatch(/"enable-pprof\\" is accepted but has no effect/);
-    expect(output).toMatch(/these options of etcd ask for nothing here: .*proxy/);
+    expect(output).toMatch(/these etcd options have default or empty values and are ignored: .*proxy/);
   });
 
   it.skipIf(!existsSync(unitFile))("Debian's unit and its environment file", async () => {

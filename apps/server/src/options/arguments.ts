@@ -38,7 +38,7 @@ function readWord(word: string, words: Words, source: Source): void {
     source.mistakes.push({
       subject: `"${word}"`,
       given: undefined,
-      problem: 'it is not a flag; flags start with --',
+      problem: 'not a flag; flags start with --',
     });
     return;
   }
@@ -54,7 +54,7 @@ function readWord(word: string, words: Words, source: Source): void {
   const isToggle = flag?.isToggle ?? etcdOnly?.isToggle;
   const text = attached ?? (isToggle === true ? 'true' : words.next());
   if (text === undefined) {
-    const problem = 'it needs a value';
+    const problem = 'a value is required';
     source.mistakes.push(
       flag === undefined
         ? { subject, given: undefined, problem }
@@ -74,5 +74,5 @@ function valueOfUnknown(name: string, words: Words): string | undefined {
 export function unknownFlag(name: string, given: string | undefined, subject = `--${name}`): Mistake {
   const near = nearest(name, [...knownFlags, ...etcdOnlyNames]);
   const hint = near === undefined ? '' : `; did you mean --${near}?`;
-  return { subject, given, problem: `there is no such flag${hint}` };
+  return { subject, given, problem: `unknown flag${hint}` };
 }

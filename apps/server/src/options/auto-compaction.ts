@@ -22,14 +22,14 @@ export function parseAutoCompaction(
 ): AutoCompactionSetting | string {
   const isNumber = /^\d{1,15}$/.test(text);
   if (mode === 'revision') {
-    if (!isNumber) return 'in revision mode it must be a whole number of revisions, 0 or more';
+    if (!isNumber) return 'must be a non-negative integer in revision mode';
     return Number(text) === 0 ? { mode: 'off' } : { mode: 'revision', retentionRevisions: Number(text) };
   }
   const retentionMs = isNumber ? Number(text) * hourMs : parseDuration(text);
   if (retentionMs === undefined)
-    return 'in periodic mode it must be a duration such as 30m, or a whole number of hours';
+    return 'must be a duration such as 30m, or an integer number of hours, in periodic mode';
   if (retentionMs === 0) return { mode: 'off' };
-  if (retentionMs < 1_000) return 'in periodic mode it must be 0 or at least 1s';
-  if (retentionMs > Number.MAX_SAFE_INTEGER) return 'it is too long';
+  if (retentionMs < 1_000) return 'must be 0 or at least 1s in periodic mode';
+  if (retentionMs > Number.MAX_SAFE_INTEGER) return 'the retention period is too long';
   return { mode: 'periodic', retentionMs };
 }

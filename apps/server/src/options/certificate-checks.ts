@@ -52,14 +52,18 @@ function checkPort(check: Check, port: (typeof ports)[number]): void {
     if (options[ca] === '') check.require(ca, restriction);
   }
   if (options[commonNames].length > 0 && options[hostNames].length > 0) {
-    check.refuse(hostNames, options[hostNames].join(','), 'give either common names or host names, not both');
+    check.refuse(hostNames, options[hostNames].join(','), 'set either common names or host names, not both');
   }
 }
 
 function checkVersions(check: Check): void {
   const { tlsMinVersion, tlsMaxVersion, cipherSuites } = check.options;
   if (tlsMaxVersion !== '' && tlsMaxVersion < tlsMinVersion) {
-    check.refuse('tlsMaxVersion', tlsMaxVersion, `it is lower than --tls-min-version (${tlsMinVersion})`);
+    check.refuse(
+      'tlsMaxVersion',
+      tlsMaxVersion,
+      `must not be lower than --tls-min-version (${tlsMinVersion})`,
+    );
   }
   const isOnlyForTls13 =
     cipherSuites !== '' && cipherSuites.split(':').every((name) => name.startsWith('TLS_'));
@@ -67,7 +71,7 @@ function checkVersions(check: Check): void {
     check.refuse(
       'cipherSuites',
       cipherSuites.replaceAll(':', ','),
-      'none of them is of TLS 1.2, which --tls-max-version demands',
+      'must include a TLS 1.2 cipher suite, because --tls-max-version excludes TLS 1.3',
     );
   }
 }

@@ -21,6 +21,6 @@ export class Check {
 
   /** Reports that one option has no effect without another. */
   require(missing: OptionName, because: OptionName): void {
-    this.refuse(missing, undefined, `it is required with --${flagTable[because].flag}`);
+    this.refuse(missing, undefined, `required with --${flagTable[because].flag}`);
   }
 }

@@ -17,13 +17,15 @@ export function parseConfigDocument(content: string): ConfigDocument {
   const problems = [...document.errors, ...document.warnings].map(({ code, message, linePos }) => {
     const [start] = linePos ?? [];
     const place = start === undefined ? '' : `line ${start.line}, column ${start.col}: `;
-    return place + (code === 'MULTIPLE_DOCS' ? 'a second document begins here' : withoutPlace(message));
+    return (
+      place + (code === 'MULTIPLE_DOCS' ? 'multiple documents are not supported' : withoutPlace(message))
+    );
   });
   if (problems.length > 0) return { problems };
   try {
     const value: unknown = document.toJS();
     if (isObject(value)) return { keys: value };
-    return { problems: ['its outermost value is not an object'] };
+    return { problems: ['the top-level value is not an object'] };
   } catch (error) {
     // An alias refers to nothing, or would expand without limit.
     return { problems: [error instanceof Error ? error.message : String(error)] };

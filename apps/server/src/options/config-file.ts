@@ -36,7 +36,7 @@ function readKeys(object: object, flagOf: (key: string) => string, section: stri
     if (nested !== undefined) {
       if (isObject(value)) readKeys(value, nested, `${key}.`, source);
       else if (value !== null)
-        source.mistakes.push({ subject, given: undefined, problem: 'it must be an object' });
+        source.mistakes.push({ subject, given: undefined, problem: 'must be an object' });
       continue;
     }
     const name = flagOf(key);
@@ -50,7 +50,7 @@ function readKeys(object: object, flagOf: (key: string) => string, section: stri
       source.mistakes.push({
         subject,
         given: undefined,
-        problem: 'it must be a text, number, boolean or list of texts',
+        problem: 'must be a string, number, boolean or list of strings',
       });
     else if (option !== undefined) readEntry(option, subject, text, value, source);
     else if (etcdOnly !== undefined) source.givenToEtcd.set(name, { flag: etcdOnly, subject, text });
@@ -62,7 +62,11 @@ function readKeys(object: object, flagOf: (key: string) => string, section: stri
  */
 function readEntry(option: OptionName, subject: string, text: string, value: unknown, source: Source): void {
   if (option === 'configFile') {
-    source.mistakes.push({ subject, given: text, problem: 'a configuration file cannot name another one' });
+    source.mistakes.push({
+      subject,
+      given: text,
+      problem: 'a configuration file cannot include another one',
+    });
     return;
   }
   const unit = typeof value === 'number' && value !== 0 ? flagTable[option].configNumberUnit : undefined;

@@ -45,7 +45,7 @@ function addOne(entry: Given, source: Source): void {
   if (earlier === undefined) {
     source.given.set(entry.option, entry);
   } else if (earlier.text !== entry.text) {
-    const problem = `${earlier.subject} is set too, to "${earlier.text}"; keep one of the two or make them equal`;
+    const problem = `conflicts with ${earlier.subject}, which is "${earlier.text}"; unset one or set both to the same value`;
     source.mistakes.push({ subject: entry.subject, given: entry.text, problem });
   }
 }

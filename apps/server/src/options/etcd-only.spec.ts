@@ -36,11 +36,11 @@ describe("etcd's flags", () => {
 
   it('that ask for nothing stand in one line of the log', () => {
     expect(read(['--proxy', 'off', '--peer-auto-tls=false', '--discovery=']).notices).toEqual([
-      'these options of etcd ask for nothing here: --proxy, --peer-auto-tls, --discovery',
+      'these etcd options have default or empty values and are ignored: --proxy, --peer-auto-tls, --discovery',
     ]);
     expect(read(['--enable-pprof', '--feature-gates=InitialCorruptCheck=true']).notices).toEqual([
-      '--enable-pprof is accepted but has no effect: profiles come from node --cpu-prof and node --inspect',
-      '--feature-gates is accepted but has no effect: no feature of this server stands behind a gate',
+      '--enable-pprof is accepted but has no effect: use node --cpu-prof or node --inspect for profiling',
+      '--feature-gates is accepted but has no effect: Conclave has no feature gates',
     ]);
   });
 
@@ -56,13 +56,15 @@ describe("etcd's flags", () => {
 
   it('on the command line take precedence over the environment, and a file over both', () => {
     expect(read([], { ETCD_PROXY: 'on' }).mistakes).toEqual([
-      expect.stringMatching(/^ETCD_PROXY: a member is/),
+      expect.stringMatching(/^ETCD_PROXY: proxy mode is not supported/),
     ]);
     expect(read(['--proxy=off'], { ETCD_PROXY: 'on' }).mistakes).toEqual([]);
     expect(read(['--config-file=c'], { ETCD_PROXY: 'on' }, 'proxy: off').mistakes).toEqual([]);
     const { mistakes } = read(['--config-file=c'], {}, 'peer-transport-security: { auto-tls: true }');
     expect(mistakes).toEqual([
-      expect.stringMatching(/^config file key "peer-transport-security.auto-tls": members could not/),
+      expect.stringMatching(
+        /^config file key "peer-transport-security.auto-tls": self-signed certificates cannot/,
+      ),
     ]);
   });
 });
@@ -70,10 +72,10 @@ describe("etcd's flags", () => {
 describe('a flag that does not exist', () => {
   it('is one mistake with its value', () => {
     expect(read(['--heartbeat-intreval', '50', '--name', 'a']).mistakes).toEqual([
-      '--heartbeat-intreval: there is no such flag; did you mean --heartbeat-interval?',
+      '--heartbeat-intreval: unknown flag; did you mean --heartbeat-interval?',
     ]);
     expect(read(['--discovry', 'http://x']).mistakes).toEqual([
-      '--discovry: there is no such flag; did you mean --discovery?',
+      '--discovry: unknown flag; did you mean --discovery?',
     ]);
     expect(read(['--pre-vtoe', 'stray']).mistakes).toHaveLength(2);
     expect(read(['--nmae', '--data-dir=d']).mistakes).toHaveLength(1);

@@ -35,7 +35,10 @@ export function judgeEtcdOnly(given: Iterable<GivenToEtcd>): { notices: Notice[]
     else notices.push({ level: 'info', text: `${subject} is accepted but has no effect: ${flag.reason}` });
   }
   if (idle.length > 0) {
-    notices.push({ level: 'info', text: `these options of etcd ask for nothing here: ${idle.join(', ')}` });
+    notices.push({
+      level: 'info',
+      text: `these etcd options have default or empty values and are ignored: ${idle.join(', ')}`,
+    });
   }
   return { notices, mistakes };
 }

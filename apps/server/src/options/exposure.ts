@@ -29,13 +29,14 @@ export function exposureNotices(options: ServerOptions): Notice[] {
   if (exposed.length > 0) {
     const urls = exposed.map(({ text }) => text).join(', ');
     warn(
-      `INSECURE: ${urls} can be reached from other machines without TLS: everybody there can read what is sent, and change everything unless users must log in. ` +
-        'Give --cert-file, --key-file and --trusted-ca-file with https:// URLs, or listen on localhost only.',
+      `INSECURE: ${urls} can be reached from other machines without TLS: traffic is unencrypted, ` +
+        'and every client has full access unless authentication is enabled. Set --cert-file, ' +
+        '--key-file and --trusted-ca-file with https:// URLs, or listen on localhost only.',
     );
   } else if (options.tls?.clientCertAuth === false) {
     warn(
-      'clients are not asked for certificates: whoever reaches the client port may do everything unless users must log in. ' +
-        'Give --trusted-ca-file.',
+      'client certificates are not required: ' +
+        'every client has full access unless authentication is enabled. Set --trusted-ca-file.',
     );
   }
   warnOfUnusedAuthorities(options, warn);
@@ -46,9 +47,9 @@ export function exposureNotices(options: ServerOptions): Notice[] {
   }
   warnOfPeers(options, warn);
   if (options.maxRequestBytes > 10_485_760)
-    warn('--max-request-bytes above 10485760 is not advised: large requests delay all others');
+    warn('--max-request-bytes above 10485760 is not recommended: large requests delay all others');
   if (options.quotaBytes !== undefined && options.quotaBytes > 8 * 1024 ** 3) {
-    warn('--quota-backend-bytes above 8 GiB is not advised for a store that every member holds');
+    warn('--quota-backend-bytes above 8 GiB is not recommended: every member stores a full copy');
   }
   for (const url of options.advertiseClientUrls.filter(({ host }) => host === '0.0.0.0' || host === '::')) {
     warn(`--advertise-client-urls contains ${url.text}, which other machines cannot reach`);
@@ -62,12 +63,10 @@ export function exposureNotices(options: ServerOptions): Notice[] {
  */
 function warnOfUnusedAuthorities(options: ServerOptions, warn: (text: string) => void): void {
   if (options.trustedCaFile !== '' && options.tls === undefined) {
-    warn('--trusted-ca-file keeps nobody out: there is no TLS without --cert-file and --key-file');
+    warn('--trusted-ca-file has no effect: TLS requires --cert-file and --key-file');
   }
   if (options.peerTrustedCaFile !== '' && options.peerTls === undefined) {
-    warn(
-      '--peer-trusted-ca-file keeps nobody out: there is no TLS without --peer-cert-file and --peer-key-file',
-    );
+    warn('--peer-trusted-ca-file has no effect: peer TLS requires --peer-cert-file and --peer-key-file');
   }
 }
 
@@ -77,12 +76,13 @@ function warnOfPeers({ listenPeerUrls, peerTls }: ServerOptions, warn: (text: st
   if (exposed.length > 0) {
     const urls = exposed.map(({ text }) => text).join(', ');
     warn(
-      `INSECURE: members are reached at ${urls} without TLS: everybody there can pass for a member and change everything. ` +
-        'Give --peer-cert-file, --peer-key-file, --peer-trusted-ca-file and --peer-client-cert-auth with https:// URLs.',
+      `INSECURE: peer traffic is served at ${urls} without TLS: ` +
+        'any host that can connect can impersonate a member and modify all data. Set --peer-cert-file, ' +
+        '--peer-key-file, --peer-trusted-ca-file and --peer-client-cert-auth with https:// URLs.',
     );
   } else if (peerTls !== undefined && !peerTls.clientCertAuth) {
     warn(
-      'members are not asked for certificates: whoever reaches the peer port can pass for one. Give --peer-trusted-ca-file.',
+      'peer certificates are not required: any host that can reach the peer port can impersonate a member. Set --peer-trusted-ca-file.',
     );
   }
 }

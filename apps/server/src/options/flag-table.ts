@@ -34,7 +34,7 @@ export const flagGroups: readonly { readonly title: string; readonly flags: read
   { title: 'Logging and metrics', flags: Object.values(observabilityFlags) },
   { title: 'Config center', flags: Object.values(centerFlags) },
   { title: 'Tuning', flags: Object.values(tuningFlags) },
-  { title: 'Accepted for compatibility with etcd, without effect', flags: Object.values(inertMemberFlags) },
+  { title: 'Accepted for etcd compatibility and ignored', flags: Object.values(inertMemberFlags) },
 ];
 
 export const optionNames = Object.keys(flagTable) as readonly OptionName[];

@@ -92,7 +92,7 @@ export function toggle(
   const parse = (given: string): boolean => {
     if (/^(1|t|true)$/i.test(given)) return true;
     if (/^(0|f|false)$/i.test(given)) return false;
-    throw new InvalidFlagValue('it is neither true nor false');
+    throw new InvalidFlagValue('not a boolean');
   };
   return { ...row(flag, String(byDefault), description, 'true or false', details, parse), isToggle: true };
 }
@@ -106,7 +106,7 @@ export function choice<T extends string>(
 ): Flag<T> {
   return row<T>(flag, byDefault, description, `one of ${allowed.join(', ')}`, details, (given) => {
     const found = allowed.find((candidate) => candidate === given);
-    if (found === undefined) throw new InvalidFlagValue('it is not one of the known choices');
+    if (found === undefined) throw new InvalidFlagValue('unknown value');
     return found;
   });
 }
@@ -126,16 +126,16 @@ export function wholeNumber(
   details: Details = {},
 ): Flag<number> {
   const { min, max, unit } = bounds;
-  const expects = `a whole number${unit === undefined ? '' : ` of ${unit}`} between ${min} and ${max}`;
+  const expects = `an integer${unit === undefined ? '' : ` number of ${unit}`} between ${min} and ${max}`;
   return row(flag, String(byDefault), description, expects, details, (given) => {
-    if (!/^-?\d{1,16}$/.test(given)) throw new InvalidFlagValue('it is not a whole number');
+    if (!/^-?\d{1,16}$/.test(given)) throw new InvalidFlagValue('not an integer');
     return within(Number(given), min, max, String);
   });
 }
 
 function within(value: number, min: number, max: number, format: (value: number) => string): number {
-  if (value < min) throw new InvalidFlagValue(`it is less than ${format(min)}`);
-  if (value > max) throw new InvalidFlagValue(`it is more than ${format(max)}`);
+  if (value < min) throw new InvalidFlagValue(`must be at least ${format(min)}`);
+  if (value > max) throw new InvalidFlagValue(`must be at most ${format(max)}`);
   return value;
 }
 
@@ -160,7 +160,7 @@ export function duration(
     const plain = plainUnit === 'ms' && /^\d{1,12}$/.test(given) ? Number(given) : undefined;
     const value = plain ?? parseDuration(given);
     if (value === undefined)
-      throw new InvalidFlagValue('it is not a duration (a number with a unit: ns, us, ms, s, m, h)');
+      throw new InvalidFlagValue('not a duration (a number with a unit: ns, us, ms, s, m, h)');
     // Timers count whole milliseconds. A shorter duration is rounded up, so that it does not become zero.
     return Math.ceil(within(value, min, max, formatDuration));
   };
@@ -178,7 +178,7 @@ export function urlList(
     flag,
     byDefault,
     description,
-    'one or more URLs http://host:port, separated by commas',
+    'comma-separated URLs of the form http://host:port',
     details,
     (given) => {
       if (given === '') return [];
@@ -215,7 +215,7 @@ export function textList(
   description: string,
   details: Details = {},
 ): Flag<readonly string[]> {
-  return row(flag, byDefault, description, 'a list separated by commas', details, (given) =>
+  return row(flag, byDefault, description, 'a comma-separated list', details, (given) =>
     given
       .split(',')
       .map((item) => item.trim())

@@ -38,7 +38,7 @@ function foreignLines(): string {
     .sort()
     .map((name) => `--${name}`)
     .join(', ');
-  return `Accepted from etcd, without effect here (older names, with experimental-, too):\n${wrapped(list, '  ')}`;
+  return `Accepted for etcd compatibility and ignored (including older experimental- names):\n${wrapped(list, '  ')}`;
 }
 
 function wrapped(text: string, indent: string): string {

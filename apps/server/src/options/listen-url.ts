@@ -30,13 +30,13 @@ export function parseHostUrl(given: string): HostUrl | string {
   if (match === null) return `"${given}" is not a URL of the form http://host:port`;
   const [, scheme = '', hostPort = '', path = ''] = match;
   if (scheme === 'unix' || scheme === 'unixs')
-    return `"${given}": unix sockets are for clients only; http://127.0.0.1:port is reached from this machine only, too`;
+    return `"${given}": Unix sockets are for clients only; use http://127.0.0.1:port to allow only local connections`;
   if (scheme !== 'http' && scheme !== 'https') return `"${given}": the scheme must be http or https`;
   if (path !== '' && path !== '/') return `"${given}": the URL must not have a path`;
   const parts = authority.exec(hostPort);
   if (parts === null) return `"${given}": the address does not have the form host:port`;
   const port = Number(parts[2]);
-  if (port > 65_535) return `"${given}": a port is at most 65535`;
+  if (port > 65_535) return `"${given}": the port must be at most 65535`;
   const host = (parts[1] ?? '').replace(/^\[|\]$/g, '');
   return { scheme, host, port, text: `${scheme}://${hostPort}` };
 }

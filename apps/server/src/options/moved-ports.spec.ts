@@ -38,6 +38,6 @@ describe('--port', () => {
   });
 
   it.each(['0', '65535', '99999', 'x'])('refuses %s once', (port) => {
-    expect(() => read([`--port=${port}`])).toThrow(/^one option is wrong:\n {2}--port \(given/);
+    expect(() => read([`--port=${port}`])).toThrow(/^1 invalid option:\n {2}--port \(given/);
   });
 });

@@ -13,7 +13,7 @@ export interface Mistake {
 
 function line(mistake: Mistake): string {
   const given = mistake.given === undefined ? '' : ` (given: "${clip(mistake.given)}")`;
-  const expects = mistake.expects === undefined ? '' : `; expects ${mistake.expects}`;
+  const expects = mistake.expects === undefined ? '' : `; expected ${mistake.expects}`;
   const byDefault = mistake.byDefault === undefined ? '' : `; default: ${mistake.byDefault}`;
   return `  ${mistake.subject}${given}: ${mistake.problem}${expects}${byDefault}`;
 }
@@ -27,7 +27,7 @@ export class OptionsError extends Error {
   override readonly name = 'OptionsError';
 
   constructor(readonly mistakes: readonly Mistake[]) {
-    const title = mistakes.length === 1 ? 'one option is wrong' : `${mistakes.length} options are wrong`;
+    const title = mistakes.length === 1 ? '1 invalid option' : `${mistakes.length} invalid options`;
     super([`${title}:`, ...mistakes.map(line), 'See `conclave server --help` for all options.'].join('\n'));
   }
 }

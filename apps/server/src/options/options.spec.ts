@@ -132,7 +132,7 @@ describe('readOptions', () => {
     expect(read([], { ETCD_NAME: 'same', CONCLAVE_NAME: 'same' }).options.name).toBe('same');
     expect(read([], { ETCD_NAME: '' }).options.name).toBe('default');
     expect(mistakesOf([], { ETCD_NAME: 'a', CONCLAVE_NAME: 'b' })).toEqual([
-      'ETCD_NAME: CONCLAVE_NAME is set too, to "b"; keep one of the two or make them equal',
+      'ETCD_NAME: conflicts with CONCLAVE_NAME, which is "b"; unset one or set both to the same value',
     ]);
     expect(read([], { ETCD_NAMME: 'x' }).notices[0]?.text).toBe(
       'unrecognized environment variable ETCD_NAMME is ignored; did you mean ETCD_NAME?',
@@ -153,21 +153,19 @@ describe('readOptions', () => {
       expect.unreachable();
     } catch (error) {
       const { message } = error as OptionsError;
-      expect(message).toContain('7 options are wrong:');
+      expect(message).toContain('7 invalid options:');
       expect(message).toContain(
-        '--heartbeat-intreval (given: "5"): there is no such flag; did you mean --heartbeat-interval?',
+        '--heartbeat-intreval (given: "5"): unknown flag; did you mean --heartbeat-interval?',
       );
       expect(message).toContain(
-        '--max-txn-ops (given: "0"): it is less than 1; expects a whole number of operations between 1 and 1000000; default: 128',
+        '--max-txn-ops (given: "0"): must be at least 1; expected an integer number of operations between 1 and 1000000; default: 128',
       );
       expect(message).toContain(
-        '--discovery (given: "http://x"): there is no discovery; name the members with --initial-cluster',
+        '--discovery (given: "http://x"): discovery is not supported; list the members in --initial-cluster',
       );
-      expect(message).toContain('"stray": it is not a flag');
-      expect(message).toContain(
-        '--log-level (given: "loud"): it is not one of the known choices; expects one of debug, info',
-      );
-      expect(message).toContain('--name: it needs a value');
+      expect(message).toContain('"stray": not a flag');
+      expect(message).toContain('--log-level (given: "loud"): unknown value; expected one of debug, info');
+      expect(message).toContain('--name: a value is required');
     }
   });
 
@@ -175,46 +173,58 @@ describe('readOptions', () => {
     const cases: [string[], RegExp][] = [
       [
         ['--listen-client-urls=http://127.0.0.1:1'],
-        /advertise-client-urls: it is required when --listen-client-urls/,
+        /advertise-client-urls: required when --listen-client-urls/,
       ],
-      [['--heartbeat-interval=300'], /election-timeout: it must be at least 1.5s, five times/],
+      [['--heartbeat-interval=300'], /election-timeout: must be at least 1.5s, five times/],
       [['--listen-peer-urls=http://node.example:2380'], /must be an IP address or localhost/],
       [['--listen-peer-urls=http://localhost:2379'], /--listen-client-urls listens on the same address/],
-      [['--listen-metrics-urls=https://127.0.0.1:2379'], /same address; give another port/],
+      [['--listen-metrics-urls=https://127.0.0.1:2379'], /same address; use another port/],
       [
         ['--listen-metrics-urls=http://127.0.0.1:1,https://127.0.0.1:1'],
         /--listen-metrics-urls listens on the same address/,
       ],
-      [['--initial-cluster=b=http://localhost:2380'], /must contain this member by its name, "default"/],
-      [['--initial-cluster=default=http://10.0.0.1:2380'], /must be those of --initial-advertise-peer-urls/],
+      [['--initial-cluster=b=http://localhost:2380'], /must include this member's name, "default"/],
+      [['--initial-cluster=default=http://10.0.0.1:2380'], /must match --initial-advertise-peer-urls/],
       [
         ['--initial-cluster=default=http://localhost:2380,b=http://localhost:2380'],
         /http:\/\/localhost:2380 is listed twice/,
       ],
       [
         ['--initial-cluster=default=http://localhost:2380,b=http://10.0.0.1:2380', '--listen-peer-urls='],
-        /listen-peer-urls: a member of a cluster of several must listen/,
+        /listen-peer-urls: at least one URL is required in a multi-member cluster/,
       ],
-      [['--initial-cluster-state=existing'], /must be told, beside itself, members of it that it can ask/],
+      [
+        ['--initial-cluster-state=existing'],
+        /must list at least one other member to join an existing cluster/,
+      ],
       [['--listen-peer-urls=https://127.0.0.1:1'], /an https URL needs --peer-cert-file/],
-      [['--peer-cert-file=cert.pem'], /peer-key-file: it is required with --peer-cert-file/],
-      [['--peer-client-cert-auth'], /peer-trusted-ca-file: it is required with --peer-client-cert-auth/],
+      [['--peer-cert-file=cert.pem'], /peer-key-file: required with --peer-cert-file/],
+      [['--peer-client-cert-auth'], /peer-trusted-ca-file: required with --peer-client-cert-auth/],
       [['--initial-cluster=nonsense'], /does not have the form name=/],
-      [['--cert-file=cert.pem'], /key-file: it is required with --cert-file/],
+      [['--cert-file=cert.pem'], /key-file: required with --cert-file/],
       [['--cert-file=cert.pem', '--key-file=missing.pem'], /key-file: the file cannot be read/],
-      [['--client-cert-auth'], /trusted-ca-file: it is required/],
-      [['--peer-cert-allowed-cn=a'], /peer-trusted-ca-file: it is required with --peer-cert-allowed-cn/],
-      [['--client-crl-file=ca.pem'], /cert-file: it is required with --client-crl-file/],
+      [['--client-cert-auth'], /trusted-ca-file: required/],
+      [['--peer-cert-allowed-cn=a'], /peer-trusted-ca-file: required with --peer-cert-allowed-cn/],
+      [['--client-crl-file=ca.pem'], /cert-file: required with --client-crl-file/],
       [
         ['--client-cert-allowed-cn=a', '--client-cert-allowed-hostname=b'],
         /either common names or host names/,
       ],
-      [['--cipher-suites=TLS_RSA_WITH_RC4_128_SHA'], /TLS_RSA_WITH_RC4_128_SHA: not known here, or too weak/],
-      [['--cipher-suites=TLS_AES_128_GCM_SHA256', '--tls-max-version=TLS1.2'], /none of them is of TLS 1.2/],
+      [
+        ['--cipher-suites=TLS_RSA_WITH_RC4_128_SHA'],
+        /unsupported or weak cipher suites: TLS_RSA_WITH_RC4_128_SHA/,
+      ],
+      [
+        ['--cipher-suites=TLS_AES_128_GCM_SHA256', '--tls-max-version=TLS1.2'],
+        /must include a TLS 1.2 cipher suite/,
+      ],
       [['--listen-metrics-urls=https://127.0.0.1:1'], /an https URL needs --cert-file/],
-      [['--auto-compaction-mode=revision', '--auto-compaction-retention=1h'], /whole number of revisions/],
+      [
+        ['--auto-compaction-mode=revision', '--auto-compaction-retention=1h'],
+        /non-negative integer in revision mode/,
+      ],
       [['--auto-compaction-retention=-5m'], /must be 0 or at least 1s/],
-      [['--advertise-client-urls=http://:2379'], /must name a host/],
+      [['--advertise-client-urls=http://:2379'], /must include a host/],
       [['--name=a=b'], /must not contain = or ,/],
       [['--tls-min-version=TLS1.3', '--tls-max-version=TLS1.2'], /lower than --tls-min-version/],
     ];
@@ -270,7 +280,7 @@ describe('readOptions', () => {
       texts(['--listen-client-urls=http://0.0.0.0:2379', '--advertise-client-urls=http://10.0.0.1:2379']),
     ).toMatch(/^INSECURE: http:\/\/0\.0\.0\.0:2379 can be reached/);
     const openPeers = ['--listen-peer-urls=http://0.0.0.0:2380'];
-    expect(texts(openPeers)).toMatch(/^INSECURE: members are reached at http:\/\/0\.0\.0\.0:2380/);
+    expect(texts(openPeers)).toMatch(/^INSECURE: peer traffic is served at http:\/\/0\.0\.0\.0:2380/);
     const members = ['--initial-cluster=default=http://localhost:2380,b=http://10.0.0.1:2380'];
     expect(mistakesOf(members)).toEqual([]);
     expect([...read(members).options.initialMembers.keys()]).toEqual(['default', 'b']);
@@ -282,9 +292,9 @@ describe('readOptions', () => {
       '--advertise-client-urls=https://10.0.0.1:2379',
     ];
     expect(texts(secure)).not.toMatch(/INSECURE/);
-    expect(texts(secure)).toMatch(/not asked for certificates.* Give --trusted-ca-file/);
-    expect(texts([...secure, '--trusted-ca-file=ca.pem'])).not.toMatch(/not asked for certificates/);
-    expect(texts(['--trusted-ca-file=ca.pem'])).toMatch(/--trusted-ca-file keeps nobody out/);
+    expect(texts(secure)).toMatch(/certificates are not required.* Set --trusted-ca-file/);
+    expect(texts([...secure, '--trusted-ca-file=ca.pem'])).not.toMatch(/certificates are not required/);
+    expect(texts(['--trusted-ca-file=ca.pem'])).toMatch(/--trusted-ca-file has no effect/);
   });
 
   it('never fails otherwise than with an OptionsError', () => {
@@ -320,7 +330,7 @@ describe('configuration files', () => {
       options.logOutputs,
       options.certFile,
     ]).toEqual(['infra1', 50, 5_000, ['stderr', 'a.log'], 'cert.pem']);
-    expect(notices.map(({ text }) => text)).toContain('--name is ignored because --config-file is given');
+    expect(notices.map(({ text }) => text)).toContain('--name is ignored because --config-file is set');
   });
 
   it("reads etcd's YAML, with comments and keys that are left empty", () => {
@@ -353,12 +363,12 @@ describe('configuration files', () => {
     ['name: a\nname: b\n', /line 2, column 1: Map keys must be unique$/],
     ['name: a\n\theartbeat-interval: 50\n', /line 2, column 1: .*[Tt]ab/],
     ['{"name": "a",\n "heartbeat-interval": 50', /line 2, column 26: Flow map must end with a \}$/],
-    ['name: a\n---\nname: b\n', /line 2, column 1: a second document begins here$/],
+    ['name: a\n---\nname: b\n', /line 2, column 1: multiple documents are not supported$/],
     ['name: !secret a\n', /line 1, column 7: Unresolved tag: !secret$/],
     ['[name]: a\n', /line 1, column 1: .*keys must be/],
     ['name: *other\n', /Unresolved alias/],
-    ['', /outermost value is not an object/],
-    ['- name: a\n', /outermost value is not an object/],
+    ['', /top-level value is not an object/],
+    ['- name: a\n', /top-level value is not an object/],
   ])('says where a file cannot be read: %j', (content, expected) => {
     expect(mistakesOf(['--config-file=c.json'], {}, file(content)).join('\n')).toMatch(expected);
   });
@@ -366,13 +376,11 @@ describe('configuration files', () => {
   it('says what is wrong with a file', () => {
     const mistakes = (content: unknown): string =>
       mistakesOf(['--config-file=c.json'], {}, file(content)).join('\n');
-    expect(mistakes([])).toMatch(/outermost value is not an object/);
-    expect(mistakes({ nmae: 'a' })).toMatch(
-      /config file key "nmae": there is no such flag; did you mean --name/,
-    );
-    expect(mistakes({ name: {} })).toMatch(/must be a text, number/);
+    expect(mistakes([])).toMatch(/top-level value is not an object/);
+    expect(mistakes({ nmae: 'a' })).toMatch(/config file key "nmae": unknown flag; did you mean --name/);
+    expect(mistakes({ name: {} })).toMatch(/must be a string, number/);
     expect(mistakes({ 'peer-transport-security': { 'cert-file': 'a' } })).toMatch(
-      /peer-key-file: it is required with --peer-cert-file/,
+      /peer-key-file: required with --peer-cert-file/,
     );
     expect(mistakesOf(['--config-file=none.json'])).toEqual(['--config-file: the file cannot be read']);
   });

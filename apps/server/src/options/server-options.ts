@@ -129,7 +129,7 @@ function mergeSources({ argv, env, disk }: OptionsInput): Source {
       if (shadowed !== undefined && shadowed.text !== given.text) {
         merged.notices.push({
           level: 'warn',
-          text: `${shadowed.subject} is ignored because ${given.subject} is given`,
+          text: `${shadowed.subject} is ignored because ${given.subject} is set`,
         });
       }
       merged.given.set(option, given);
@@ -151,7 +151,7 @@ function onlyFile(file: Given, others: readonly Source[], disk: OptionsDisk): So
       if (given.option === 'configFile') continue;
       source.notices.push({
         level: 'warn',
-        text: `${given.subject} is ignored because ${file.subject} is given`,
+        text: `${given.subject} is ignored because ${file.subject} is set`,
       });
     }
   }

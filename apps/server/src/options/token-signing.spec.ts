@@ -19,11 +19,11 @@ describe('--auth-token', () => {
   });
 
   it.each([
-    ['', 'neither simple nor jwt'],
-    ['simple,ttl=1m', 'neither simple nor jwt'],
+    ['', 'unknown token type'],
+    ['simple,ttl=1m', 'unknown token type'],
     ['jwt', 'sign-method must be one of RS256'],
     ['jwt,sign-method=none,priv-key=a', 'sign-method must be one of RS256'],
-    ['jwt,sign-method=RS256', 'neither pub-key nor priv-key'],
+    ['jwt,sign-method=RS256', 'pub-key or priv-key is required'],
     ['jwt,sign-method=HS256,pub-key=a', 'HS256 needs priv-key'],
     ['jwt,sign-method=ES256,priv-key=a,ttl=soon', "'soon' is not a duration"],
     ['jwt,sign-method=ES256,private-key=a', "'private-key' is not one of sign-method"],

@@ -26,7 +26,7 @@ const names = ['sign-method', 'pub-key', 'priv-key', 'ttl'];
 export function parseAuthToken(text: string): TokenSigning | undefined | string {
   const [kind, ...settings] = text.split(',').map((part) => part.trim());
   if (kind === 'simple' && settings.length === 0) return undefined;
-  if (kind !== 'jwt') return `it is neither simple nor jwt,…`;
+  if (kind !== 'jwt') return 'unknown token type';
   const given = new Map<string, string>();
   for (const setting of settings) {
     const [name = '', ...value] = setting.split('=');
@@ -38,7 +38,7 @@ export function parseAuthToken(text: string): TokenSigning | undefined | string 
     return `sign-method must be one of ${signMethods.join(', ')}`;
   const publicKey = given.get('pub-key');
   const privateKey = given.get('priv-key');
-  if (publicKey === undefined && privateKey === undefined) return 'it names neither pub-key nor priv-key';
+  if (publicKey === undefined && privateKey === undefined) return 'pub-key or priv-key is required';
   if (method.startsWith('HS') && privateKey === undefined)
     return `${method} needs priv-key, the shared secret`;
   const ttl = given.get('ttl');

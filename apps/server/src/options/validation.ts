@@ -31,17 +31,17 @@ export function findMistakes(
 
 function checkNames(check: Check): void {
   const { name, dataDir, walDir } = check.options;
-  if (name === '') check.refuse('name', '', 'it must not be empty');
+  if (name === '') check.refuse('name', '', 'must not be empty');
   if (/[=,]/.test(name))
-    check.refuse('name', name, 'it must not contain = or , because --initial-cluster uses them');
-  if (walDir !== '' && walDir === dataDir) check.refuse('walDir', walDir, 'it must differ from --data-dir');
+    check.refuse('name', name, 'must not contain = or , because --initial-cluster uses them');
+  if (walDir !== '' && walDir === dataDir) check.refuse('walDir', walDir, 'must differ from --data-dir');
 }
 
 function checkTimes(check: Check): void {
   const { heartbeatInterval, electionTimeout } = check.options;
   if (electionTimeout >= 5 * heartbeatInterval) return;
   const least = formatDuration(5 * heartbeatInterval);
-  const problem = `it must be at least ${least}, five times --heartbeat-interval (${formatDuration(heartbeatInterval)})`;
+  const problem = `must be at least ${least}, five times --heartbeat-interval (${formatDuration(heartbeatInterval)})`;
   check.refuse('electionTimeout', formatDuration(electionTimeout), problem);
 }
 
@@ -58,7 +58,7 @@ function checkListenUrls(check: Check): void {
     for (const url of check.options[option]) checkListenUrl(check, option, url, users);
   }
   if (check.options.listenClientUrls.length === 0)
-    check.refuse('listenClientUrls', '', 'there must be at least one URL');
+    check.refuse('listenClientUrls', '', 'at least one URL is required');
 }
 
 interface Listener {
@@ -71,8 +71,7 @@ const sharing: readonly OptionName[] = ['listenClientUrls', 'listenClientHttpUrl
 
 function checkListenUrl(check: Check, option: OptionName, url: HostUrl, users: Map<string, Listener>): void {
   const isName = url.host !== '' && url.host.toLowerCase() !== 'localhost' && !isAddress(url.host);
-  if (isName)
-    check.refuse(option, url.text, 'the host of a URL to listen on must be an IP address or localhost');
+  if (isName) check.refuse(option, url.text, 'the host of a listen URL must be an IP address or localhost');
   if (url.port === 0 && url.socket === undefined) return;
   const address = boundAddress(url);
   const user = users.get(address);
@@ -82,19 +81,19 @@ function checkListenUrl(check: Check, option: OptionName, url: HostUrl, users: M
     user.schemes.add(url.scheme);
   } else {
     const { flag } = flagTable[user.option];
-    check.refuse(option, url.text, `--${flag} listens on the same address; give another port`);
+    check.refuse(option, url.text, `--${flag} listens on the same address; use another port`);
   }
 }
 
 function checkAdvertisedUrls(check: Check): void {
   const { options, given } = check;
   if (given.has('listenClientUrls') && !given.has('advertiseClientUrls')) {
-    check.refuse('advertiseClientUrls', undefined, 'it is required when --listen-client-urls is given');
+    check.refuse('advertiseClientUrls', undefined, 'required when --listen-client-urls is set');
   }
   for (const option of ['advertiseClientUrls', 'initialAdvertisePeerUrls'] as const) {
-    if (options[option].length === 0) check.refuse(option, '', 'there must be at least one URL');
+    if (options[option].length === 0) check.refuse(option, '', 'at least one URL is required');
     for (const url of options[option]) {
-      if (url.host === '') check.refuse(option, url.text, 'a URL that others use must name a host');
+      if (url.host === '') check.refuse(option, url.text, 'an advertised URL must include a host');
     }
   }
 }
@@ -117,12 +116,12 @@ function checkHttpsUrls(check: Check): void {
 
 function checkLogs(check: Check): void {
   const { logOutputs } = check.options;
-  if (logOutputs.length === 0) check.refuse('logOutputs', '', 'there must be at least one output');
+  if (logOutputs.length === 0) check.refuse('logOutputs', '', 'at least one output is required');
   if (logOutputs.includes('systemd/journal')) {
     check.refuse(
       'logOutputs',
       logOutputs.join(','),
-      'the journal is not supported as an output; it collects stderr by itself',
+      'the systemd journal is not supported as an output; use stderr, which the journal collects',
     );
   }
 }
@@ -132,21 +131,20 @@ function checkInitialCluster(check: Check): void {
   const given = check.options.initialCluster;
   const isJoining = check.options.initialClusterState === 'existing';
   if (isJoining && initialMembers.size < 2) {
-    const problem =
-      'a member that joins a cluster must be told, beside itself, members of it that it can ask';
+    const problem = 'must list at least one other member to join an existing cluster';
     check.refuse('initialCluster', given, problem);
   }
   if (initialMembers.size > 1 && listenPeerUrls.length === 0) {
-    check.refuse('listenPeerUrls', '', 'a member of a cluster of several must listen for the others');
+    check.refuse('listenPeerUrls', '', 'at least one URL is required in a multi-member cluster');
   }
   for (const url of sharedUrls(initialMembers))
     check.refuse('initialCluster', given, `${url} is listed twice`);
   const own = initialMembers.get(name);
   if (own === undefined) {
-    check.refuse('initialCluster', given, `it must contain this member by its name, "${name}"`);
+    check.refuse('initialCluster', given, `must include this member's name, "${name}"`);
   } else if (!sameUrls(own, initialAdvertisePeerUrls)) {
     const advertised = initialAdvertisePeerUrls.map(({ text }) => text).join(',');
-    const problem = `its URLs of "${name}" (${own.join(',')}) must be those of --initial-advertise-peer-urls (${advertised})`;
+    const problem = `the URLs of "${name}" (${own.join(',')}) must match --initial-advertise-peer-urls (${advertised})`;
     check.refuse('initialCluster', given, problem);
   }
 }

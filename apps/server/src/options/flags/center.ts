@@ -6,24 +6,24 @@ export const centerFlags = {
     'center',
     'on',
     ['on', 'off'],
-    'Whether this member serves the config center, at /console and /api; it starts with the first request for it.',
+    'Serve the config center at /console and /api. It starts on the first request.',
   ),
   centerReleases: wholeNumber(
     'center-releases',
     100,
     { min: 1, max: 100_000, unit: 'releases' },
-    'Releases of a namespace that are kept beside the one in force.',
+    'Number of releases to retain per namespace, in addition to the current one.',
   ),
   centerAuditDays: wholeNumber(
     'center-audit-days',
     90,
     { min: 1, max: 36_500, unit: 'days' },
-    'Days for which the audit is kept.',
+    'Retention period of the audit log.',
   ),
   centerDatabase: text(
     'center-database',
     '',
-    'The database of search and audit, which is made anew from the store when it is missing: a file, or `postgres://…`.',
+    'Index database for search and the audit log: a file path or a `postgres://…` URL. It is rebuilt from the store if missing.',
     { defaultNote: 'a file in the data directory' },
   ),
 } as const;

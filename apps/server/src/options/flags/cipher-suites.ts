@@ -27,18 +27,18 @@ const suitesOfTls13 = [...suites.values()].filter(isOfTls13);
 const list = textList(
   'cipher-suites',
   '',
-  'Cipher suites that both ports take; those of TLS 1.3 are all taken unless some are named.',
-  { defaultNote: 'all with forward secrecy and authenticated encryption' },
+  'TLS cipher suites allowed on the client and peer ports. All TLS 1.3 suites are allowed unless you list at least one.',
+  { defaultNote: 'all suites with forward secrecy and authenticated encryption' },
 );
 
 /** The value is a list for OpenSSL, or empty for {@link allCipherSuites}. */
 export const cipherSuites: Flag<string> = {
   ...list,
-  expects: `some of ${[...suites.keys()].join(', ')}, separated by commas`,
+  expects: `a comma-separated subset of ${[...suites.keys()].join(', ')}`,
   parse(text) {
     const names = list.parse(text);
     const weak = names.filter((name) => !suites.has(name));
-    if (weak.length > 0) throw new InvalidFlagValue(`${weak.join(', ')}: not known here, or too weak`);
+    if (weak.length > 0) throw new InvalidFlagValue(`unsupported or weak cipher suites: ${weak.join(', ')}`);
     const chosen = names.map((name) => suites.get(name) ?? '');
     // If only suites of older versions were chosen, all suites of TLS 1.3 are added. Otherwise TLS 1.3 would
     // be off.

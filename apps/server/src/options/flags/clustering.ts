@@ -5,18 +5,18 @@ export const clusteringFlags = {
   initialAdvertisePeerUrls: urlList(
     'initial-advertise-peer-urls',
     'http://localhost:2380',
-    'URLs by which the other members reach this one; hashed into its id.',
+    'Peer URLs that this member advertises to other members. The member ID is derived from them.',
   ),
   advertiseClientUrls: urlList(
     'advertise-client-urls',
     'http://localhost:2379',
-    'URLs by which clients reach this member; required when listen-client-urls is set.',
+    'Client URLs that this member advertises. Required when --listen-client-urls is set.',
     { takesSockets: true },
   ),
   initialCluster: text(
     'initial-cluster',
     '',
-    'The members a new cluster starts with: name=peer-url pairs, separated by commas.',
+    'Initial cluster members, as comma-separated name=peer-url pairs.',
     {
       defaultNote: '${name}=${initial-advertise-peer-urls}',
     },
@@ -25,48 +25,49 @@ export const clusteringFlags = {
     'initial-cluster-state',
     'new',
     ['new', 'existing'],
-    'Whether this member founds a new cluster or joins one that exists.',
+    'Whether this member bootstraps a new cluster or joins an existing one.',
   ),
   initialClusterToken: text(
     'initial-cluster-token',
     'etcd-cluster',
-    'Keeps clusters apart that are started with the same URLs; hashed into the ids of members and cluster.',
+    'Token that distinguishes clusters bootstrapped with the same URLs. Member and cluster IDs are derived from it.',
   ),
   forceNewCluster: toggle(
     'force-new-cluster',
     false,
-    'Make this member, the survivor of a cluster that lost its majority for good, the only member; for one start.',
+    'Recover from permanent quorum loss by making this member the only member. Remove the flag after one start.',
   ),
   strictReconfigCheck: toggle(
     'strict-reconfig-check',
     true,
-    'Refuse changes of the membership that would lose the quorum.',
-    { withoutEffect: 'such changes are always refused' },
+    'Reject membership changes that would cause quorum loss.',
+    { withoutEffect: 'membership changes that would cause quorum loss are always rejected' },
   ),
-  preVote: toggle('pre-vote', true, 'Ask whether a campaign could be won before starting it.', {
-    withoutEffect: 'members always ask first',
+  preVote: toggle('pre-vote', true, 'Run a Raft pre-vote before starting an election.', {
+    withoutEffect: 'pre-vote is always enabled',
   }),
   maxLearners: wholeNumber(
     'max-learners',
     1,
     { min: 1, max: 100, unit: 'members' },
-    'How many learners the cluster may have at a time; the leader decides by its own value.',
+    "Maximum number of learners in the cluster. The leader's value applies.",
     { aliases: ['experimental-max-learners'] },
   ),
   promoteLearners: toggle(
     'promote-learners',
     false,
-    'Make learners voters by themselves once they are in sync; every member that may lead needs it.',
+    'Automatically promote learners to voters once they catch up. Set it on every member that can become leader.',
   ),
   autoCompactionMode: choice(
     'auto-compaction-mode',
     'periodic',
     ['periodic', 'revision'],
-    'Whether auto-compaction-retention is a time or a number of revisions.',
+    'Whether --auto-compaction-retention is a duration (periodic) or a number of revisions (revision).',
   ),
   autoCompactionRetention: text(
     'auto-compaction-retention',
     '0',
-    'How much history to keep: a duration (plain numbers are hours) or a number of revisions; 0 turns compaction off.',
+    'History to retain: a duration (a plain number means hours) or, in revision mode, ' +
+      'a number of revisions. 0 disables auto-compaction.',
   ),
 } as const;

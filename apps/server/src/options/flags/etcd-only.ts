@@ -33,56 +33,56 @@ function flags(otherwise: 'ignored' | 'refused', reason: string, rows: readonly 
 const graduated = (name: string): string => `${name} experimental-${name}`;
 
 const ignored: readonly EtcdOnlyFlag[] = [
-  ...flags('ignored', 'members compare their logs and results about once a second, always', [
+  ...flags('ignored', 'members always check each other for corruption, about once per second', [
     [graduated('corrupt-check-time'), '0s'],
     [graduated('compact-hash-check-time'), '1m'],
     [graduated('compact-hash-check-enabled'), false],
     [graduated('initial-corrupt-check'), false],
   ]),
-  ...flags('ignored', 'there are no traces', [
+  ...flags('ignored', 'distributed tracing is not supported', [
     [graduated('enable-distributed-tracing'), false],
     [graduated('distributed-tracing-address'), 'localhost:4317'],
     [graduated('distributed-tracing-service-name'), 'etcd'],
     [graduated('distributed-tracing-instance-id'), ''],
     [graduated('distributed-tracing-sampling-rate'), '0'],
   ]),
-  ...flags('ignored', 'profiles come from node --cpu-prof and node --inspect', [['enable-pprof', false]]),
-  ...flags('ignored', 'no feature of this server stands behind a gate', [['feature-gates', '']]),
-  ...flags('ignored', 'what a lease has left always outlives its leader', [
+  ...flags('ignored', 'use node --cpu-prof or node --inspect for profiling', [['enable-pprof', false]]),
+  ...flags('ignored', 'Conclave has no feature gates', [['feature-gates', '']]),
+  ...flags('ignored', 'remaining lease TTLs are always preserved across leader changes', [
     [graduated('enable-lease-checkpoint'), false],
     [graduated('enable-lease-checkpoint-persist'), false],
   ]),
-  ...flags('ignored', 'the store reuses its pages by itself, while it serves', [
+  ...flags('ignored', 'the store reuses free pages automatically while online', [
     [graduated('bootstrap-defrag-threshold-megabytes'), '0'],
     ['experimental-stop-grpc-service-on-defrag', false],
     ['backend-bbolt-freelist-type experimental-backend-bbolt-freelist-type', 'map'],
     ['experimental-txn-mode-write-with-shared-buffer', true],
   ]),
-  ...flags('ignored', 'the log keeps 5000 entries for members that lag', [
+  ...flags('ignored', 'the log always retains 5000 entries for slow followers', [
     [graduated('snapshot-catchup-entries'), '5000'],
   ]),
-  ...flags('ignored', 'members find out by themselves, within seconds, whether a connection is dead', [
+  ...flags('ignored', 'dead peer connections are detected automatically within seconds', [
     ['raft-read-timeout', '5s'],
     ['raft-write-timeout', '5s'],
   ]),
-  ...flags('ignored', 'memory is not locked; turn swap off instead', [[graduated('memory-mlock'), false]]),
-  ...flags('ignored', 'addresses of closed connections are always taken again', [
-    ['socket-reuse-address', false],
+  ...flags('ignored', 'memory locking is not supported; disable swap instead', [
+    [graduated('memory-mlock'), false],
   ]),
-  ...flags('ignored', 'a port belongs to one process', [['socket-reuse-port', false]]),
-  ...flags('ignored', 'there are no downgrades', [[graduated('downgrade-check-time'), '5s']]),
-  ...flags('ignored', 'the v2 API does not exist here', [
+  ...flags('ignored', 'SO_REUSEADDR is always enabled', [['socket-reuse-address', false]]),
+  ...flags('ignored', 'SO_REUSEPORT is not supported', [['socket-reuse-port', false]]),
+  ...flags('ignored', 'downgrades are not supported', [[graduated('downgrade-check-time'), '5s']]),
+  ...flags('ignored', 'the v2 API is not supported', [
     ['v2-deprecation', 'write-only'],
     ['experimental-enable-v2v3', ''],
   ]),
-  ...flags('ignored', 'there is no proxy; a member is never one', [
+  ...flags('ignored', 'proxy mode is not supported', [
     ['proxy-failure-wait', '5000'],
     ['proxy-refresh-interval', '30000'],
     ['proxy-dial-timeout', '1000'],
     ['proxy-write-timeout', '5000'],
     ['proxy-read-timeout', '0'],
   ]),
-  ...flags('ignored', 'there is no discovery', [
+  ...flags('ignored', 'discovery is not supported', [
     ['discovery-fallback', 'exit'],
     ['discovery-proxy', ''],
     ['discovery-srv-name', ''],
@@ -98,15 +98,15 @@ const ignored: readonly EtcdOnlyFlag[] = [
     ['discovery-user', ''],
     ['discovery-password', ''],
   ]),
-  ...flags('ignored', 'the JSON API needs no connection, and so no certificate, to reach its member', [
+  ...flags('ignored', 'the JSON API runs inside the member and needs no client certificate', [
     ['client-cert-file', ''],
     ['client-key-file', ''],
   ]),
-  ...flags('ignored', 'the address of a calling member is not compared with its certificate', [
+  ...flags('ignored', "a connecting peer's address is never checked against its certificate", [
     [graduated('peer-skip-client-san-verification'), false],
   ]),
-  ...flags('ignored', 'all parts log at --log-level', [['log-package-levels', '']]),
-  ...flags('ignored', 'log files are not rotated here', [
+  ...flags('ignored', '--log-level applies to all components', [['log-package-levels', '']]),
+  ...flags('ignored', 'log rotation is not supported', [
     [
       'log-rotation-config-json',
       '{"maxsize": 100, "maxage": 0, "maxbackups": 0, "localtime": false, "compress": false}',
@@ -114,7 +114,7 @@ const ignored: readonly EtcdOnlyFlag[] = [
   ]),
 ];
 
-const initialCluster = 'there is no discovery; name the members with --initial-cluster';
+const initialCluster = 'discovery is not supported; list the members in --initial-cluster';
 
 const refused: readonly EtcdOnlyFlag[] = [
   ...flags('refused', initialCluster, [
@@ -123,20 +123,22 @@ const refused: readonly EtcdOnlyFlag[] = [
     ['discovery-endpoints', ''],
     ['discovery-token', ''],
   ]),
-  ...flags('refused', 'a member is no proxy; leave the flag out, and name the member to your clients', [
-    ['proxy', 'off'],
-  ]),
   ...flags(
     'refused',
-    'members could not tell each other from anybody else; `conclave certs` makes certificates',
+    'proxy mode is not supported; remove the flag and connect clients directly to the members',
+    [['proxy', 'off']],
+  ),
+  ...flags(
+    'refused',
+    'self-signed certificates cannot authenticate peers; generate certificates with `conclave certs`',
     [['peer-auto-tls', false]],
   ),
   ...flags(
     'refused',
-    'the JSON API is always served; --listen-client-http-urls moves it to an address of its own',
+    'the JSON API is always enabled; use --listen-client-http-urls to serve it on a separate address',
     [['enable-grpc-gateway', true]],
   ),
-  ...flags('refused', 'log files are not rotated here; let logrotate do it, with copytruncate', [
+  ...flags('refused', 'log rotation is not supported; use logrotate with copytruncate', [
     ['enable-log-rotation', false],
   ]),
   ...flags('refused', 'use --log-level=debug', [['debug', false]]),

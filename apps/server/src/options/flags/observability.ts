@@ -1,8 +1,8 @@
 import { choice, duration, text, textList, toggle, urlList, wholeNumber } from '../flag.js';
 
 const dayMs = 86_400_000;
-const slowRequests = 'slow requests show in the metrics, not in the log';
-const compactionPace = 'compaction yields to requests by the time it takes, not by a count';
+const slowRequests = 'slow requests are reported in metrics, not in the log';
+const compactionPace = 'compaction batches are limited by time, not by count';
 
 /** Logs and metrics. */
 export const observabilityFlags = {
@@ -10,43 +10,43 @@ export const observabilityFlags = {
     'log-level',
     'info',
     ['debug', 'info', 'warn', 'error', 'panic', 'dpanic', 'fatal'],
-    'Least severe lines that are logged.',
+    'Minimum severity of logged messages.',
   ),
   logFormat: choice(
     'log-format',
     'auto',
     ['auto', 'json', 'console'],
-    'How log lines are written; auto writes for people on a terminal, and JSON elsewhere.',
+    'Log format. With auto, logs are human-readable on a terminal and JSON otherwise.',
   ),
   logOutputs: textList(
     'log-outputs',
     'default',
-    'Where log lines go: default or stderr, stdout, or paths of files; several are separated by commas.',
+    'Log destinations: stderr, stdout or file paths. The value default means stderr.',
     { aliases: ['log-output'] },
   ),
   metrics: choice(
     'metrics',
     'basic',
     ['basic', 'extensive'],
-    'extensive adds a histogram of the duration of every gRPC method.',
+    'Level of detail for metrics. The value extensive adds a latency histogram for each gRPC method.',
   ),
   listenMetricsUrls: urlList(
     'listen-metrics-urls',
     '',
-    'Further URLs that serve /metrics and the health endpoints only.',
+    'Additional URLs that serve only /metrics and the health endpoints.',
   ),
   warningApplyDuration: duration(
     'warning-apply-duration',
     '100ms',
     { min: 0, max: dayMs },
-    'Requests that take longer to apply are logged.',
+    'Apply latency above which a request is logged.',
     { aliases: ['experimental-warning-apply-duration'], withoutEffect: slowRequests },
   ),
   warningUnaryRequestDuration: duration(
     'warning-unary-request-duration',
     '300ms',
     { min: 0, max: dayMs },
-    'Unary requests that take longer are logged.',
+    'Latency above which a unary request is logged.',
     { aliases: ['experimental-warning-unary-request-duration'], withoutEffect: slowRequests },
   ),
 } as const;
@@ -57,29 +57,29 @@ export const tuningFlags = {
     'compaction-batch-limit',
     1_000,
     { min: 1, max: 1_000_000, unit: 'revisions' },
-    'Revisions that compaction deletes before it yields.',
+    'Maximum number of revisions deleted per compaction batch.',
     { aliases: ['experimental-compaction-batch-limit'], withoutEffect: compactionPace },
   ),
   compactionSleepInterval: duration(
     'compaction-sleep-interval',
     '10ms',
     { min: 0, max: 60_000 },
-    'Pause between two such batches.',
+    'Pause between compaction batches.',
     { aliases: ['experimental-compaction-sleep-interval'], withoutEffect: compactionPace },
   ),
   watchProgressNotifyInterval: duration(
     'watch-progress-notify-interval',
     '10m',
     { min: 100, max: dayMs },
-    'Time without events after which a watcher that asked for it is told the current revision.',
+    'Interval between progress notifications for idle watchers that request them.',
     { aliases: ['experimental-watch-progress-notify-interval'] },
   ),
-  unsafeNoFsync: toggle('unsafe-no-fsync', false, 'Do not wait for the disk.', {
-    withoutEffect: 'a write is acknowledged only when it is on the disk',
+  unsafeNoFsync: toggle('unsafe-no-fsync', false, 'Disable fsync.', {
+    withoutEffect: 'writes are always synced to disk before they are acknowledged',
   }),
   configFile: text(
     'config-file',
     '',
-    'Path of a configuration file (YAML or JSON, with the names of the flags); while given, flags and environment are ignored.',
+    'Path to a YAML or JSON configuration file whose keys are flag names. If set, other flags and environment variables are ignored.',
   ),
 } as const;
