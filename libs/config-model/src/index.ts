@@ -4,7 +4,9 @@ export { type MergeConflict, mergeDrafts, type MergedDraft } from './drafts/merg
 export { editDocument } from './editing/edit-document.js';
 export { type ValueEdits } from './editing/members.js';
 export * from './error.js';
-export { fileOf, type Placed, placeOf } from './folder-layout.js';
+export { encodeFileName, isIgnoredName } from './file-names.js';
+export { fileOf, fileTextOf, FolderPaths, formatOfFile, type Placed, placeOf } from './folder-layout.js';
+export { FolderManifest, type ManifestDocument, manifestFile } from './folder-manifest.js';
 export {
   type DocumentFormat,
   documentFormats,
@@ -50,7 +52,7 @@ export {
   parseCenterKey,
   trialKey,
 } from './keyspace/center-keys.js';
-export { checkedName, decodeSegment, encodeSegment, isName } from './keyspace/names.js';
+export { checkedName, decodeSegment, encodeSegment, isImportableName, isName } from './keyspace/names.js';
 export { formatRef, type NamespaceRef, parseRef, refText } from './keyspace/namespace-ref.js';
 export { decodeNumber, encodeNumber } from './keyspace/number.js';
 export { merge, mergeTrees } from './merge.js';

@@ -126,8 +126,8 @@ function AppCard({
 
 /** Downloads the documents in force as a zip archive that can be imported. */
 async function download(env: string): Promise<void> {
-  const { exportDocuments, writeArchive } = await import('@conclave/center-api/archive');
-  const bytes = writeArchive(await exportDocuments(center(), env));
+  const { exportFiles, readExport, writeArchive } = await import('@conclave/center-api/archive');
+  const bytes = writeArchive(exportFiles(await readExport(center(), { env })));
   const address = URL.createObjectURL(new Blob([new Uint8Array(bytes)], { type: 'application/zip' }));
   const link = Object.assign(document.createElement('a'), { href: address, download: `conclave-${env}.zip` });
   link.click();

@@ -106,7 +106,7 @@ describe('a served folder', () => {
   it('tells every file that is not where or what it must be', async () => {
     save('README.md', '');
     save('shop/billing.xml', '');
-    save('shop/Billing.yaml', '');
+    save('shop/%2E%2E.yaml', '');
     save('shop/a/b/c.yaml', '');
     save('shop/big.txt', 'x'.repeat(600_000));
     save('shop/legacy.properties', Buffer.from('# Namen\nname=M\u00fcller\n', 'latin1'));
@@ -116,10 +116,10 @@ describe('a served folder', () => {
       save(`shop/${leftover}`, '');
     const printed = (await look(true)).join('\n');
     for (const expected of [
-      'README.md: its ending is none of a document; name it with one of .yaml, .yml, .json, .properties, .txt',
-      'billing.xml: its ending',
-      "Billing.yaml: 'Billing' is no name of a namespace; use 1 to 63",
-      'c.yaml: no app and environment follow from its place; put it at <app>/<namespace>',
+      'README.md: unsupported file extension; use one of .yaml, .yml, .json, .properties, .txt',
+      'billing.xml: unsupported file extension',
+      '%2E%2E.yaml: invalid name; use 1 to 255 bytes',
+      'c.yaml: the path does not name an app; move it to <app>/<namespace>',
       'big.txt: it has 600000 bytes; a document has at most 524288',
       'legacy.properties:2:7: it is not UTF-8 text; save it as UTF-8 (nothing of it is served)',
       'two.json: shop/two.yaml is the same namespace; keep one of them',

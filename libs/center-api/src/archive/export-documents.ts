@@ -1,30 +1,97 @@
-import { fileOf } from '@conclave/config-model';
+import {
+  fileTextOf,
+  FolderManifest,
+  FolderPaths,
+  type ManifestDocument,
+  manifestFile,
+  parseRef,
+  refText,
+} from '@conclave/config-model';
 import { strToU8, zipSync } from 'fflate';
 import { type CenterClient } from '../center-client.js';
+import { CenterError } from '../failure.js';
 
-/** A document in force, with its path in the layout that `conclave dev` and imports read. */
+/** A file of an export, with its path in the layout that `conclave dev` and imports read. */
 export interface ExportedDocument {
   readonly file: string;
   readonly content: string;
 }
 
-/** Reads all documents in force of an environment, for one app or for all. */
-export async function exportDocuments(
-  center: CenterClient,
-  env: string,
-  app?: string,
-): Promise<readonly ExportedDocument[]> {
-  const documents: ExportedDocument[] = [];
-  for (const { app: of, namespace, release } of await center.namespaces(env, app)) {
-    if (release === undefined) continue;
-    const id = { env, app: of, namespace };
-    const { current } = await center.namespace(id);
-    if (current !== null) documents.push({ file: fileOf(id, current.format), content: current.content });
-  }
-  return documents;
+export interface ExportOptions {
+  readonly env: string;
+  /** Default: every app that the user may view. */
+  readonly app?: string | undefined;
+  /** The manifest of the target folder. Its other entries are kept. */
+  readonly previous?: FolderManifest | undefined;
+  readonly onProgress?: (done: number, total: number) => void;
 }
 
-/** Packs documents into a zip archive that {@link readArchive} can read. */
+export interface ConfigExport {
+  readonly documents: readonly ExportedDocument[];
+  readonly manifest: FolderManifest;
+  /** Namespaces whose draft is not part of the export, as `app/namespace`. */
+  readonly drafts: readonly string[];
+  /** Namespaces that exported documents extend, but that are not in the manifest. */
+  readonly missingBases: readonly string[];
+}
+
+/** Reads the current releases of an environment. @throws CenterError `not-found` for an unknown name. */
+export async function readExport(center: CenterClient, options: ExportOptions): Promise<ConfigExport> {
+  const { env, previous = new FolderManifest(), onProgress } = options;
+  const [envs, apps] = await Promise.all([center.envs(), center.apps()]);
+  const { isProduction } = findNamed('environment', env, envs);
+  if (options.app !== undefined) findNamed('app', options.app, apps);
+  const summaries = await center.namespaces(env, options.app);
+  const released = summaries.filter(({ release }) => release !== undefined);
+  const paths = new FolderPaths(previous.documents.map(({ file }) => file));
+  const documents: ExportedDocument[] = [];
+  const entries: ManifestDocument[] = [];
+  for (const { app, namespace, isPublic, description } of released) {
+    const id = { env, app, namespace };
+    const { current } = await center.namespace(id);
+    if (current === null) continue;
+    const file = paths.assign(id, current.format);
+    const bases = current.extends.map((base) => refText(parseRef(base)));
+    documents.push({ file, content: fileTextOf(current.content) });
+    entries.push({ file, ...id, extends: bases, isPublic, ...described(description) });
+    onProgress?.(documents.length, released.length);
+  }
+  const exportedApps = new Set(entries.map(({ app }) => app));
+  const manifest = previous.with({
+    envs: [{ name: env, isProduction }],
+    apps: apps
+      .filter(({ name }) => exportedApps.has(name))
+      .map(({ name, description }) => ({ name, ...described(description) })),
+    documents: entries,
+  });
+  const drafts = summaries.filter(({ draftSavedAt }) => draftSavedAt !== undefined).map(refText);
+  const bases = [...new Set(entries.flatMap((entry) => entry.extends))];
+  const missingBases = bases.filter((base) => manifest.settingsOf({ env, ...parseRef(base) })?.env !== env);
+  return { documents, manifest, drafts, missingBases };
+}
+
+/** All files of an export, including its manifest. */
+export function exportFiles({ documents, manifest }: ConfigExport): readonly ExportedDocument[] {
+  return [...documents, { file: manifestFile, content: manifest.render() }];
+}
+
+/** Packs files into a zip archive. */
 export function writeArchive(documents: readonly ExportedDocument[]): Uint8Array {
   return zipSync(Object.fromEntries(documents.map(({ file, content }) => [file, strToU8(content)])));
+}
+
+function described(description: string | undefined): { readonly description?: string } {
+  return description === undefined ? {} : { description };
+}
+
+function findNamed<T extends { readonly name: string }>(kind: string, name: string, all: readonly T[]): T {
+  const found = all.find((each) => each.name === name);
+  if (found !== undefined) return found;
+  const existing =
+    all
+      .slice(0, 20)
+      .map((each) => each.name)
+      .join(', ') || 'none';
+  const message = `${kind} '${name}' does not exist (existing: ${existing}); nothing was exported`;
+  throw new CenterError({ code: 'not-found', message });
 }

@@ -4,6 +4,12 @@
  */
 export { readArchive } from './archive.js';
 export { type Archive, type ArchivedDocument } from './archived-document.js';
-export { exportDocuments, type ExportedDocument, writeArchive } from './export-documents.js';
+export {
+  type ConfigExport,
+  type ExportedDocument,
+  exportFiles,
+  readExport,
+  writeArchive,
+} from './export-documents.js';
 export { ExistingNames } from './existing-names.js';
 export { importDocuments, type ImportedDocument, type ImportOptions } from './import-documents.js';

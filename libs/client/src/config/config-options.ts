@@ -1,5 +1,4 @@
 import {
-  checkedName,
   type ConfigValue,
   encodeSegment,
   formatRef,
@@ -109,12 +108,13 @@ export interface ConfigSettings {
 export function settingsOf(options: ConfigOptions, warn: OnConfigWarning): ConfigSettings {
   const cache = options.cache ?? fileCache({ onWarning: warn });
   const instanceId = options.instanceId ?? `${hostname()}-${process.pid}`;
+  const env = options.env ?? 'dev';
   const address = options.address ?? hostAddress();
   const holdMs = durationMs(options.holdRelease ?? '500ms', 'config.holdRelease');
   if (holdMs === 0) throw new InvalidArgumentError('config.holdRelease: 0 must be longer than nothing');
   return {
     app: named(() => encodeSegment(options.app, 'config.app') && options.app),
-    env: named(() => checkedName(options.env ?? 'dev', 'config.env')),
+    env: named(() => encodeSegment(env, 'config.env') && env),
     traits: {
       instanceId: named(() => encodeSegment(instanceId, 'config.instanceId') && instanceId),
       labels: options.labels ?? {},

@@ -323,7 +323,7 @@ describe('config classes', () => {
     const client = new FakeCenter().world.client();
     await expect(client.config.ref(billingClass())).rejects.toThrow("createClient({ config: { app: '…' } })");
     const center = new FakeCenter();
-    expect(() => center.client({ env: 'Prod' })).toThrow("config.env: 'Prod' is not a name");
+    expect(() => center.client({ env: '' })).toThrow('config.env: has 0 bytes');
   });
 
   it('close ends everything, and waits with it', async () => {

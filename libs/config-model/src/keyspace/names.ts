@@ -11,6 +11,11 @@ export function isName(value: string): boolean {
   return plainName.test(value);
 }
 
+/** True for any Unicode string of 1 to 255 bytes except `.` and `..`, which a URL cannot address. */
+export function isImportableName(value: string): boolean {
+  return !/^\.{0,2}$|\p{Cs}/u.test(value) && new TextEncoder().encode(value).length <= mostBytes;
+}
+
 /**
  * Returns the name if users may choose it.
  *

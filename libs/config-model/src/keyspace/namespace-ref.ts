@@ -1,5 +1,5 @@
 import { ConfigModelError } from '../error.js';
-import { decodeSegment, encodeSegment } from './names.js';
+import { decodeSegment, encodeSegment, isImportableName } from './names.js';
 
 /** Refers to a namespace of the same environment. Rows write it as `app/namespace`. */
 export interface NamespaceRef {
@@ -24,11 +24,16 @@ export function refText(ref: NamespaceRef): string {
   return /%|\/.*\//.test(text) ? formatRef(ref) : text;
 }
 
-/** @throws ConfigModelError `invalid-name` when the text is not `app/namespace`. */
+/**
+ * Parses the output of {@link formatRef} or {@link refText}.
+ *
+ * @throws ConfigModelError `invalid-name` when the text is not `app/namespace`.
+ */
 export function parseRef(text: string): NamespaceRef {
   const [app, namespace, ...rest] = text.split('/');
   if (app === undefined || namespace === undefined || rest.length > 0) {
     throw new ConfigModelError('invalid-name', `'${text}' does not name a namespace as app/namespace`);
   }
+  if (!text.includes('%') && [app, namespace].every(isImportableName)) return { app, namespace };
   return { app: decodeSegment(app), namespace: decodeSegment(namespace) };
 }

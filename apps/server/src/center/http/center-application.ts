@@ -16,6 +16,8 @@ import { VisibleInterceptor } from './visible.interceptor.js';
 
 /** In JSON one byte of a document may take six bytes. */
 const bodyBytesMax = 6 * documentBytesMax + 64 * 1024;
+/** A name has up to 255 bytes, and each may be percent-encoded in a URL. */
+const encodedNameMax = 3 * 255;
 
 export interface CenterApplication {
   readonly app: NestFastifyApplication;
@@ -30,7 +32,11 @@ export async function createCenterApplication(
   access: Access,
   onDefect: OnDefect,
 ): Promise<CenterApplication> {
-  const adapter = new FastifyAdapter({ bodyLimit: bodyBytesMax, forceCloseConnections: true });
+  const adapter = new FastifyAdapter({
+    bodyLimit: bodyBytesMax,
+    forceCloseConnections: true,
+    routerOptions: { maxParamLength: encodedNameMax },
+  });
   const module = CenterHttpModule.forRunning(center, access);
   const app = await NestFactory.create<NestFastifyApplication>(module, adapter, {
     logger: ['warn', 'error', 'fatal'],
