@@ -23,7 +23,7 @@ export async function measurePage(values: number): Promise<Limit[]> {
       sizes.push(request.sizes().then(({ responseBodySize }) => void (bytes += responseBodySize)));
     });
     await page.goto(`${member.url}/console/prod`);
-    await page.getByText('What changed').waitFor();
+    await page.getByText('Recent changes').waitFor();
     await Promise.all(sizes);
     const firstPageBytes = bytes;
     await page.goto(`${member.url}/console/prod/shop/part-0`);

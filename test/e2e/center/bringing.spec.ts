@@ -35,7 +35,7 @@ describe.skipIf(browserPath === undefined)('values from elsewhere', () => {
     await open('/dev/shop/billing');
     await button('Paste').click();
     await page.locator('textarea').fill('export GREETING="a b"\nVERSION=1.10 # the newest');
-    await button('Take 2 values into the draft').click();
+    await button('Add 2 values to draft').click();
     await page.getByRole('link', { name: 'Release 2 changes' }).waitFor();
     expect(await drafted('shop/billing')).toMatch(/GREETING {2}"a b"[^]*VERSION {2}"1\.10"/);
   });
@@ -43,7 +43,7 @@ describe.skipIf(browserPath === undefined)('values from elsewhere', () => {
   it('are copied from one environment to the draft of another', async () => {
     await open('/dev/shop/billing?view=compare');
     await page.getByRole('checkbox', { name: 'retry.max' }).check();
-    await button('Copy 1 value to the draft in prod').click();
+    await button('Copy 1 value to prod draft').click();
     await page.getByRole('row', { name: /retry\.max/ }).waitFor({ state: 'detached' });
     expect(await drafted('shop/billing', '--env', 'prod')).toMatch(/retry\.max {2}3/);
   });
@@ -53,7 +53,7 @@ describe.skipIf(browserPath === undefined)('values from elsewhere', () => {
     await fixture.config('release', 'shop/defaults');
     await open('/dev/shop/billing?view=settings');
     await page.getByRole('combobox', { name: 'Extend another namespace' }).selectOption('shop/defaults');
-    await button('Take shop/defaults away').waitFor();
+    await button('Remove shop/defaults').waitFor();
     expect(await drafted('shop/billing')).toMatch(/extends {2}none → shop\/defaults/);
     await open('/dev/shop/billing');
     await page.getByRole('row', { name: /timeout.*from shop\/defaults/ }).waitFor();

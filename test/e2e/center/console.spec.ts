@@ -28,7 +28,7 @@ describe.skipIf(browserPath === undefined)('the console', () => {
     const config = { app: 'shop', env: 'dev', instanceId: 'pod-1', cache: false, environment: {} } as const;
     const retries = await fixture.client({ config }).config.ref(Retries);
     expect(retries.value.max).toBe(3);
-    await text('pod-1 runs it').waitFor();
+    await text('pod-1 applied the release').waitFor();
   });
 
   it('changes a value and shows who takes it, by keyboard alone', async () => {
@@ -39,9 +39,9 @@ describe.skipIf(browserPath === undefined)('the console', () => {
     await page.keyboard.type('50');
     await page.keyboard.press('Enter');
     await page.getByRole('link', { name: 'Release 1 change' }).press('Enter');
-    await page.getByLabel('Why? Everybody sees it').press('Enter');
-    await text('refused: Retries: must not be greater than 10')
-      .or(text(/refused.*must not be greater/))
+    await page.getByLabel('Release comment').press('Enter');
+    await text('rejected: Retries: must not be greater than 10')
+      .or(text(/rejected.*must not be greater/))
       .waitFor();
     expect(await obstacles(page)).toEqual([]);
     await page.getByRole('button', { name: 'Roll back' }).press('Enter');
@@ -66,11 +66,11 @@ describe.skipIf(browserPath === undefined)('the console', () => {
     await fixture.config('set', 'shop/billing', 'retry.max=4');
     await fixture.config('release', 'shop/billing');
     await isServed('/dev/shop/billing?view=history');
-    await page.getByRole('searchbox', { name: /Who changed/ }).fill('old');
+    await page.getByRole('searchbox', { name: 'Filter by changed key' }).fill('old');
     const found = page.getByRole('navigation', { name: 'History' }).getByRole('link');
     await expect.poll(() => found.count(), { timeout: 30_000 }).toBe(2);
     await text('old · Li').waitFor();
-    await page.getByRole('combobox', { name: 'Compared with' }).selectOption('release 1');
+    await page.getByRole('combobox', { name: 'Compare with' }).selectOption('release 1');
     await text('theirs').waitFor();
     expect(await obstacles(page)).toEqual([]);
   });
@@ -92,14 +92,14 @@ describe.skipIf(browserPath === undefined)('the console', () => {
     await release('new');
     expect(await values()).toEqual(['new', 'new']);
     await isServed('/dev');
-    await page.getByRole('button', { name: 'Undo' }).first().click();
+    await page.getByRole('button', { name: 'Roll back' }).first().click();
     await expect.poll(values, { timeout: 30_000 }).toEqual(['old', 'old']);
   });
 
   it('speaks Chinese, turns dark, and tells what changed', async () => {
     await isServed('/dev');
-    await text('What changed').waitFor();
-    await page.getByRole('button', { name: 'Switch between light and dark' }).click();
+    await text('Recent changes').waitFor();
+    await page.getByRole('button', { name: 'Toggle dark mode' }).click();
     await page.getByRole('button', { name: '中文' }).click();
     await text('最近变更').waitFor();
     expect(await obstacles(page)).toEqual([]);

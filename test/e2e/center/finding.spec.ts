@@ -39,7 +39,7 @@ describe.skipIf(browserPath === undefined)('searching in the console', () => {
 
   it('finds a value while typing, and edits it without the mouse', async () => {
     await page.goto(`${fixture.url}/console/dev`);
-    await page.getByText('What changed').waitFor();
+    await page.getByText('Recent changes').waitFor();
     await page.keyboard.press('Control+K');
     await page.keyboard.type('retry');
     await page.getByRole('option', { name: /retry\.max/, selected: true }).waitFor();
@@ -59,7 +59,7 @@ describe.skipIf(browserPath === undefined)('searching in the console', () => {
     await page.route('**/api/v1/search?*', (route) => route.fulfill({ json: answer }));
     await page.getByRole('button', { name: 'Search' }).click();
     await field().fill('bill');
-    await page.getByText(/Keys, values.* are missing: the database is locked/).waitFor();
+    await page.getByText(/Could not search keys, values and releases: the database is locked/).waitFor();
     await page.getByRole('option', { name: 'shop / billing' }).click();
     await page.waitForURL(/\/dev\/shop\/billing$/);
   });
@@ -68,7 +68,7 @@ describe.skipIf(browserPath === undefined)('searching in the console', () => {
     await page.keyboard.press('g');
     await page.keyboard.press('a');
     await page.getByRole('searchbox', { name: 'Changed key' }).fill('old.key');
-    await page.getByText(/old\.key 1 taken away/).waitFor();
+    await page.getByText(/old\.key 1 deleted/).waitFor();
     expect(page.url()).toMatch(/\/dev\/-\/audit\?changed=old\.key$/);
     expect(await obstacles(page)).toEqual([]);
     await page.getByRole('link', { name: 'shop / billing' }).first().click();
@@ -79,13 +79,13 @@ describe.skipIf(browserPath === undefined)('searching in the console', () => {
     const name = page.getByRole('button', { name: 'Ann' });
     await name.focus();
     await page.keyboard.press('?');
-    await page.getByRole('checkbox', { name: /Single letters/ }).uncheck();
+    await page.getByRole('checkbox', { name: /single-key/ }).uncheck();
     await page.getByRole('button', { name: 'Close' }).click();
     await hasFocus('Ann');
     await page.keyboard.press('?');
     await name.press('Enter');
-    await page.getByRole('dialog', { name: 'What is your name?' }).waitFor();
-    await page.getByRole('button', { name: 'Use this name' }).click();
+    await page.getByRole('dialog', { name: 'Enter your name' }).waitFor();
+    await page.getByRole('button', { name: 'Save name' }).click();
     await hasFocus('Ann');
     expect(await page.getByRole('dialog').count()).toBe(0);
   });

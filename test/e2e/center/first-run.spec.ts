@@ -71,7 +71,7 @@ it.runIf(isFull && browserPath !== undefined)(
     writeFileSync(application, `${line}\n${named}`);
     startService(folder);
 
-    await page.getByText(/ runs it/).waitFor({ timeout: 60_000 });
+    await page.getByText(/ applied the release/).waitFor({ timeout: 60_000 });
     await picture('3-first-instance');
     const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
     process.stdout.write(

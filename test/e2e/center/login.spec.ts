@@ -160,20 +160,20 @@ describe.skipIf(browserPath === undefined || !hasProgram('etcdctl'))('the login 
   it('appears on an open page when authentication is enabled, and lets a user in and out', async () => {
     const page = openedPage();
     await page.goto(`${fixture.url}/console/${env}`);
-    await page.getByText('What changed').waitFor();
+    await page.getByText('Recent changes').waitFor();
     for (const args of [`user add root:${password}`, 'user grant-role root root', 'auth enable'])
       expect((await runEtcdctl(fixture.member.address, args.split(' '))).code).toBe(0);
     await page.getByRole('heading', { name: 'Log in' }).waitFor();
     expect(await obstacles(page)).toEqual([]);
-    await page.getByLabel('User name').fill('root');
+    await page.getByLabel('Username').fill('root');
     await page.getByLabel('Password').fill('wrong');
     await page.keyboard.press('Enter');
     await page.getByText('do not belong together').waitFor();
     await page.getByLabel('Password').fill(password);
     await page.keyboard.press('Enter');
-    await page.getByText('What changed').waitFor();
+    await page.getByText('Recent changes').waitFor();
     await page.getByRole('button', { name: 'root' }).click();
-    await page.getByText('You may change everything.').waitFor();
+    await page.getByText('You have full access.').waitFor();
     expect(await obstacles(page)).toEqual([]);
     await page.getByRole('button', { name: 'Log out' }).click();
     await page.getByRole('heading', { name: 'Log in' }).waitFor();

@@ -73,43 +73,43 @@ describe.skipIf(browserPath === undefined)('a store that is secured while progra
     await page.getByRole('link', { name: 'Access' }).click();
     await page.getByLabel('Password').fill(password);
     await page.getByRole('button', { name: 'Create root' }).click();
-    await text('4 programs will be shut out').waitFor();
-    expect(await page.getByRole('button', { name: 'Ask for logins' }).isDisabled()).toBe(true);
+    await text('4 clients will lose access').waitFor();
+    expect(await page.getByRole('button', { name: 'Enable authentication' }).isDisabled()).toBe(true);
     expect(await obstacles(page)).toEqual([]);
     for (const app of apps) {
-      await page.getByRole('row', { name: app }).getByRole('button', { name: 'Give it a token' }).click();
-      await page.getByRole('button', { name: 'Create the token' }).click();
+      await page.getByRole('row', { name: app }).getByRole('button', { name: 'Issue token' }).click();
+      await page.getByRole('button', { name: 'Create token' }).click();
       const line = await page.getByRole('dialog').locator('pre').innerText();
       expect(line).toMatch(new RegExp(`^CONCLAVE_TOKEN=${app}@${env}/\\w+:[\\w-]+$`));
       expect(await obstacles(page)).toEqual([]);
       tokens.set(app, line.slice(line.indexOf('=') + 1));
-      await page.getByRole('button', { name: 'I have copied it' }).click();
+      await page.getByRole('button', { name: 'Done' }).click();
     }
   });
 
   it('asks for logins when all have one, and no instance loses its configuration', async () => {
     await startFleet();
-    await text('All 4 programs that use the store have a login.').waitFor();
-    await page.getByRole('button', { name: 'Ask for logins' }).click();
-    await page.getByLabel('User name').fill('root');
+    await text('All 4 clients have valid credentials.').waitFor();
+    await page.getByRole('button', { name: 'Enable authentication' }).click();
+    await page.getByLabel('Username').fill('root');
     await page.getByLabel('Password').fill(password);
     await page.keyboard.press('Enter');
-    await text('Who may use this store').waitFor();
+    await text('Authentication is enabled.').waitFor();
     expect(await obstacles(page)).toEqual([]);
     await release(new CenterClient({ url: fixture.url, author, user: { name: 'root', password } }), 2);
     await expect.poll(() => fleet.map(({ retries }) => retries.value.max), patiently).toEqual([2, 2, 2, 2]);
-    await text('Nobody was refused lately.').waitFor();
+    await text('No clients were denied access recently.').waitFor();
   });
 
   it('takes a token away, and names who was refused', async () => {
     await page
-      .getByRole('row', { name: /shop.*2 programs/ })
-      .getByRole('button', { name: 'Take away' })
+      .getByRole('row', { name: /shop.*2 clients/ })
+      .getByRole('button', { name: 'Revoke' })
       .click();
-    await text('2 programs log in with it, and lose access at once.').waitFor();
-    await page.getByLabel('Type shop to go on').fill('shop');
+    await text('2 clients use this token and will lose access immediately.').waitFor();
+    await page.getByLabel('Type shop to confirm').fill('shop');
     await page.keyboard.press('Enter');
-    await text('2 programs were refused lately.').waitFor();
+    await text('2 clients were denied access recently.').waitFor();
     expect(fleet.map(({ retries }) => retries.value.max)).toEqual([2, 2, 2, 2]);
   });
 });
@@ -143,7 +143,7 @@ describe.skipIf(browserPath === undefined)('the link for the first administrator
     await page.waitForURL((url) => url.hash === '');
     expect(await obstacles(page)).toEqual([]);
     await choose();
-    await page.getByRole('heading', { name: 'Your first value' }).waitFor();
+    await page.getByRole('heading', { name: 'Release your first value' }).waitFor();
     await page.goBack();
     expect(page.url()).not.toContain('#');
     await page.goto(link);

@@ -37,7 +37,10 @@ export function OpenStore({ securing }: { readonly securing: Securing }) {
           text={
             clients.length === 0
               ? say('programsNone')
-              : say(without === 0 ? 'programsReady' : 'programsText', { count: without, all: clients.length })
+              : say(without === 0 ? 'programsReady' : 'programsText', {
+                  count: without || clients.length,
+                  all: clients.length,
+                })
           }
           isDone={clients.length > 0 && without === 0}
         >

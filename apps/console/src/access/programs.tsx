@@ -17,7 +17,7 @@ export function Programs({ securing: { clients, silentMembers } }: { readonly se
   return (
     <>
       {silentMembers.length > 0 && (
-        <p className="notice">{say('silentMembers', { names: silentMembers.join(', ') })}</p>
+        <p className="notice">{say('silentMembers', { names: silentMembers.join(say('listSeparator')) })}</p>
       )}
       {(all.length >= filterFrom || filter !== '') && (
         <input

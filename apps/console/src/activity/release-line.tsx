@@ -39,7 +39,7 @@ export function ReleaseLine({
             <span className="mono">{shown.path}</span> <Change change={shown} />
           </>
         )}
-        {changeCount > 1 && `, ${say('andMore', { count: changeCount - 1 })}`}
+        {changeCount > 1 && say('comma') + say('andMore', { count: changeCount - 1 })}
       </span>
     </div>
   );

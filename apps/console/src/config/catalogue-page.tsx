@@ -35,8 +35,8 @@ export function CataloguePage() {
         <input
           className="field"
           type="search"
-          aria-label={say('filter')}
-          placeholder={say('name')}
+          aria-label={say('filterApps')}
+          placeholder={say('filterApps')}
           value={filter}
           onChange={({ target }) => go(catalogueSearch({ filter: target.value, open: opened }))}
         />

@@ -88,8 +88,8 @@ function Namespace(name: Name) {
       <Views {...name} view={view} />
       {conflicts.length > 0 && (
         <div className="notice" role="status">
-          <strong>{say('conflictTitle')}.</strong>{' '}
-          {say('conflictText', { paths: conflicts.map(({ path }) => path).join(', ') })}
+          <strong>{say('conflictTitle')}</strong>{' '}
+          {say('conflictText', { paths: conflicts.map(({ path }) => path).join(say('listSeparator')) })}
         </div>
       )}
       {state.data.draft?.problem !== undefined && (
@@ -125,7 +125,7 @@ function Heading({ env, app, namespace, state }: Name & { readonly state: Namesp
             <span>{say('neverReleased')}</span>
           ) : (
             <span>
-              {say('release', { number: current.release })} · {current.releasedBy.name},{' '}
+              {say('release', { number: current.release })} · {current.releasedBy.name} ·{' '}
               <When at={current.releasedAt} />
             </span>
           )}
@@ -135,7 +135,7 @@ function Heading({ env, app, namespace, state }: Name & { readonly state: Namesp
               params={{ env, app, namespace }}
               className={`chip ${running.rejected > 0 ? 'bad' : running.pending > 0 ? '' : 'good'}`}
             >
-              {say('appliedBig', { applied: running.applied, all })}
+              {say('appliedOf', { applied: running.applied, all })}
             </Link>
           )}
         </p>

@@ -83,7 +83,7 @@ export default function TextView({
       {isTriedAgain(error) ? <NotSaved /> : <Failure error={error} />}
       {both.length > 0 && (
         <div className="notice" role="status">
-          {say('draftMoved', { paths: both.join(', ') })}
+          {say('draftMoved', { paths: both.join(say('listSeparator')) })}
         </div>
       )}
       <div ref={place} />

@@ -47,7 +47,7 @@ export function ValueLine({
             {origin === undefined && by === undefined && '–'}
             {by !== undefined && at !== undefined && (
               <>
-                {by.name}, <When at={at} />
+                {by.name} · <When at={at} />
               </>
             )}
           </span>

@@ -93,7 +93,7 @@ function Summary({
           {comment || (restores === undefined ? releasedBy.name : say('backTo', { number: restores }))}
         </span>
         <span className="small dim">
-          {releasedBy.name}, <When at={releasedAt} />
+          {releasedBy.name} · <When at={releasedAt} />
         </span>
       </span>
       {isInForce && <span className="chip good">{say('inForce')}</span>}

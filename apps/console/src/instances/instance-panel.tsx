@@ -100,7 +100,7 @@ function Running({
         <dt>{say('state')}</dt>
         <dd>
           {say(stateWords[state])}
-          {error !== undefined && `: ${error}`} <Causes running={running} />
+          {error !== undefined && say('colon') + error} <Causes running={running} />
         </dd>
         <dt>{say('source')}</dt>
         <dd>{source === undefined ? say(isTold ? 'missing' : 'notReported') : say(`source_${source}`)}</dd>
@@ -124,7 +124,7 @@ function Running({
         {overridden.length > 0 && (
           <>
             <dt>{say('ownValues')}</dt>
-            <dd className="mono">{overridden.join(', ')}</dd>
+            <dd className="mono">{overridden.join(say('listSeparator'))}</dd>
           </>
         )}
       </dl>
@@ -139,5 +139,5 @@ export function Causes({ running: { causes = [] } }: { readonly running: Instanc
   const releases = causes.map(
     ({ app, namespace, release }) => `${app} / ${namespace} ${say('release', { number: release })}`,
   );
-  return <span className="dim">({say('becauseOf', { releases: releases.join(', ') })})</span>;
+  return <span className="dim">{say('becauseOf', { releases: releases.join(say('listSeparator')) })}</span>;
 }

@@ -84,7 +84,9 @@ function Cells({ instance, search }: { readonly instance: Instance; readonly sea
       <td>
         <ReleaseChips namespaces={namespaces} />
       </td>
-      <td className="dim">{sources.map((source) => say(`source_${source}`)).join(', ') || '–'}</td>
+      <td className="dim">
+        {sources.map((source) => say(`source_${source}`)).join(say('listSeparator')) || '–'}
+      </td>
       {!isNarrow && <td className="dim">{startedAt === undefined ? '–' : <When at={startedAt} />}</td>}
     </>
   );

@@ -84,7 +84,7 @@ function Undo({ env, release }: { readonly env: string; readonly release: Activi
         disabled={undo.isPending || undo.isSuccess}
         onClick={() => undo.mutate()}
       >
-        {undo.isSuccess ? say('undone') : say('undo')}
+        {undo.isSuccess ? say('undone') : say('rollBack')}
       </WriteButton>
       {undo.error !== null && (
         <div className="error" role="alert">

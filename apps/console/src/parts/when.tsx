@@ -15,7 +15,7 @@ export function When({ at }: { readonly at: number }) {
 /** Shows the initials of an author. */
 export function Who({ by }: { readonly by: Actor }) {
   const { say } = useTexts();
-  const title = by.verified ? by.name : `${by.name}. ${say('unverified')}`;
+  const title = by.verified ? by.name : say('unverified', { name: by.name });
   return (
     <span
       className="who"

@@ -42,7 +42,7 @@ export function Affected({
         <div style={{ fontSize: 20, lineHeight: '28px', fontWeight: 600 }}>
           {say('instanceCount', { count: takers.length })}
         </div>
-        {apps.length > 0 && <p className="dim">{say('ofApps', { apps: apps.join(', ') })}</p>}
+        {apps.length > 0 && <p className="dim">{say('ofApps', { apps: apps.join(say('listSeparator')) })}</p>}
         {takers.length > 0 && (
           <p className="small dim" style={{ marginTop: 4 }}>
             {judged === undefined ? say('notJudged') : say('acceptedTrial', { instance: judged.instance })}
@@ -116,7 +116,7 @@ function useRemarks(takers: readonly Instance[], states: readonly NamespaceState
     const paths = (state.draft?.changes ?? []).map(({ path }) => path);
     return takers.flatMap((instance) =>
       takenBy(instance, state).flatMap((running): readonly Remark[] => {
-        const own = overriddenOf(running, paths).join(', ');
+        const own = overriddenOf(running, paths).join(say('listSeparator'));
         const { error = '', trial } = running;
         const why = say(trial === undefined ? 'refusesNow' : 'refusedTrial', { error });
         return [

@@ -117,7 +117,7 @@ function Draft({ state }: { readonly state: NamespaceState }) {
   if (draft === null) return null;
   const settings = changedSettings(state).map(
     ({ setting, before, after }) =>
-      `${say(setting === 'format' ? 'format' : 'extendsTitle')}: ${before || '–'} → ${after || '–'}`,
+      `${say(setting === 'format' ? 'format' : 'extendsTitle')}${say('colon')}${before || '–'} → ${after || '–'}`,
   );
   const isOnlyComments = draft.changes.length + settings.length === 0 && changeCount(state) > 0;
   return (

@@ -57,7 +57,7 @@ export function ReleasedPage() {
         <div className="grow">
           <h1>{say('releasedTitle', { number: current.release, name: namespace })}</h1>
           <p>
-            {current.releasedBy.name}, <When at={current.releasedAt} />
+            {current.releasedBy.name} · <When at={current.releasedAt} />
             {current.comment !== '' && ` · ${current.comment}`}
           </p>
         </div>
@@ -90,7 +90,7 @@ function HowFar({ progress }: { readonly progress: Progress }) {
       <div className="body">
         <div className="row" style={{ marginBottom: 8 }}>
           <strong className="grow" style={{ fontSize: 20, lineHeight: '28px' }}>
-            {say('appliedBig', { applied, all: applied + pending + rejected })}
+            {say('appliedOf', { applied, all: applied + pending + rejected })}
           </strong>
           {rejected > 0 && (
             <span className="chip bad">
@@ -190,9 +190,11 @@ function Line({
           <span className={`dot ${stateDots[state]}`} />
           <span>
             {say(stateWords[state])}
-            {state === 'rejected' && runs.error !== undefined && `: ${runs.error}`}{' '}
+            {state === 'rejected' && runs.error !== undefined && say('colon') + runs.error}{' '}
             {state === 'rejected' && <Causes running={runs} />}
-            {own.length > 0 && <span className="dim">· {say('keepsOwn', { paths: own.join(', ') })}</span>}
+            {own.length > 0 && (
+              <span className="dim">· {say('keepsOwn', { paths: own.join(say('listSeparator')) })}</span>
+            )}
           </span>
         </span>
         {state === 'rejected' && (

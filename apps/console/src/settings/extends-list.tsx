@@ -38,7 +38,7 @@ export function ExtendsList({
             <button
               type="button"
               className="button quiet"
-              aria-label={say('remove', { path: refText(parseRef(ref)) })}
+              aria-label={say('leaveOut', { key: refText(parseRef(ref)) })}
               onClick={() => choose(chosen.filter((each) => each !== ref))}
             >
               ×

@@ -1,26 +1,26 @@
 /** The texts of the login. */
 export const loginEn = {
   loginTitle: 'Log in',
-  loginText: 'This store has users. Use the name and the password that you have there.',
-  loginName: 'User name',
+  loginText: 'Enter your username and password for this cluster.',
+  loginName: 'Username',
   loginPassword: 'Password',
   logIn: 'Log in',
   logOut: 'Log out',
-  loggedInAs: 'You are logged in as {{name}}',
-  mayEverything: 'You may change everything.',
-  mayNothing: 'You have no role yet. An administrator of the store can give you one.',
+  loggedInAs: 'Logged in as {{name}}',
+  mayEverything: 'You have full access.',
+  mayNothing: 'You have no roles. Contact an administrator to get access.',
   mayOnly: 'Your roles (environment/app/namespace):',
 };
 
 export const loginZh: Readonly<Record<keyof typeof loginEn, string>> = {
   loginTitle: '登录',
-  loginText: '该存储已启用用户。请使用你在其中的用户名和密码。',
+  loginText: '请输入该集群的用户名和密码。',
   loginName: '用户名',
   loginPassword: '密码',
   logIn: '登录',
   logOut: '退出登录',
   loggedInAs: '当前用户：{{name}}',
-  mayEverything: '你可以修改所有内容。',
-  mayNothing: '你还没有角色，请联系存储管理员授权。',
+  mayEverything: '你拥有全部权限。',
+  mayNothing: '你还没有角色，请联系管理员授权。',
   mayOnly: '你的角色（环境/应用/命名空间）：',
 };

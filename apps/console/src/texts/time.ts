@@ -7,21 +7,26 @@ const steps: readonly (readonly [Intl.RelativeTimeFormatUnit, number])[] = [
   ['second', 1_000],
 ];
 
+/** `Intl` writes `57秒钟前`. The console's Chinese uses the short unit and a space after a number: `57 秒前`. */
+function spaced(text: string): string {
+  return text.replace('秒钟', '秒').replace(/(\d)(\p{Script=Han})/u, '$1 $2');
+}
+
 /** Formats a past time as `3 minutes ago`, in the language of the page. */
 export function ago(at: number, language: Language, now = Date.now()): string {
   const passed = Math.max(0, now - at);
   const [unit, length] = steps.find(([, each]) => passed >= each) ?? ['second', 1_000];
-  return new Intl.RelativeTimeFormat(language, { numeric: 'auto' }).format(
-    -Math.round(passed / length),
-    unit,
+  if (passed < 1_000) return language === 'zh' ? '刚刚' : 'just now';
+  return spaced(
+    new Intl.RelativeTimeFormat(language, { numeric: 'auto' }).format(-Math.round(passed / length), unit),
   );
 }
 
 /** Formats a future time as `in 9 minutes`, in the language of the page. The last minute counts as one. */
 export function until(at: number, language: Language, now = Date.now()): string {
   const minutes = Math.max(1, Math.ceil((at - now) / 60_000));
-  return new Intl.NumberFormat(language, { style: 'unit', unit: 'minute', unitDisplay: 'long' }).format(
-    minutes,
+  return spaced(
+    new Intl.NumberFormat(language, { style: 'unit', unit: 'minute', unitDisplay: 'long' }).format(minutes),
   );
 }
 

@@ -11,7 +11,7 @@ export function TrialDeed({ entry }: { readonly entry: ActivityEntry }) {
   const name = drafts
     .map(parseRef)
     .map((ref) => `${ref.app} / ${ref.namespace}`)
-    .join(', ');
+    .join(say('listSeparator'));
   const known = reasons.find((each) => each === reason);
   const why = known === undefined ? reason : say(`reason_${known}`);
   const key = action === 'trial-started' ? 'action_trial-started' : 'action_trial-ended';

@@ -62,7 +62,7 @@ function Note({ trial, states }: { readonly trial: Trial; readonly states: reado
               {app} / {namespace}{' '}
               <span className={state === 'rejected' ? '' : 'dim'}>
                 {say(words[state])}
-                {error !== undefined && `: ${error}`}
+                {error !== undefined && say('colon') + error}
               </span>
             </span>
           </div>
