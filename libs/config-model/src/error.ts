@@ -32,3 +32,8 @@ export class ConfigModelError extends Error {
     super(position === undefined ? message : `line ${position.line}, column ${position.column}: ${message}`);
   }
 }
+
+/** Quotes a path or key for a message, shortened so that a huge one does not bury the explanation. */
+export function quoted(text: string): string {
+  return `'${text.length > 120 ? `${text.slice(0, 120)}…` : text}'`;
+}

@@ -1,12 +1,13 @@
 export { differenceOf, type ValueChange } from './difference.js';
 export { type DocumentText, notesAfter, valuesOf } from './drafts/change-notes.js';
 export { type MergeConflict, mergeDrafts, type MergedDraft } from './drafts/merge-drafts.js';
+export { type PartialDraft, withoutChanges } from './drafts/without-changes.js';
 export { editDocument } from './editing/edit-document.js';
-export { type ValueEdits } from './editing/members.js';
-export * from './error.js';
 export { encodeFileName, isIgnoredName } from './file-names.js';
 export { fileOf, fileTextOf, FolderPaths, formatOfFile, type Placed, placeOf } from './folder-layout.js';
 export { FolderManifest, type ManifestDocument, manifestFile } from './folder-manifest.js';
+export { checkEdits, type ValueEdits } from './editing/value-edits.js';
+export { ConfigModelError, type ConfigModelErrorCode, type Position } from './error.js';
 export {
   type DocumentFormat,
   documentFormats,
@@ -16,12 +17,14 @@ export {
   parseDocument,
   parseReleased,
   parseReleasedInSteps,
+  parseStored,
   type ReleasedDocument,
   renderDocument,
 } from './formats/document.js';
 export { type DocumentWarning } from './formats/objection.js';
 export { decodeText } from './formats/encoding.js';
-export { flatten, unflatten, valueAt } from './formats/flatten.js';
+export { flatten, unflatten } from './formats/flatten.js';
+export { valueAt } from './formats/path-resolver.js';
 export { typedValue } from './formats/typed-value.js';
 export { joinPath, pathSegment, plainPath, splitPath } from './formats/path.js';
 export { type AddressBlock, contains, parseBlock } from './gray/address.js';
@@ -55,9 +58,11 @@ export {
 export { checkedName, decodeSegment, encodeSegment, isImportableName, isName } from './keyspace/names.js';
 export { formatRef, type NamespaceRef, parseRef, refText } from './keyspace/namespace-ref.js';
 export { decodeNumber, encodeNumber } from './keyspace/number.js';
+export { documentBytesMax, LimitError } from './limits.js';
 export { merge, mergeTrees } from './merge.js';
 export { type EffectiveDocument, overlay, type OverlayLayer } from './overlay.js';
 export { kindOfPasted, type PastedKind, pastedKinds, readPasted } from './pasted/pasted-values.js';
+export { readValue } from './read-value.js';
 export { type Actor, type ChangeNote, type ChangeNotes } from './rows/actor.js';
 export { type AuditRow, decodeAudit, encodeAudit } from './rows/audit-row.js';
 export {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { valueAt } from './formats/flatten.js';
+import { valueAt } from './formats/path-resolver.js';
 import { merge, mergeTrees } from './merge.js';
 
 describe('merging', () => {

@@ -1,6 +1,7 @@
 import { ConfigModelError } from './error.js';
 import { familyOf, type DocumentFormat, type ParsedDocument } from './formats/document.js';
-import { flatten, unflatten, valueAt } from './formats/flatten.js';
+import { flatten, unflatten } from './formats/flatten.js';
+import { valueAt } from './formats/path-resolver.js';
 import { plainPath } from './formats/path.js';
 import { mergeTrees } from './merge.js';
 import { type ConfigTree, type ConfigValue } from './value.js';

@@ -9,6 +9,14 @@ export function isTree(value: ConfigValue): value is ConfigTree {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
+export function isList(value: ConfigValue): value is readonly ConfigValue[] {
+  return Array.isArray(value);
+}
+
+export function isCollection(value: ConfigValue): value is ConfigTree | readonly ConfigValue[] {
+  return typeof value === 'object' && value !== null;
+}
+
 /** Sets an own member, even if its name is `__proto__`. */
 export function setMember(object: Record<string, ConfigValue>, name: string, value: ConfigValue): void {
   if (name === '__proto__') {

@@ -159,7 +159,9 @@ describe('documents', () => {
       .subscribe((view) => views.push(view));
     await center.clock.settle();
     expect([views[0]?.values.get('x'), views[0]?.values.get(key)]).toEqual(['1', '2']);
-    expect(center.warnings[0]?.message).toContain('line 2, column 1: is nested deeper than 100 levels');
+    expect(center.warnings[0]?.message).toContain(
+      'line 2, column 1: the document is nested deeper than 100 levels',
+    );
   });
 
   it('P30 a release that cannot be read leaves the last good one in force, and the status says why', async () => {
@@ -182,7 +184,7 @@ describe('documents', () => {
     await center.clock.settle();
     expect(seen.filter((line) => !line.startsWith('4'))).toEqual(['1@2 {"a":1}']);
     const errors = statuses.filter((status) => status.state === 'rejected').map((status) => status.error);
-    expect(errors[0]).toBe("line 2, column 1: the key 'a' is given twice");
+    expect(errors[0]).toBe("line 2, column 1: duplicate key 'a'");
     expect(errors[1]).toContain('has the checksum');
     expect(errors.at(-1)).toContain('upgrade @conclave/client');
     expect(center.warnings.length).toBeGreaterThanOrEqual(3);

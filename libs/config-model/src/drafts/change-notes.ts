@@ -1,5 +1,5 @@
 import { differenceOf } from '../difference.js';
-import { type DocumentFormat, parseReleased } from '../formats/document.js';
+import { type DocumentFormat, parseStored } from '../formats/document.js';
 import { type ChangeNote, type ChangeNotes } from '../rows/actor.js';
 import { type ConfigValue, sameValue } from '../value.js';
 
@@ -9,10 +9,10 @@ export interface DocumentText {
   readonly content: string;
 }
 
-/** The values of a text that may still be invalid; undefined when it is. */
+/** The values of a stored text; undefined when it is invalid or expands beyond a limit. */
 export function valuesOf({ format, content }: DocumentText): ReadonlyMap<string, ConfigValue> | undefined {
   try {
-    return parseReleased(format, content).document.values;
+    return parseStored(format, content).values;
   } catch {
     return undefined;
   }

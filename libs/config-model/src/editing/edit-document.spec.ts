@@ -66,7 +66,7 @@ describe('an edit of YAML', () => {
   });
 
   it('makes a value an object, and an object a value', () => {
-    expect(edited('yaml', 'a: 1\nb: 2\n', { 'a.x': 1 })).toBe('a: { x: 1 }\nb: 2\n');
+    expect(edited('yaml', 'a: 1\nb: 2\n', { a: undefined, 'a.x': 1 })).toBe('a: { x: 1 }\nb: 2\n');
     expect(edited('yaml', yaml, { retry: 0 })).toBe(
       `# Who retries, and how often.\nretry: 0\n${yaml.slice(yaml.indexOf('\n# Keys'))}`,
     );
@@ -75,7 +75,7 @@ describe('an edit of YAML', () => {
   it('refuses to change what an anchor would change elsewhere', () => {
     const text = 'base: &base {host: a, port: 1}\none: *base\ntwo:\n  <<: *base\n  port: 2\n';
     expect(() => edited('yaml', text, { 'base.host': 'b' })).toThrow(
-      /cannot be changed alone, because one\.host/,
+      /cannot change 'base\.host': 'one\.host' would change too/,
     );
     expect(() => edited('yaml', text, { 'one.host': 'b' })).toThrow(/edit the text/);
     expect(() => edited('yaml', text, { 'two.host': undefined })).toThrow(/edit the text/);

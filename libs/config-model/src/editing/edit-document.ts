@@ -1,31 +1,55 @@
-import { ConfigModelError } from '../error.js';
-import { type DocumentFormat, parseReleased } from '../formats/document.js';
+import { differenceOf } from '../difference.js';
+import { ConfigModelError, quoted } from '../error.js';
+import { type DocumentFormat, parseDocument, type ParsedDocument, parseStored } from '../formats/document.js';
 import { flatten } from '../formats/flatten.js';
-import { joinPath, splitPath } from '../formats/path.js';
-import { type ConfigValue, isTree, sameValue } from '../value.js';
-import { editJson } from './json-edits.js';
-import { type ValueEdits } from './members.js';
-import { editProperties } from './properties-edits.js';
-import { editYaml } from './yaml-edits.js';
+import { byteLength, documentBytesMax, editTooLarge, LimitError } from '../limits.js';
+import { type ConfigValue, sameValue } from '../value.js';
+import { EditedTree } from './edited-tree.js';
+import { editedProperties, writeProperties } from './properties-edits.js';
+import { TreeWriter } from './tree-writer.js';
+import { checkEdits, editRejected, type ValueEdits } from './value-edits.js';
+
+type Values = ReadonlyMap<string, ConfigValue>;
 
 /**
- * Sets some values in the text of a document, and removes others (undefined). Only the bytes of these values
- * change; comments, order and anchors stay. Paths are those of {@link parseReleased}.
+ * Sets values in the text of a document, and removes others (undefined). Paths are resolved as for reads.
+ * Other values, comments, order and line endings are preserved, and an edit that changes no value returns the
+ * same text.
  *
- * @throws ConfigModelError `invalid-document` when the text cannot be parsed, or when a value cannot be
- * changed alone because an alias is involved.
+ * @throws LimitError when the edit or its result exceeds a limit; ConfigModelError `invalid-document` when the
+ * text cannot be parsed, a path does not fit it, or another value would change too.
  */
 export function editDocument(format: DocumentFormat, text: string, edits: ValueEdits): string {
+  checkEdits(edits);
+  return applyEdits(format, text, edits, Math.max(documentBytesMax, byteLength(text)));
+}
+
+/** Like {@link editDocument}, for edits that come from stored documents and are bounded by their size. */
+export function applyEdits(
+  format: DocumentFormat,
+  text: string,
+  edits: ValueEdits,
+  bytesMax = Infinity,
+): string {
   if (format === 'text') return editText(text, edits);
-  const expected = expectedValues(format, parseReleased(format, text).document.values, edits);
-  const edited = editors[format](text, edits);
-  const unexpected = differingPath(format, edited, expected);
-  if (unexpected === undefined) return edited;
-  const path = [...edits.keys()].join(', ');
-  throw new ConfigModelError(
-    'invalid-document',
-    `${path} cannot be changed alone, because ${unexpected} would change with it (an anchor or alias); edit the text`,
-  );
+  const mark = text.startsWith('\uFEFF') ? '\uFEFF' : '';
+  const body = text.slice(mark.length);
+  let isLegacy = false;
+  const before = parseStored(format, text, () => (isLegacy = true));
+  const verified = (edited: string, expected: () => Values): string => {
+    if (byteLength(edited) > bytesMax) throw editTooLarge();
+    const { values } = parseEdited(format, edited, isLegacy);
+    checkValues(before.values, expected(), values);
+    return edited;
+  };
+  if (format === 'properties') {
+    const values = editedProperties(before.values, edits);
+    return verified(mark + writeProperties(body, before.values, values), () => values);
+  }
+  const tree = new EditedTree(before.tree, edits);
+  // Setting `zip: 01067` to the string that it is read as still has to add the quotes.
+  if (!isLegacy && sameValue(before.tree, tree.root)) return text;
+  return verified(mark + new TreeWriter(format, body, tree).write(before.tree), () => flatten(tree.root));
 }
 
 /** A document of plain text has a single value, at the path `""`. */
@@ -34,63 +58,35 @@ function editText(text: string, edits: ValueEdits): string {
   if (path !== undefined) {
     throw new ConfigModelError(
       'invalid-document',
-      `a text has no value at '${path}'; edit the text as a whole`,
+      `a text document has no value at ${quoted(path)}; edit the text as a whole`,
     );
   }
   const value = edits.get('');
-  return value === undefined ? text : String(value);
+  if (value === undefined) return text;
+  return typeof value === 'string' ? value : JSON.stringify(value);
 }
 
-/** The values that the document must have after the edits. */
-function expectedValues(
-  format: DocumentFormat,
-  before: ReadonlyMap<string, ConfigValue>,
-  edits: ValueEdits,
-): ReadonlyMap<string, ConfigValue> {
-  const expected = new Map(before);
-  for (const path of edits.keys()) expected.delete(path);
-  const set = [...edits].flatMap(([path, value]) => (value === undefined ? [] : [[path, value] as const]));
-  if (format === 'properties') {
-    for (const [path, value] of set)
-      expected.set(path, typeof value === 'string' ? value : JSON.stringify(value));
-    return expected;
-  }
-  // Setting a value removes an object at the same path, and setting an object removes a value.
-  const paths = new Set(set.map(([path]) => path));
-  const above = new Set([...paths].flatMap(pathsAbove));
-  for (const other of expected.keys()) {
-    if (above.has(other) || pathsAbove(other).some((path) => paths.has(path))) expected.delete(other);
-  }
-  for (const [path, value] of set) {
-    if (!isTree(value) || Object.keys(value).length === 0) expected.set(path, value);
-    else for (const [below, leaf] of flatten(value)) expected.set(`${path}.${below}`, leaf);
-  }
-  return expected;
-}
-
-/** The parent paths: `a` and `a.b` for `a.b.c`. */
-function pathsAbove(path: string): readonly string[] {
-  const names = splitPath(path);
-  return names.slice(1).map((_, at) => joinPath(names.slice(0, at + 1)));
-}
-
-const editors = { json: editJson, yaml: editYaml, properties: editProperties } as const;
-
-/** Returns a path whose value is not the expected one, if there is any. */
-function differingPath(
-  format: DocumentFormat,
-  edited: string,
-  expected: ReadonlyMap<string, ConfigValue>,
-): string | undefined {
-  let values: ReadonlyMap<string, ConfigValue>;
+/** A document that could be released before an edit can be released after it. */
+function parseEdited(format: DocumentFormat, edited: string, isLegacy: boolean): ParsedDocument {
   try {
-    ({ values } = parseReleased(format, edited).document);
-  } catch {
-    return 'the document';
+    return isLegacy ? parseStored(format, edited) : parseDocument(format, edited);
+  } catch (error) {
+    if (!(error instanceof ConfigModelError) || error instanceof LimitError) throw error;
+    throw new ConfigModelError(
+      'invalid-document',
+      `the edit would make the document invalid (${error.message}); nothing was changed; edit the text instead`,
+    );
   }
-  for (const [path, value] of expected) {
-    const found = values.get(path);
-    if (found === undefined || !sameValue(found, value)) return path;
+}
+
+function checkValues(before: Values, expected: Values, actual: Values): void {
+  const [wrong] = differenceOf(expected, actual);
+  if (wrong === undefined) return;
+  const intended = differenceOf(before, expected).map(({ path }) => path);
+  const remedy = 'edit the text instead';
+  if (intended.includes(wrong.path)) {
+    throw editRejected(wrong.path, 'its value comes from a YAML alias or merge key', remedy);
   }
-  return [...values.keys()].find((path) => !expected.has(path));
+  const reason = `${quoted(wrong.path)} would change too, for example through a YAML alias`;
+  throw editRejected(intended[0] ?? wrong.path, reason, remedy);
 }

@@ -1,31 +1,53 @@
-import { propertyLines, renderProperties } from '../formats/properties.js';
-import { type ValueEdits } from './members.js';
-import { type Splice, spliced } from './splice.js';
+import { plainPath } from '../formats/path.js';
+import { PathResolver } from '../formats/path-resolver.js';
+import { endsInOddBackslashes, propertyLines, renderProperties } from '../formats/properties.js';
+import { type ConfigValue } from '../value.js';
+import { slotsToRemove } from './edited-tree.js';
+import { SourceText } from './source-text.js';
+import { type ValueEdits } from './value-edits.js';
 
-/** Sets and removes values in a properties text. Comments, order and separators keep their spelling. */
-export function editProperties(text: string, edits: ValueEdits): string {
-  const splices: Splice[] = [];
-  const present = new Set<string>();
-  for (const { path, start, value, end } of propertyLines(text)) {
-    if (!edits.has(path)) continue;
-    present.add(path);
-    const to = edits.get(path);
-    if (to === undefined) splices.push({ start, end, text: '' });
-    else splices.push({ ...value, text: lineOf('x', asText(to)).slice(2, -1) });
+type Values = ReadonlyMap<string, ConfigValue>;
+
+/** The values of a properties document after an edit. Values other than strings are stored as JSON. */
+export function editedProperties(before: Values, edits: ValueEdits): ReadonlyMap<string, string> {
+  const spellings = Object.create(null) as Record<string, string[]>;
+  for (const path of before.keys()) (spellings[plainPath(path)] ??= []).push(path);
+  // To the resolver, the document is one map of dotted keys.
+  const tree = Object.fromEntries(Object.keys(spellings).map((key) => [key, '']));
+  const resolver = new PathResolver();
+  const after = new Map(before as ReadonlyMap<string, string>);
+  for (const [path, value] of edits) {
+    if (value !== undefined) continue;
+    const keys = before.has(path)
+      ? [path]
+      : slotsToRemove(resolver.resolve(tree, path)).flatMap(({ key }) => spellings[key]!);
+    for (const key of keys) after.delete(key);
   }
-  const added = [...edits].flatMap(([path, value]) =>
-    value === undefined || present.has(path) ? [] : [lineOf(path, asText(value))],
-  );
-  const changed = spliced(text, splices);
-  const eol = changed.includes('\r\n') ? '\r\n' : '\n';
-  const before = added.length > 0 && changed !== '' && !/[\r\n]$/.test(changed) ? eol : '';
-  return changed + before + added.join('').replaceAll('\n', eol);
+  for (const [path, value] of edits) {
+    if (value === undefined) continue;
+    const key = after.has(path) ? path : spellings[plainPath(path)]?.find((spelling) => after.has(spelling));
+    after.set(key ?? path, typeof value === 'string' ? value : JSON.stringify(value));
+  }
+  return after;
 }
 
-function lineOf(path: string, value: string): string {
-  return renderProperties(new Map([[path, value]]));
-}
-
-function asText(value: unknown): string {
-  return typeof value === 'string' ? value : JSON.stringify(value);
+/** Rewrites the lines whose values differ. Comments, order and separators are preserved. */
+export function writeProperties(text: string, before: Values, after: ReadonlyMap<string, string>): string {
+  const source = new SourceText(text);
+  let isContinued = false;
+  for (const { path, key, separator, start, end } of propertyLines(text)) {
+    const value = after.get(path);
+    isContinued = value === before.get(path) && endsInOddBackslashes(text.slice(start, end));
+    if (value === undefined) source.removeLines(start, end);
+    else if (value !== before.get(path)) {
+      const escaped = renderProperties(new Map([['', value]])).slice(1, -1);
+      // After a separator of only white space, a leading `=` or `:` would be read as the separator.
+      const needsSign = separator === '' || (separator.trim() === '' && /^[=:]/.test(value));
+      source.replace(start, end, key + separator + (needsSign ? '=' : '') + escaped);
+    }
+  }
+  const added = renderProperties(new Map([...after].filter(([path]) => !before.has(path))));
+  // A blank line keeps a final backslash from joining the first new line to the last value.
+  if (added !== '') source.insert(text.length, (isContinued ? '\n' : '') + added);
+  return source.edited();
 }

@@ -1,159 +1,58 @@
-import {
-  isMap,
-  isScalar,
-  type Node,
-  type Pair,
-  parseDocument,
-  type Scalar,
-  stringify,
-  type YAMLMap,
-} from 'yaml';
 import { type ConfigValue } from '../value.js';
-import { flowAddition, flowRemovals, indentAt } from './flow-edits.js';
-import { type Member, memberMap, type MemberMap, placeEdits, type ValueEdits } from './members.js';
-import { type Splice, spliced } from './splice.js';
+import { blockYaml, hasEntries, inlineYaml } from './render-value.js';
+import { type SourceText } from './source-text.js';
+import { type NewEntry, type SyntaxEntry, type SyntaxNode } from './syntax-tree.js';
 
-const rendering = { version: '1.2', schema: 'core', lineWidth: 0 } as const;
-
-interface WrittenValue {
-  readonly node: Node;
-  readonly colon: number;
-}
-
-interface YamlMembers {
-  readonly root: MemberMap;
-  /** For each member: how its value is written, and the position of the colon before it. */
-  readonly written: ReadonlyMap<Member, WrittenValue>;
-}
-
-function readMembers(text: string): YamlMembers {
-  const document = parseDocument(text, { ...rendering, merge: true, prettyErrors: false });
-  const written = new Map<Member, WrittenValue>();
-  const mapOf = (node: YAMLMap): MemberMap => {
-    const members = (node.items as Pair<Node, Node | null>[]).flatMap((pair): Member[] => {
-      const { key, value } = pair;
-      if (!isScalar(key) || !value?.range || !key.range) return [];
-      const [start, end] = value.range;
-      const member: Member = {
-        // Numbers as names keep their spelling, as in the parser.
-        name: typeof key.value === 'number' ? (key.source ?? String(key.value)) : String(key.value),
-        start: key.range[0],
-        end: Math.max(end, key.range[1]),
-        value: { start, end },
-        members: isMap(value) ? mapOf(value) : undefined,
-      };
-      written.set(member, { node: value, colon: text.indexOf(':', key.range[1]) });
-      return [member];
-    });
-    const [start = 0, end = 0] = node.range ?? [];
-    return memberMap(members, { start, end, isFlow: node.flow === true });
-  };
-  const { contents } = document;
-  const end = text.length;
-  const root = isMap(contents) ? mapOf(contents) : memberMap([], { start: end, end, isFlow: false });
-  return { root, written };
-}
-
-/** Sets and removes values in a YAML text. Comments, order and anchors keep their spelling. */
-export function editYaml(text: string, edits: ValueEdits): string {
-  const read = readMembers(text);
-  const { replaced, removed, additions } = placeEdits(read.root, edits);
-  const changed = spliced(text, [
-    ...removals(text, read.root, removed),
-    ...replacements(text, read, replaced),
-  ]);
-  if (additions.size === 0) return changed;
-  // An object without its last member has become null, and is written as an object again.
-  const rest = readMembers(changed);
-  const places = placeEdits(rest.root, additions);
-  // If several objects end at the same place, the innermost one must get its new lines first.
-  const innermostFirst = [...places.added].sort(([a], [b]) => b.start - a.start);
-  const added = innermostFirst.map(([map, tree]) =>
-    map.isFlow ? flowAddition(changed, map, tree) : blockAddition(changed, map, tree),
-  );
-  return spliced(changed, [...replacements(changed, rest, places.replaced), ...added]);
-}
-
-function replacements(
-  text: string,
-  { written }: YamlMembers,
-  replaced: ReadonlyMap<Member, ConfigValue>,
-): readonly Splice[] {
-  return [...replaced].map(([member, value]) => replacement(text, member, written.get(member)!, value));
-}
-
-function removals(text: string, map: MemberMap, removed: ReadonlySet<Member>): Splice[] {
-  const below = map.members.flatMap((member) =>
-    member.members === undefined || removed.has(member) ? [] : removals(text, member.members, removed),
-  );
-  if (map.isFlow) return [...below, ...flowRemovals(map, removed)];
-  const own = map.members
-    .filter((member) => removed.has(member))
-    .map(({ start, end }) => ({
-      start: text.lastIndexOf('\n', start - 1) + 1,
-      end: endOfLine(text, end),
-      text: '',
-    }));
-  return [...below, ...own];
-}
-
-function replacement(
-  text: string,
-  member: Member,
-  { node, colon }: WrittenValue,
+/** Replaces the value of an entry. Its anchor and the comments around it stay; its tag is removed. */
+export function replaceYamlValue(
+  source: SourceText,
+  entry: SyntaxEntry,
   value: ConfigValue,
-): Splice {
-  const { start, end } = member.value;
-  const old = text.slice(start, end);
-  const newline = old.endsWith('\n') ? eolOf(text) : '';
-  const isBelow = text.slice(member.start, start).includes('\n');
-  const isNothing = start === end;
-  const rendered = render(value, node, `${indentAt(text, member.start)}  `, isBelow).replaceAll(
-    '\n',
-    eolOf(text),
-  );
-  const gap = rendered.startsWith('\n') || rendered.startsWith('\r') ? '' : ' ';
-  if (isBelow || isNothing || gap === '')
-    return { start: colon + 1, end, text: `${gap}${rendered}${newline}` };
-  return { start, end, text: rendered + newline };
+  isInFlow: boolean,
+): void {
+  const { node, tag, headEnd = node.start } = entry;
+  const { start, end } = node;
+  if (tag !== undefined) {
+    source.replace(source.isFirstInLine(tag.start) ? tag.start : source.spacesBefore(tag.start), tag.end);
+  }
+  if (node.isBlock === true && !source.isFirstInLine(start)) {
+    const text = hasEntries(value) ? blockYaml(value) : inlineYaml(value, false);
+    return source.replace(start, end, source.indented(text, columnOf(source, start)).trimStart());
+  }
+  if (node.isBlock === true) source.removeLines(start, end);
+  else if (start < end) {
+    const header = source.match(/[|>][^\r\n]*/y, start) ?? '';
+    const comment = header.includes('#') ? header.replace(/^\S+/, '') : '';
+    return source.replace(start, end, inlineYaml(value, isInFlow, source.text[start]) + comment);
+  }
+  if (entry.headEnd === undefined) source.insert(end, isInFlow ? ':' : `\n${columnOf(source, entry.start)}:`);
+  if (isInFlow || !hasEntries(value)) return source.insert(headEnd, ` ${inlineYaml(value, isInFlow)}`);
+  source.insertLinesAfter(end, source.indented(blockYaml(value), `${columnOf(source, entry.start)}  `));
+}
+
+/** Adds an entry to an indented collection. Comment lines stay with the entry below them. */
+export function addBlockEntry(source: SourceText, node: SyntaxNode, { key, value, index }: NewEntry): void {
+  const text = blockYaml(key === undefined ? [value] : { [key]: value });
+  const lines = source.indented(text, columnOf(source, node.start));
+  const previous = node.entries[index - 1];
+  if (previous === undefined) source.insert(source.lineStart(node.start), `${lines}\n`);
+  else source.insertLinesAfter(previous.end, lines);
 }
 
 /**
- * Renders a value in the style of the old one: with the same quotes for text, and on lines of their own for
- * lists and objects if the old one was.
+ * Removes the lines from `start` to `end`. If they start after the dash of a list item, the dash stays.
+ *
+ * @param next the first entry that remains, which moves up to the dash unless a comment is in between.
  */
-function render(value: ConfigValue, old: Node, indent: string, isBelow: boolean): string {
-  if (typeof value === 'string') {
-    const type = isScalar(old) ? (old as Scalar).type : undefined;
-    if (value.includes('\n') || type === 'QUOTE_DOUBLE') return JSON.stringify(value);
-    if (type === 'QUOTE_SINGLE') return `'${value.replaceAll("'", "''")}'`;
-  }
-  const isCollection = typeof value === 'object' && value !== null && Object.keys(value).length > 0;
-  if (isCollection && isBelow) {
-    return `\n${stringify(value, rendering)
-      .trimEnd()
-      .replace(/^(?=.)/gm, indent)}`;
-  }
-  return stringify(value, { ...rendering, collectionStyle: 'flow' }).trimEnd();
+export function removeBlockLines(source: SourceText, start: number, end: number, next?: SyntaxEntry): void {
+  if (source.isFirstInLine(start)) return source.removeLines(start, end);
+  const lineEnd = end + (source.match(/[^\r\n]*/y, end)?.length ?? 0);
+  if (next === undefined || source.text.slice(lineEnd, next.start).includes('#')) {
+    source.replace(source.spacesBefore(start), lineEnd);
+  } else source.replace(start, next.start);
 }
 
-function blockAddition(text: string, map: MemberMap, tree: Readonly<Record<string, ConfigValue>>): Splice {
-  const last = map.members.at(-1);
-  const at = last === undefined ? text.length : endOfLine(text, last.end);
-  const indent = last === undefined ? '' : indentAt(text, last.start);
-  const lines = stringify(tree, rendering).replace(/^(?=.)/gm, indent);
-  const eol = eolOf(text);
-  const before = at > 0 && text[at - 1] !== '\n' ? eol : '';
-  return { start: at, end: at, text: before + lines.replaceAll('\n', eol) };
-}
-
-/** The offset after the line in which a value ends. A value on lines of its own ends after its last line. */
-function endOfLine(text: string, end: number): number {
-  if (end > 0 && text[end - 1] === '\n') return end;
-  const found = text.indexOf('\n', end);
-  return found < 0 ? text.length : found + 1;
-}
-
-function eolOf(text: string): string {
-  return text.includes('\r\n') ? '\r\n' : '\n';
+/** The indentation that aligns a new line with the offset. */
+function columnOf(source: SourceText, offset: number): string {
+  return ' '.repeat(offset - source.lineStart(offset));
 }

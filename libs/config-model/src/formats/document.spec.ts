@@ -3,7 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { ConfigModelError } from '../error.js';
 import { type ConfigTree, type ConfigValue, isTree, sameValue } from '../value.js';
 import { type DocumentFormat, parseDocument, renderDocument } from './document.js';
-import { flatten, unflatten, valueAt } from './flatten.js';
+import { flatten, unflatten } from './flatten.js';
+import { valueAt } from './path-resolver.js';
 import { joinPath, splitPath } from './path.js';
 
 function errorOf(format: DocumentFormat, text: string): string {
@@ -115,7 +116,7 @@ describe('JSON and YAML', () => {
         try {
           expect(parseDocument('json', `{"a":${text}}`).tree).toEqual(expected);
         } catch (error) {
-          expect((error as Error).message).toMatch(/given twice|kept exactly/);
+          expect((error as Error).message).toMatch(/duplicate key|stored exactly/);
         }
       }),
       { numRuns: 2_000 },
@@ -123,30 +124,34 @@ describe('JSON and YAML', () => {
   });
 
   it.each([
-    ['json', '{\n  "a": 1,\n  "a": 2\n}', "line 3, column 3: the member 'a' is given twice"],
-    ['json', '{"a": 1,}', 'line 1, column 9: a member name in double quotes was expected'],
+    ['json', '{\n  "a": 1,\n  "a": 2\n}', "line 3, column 3: duplicate key 'a'"],
+    ['json', '{"a": 1,}', 'line 1, column 9: expected a key in double quotes'],
     [
       'json',
       '{"a": 12345678901234567890}',
-      'line 1, column 7: the number 12345678901234567890 cannot be kept exactly; write it in double quotes',
+      'line 1, column 7: the number 12345678901234567890 cannot be stored exactly; write it in double quotes',
     ],
-    ['json', '[1]', 'line 1, column 1: the root of a JSON document is an object, not a list'],
-    ['json', '{"a"', "line 1, column 5: ':' was expected after the member name"],
-    ['json', '{} x', 'line 1, column 4: the document ends here, but more follows'],
-    ['json', `{"a":${'['.repeat(101)}`, 'line 1, column 106: is nested deeper than 100 levels'],
-    ['yaml', 'a: 1\na: 2\n', "line 2, column 1: the key 'a' is given twice"],
+    ['json', '[1]', 'line 1, column 1: the root of a JSON document must be an object, not a list'],
+    ['json', '{"a"', "line 1, column 5: expected ':' after the key"],
+    ['json', '{} x', 'line 1, column 4: unexpected content after the end of the document'],
+    ['json', `{"a":${'['.repeat(101)}`, 'line 1, column 106: the document is nested deeper than 100 levels'],
+    ['yaml', 'a: 1\na: 2\n', "line 2, column 1: duplicate key 'a'"],
     [
       'yaml',
       'a: 12345678901234567890',
-      'line 1, column 4: the number 12345678901234567890 cannot be kept exactly; write it in quotes',
+      'line 1, column 4: the number 12345678901234567890 cannot be stored exactly; write it in quotes',
     ],
-    ['yaml', 'a: .inf', 'line 1, column 4: Infinity is not a number that a document can have'],
-    ['yaml', '- 1', 'line 1, column 1: the root of a YAML document is a map, not a list'],
+    ['yaml', 'a: .inf', 'line 1, column 4: Infinity is not a finite number; write it in quotes'],
+    ['yaml', '- 1', 'line 1, column 1: the root of a YAML document must be a map, not a list'],
     ['yaml', 'a: !!js/function x', 'line 1, column 4: Unresolved tag: tag:yaml.org,2002:js/function'],
-    ['yaml', 'a: &x [*x]', 'line 1, column 8: the alias *x stands inside of its own anchor'],
-    ['properties', 'a=1\n\na=2', "line 3, column 1: the key 'a' is given twice"],
-    ['properties', '  b=\\u12', 'line 1, column 3: \\u needs four hexadecimal digits'],
-    ['properties', 'a\\\\b=1', "line 1, column 1: the path 'a\\b' has a backslash that escapes nothing"],
+    ['yaml', 'a: &x [*x]', 'line 1, column 8: the alias *x is inside its own anchor'],
+    ['properties', 'a=1\n\na=2', "line 3, column 1: duplicate key 'a'"],
+    ['properties', '  b=\\u12', 'line 1, column 3: \\u must be followed by four hexadecimal digits'],
+    [
+      'properties',
+      'a\\\\b=1',
+      "line 1, column 1: invalid escape in the path 'a\\b': a backslash must be followed by a dot or a backslash",
+    ],
   ] as const)('%s refuses %j with its place', (format, text, message) => {
     expect(errorOf(format, text)).toBe(message);
   });
@@ -157,7 +162,7 @@ describe('JSON and YAML', () => {
       lines.push(`${name}: &${name} [${Array.from({ length: 9 }, () => `*${of}`).join(', ')}]`);
     }
     expect(errorOf('yaml', lines.join('\n'))).toMatch(
-      /^line 6, column \d+: the aliases up to here stand for more than 500000 values$/,
+      /^line 6, column \d+: aliases expand to more than the limit of 500000 values$/,
     );
   });
 

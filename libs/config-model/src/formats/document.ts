@@ -3,7 +3,7 @@ import { atOnce, type Steps } from '../steps.js';
 import { type ConfigTree, type ConfigValue, isTree } from '../value.js';
 import { flatten, unflatten } from './flatten.js';
 import { parseJson } from './json.js';
-import { checkNames } from './name-check.js';
+import { checkNames, checkPathBytes } from './name-check.js';
 import { type DocumentWarning, type Objection, refuse } from './objection.js';
 import { parseProperties, renderProperties } from './properties.js';
 import { parseYaml, renderYaml } from './yaml.js';
@@ -67,6 +67,24 @@ export function* parseReleasedInSteps(format: DocumentFormat, text: string): Ste
   return { document, warnings };
 }
 
+/**
+ * Parses a stored release or draft in order to list, compare or edit its values. It is as lenient as
+ * {@link parseReleased}, except for documents that expand to far more than their text.
+ *
+ * @throws LimitError for such a document; ConfigModelError `invalid-document` for a syntax error.
+ */
+export function parseStored(
+  format: DocumentFormat,
+  text: string,
+  onWarning?: (warning: DocumentWarning) => void,
+): ParsedDocument {
+  return atOnce(
+    read(format, text, (warning, limit) =>
+      limit === 'expansion' ? refuse(warning, limit) : onWarning?.(warning),
+    ),
+  );
+}
+
 function* read(format: DocumentFormat, given: string, object: Objection): Steps<ParsedDocument> {
   if (format === 'text') return { format, values: new Map([['', given]]), tree: {} };
   // Some editors begin a file with a byte-order mark.
@@ -78,6 +96,7 @@ function* read(format: DocumentFormat, given: string, object: Objection): Steps<
   const value =
     text.trim() === '' ? {} : format === 'json' ? parseJson(text) : ((yield* parseYaml(text, object)) ?? {});
   if (!isTree(value)) throw notAnObject(format, value);
+  checkPathBytes(value, object);
   checkNames(value, object, (note) =>
     format === 'json' ? parseJson(text, note) : atOnce(parseYaml(text, () => undefined, note)),
   );
@@ -89,7 +108,7 @@ function notAnObject(format: 'json' | 'yaml', value: ConfigValue): ConfigModelEr
   const found = Array.isArray(value) ? 'a list' : `a ${typeof value}`;
   return new ConfigModelError(
     'invalid-document',
-    `the root of a ${name} document is ${wanted}, not ${found}`,
+    `the root of a ${name} document must be ${wanted}, not ${found}`,
     {
       line: 1,
       column: 1,

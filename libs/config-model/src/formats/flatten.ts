@@ -52,30 +52,3 @@ function childOf(object: Record<string, ConfigValue>, name: string): Record<stri
   setMember(object, name, made);
   return made;
 }
-
-/**
- * Returns the value or the subtree at a path, or undefined. Dots within names count like dots between names.
- * So flat spellings are found too, and a name with dots needs no backslashes.
- */
-export function valueAt(tree: ConfigTree, path: string): ConfigValue | undefined {
-  const names = splitPath(path);
-  const found = valueBelow(tree, names);
-  return found === undefined && path.includes('\\') ? valueBelow(tree, names.join('.').split('.')) : found;
-}
-
-function valueBelow(tree: ConfigTree, names: readonly string[]): ConfigValue | undefined {
-  let object = tree;
-  for (const [index, name] of names.entries()) {
-    const value = memberOf(object, name);
-    if (index === names.length - 1) return value;
-    // This name is a leaf although the path goes on. The rest of the path is in the same name, beside the
-    // leaf.
-    if (value === undefined || !isTree(value)) return memberOf(object, names.slice(index).join('.'));
-    object = value;
-  }
-  return undefined;
-}
-
-function memberOf(object: ConfigTree, name: string): ConfigValue | undefined {
-  return Object.hasOwn(object, name) ? (object[name] ?? null) : undefined;
-}

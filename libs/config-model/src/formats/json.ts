@@ -1,7 +1,8 @@
 import { ConfigModelError } from '../error.js';
+import { LimitError } from '../limits.js';
 import { type ConfigValue, setMember } from '../value.js';
 import { type MemberNotes } from './objection.js';
-import { mostDepth } from './path.js';
+import { mostDepth, tooDeepMessage } from './path.js';
 import { positionAt } from './position.js';
 
 /**
@@ -33,12 +34,12 @@ class JsonReader {
 
   document(): ConfigValue {
     const value = this.value(0);
-    if (this.at < this.text.length) throw this.error('the document ends here, but more follows');
+    if (this.at < this.text.length) throw this.error('unexpected content after the end of the document');
     return value;
   }
 
   private value(depth: number): ConfigValue {
-    if (depth > mostDepth) throw this.error(`is nested deeper than ${mostDepth} levels`);
+    if (depth > mostDepth) throw new LimitError(tooDeepMessage, positionAt(this.text, this.at));
     this.space();
     const character = this.text[this.at];
     let value: ConfigValue;
@@ -58,15 +59,15 @@ class JsonReader {
     do {
       this.space();
       const start = this.at;
-      if (this.text[this.at] !== '"') throw this.error('a member name in double quotes was expected');
+      if (this.text[this.at] !== '"') throw this.error('expected a key in double quotes');
       const name = this.string();
-      if (Object.hasOwn(object, name)) throw this.error(`the member '${name}' is given twice`, start);
+      if (Object.hasOwn(object, name)) throw this.error(`duplicate key '${name}'`, start);
       this.space();
-      if (!this.take(':')) throw this.error("':' was expected after the member name");
+      if (!this.take(':')) throw this.error("expected ':' after the key");
       this.note?.(object, name, () => positionAt(this.text, start));
       setMember(object, name, this.value(depth + 1));
     } while (this.take(','));
-    if (!this.take('}')) throw this.error("',' or '}' was expected");
+    if (!this.take('}')) throw this.error("expected ',' or '}'");
     return object;
   }
 
@@ -77,14 +78,14 @@ class JsonReader {
     if (this.take(']')) return items;
     do items.push(this.value(depth + 1));
     while (this.take(','));
-    if (!this.take(']')) throw this.error("',' or ']' was expected");
+    if (!this.take(']')) throw this.error("expected ',' or ']'");
     return items;
   }
 
   private string(): string {
     const source = this.match(stringPattern);
     if (source === undefined)
-      throw this.error('the text is not closed, or has a character that JSON does not allow');
+      throw this.error('the string is unterminated, or contains an invalid escape or control character');
     return JSON.parse(source) as string;
   }
 
@@ -98,10 +99,10 @@ class JsonReader {
     const start = this.at;
     const source = this.match(numberPattern);
     if (source === undefined)
-      throw this.error(this.at < this.text.length ? 'a value was expected' : 'the document is not complete');
+      throw this.error(this.at < this.text.length ? 'expected a value' : 'unexpected end of the document');
     const value = Number(source);
     if (!isExact(value, source)) {
-      throw this.error(`the number ${source} cannot be kept exactly; write it in double quotes`, start);
+      throw this.error(`the number ${source} cannot be stored exactly; write it in double quotes`, start);
     }
     return value;
   }
@@ -128,7 +129,7 @@ class JsonReader {
   }
 }
 
-function isExact(value: number, source: string): boolean {
+export function isExact(value: number, source: string): boolean {
   if (!Number.isFinite(value)) return false;
   return !/^-?\d+$/.test(source) || Number.isSafeInteger(value);
 }

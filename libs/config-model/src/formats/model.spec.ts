@@ -5,7 +5,7 @@ import { ConfigModelError } from '../error.js';
 import { overlay } from '../overlay.js';
 import { type ConfigTree, type ConfigValue, isTree } from '../value.js';
 import { parseDocument, parseReleased } from './document.js';
-import { valueAt } from './flatten.js';
+import { valueAt } from './path-resolver.js';
 
 const runs = { numRuns: process.env['CONCLAVE_FULL'] === '1' ? 20_000 : 300, seed: 11 };
 

@@ -1,7 +1,8 @@
 import { type Position } from '../error.js';
+import { byteLength, pathBytesMax } from '../limits.js';
 import { type ConfigTree, type ConfigValue, isTree } from '../value.js';
 import { type MemberNotes, type Objection } from './objection.js';
-import { mostDepth } from './path.js';
+import { mostDepth, tooDeepMessage } from './path.js';
 
 type Names = readonly string[];
 
@@ -17,16 +18,31 @@ export function checkNames(tree: ConfigTree, object: Objection, readAgain: ReadA
   if (flat.length === 0) return;
   const placeOf = placesOf(readAgain);
   for (const names of flat.filter((one) => one.join('.').split('.', mostDepth + 2).length > mostDepth)) {
-    const message = `is nested deeper than ${mostDepth} levels, since every dot in a name begins one`;
-    object({ message, position: placeOf(names) });
+    const message = `${tooDeepMessage}; each dot in a key counts as a level`;
+    object({ message, position: placeOf(names) }, 'depth');
   }
   for (const [first, second] of contradictions(tree)) {
     const [one, other] = [placeOf(first), placeOf(second)].sort(
       (a, b) => a.line - b.line || a.column - b.column,
     );
-    const message = `'${[...second].join('.')}' is given twice, flat and nested: here, and at line ${one?.line}, column ${one?.column}; keep one of them`;
+    const message = `'${[...second].join('.')}' is defined twice, as a dotted and as a nested key: here and at line ${one?.line}, column ${one?.column}; keep one of them`;
     object({ message, position: other ?? placeOf(second) });
   }
+}
+
+/** Reports a long key above many values, before the paths that repeat it are built. */
+export function checkPathBytes(tree: ConfigTree, object: Objection): void {
+  let bytes = 0;
+  const fits = (value: ConfigValue, prefix: number): boolean => {
+    const members = isTree(value) ? Object.entries(value) : [];
+    if (members.length === 0) bytes += prefix;
+    return (
+      bytes <= pathBytesMax && members.every(([key, member]) => fits(member, prefix + 1 + byteLength(key)))
+    );
+  };
+  if (fits(tree, -1)) return;
+  const message = `the paths of all values exceed the limit of ${pathBytesMax / 2 ** 20} MiB in total; use shorter keys`;
+  object({ message, position: { line: 1, column: 1 } }, 'expansion');
 }
 
 /** The paths to all members whose names contain dots. */

@@ -1,10 +1,11 @@
-import { ConfigModelError } from '../error.js';
+import { ConfigModelError, quoted } from '../error.js';
 
 /**
  * The maximum depth of a document. All formats refuse deeper ones, so that no parser runs out of stack. A dot
  * in a name counts as a level too.
  */
 export const mostDepth = 100;
+export const tooDeepMessage = `the document is nested deeper than ${mostDepth} levels`;
 
 /** Escapes a member name for use in a path: a dot or a backslash gets a backslash before it. */
 export function pathSegment(name: string): string {
@@ -35,7 +36,7 @@ export function splitPath(path: string): string[] {
       if (next !== '.' && next !== '\\') {
         throw new ConfigModelError(
           'invalid-document',
-          `the path '${path}' has a backslash that escapes nothing`,
+          `invalid escape in the path ${quoted(path)}: a backslash must be followed by a dot or a backslash`,
         );
       }
       name += next;

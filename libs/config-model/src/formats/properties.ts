@@ -1,6 +1,6 @@
 import { ConfigModelError } from '../error.js';
 import { type Objection, refuse } from './objection.js';
-import { mostDepth, splitPath } from './path.js';
+import { mostDepth, splitPath, tooDeepMessage } from './path.js';
 import { positionAt } from './position.js';
 
 /**
@@ -17,10 +17,10 @@ export function parseProperties(text: string, object: Objection = refuse): Map<s
     const at = (message: string): ConfigModelError =>
       new ConfigModelError('invalid-document', message, positionAt(text, line.offset));
     const path = unescape(key, at);
-    if (values.has(path)) throw at(`the key '${path}' is given twice`);
+    if (values.has(path)) throw at(`duplicate key '${path}'`);
     if (levelsOf(path, at) > mostDepth) {
-      const message = `is nested deeper than ${mostDepth} levels, since every dot in a key begins one`;
-      object({ message, position: positionAt(text, line.offset) });
+      const message = `${tooDeepMessage}; each dot in a key counts as a level`;
+      object({ message, position: positionAt(text, line.offset) }, 'depth');
     }
     values.set(path, unescape(value, at));
   }
@@ -30,22 +30,24 @@ export function parseProperties(text: string, object: Objection = refuse): Map<s
 /** One `key=value` with its position in the text. */
 export interface PropertyLine {
   readonly path: string;
-  /** The offset at which the line begins. */
+  /** The key as it is written, with its escapes. */
+  readonly key: string;
+  /** What is between key and value, including white space. A key without a value may have none. */
+  readonly separator: string;
+  /** The offset of the key. */
   readonly start: number;
-  /** The position of the value, which is still escaped and may span several lines. */
-  readonly value: { readonly start: number; readonly end: number };
-  /** The offset after the line end. */
+  /** The offset after the value, which may span several lines. */
   readonly end: number;
 }
 
 /** Finds the positions of all values in a valid properties text. */
 export function propertyLines(text: string): readonly PropertyLine[] {
-  return logicalLines(text).map(({ offset, start, end }) => {
-    const raw = text.slice(offset, end).replace(/[\r\n]+$/, '');
-    const [key, value] = splitEntry(raw);
-    const from = offset + raw.length - value.length;
+  return logicalLines(text).map(({ content, offset, end }) => {
+    const [key, value] = splitEntry(content);
     const path = unescape(key, (message) => new ConfigModelError('invalid-document', message));
-    return { path, start, value: { start: from, end: offset + raw.length }, end };
+    const separator = content.slice(key.length, content.length - value.length);
+    const { length } = text.slice(offset, end).replace(/\r?\n$|\r$/, '');
+    return { path, key, separator, start: offset, end: offset + length };
   });
 }
 
@@ -62,14 +64,13 @@ interface LogicalLine {
   readonly content: string;
   /** The offset of its first character in the text. */
   readonly offset: number;
-  /** The offsets at which its first line begins and its last one ends, line end included. */
-  readonly start: number;
+  /** The offset after its last line, including the line ending. */
   readonly end: number;
 }
 
 function logicalLines(text: string): LogicalLine[] {
   const lines: LogicalLine[] = [];
-  let begun: { content: string; offset: number; start: number } | undefined;
+  let begun: { content: string; offset: number } | undefined;
   for (const match of text.matchAll(/([^\n\r]*)(\r\n|\n|\r|$)/g)) {
     const raw = match[1] ?? '';
     const content = raw.replace(/^[ \t\f]+/, '');
@@ -78,7 +79,7 @@ function logicalLines(text: string): LogicalLine[] {
     const goesOn = endsInOddBackslashes(content) && match[2] !== '';
     const part = goesOn ? content.slice(0, -1) : content;
     if (begun === undefined) {
-      begun = { content: part, offset: match.index + raw.length - content.length, start: match.index };
+      begun = { content: part, offset: match.index + raw.length - content.length };
     } else begun.content += part;
     if (!goesOn) {
       lines.push({ ...begun, end: match.index + match[0].length });
@@ -89,7 +90,7 @@ function logicalLines(text: string): LogicalLine[] {
   return lines;
 }
 
-function endsInOddBackslashes(line: string): boolean {
+export function endsInOddBackslashes(line: string): boolean {
   let backslashes = 0;
   while (line.at(-1 - backslashes) === '\\') backslashes += 1;
   return backslashes % 2 === 1;
@@ -110,7 +111,7 @@ const controls: Readonly<Record<string, string>> = { t: '\t', n: '\n', r: '\r', 
 function unescape(text: string, at: (message: string) => ConfigModelError): string {
   return text.replace(/\\(u[0-9a-fA-F]{4}|u|.|$)/g, (_, code: string) => {
     if (code.length === 5) return String.fromCharCode(Number.parseInt(code.slice(1), 16));
-    if (code === 'u') throw at('\\u needs four hexadecimal digits');
+    if (code === 'u') throw at('\\u must be followed by four hexadecimal digits');
     return controls[code] ?? code;
   });
 }

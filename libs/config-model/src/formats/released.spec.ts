@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { ConfigModelError } from '../error.js';
 import { type DocumentFormat, parseDocument, parseReleased } from './document.js';
-import { valueAt } from './flatten.js';
+import { valueAt } from './path-resolver.js';
 
 /** Parses a text both ways: the errors for a writer, and the values for a reader of the released document. */
 function bothWays(format: DocumentFormat, text: string) {
@@ -46,7 +46,7 @@ describe('documents of earlier versions are refused for writers, and corrected f
   ] as const)('%s: one path flat and nested, with both places: %j', (format, text, [line, column, l, c]) => {
     const { refusal, tree } = bothWays(format, text);
     expect(refusal).toBe(
-      `line ${line}, column ${column}: 'retry.max' is given twice, flat and nested: here, and at line ${l}, column ${c}; keep one of them`,
+      `line ${line}, column ${column}: 'retry.max' is defined twice, as a dotted and as a nested key: here and at line ${l}, column ${c}; keep one of them`,
     );
     expect(valueAt(tree, 'retry.max')).toBe(3);
   });
@@ -66,7 +66,7 @@ describe('documents of earlier versions are refused for writers, and corrected f
     expect(parseDocument(format, text(key(100))).values.size).toBe(2);
     for (const levels of format === 'yaml' ? [101, 500] : [101, 100_000]) {
       const { refusal, tree, values } = bothWays(format, text(key(levels)));
-      expect(refusal).toContain(`${place}: is nested deeper than 100 levels`);
+      expect(refusal).toContain(`${place}: the document is nested deeper than 100 levels`);
       expect(values.size).toBe(2);
       expect(Object.keys(tree)).toEqual(['x', key(levels)]);
     }
@@ -94,10 +94,13 @@ describe('YAML', () => {
 
   it.each([
     ['a: *none', 'line 1, column 4: the alias *none has no anchor before it'],
-    ['a: &a 1\nb: { <<: *a }', 'line 2, column 10: <<: takes a map, an alias of one, or a list of these'],
+    [
+      'a: &a 1\nb: { <<: *a }',
+      'line 2, column 10: the merge key << requires a map, an alias of a map, or a list of these',
+    ],
     [
       'a: 1\n---\nb: 2',
-      'line 2, column 1: a second document begins here; put each into a namespace of its own',
+      'line 2, column 1: multiple YAML documents are not supported; put each in its own namespace',
     ],
   ])('refuses %j with its place', (text, message) => {
     expect(() => parseDocument('yaml', text)).toThrow(message);
@@ -133,7 +136,7 @@ describe('YAML', () => {
   ])('refuses at once what is nested too deep by %s', (_, text) => {
     for (const levels of [110, 1_000]) {
       expect(() => parseDocument('yaml', text(levels))).toThrow(
-        /^line \d+, column \d+: is nested deeper than 100 levels$/,
+        /^line \d+, column \d+: the document is nested deeper than 100 levels$/,
       );
     }
   });

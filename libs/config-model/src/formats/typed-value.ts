@@ -1,3 +1,4 @@
+import { LimitError } from '../limits.js';
 import { type ConfigValue } from '../value.js';
 import { parseDocument } from './document.js';
 
@@ -11,7 +12,8 @@ export function typedValue(text: string): ConfigValue {
     const value = JSON.parse(text) as ConfigValue;
     if (typeof value === 'number' && String(value) !== text.trim()) return text;
     return parseDocument('json', `{"value":${text}}`).tree['value'] ?? null;
-  } catch {
-    return text;
+  } catch (error) {
+    // JSON that is nested too deeply stays JSON, so that the edit is rejected instead of storing a string.
+    return error instanceof LimitError ? (JSON.parse(text) as ConfigValue) : text;
   }
 }

@@ -11,9 +11,10 @@ import {
   type YAMLSeq,
 } from 'yaml';
 import { ConfigModelError, type Position } from '../error.js';
+import { aliasedBytesMax, byteLength, LimitError } from '../limits.js';
 import { type ConfigValue, isTree, setMember } from '../value.js';
 import { type MemberNotes, type Objection } from './objection.js';
-import { mostDepth } from './path.js';
+import { mostDepth, tooDeepMessage } from './path.js';
 
 /** The maximum number of values that all aliases of a document may stand for together. */
 const mostAliasedValues = 500_000;
@@ -23,6 +24,8 @@ interface Anchored {
   readonly value: ConfigValue;
   /** The number of values in the node, itself included. */
   readonly size: number;
+  /** The size of the keys and scalars in the node. */
+  readonly bytes: number;
   /** The number of levels in the node. */
   readonly levels: number;
 }
@@ -37,6 +40,8 @@ export class YamlReader {
   private readonly anchors = new Map<string, Anchored | 'open'>();
   private values = 0;
   private aliased = 0;
+  private bytes = 0;
+  private aliasedBytes = 0;
   private deepest = 0;
 
   constructor(
@@ -55,11 +60,16 @@ export class YamlReader {
     this.values += 1;
     const anchor = (node as { anchor?: string } | null)?.anchor;
     if (anchor === undefined) return this.unnamed(node, depth);
-    const [values, deepest] = [this.values, this.deepest];
+    const [values, bytes, deepest] = [this.values, this.bytes, this.deepest];
     this.deepest = depth;
     this.anchors.set(anchor, 'open');
     const value = this.unnamed(node, depth);
-    this.anchors.set(anchor, { value, size: this.values - values + 1, levels: this.deepest - depth });
+    this.anchors.set(anchor, {
+      value,
+      size: this.values - values + 1,
+      bytes: this.bytes - bytes,
+      levels: this.deepest - depth,
+    });
     this.deepest = Math.max(deepest, this.deepest);
     return value;
   }
@@ -73,19 +83,28 @@ export class YamlReader {
   private alias(node: Alias, depth: number): ConfigValue {
     const anchored = this.anchors.get(node.source);
     if (anchored === undefined) throw this.wrong(`the alias *${node.source} has no anchor before it`, node);
-    if (anchored === 'open')
-      throw this.wrong(`the alias *${node.source} stands inside of its own anchor`, node);
+    if (anchored === 'open') throw this.wrong(`the alias *${node.source} is inside its own anchor`, node);
     this.reach(depth + anchored.levels, node);
     this.values += anchored.size;
     this.aliased += anchored.size;
     if (this.aliased > mostAliasedValues) {
-      throw this.wrong(`the aliases up to here stand for more than ${mostAliasedValues} values`, node);
+      throw new LimitError(
+        `aliases expand to more than the limit of ${mostAliasedValues} values`,
+        this.place(node),
+      );
+    }
+    const wasWithinLimit = this.aliasedBytes <= aliasedBytesMax;
+    this.bytes += anchored.bytes;
+    this.aliasedBytes += anchored.bytes;
+    if (wasWithinLimit && this.aliasedBytes > aliasedBytesMax) {
+      const message = `aliases expand to more than the limit of ${aliasedBytesMax / 2 ** 20} MiB; use fewer aliases of large values`;
+      this.object({ message, position: this.place(node) }, 'expansion');
     }
     return anchored.value;
   }
 
   private reach(depth: number, node: unknown): void {
-    if (depth > mostDepth) throw this.wrong(`is nested deeper than ${mostDepth} levels`, node);
+    if (depth > mostDepth) throw new LimitError(tooDeepMessage, this.place(node));
     if (depth > this.deepest) this.deepest = depth;
   }
 
@@ -123,7 +142,7 @@ export class YamlReader {
     const former = own.get(name);
     own.set(name, type);
     if (former === undefined) return;
-    const message = `the key '${name}' is given twice`;
+    const message = `duplicate key '${name}'`;
     if (former === type) throw this.wrong(message, key);
     // Earlier versions took `1` and `'1'` for two keys, and the later one took precedence.
     this.object({ message, position: this.place(key) });
@@ -141,7 +160,8 @@ export class YamlReader {
   ): void {
     const merged = this.value(value, depth);
     for (const source of Array.isArray(merged) ? (merged as ConfigValue[]) : [merged]) {
-      if (!isTree(source)) throw this.wrong('<<: takes a map, an alias of one, or a list of these', value);
+      if (!isTree(source))
+        throw this.wrong('the merge key << requires a map, an alias of a map, or a list of these', value);
       for (const [name, member] of Object.entries(source)) {
         if (own.has(name) || Object.hasOwn(object, name)) continue;
         this.note?.(object, name, () => this.place(value));
@@ -150,31 +170,31 @@ export class YamlReader {
     }
   }
 
-  /** Numbers as names keep their spelling, so that `01067` keeps its zero. */
   private name(key: unknown, map: YAMLMap): string {
     if (key === null) return '';
     if (isAlias(key)) {
       const value = this.alias(key, 0);
       if (typeof value !== 'object') return String(value);
     }
-    if (!isScalar(key)) throw this.wrong('the key of a map is text, a number or a boolean', map);
+    if (!isScalar(key)) throw this.wrong('a map key must be a string, a number or a boolean', map);
     if (key.anchor !== undefined) this.value(key, 0);
-    const { value, source } = key;
-    if (typeof value === 'bigint' || typeof value === 'number') return source ?? String(value);
-    return value === null ? '' : String(value);
+    const name = keyName(key);
+    this.bytes += byteLength(name);
+    return name;
   }
 
   private scalar(node: Scalar): ConfigValue {
     const { value } = node;
     const source = node.source ?? String(value);
+    this.bytes += byteLength(source);
     if (typeof value === 'string' || typeof value === 'boolean') return value;
     if (typeof value !== 'number' && typeof value !== 'bigint') return null;
     if (typeof value === 'bigint' ? !Number.isSafeInteger(Number(value)) : !Number.isFinite(value)) {
       throw typeof value === 'bigint'
-        ? this.wrong(`the number ${value} cannot be kept exactly; write it in quotes`, node)
-        : this.wrong(`${value} is not a number that a document can have`, node);
+        ? this.wrong(`the number ${value} cannot be stored exactly; write it in quotes`, node)
+        : this.wrong(`${value} is not a finite number; write it in quotes`, node);
     }
-    if (/^[-+]?0\d|^\+/.test(source)) {
+    if (hasLossySpelling(node)) {
       const message = `the number ${source} would become ${value}; write it in quotes, or as ${value}`;
       this.object({ message, position: this.place(node) });
       // Removing a plus sign only changes the look of a number. Removing leading zeros would damage postal
@@ -198,7 +218,18 @@ function isTagged(node: { readonly tag?: string }, type: string): boolean {
 }
 
 /** True for `<<` without quotes. */
-function isMergeKey(key: unknown): boolean {
+export function isMergeKey(key: unknown): boolean {
   if (!isScalar(key) || (key.type !== undefined && key.type !== 'PLAIN')) return false;
   return key.value === '<<' || (typeof key.value === 'symbol' && key.value.description === '<<');
+}
+
+/** Numbers as names keep their spelling, so that `01067` keeps its zero. */
+export function keyName({ value, source }: Scalar): string {
+  if (typeof value === 'bigint' || typeof value === 'number') return source ?? String(value);
+  return value === null ? '' : String(value);
+}
+
+/** True for a number that would lose a leading zero or a plus sign. */
+export function hasLossySpelling({ value, source = '' }: Scalar): boolean {
+  return (typeof value === 'bigint' || typeof value === 'number') && /^[-+]?0\d|^\+/.test(source);
 }

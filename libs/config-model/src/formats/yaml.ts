@@ -1,9 +1,10 @@
 import { Composer, type CST, type Document, Lexer, LineCounter, Parser, stringify } from 'yaml';
 import { ConfigModelError, type Position } from '../error.js';
+import { LimitError } from '../limits.js';
 import { type Steps } from '../steps.js';
 import { type ConfigTree, type ConfigValue } from '../value.js';
 import { type MemberNotes, type Objection, refuse } from './objection.js';
-import { mostDepth } from './path.js';
+import { mostDepth, tooDeepMessage } from './path.js';
 import { YamlReader } from './yaml-reader.js';
 
 /**
@@ -12,6 +13,16 @@ import { YamlReader } from './yaml-reader.js';
  */
 const mostParts = mostDepth + 3;
 const lexemesPerStep = 128;
+
+export const composerOptions = {
+  version: '1.2',
+  schema: 'core',
+  merge: true,
+  intAsBigInt: true,
+  resolveKnownTags: false,
+  // The YamlReader finds duplicate keys, together with different spellings of the same name.
+  uniqueKeys: false,
+} as const;
 
 /**
  * Parses one YAML 1.2 document with the core schema: text, numbers, booleans, null, sequences and maps.
@@ -25,8 +36,7 @@ export function* parseYaml(text: string, object: Objection = refuse, note?: Memb
     const { line, col } = lines.linePos(offset);
     return { line: Math.max(1, line), column: Math.max(1, col) };
   };
-  // In YAML a single carriage return ends a line, but the parser treats it as text.
-  const document = yield* composed(text.replace(/\r(?!\n)/g, '\n'), lines, at);
+  const document = yield* composed(withLineFeeds(text), lines, at);
   yield;
   const [error] = document.errors;
   if (error !== undefined) throw new ConfigModelError('invalid-document', error.message, at(error.pos[0]));
@@ -34,7 +44,7 @@ export function* parseYaml(text: string, object: Objection = refuse, note?: Memb
     const tag = /^Unresolved tag: tag:yaml\.org,2002:(binary|omap|pairs|set|timestamp)$/.exec(message)?.[1];
     if (tag === undefined) throw new ConfigModelError('invalid-document', message, at(pos[0]));
     object({
-      message: `a document has no values of the type !!${tag}; ${remedies[tag] ?? ''}`,
+      message: `the tag !!${tag} is not supported; ${remedies[tag] ?? ''}`,
       position: at(pos[0]),
     });
   }
@@ -42,11 +52,11 @@ export function* parseYaml(text: string, object: Objection = refuse, note?: Memb
 }
 
 const remedies: Readonly<Record<string, string>> = {
-  binary: 'write the text without the tag, and decode it in the application',
+  binary: 'write the string without the tag, and decode it in the application',
   omap: 'write a map without the tag; it keeps its order',
   pairs: 'write a list without the tag',
   set: 'write a list without the tag',
-  timestamp: 'write the text without the tag',
+  timestamp: 'write the string without the tag',
 };
 
 /**
@@ -64,30 +74,23 @@ function* composed(
   let lexemes = 0;
   for (const lexeme of new Lexer().lex(text)) {
     tokens.push(...parser.next(lexeme));
-    if (parser.stack.length > mostParts) throw tooDeep(at(parser.offset));
+    if (parser.stack.length > mostParts) throw new LimitError(tooDeepMessage, at(parser.offset));
     if (++lexemes % lexemesPerStep === 0) yield;
   }
   tokens.push(...parser.end());
-  const composer = new Composer({
-    version: '1.2',
-    schema: 'core',
-    merge: true,
-    intAsBigInt: true,
-    resolveKnownTags: false,
-    // The YamlReader finds duplicate keys, together with different spellings of the same name.
-    uniqueKeys: false,
-  });
+  const composer = new Composer(composerOptions);
   const [document, second] = composer.compose(tokens, true, text.length);
   if (document === undefined) throw new Error('the composer gives a document for every text');
   if (second !== undefined) {
-    const message = 'a second document begins here; put each into a namespace of its own';
+    const message = 'multiple YAML documents are not supported; put each in its own namespace';
     throw new ConfigModelError('invalid-document', message, at(second.range[0]));
   }
   return document;
 }
 
-export function tooDeep(position: Position): ConfigModelError {
-  return new ConfigModelError('invalid-document', `is nested deeper than ${mostDepth} levels`, position);
+/** In YAML a single carriage return ends a line, but the parser treats it as text. Offsets stay the same. */
+export function withLineFeeds(text: string): string {
+  return text.replace(/\r(?!\n)/g, '\n');
 }
 
 /** Renders a tree as text that {@link parseYaml} parses to the same tree. */

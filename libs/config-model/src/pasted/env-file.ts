@@ -1,44 +1,71 @@
 import { ConfigModelError } from '../error.js';
 import { positionAt } from '../formats/position.js';
 
-/**
- * Matches `export NAME='value' # comment`. The value may have one of three kinds of quotes and then span
- * several lines. Without quotes it ends at a comment or at the end of the line.
- */
-const entry =
-  /^[ \t]*(?:export[ \t]+)?([\w.-]+)[ \t]*=[ \t]*(?:'([^']*)'|"((?:\\[^]|[^"\\])*)"|`([^`]*)`|([^\r\n]*?))[ \t]*(?:(?<=[\s'"`=])#[^\r\n]*)?$/gm;
-const ignored = /^[ \t]*(?:#.*)?$/;
-const controls: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t' };
+export interface EnvValue {
+  readonly text: string;
+  readonly isQuoted: boolean;
+}
+
+const blankOrComment = /\s+|#.*/y;
+const assignment = /(?:export[^\S\n]+)?([\w.-]+)(?:[^\S\n]*=|:[^\S\n])/y;
+const openingQuote = /\s*(['"`])/y;
+const endOfValue = /[^\S\n]*(?:#|$)/my;
+const unquoted = /[^#\n]*/y;
 
 /**
- * Parses a `.env` file like dotenv. If a name occurs twice, the last value counts.
+ * Parses a `.env` file to the values that dotenv returns. The package itself needs Node's modules, which the
+ * console lacks, and it skips malformed lines silently. If a name occurs twice, the last value is used.
  *
- * @throws ConfigModelError `invalid-document` with the position of a line that sets nothing.
+ * @throws ConfigModelError `invalid-document` with the position of a malformed line.
  */
-export function parseEnvFile(text: string): ReadonlyMap<string, string> {
-  const values = new Map<string, string>();
-  let end = 0;
-  for (const match of text.matchAll(entry)) {
-    checkIgnored(text, end, match.index);
-    const [whole, name = '', single, double, back, plain = ''] = match;
-    const unescaped = double?.replace(/\\([^])/g, (_, code: string) => controls[code] ?? code);
-    values.set(name, single ?? unescaped ?? back ?? plain);
-    end = match.index + whole.length;
+export function parseEnvFile(file: string): ReadonlyMap<string, EnvValue> {
+  const text = file.replace(/\r\n?/g, '\n');
+  const values = new Map<string, EnvValue>();
+  for (let at = 0; at < text.length;) {
+    const skipped = matchAt(blankOrComment, text, at);
+    if (skipped !== null) {
+      at += skipped[0].length;
+      continue;
+    }
+    const head = matchAt(assignment, text, at);
+    if (head === null) {
+      const message = "expected NAME=value, with only A-Z, a-z, 0-9, '_', '.' and '-' in the name";
+      throw new ConfigModelError('invalid-document', message, positionAt(text, at));
+    }
+    const start = at + head[0].length;
+    at = endOfQuoted(text, start) ?? start + matchAt(unquoted, text, start)![0].length;
+    values.set(head[1]!, decode(text.slice(start, at).trim()));
   }
-  checkIgnored(text, end, text.length);
   return values;
 }
 
-function checkIgnored(text: string, start: number, end: number): void {
-  let at = start;
-  for (const line of text.slice(start, end).split('\n')) {
-    if (!ignored.test(line.replace(/\r$/, ''))) {
-      throw new ConfigModelError(
-        'invalid-document',
-        'this line sets nothing; write NAME=value',
-        positionAt(text, at),
-      );
-    }
-    at += line.length + 1;
-  }
+/**
+ * A quoted value extends at most to the first quote without a backslash, and only a comment may follow it.
+ * A quote after a backslash can close it too, as in `"C:\temp\"`.
+ */
+function endOfQuoted(text: string, start: number): number | undefined {
+  const opening = matchAt(openingQuote, text, start);
+  if (opening === null) return undefined;
+  let end: number | undefined;
+  let after = start + opening[0].length;
+  do {
+    after = text.indexOf(opening[1]!, after) + 1;
+    if (after > 0 && matchAt(endOfValue, text, after) !== null) end = after;
+  } while (text[after - 2] === '\\');
+  return end;
+}
+
+/** The only escapes are `\n` and `\r` after a double quote. All other backslashes are literal. */
+function decode(raw: string): EnvValue {
+  const isQuoted = raw.length > 1 && /^['"`]/.test(raw) && raw.at(-1) === raw[0];
+  const text = isQuoted ? raw.slice(1, -1) : raw;
+  return {
+    text: raw.startsWith('"') ? text.replaceAll('\\n', '\n').replaceAll('\\r', '\r') : text,
+    isQuoted,
+  };
+}
+
+function matchAt(pattern: RegExp, text: string, offset: number): RegExpExecArray | null {
+  pattern.lastIndex = offset;
+  return pattern.exec(text);
 }

@@ -45,11 +45,11 @@ describe('a .env file', () => {
     expect(read(text)).toEqual({
       HOST: 'db-1',
       SINGLE: 'a # b\\n',
-      DOUBLE: 'a\nb "c"',
-      URL: 'http://x/#top',
+      DOUBLE: 'a\nb \\"c\\"',
+      URL: 'http://x/',
       EMPTY: '',
       ONLY: '',
-      LINES: 'one\r\ntwo',
+      LINES: 'one\ntwo',
       LAST: 2,
     });
   });

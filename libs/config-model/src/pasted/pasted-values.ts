@@ -1,5 +1,6 @@
 import { parseDocument } from '../formats/document.js';
 import { typedValue } from '../formats/typed-value.js';
+import { byteLength, documentBytesMax, LimitError } from '../limits.js';
 import { type ConfigValue } from '../value.js';
 import { parseEnvFile } from './env-file.js';
 
@@ -7,30 +8,57 @@ import { parseEnvFile } from './env-file.js';
 export const pastedKinds = ['env', 'properties', 'json', 'yaml'] as const;
 export type PastedKind = (typeof pastedKinds)[number];
 
-const comments = /^\s*(?:[#!].*)?$/;
+/** Lines that are typical of `.env` files, and rare in properties. */
+const envSigns = [
+  /^[A-Z_][A-Z0-9_]*\s*=/,
+  /^[\w-]+\s*=\s*['"`]/,
+  // A trailing comment.
+  /^[\w-]+\s*=.*\s#/,
+  // A backslash that is not a usual escape, as in a Windows path or a regular expression.
+  /^[\w-]+\s*=[^\\]*\\(?![\\:=#! n]|u[\da-fA-F]{4}|$)/,
+];
+const dottedKey = /^[\w-]+\.[^\s:=]*\s*=/;
 
-/** Guesses the kind of a text. */
+/** Guesses the kind of a text. The first line decides whether it consists of `name=value` lines. */
 export function kindOfPasted(text: string): PastedKind {
   if (/^\s*\{/.test(text)) return 'json';
-  const lines = text.split(/\r\n|[\r\n]/).filter((line) => !comments.test(line));
-  if (lines.some((line) => /^\s*export\s+\w+=/.test(line))) return 'env';
-  if (lines.length > 0 && lines.every((line) => /^[A-Z_][A-Z0-9_]*\s*=/.test(line))) return 'env';
-  return /^\s*[^\s:=]+\s*=/.test(lines[0] ?? '') ? 'properties' : 'yaml';
+  const lines = text
+    .split(/[\r\n]/)
+    .map((line) => line.trim())
+    .filter((line) => /^[^#!]/.test(line));
+  if (!/^(?:export\s+)?[^\s:=]+\s*=/.test(lines[0] ?? '')) return 'yaml';
+  if (lines.some((line) => /^export\s+[\w.-]+\s*=/.test(line))) return 'env';
+  const envLines = lines.filter((line) => envSigns.some((sign) => sign.test(line))).length;
+  return envLines > 0 && envLines >= lines.filter((line) => dottedKey.test(line)).length
+    ? 'env'
+    : 'properties';
 }
 
 /**
- * Parses a pasted text into values by path. `.env` files and properties have no types, so text that looks
- * like a number, `true` or `false` becomes one.
+ * Parses a pasted text into values by path. `.env` files and properties have no types, so an unquoted number,
+ * `true` or `false` is converted if that preserves its spelling.
  *
  * @throws ConfigModelError `invalid-document` with the position.
  */
 export function readPasted(kind: PastedKind, text: string): ReadonlyMap<string, ConfigValue> {
-  if (kind === 'json' || kind === 'yaml') return parseDocument(kind, text).values;
-  const values = kind === 'env' ? parseEnvFile(text) : parseDocument('properties', text).values;
+  if (byteLength(text) > documentBytesMax) {
+    throw new LimitError(
+      `the text exceeds the limit of ${documentBytesMax} bytes; split it into several namespaces`,
+    );
+  }
+  if (kind === 'env') {
+    return new Map(
+      [...parseEnvFile(text)].map(([name, value]) => [
+        name,
+        value.isQuoted ? value.text : plainValue(value.text),
+      ]),
+    );
+  }
+  const { values } = parseDocument(kind, text);
+  if (kind !== 'properties') return values;
   return new Map([...values].map(([path, value]) => [path, plainValue(String(value))]));
 }
 
 function plainValue(text: string): ConfigValue {
-  const value = typedValue(text);
-  return typeof value === 'number' || typeof value === 'boolean' ? value : text;
+  return /^(?:true|false|-?\d\S*)$/.test(text) ? typedValue(text) : text;
 }
