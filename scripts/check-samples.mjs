@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url';
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const nestPages = [
   'README.md',
+  'docs/getting-started/nest-quickstart.md',
   'docs/guides/nest.md',
   'docs/guides/nest-locks.md',
   'docs/guides/fencing.md',

@@ -90,12 +90,8 @@ function publishedManifest(manifest, entries) {
   };
 }
 
-/** Without what only somebody with the sources at hand can follow. */
+/** The package does not contain the docs, so links to them become repository paths. */
 function publishedReadme() {
   const readme = readFileSync(join(source, 'README.md'), 'utf8');
-  const [kept, ...left] = readme.split(/^## Pitfalls,.*$/m);
-  if (left.length !== 1)
-    throw new Error(`${source}/README.md: the section "Pitfalls, …" that stays here was not found`);
-  const next = left[0].search(/^## /m);
-  return `${kept.trimEnd()}\n${next < 0 ? '' : `\n${left[0].slice(next)}`}`;
+  return readme.replaceAll(/\[([^\]]+)\]\(\.\.\/\.\.\/([^)]+)\)/g, '$1 (`$2` in the repository)');
 }

@@ -90,6 +90,7 @@ describe.each(packageNames)('@conclave/%s', (name) => {
     expect(files.get('THIRD-PARTY-NOTICES.md')).toContain('Google Inc.');
     expect(files.get('README.md')).toMatch(new RegExp(`^# @conclave/${name}\n`));
     expect(files.get('README.md')).not.toMatch(/\.spec\.ts/);
+    expect(files.get('README.md')).not.toContain('](../');
   });
 });
 

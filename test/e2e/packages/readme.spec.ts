@@ -1,70 +1,53 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { expect, it } from 'vitest';
-import { repositoryRoot } from '../../members/member-process.js';
-import { type ConfigRef, type LockHandle } from '@conclave/client';
-import { ConclaveModule, ConfigClass, ConfigKey, HeldLock, InjectConfig } from '@conclave/client/nest';
-import { LeaderCron, WithLock } from '@conclave/client/nest';
-import { TestConclaveModule } from '@conclave/client/testing/nest';
-import { Injectable, Module } from '@nestjs/common';
-import { ScheduleModule } from '@nestjs/schedule';
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+import { type ConclaveClient, type ConfigRef } from '@conclave/client';
+import { getConclaveToken } from '@conclave/client/nest';
+import { type Type } from '@nestjs/common';
 import { Test } from '@nestjs/testing';
-import { IsInt, Max } from 'class-validator';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { codeBlocks, textOf } from '../../docs/markdown.js';
+import { MemberProcess, repositoryRoot } from '../../members/member-process.js';
+import { PageFiles } from '../sdk/page-files.js';
 
-@ConfigClass({ namespace: 'billing' })
-export class BillingConfig {
-  @ConfigKey('retry.max', { default: 3 })
-  @IsInt()
-  @Max(10)
-  retryMax!: number;
-}
+const patience = { timeout: 30_000 };
+const samplesOf = async (page: string) => (await codeBlocks(page)).map(textOf);
 
-@Injectable()
-export class Billing {
-  /** `config.value` is always the newest release that passed the checks above. */
-  constructor(@InjectConfig(BillingConfig) readonly config: ConfigRef<BillingConfig>) {}
+it('runs the configuration, lock and election samples against a member', { timeout: 180_000 }, async () => {
+  const member = await MemberProcess.create('conclave');
+  const files = new PageFiles('README.md');
+  const log = vi.spyOn(console, 'log').mockReturnValue();
+  onTestFinished(async () => {
+    log.mockRestore();
+    files.remove();
+    await member.remove();
+  });
+  await member.start();
+  files.place((code) => code.replace("['127.0.0.1:2379']", `['${member.address}'], cache: false`));
+  const load = async <T>(file: string, name: string) =>
+    (await files.load<Record<string, Type<T>>>(file))[name]!;
+  const imports = [await load('app.module.ts', 'AppModule')];
+  const app = await (await Test.createTestingModule({ imports }).compile()).init();
+  try {
+    const { config } = app.get(
+      await load<{ config: ConfigRef<{ retryMax: number }> }>('billing.ts', 'Billing'),
+    );
+    expect(config.value.retryMax).toBe(3);
+    const release = (await samplesOf('README.md')).find((code) => code.startsWith('bin/conclave config'))!;
+    const env = { PATH: process.env['PATH'], CONCLAVE_CENTER_URL: member.url };
+    await promisify(execFile)('sh', ['-ec', release], { cwd: repositoryRoot, env });
+    await expect.poll(() => config.value.retryMax, patience).toBe(5);
 
-  /** One instance at a time pays an invoice. Pass the token on: the ledger refuses a lower one. */
-  @WithLock((id: string) => `invoice/${id}`, { wait: '5s' })
-  async pay(id: string, @HeldLock() held?: LockHandle): Promise<bigint | undefined> {
-    return held?.token;
+    await app.get(await load<{ pay(id: string): Promise<void> }>('payments.ts', 'Payments')).pay('7');
+    expect((await app.get<ConclaveClient>(getConclaveToken()).kv.get('ledger/7'))?.text).toBe('paid');
+
+    await expect.poll(() => log.mock.calls, patience).toEqual([['leading']]);
+  } finally {
+    await app.close();
   }
-
-  /** Runs at three, in the instance that leads. */
-  @LeaderCron('0 3 * * *', { election: 'billing', timeZone: 'UTC' })
-  async nightly(): Promise<void> {}
-}
-
-@Module({
-  imports: [
-    ScheduleModule.forRoot(),
-    ConclaveModule.forRoot({ endpoints: ['127.0.0.1:2379'], app: 'shop', env: 'dev' }),
-    ConclaveModule.forFeature([BillingConfig]),
-  ],
-  providers: [Billing],
-})
-export class AppModule {} // in main.ts: app.enableShutdownHooks()
-
-it('pays with the newest configuration', async () => {
-  const testing = await Test.createTestingModule({
-    imports: [
-      TestConclaveModule.with({ config: { billing: { 'retry.max': 5 } } }),
-      ScheduleModule.forRoot(),
-      ConclaveModule.forFeature([BillingConfig]),
-    ],
-    providers: [Billing],
-  }).compile();
-  const app = await testing.init();
-  expect(app.get(Billing).config.value.retryMax).toBe(5);
-  expect(typeof (await app.get(Billing).pay('7'))).toBe('bigint');
-  await app.close();
+  expect(log).toHaveBeenLastCalledWith('no longer leading');
 });
 
-it('is the program that the README begins with', () => {
-  const own = readFileSync(fileURLToPath(import.meta.url), 'utf8');
-  const readme = readFileSync(join(repositoryRoot, 'README.md'), 'utf8');
-  const [, program] = /```ts\n(.*?)```/s.exec(readme) ?? [];
-  expect(program?.length).toBeGreaterThan(1_000);
-  expect(own).toContain(program);
+it('has the same samples in Chinese, apart from shell comments', async () => {
+  const code = async (page: string) => (await samplesOf(page)).join('\n').replaceAll(/ # .*/g, '');
+  expect(await code('README.zh-CN.md')).toBe(await code('README.md'));
 });

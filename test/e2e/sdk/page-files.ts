@@ -1,9 +1,9 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { repositoryRoot } from '../../members/member-process.js';
 
 /**
- * Writes the complete files of a page in docs/guides into a folder. The folder is inside the repository, so that
+ * Writes the complete files of a Markdown page into a folder. The folder is inside the repository, so that
  * the files find the same packages as the tests.
  */
 export class PageFiles {
@@ -14,11 +14,11 @@ export class PageFiles {
    * @param use separates folders. Node caches imported modules by path, even if the file is written again.
    */
   constructor(page: string, use = 'all') {
-    const text = readFileSync(join(repositoryRoot, 'docs/guides', page), 'utf8');
+    const text = readFileSync(join(repositoryRoot, page), 'utf8');
     this.files = [...text.matchAll(/^```ts\n\/\/ (\S+)\n([^]*?)^```$/gm)].map(
       ([, name = '', code = '']) => [name, code] as const,
     );
-    this.folder = join(repositoryRoot, `test/e2e/sdk/.${page}-${use}-${process.pid}`);
+    this.folder = join(repositoryRoot, `test/e2e/sdk/.${basename(page)}-${use}-${process.pid}`);
   }
 
   /** Writes all files, after replacing parts that must differ, such as the address of a server. */

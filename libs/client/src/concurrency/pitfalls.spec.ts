@@ -12,11 +12,11 @@ interface Row {
   readonly test: string;
 }
 
-/** The rows of the table in the README: property, measure, spec, test. */
+/** The rows of the table in PITFALLS.md: property, measure, spec, test. */
 function rows(): readonly Row[] {
-  const readme = readFileSync(resolve(here, '../../README.md'), 'utf8');
+  const page = readFileSync(resolve(here, '../../PITFALLS.md'), 'utf8');
   const found: Row[] = [];
-  for (const line of readme.split('\n')) {
+  for (const line of page.split('\n')) {
     const match = /^\| (P\d+)\b[^|]*\|[^|]*\| `([^`]+)` \| (.+) \|$/.exec(line);
     if (match !== null) found.push({ pitfall: match[1] ?? '', spec: match[2] ?? '', test: match[3] ?? '' });
   }

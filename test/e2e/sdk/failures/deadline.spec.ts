@@ -53,7 +53,7 @@ describe.each(servers)('a holder that can say nothing to %s', (kind) => {
     seen(
       'server frozen',
       kind,
-      'held, suspect, lost: lease-expired-local; the key went after that',
+      'held, suspect, lost: lease-expired-local; the key expired later',
       `by ${ms(goneAt - belief.until)}`,
     );
   });
@@ -73,9 +73,9 @@ describe.each(servers)('a holder that can say nothing to %s', (kind) => {
       expect(belief.until).toBeLessThan(witness.presentAt);
       expect(belief.kinds).toEqual(['held', 'suspect', 'lost']);
       seen(
-        direction === 'toServer' ? 'way to the server cut' : 'way back cut',
+        direction === 'toServer' ? 'requests dropped' : 'responses dropped',
         kind,
-        'held, suspect, lost: lease-expired-local; the key went after that',
+        'held, suspect, lost: lease-expired-local; the key expired later',
         `by ${ms(goneAt - belief.until)}`,
       );
     },
@@ -99,7 +99,7 @@ describe.each(servers)('a holder that can say nothing to %s', (kind) => {
     seen(
       'client frozen',
       kind,
-      'the deadline passed before the key went; at the first look not held, a guarded transaction refused',
+      'the deadline passed before the key expired; not held at the first check; guarded transaction rejected',
       `by ${ms(goneAt - holder.deadline)}`,
     );
   });
@@ -123,7 +123,7 @@ describe.each(servers)('a holder that can say nothing to %s', (kind) => {
     seen(
       'event loop stalls',
       kind,
-      'not held by the clock, although no timer had fired yet; a guarded transaction refused',
+      'not held by the clock, although no timer had fired yet; guarded transaction rejected',
       `${ms(looked.at - holder.deadline)} after the deadline`,
     );
   });
@@ -150,8 +150,8 @@ describe.each(servers)('a holder that can say nothing to %s', (kind) => {
     seen(
       'release fails',
       kind,
-      'run rejected with the error of the function; the key went with its lease',
-      `${ms(goneAt - endedAt)} after run had ended`,
+      'run rejected with the original error; the key expired with its lease',
+      `${ms(goneAt - endedAt)} after run settled`,
     );
   });
 
@@ -169,6 +169,6 @@ describe.each(servers)('a holder that can say nothing to %s', (kind) => {
     line.condition = { kind: 'open' };
     await releasing;
     expect((await firstValueFrom(client.connection$)).kind).toBe('connected');
-    seen('answer to a release lost', kind, 'release repeated on the next connection; the key went at once');
+    seen('release response lost', kind, 'release retried after reconnecting; key deleted immediately');
   });
 });

@@ -43,7 +43,7 @@ describe.each(servers)('a change of the leader of %s', (kind) => {
     expect(await fixture.client([heir]).locks.mutex('m').tryAcquire()).toBeNull();
     await handle.release();
     expect(await client.locks.mutex('m').tryAcquire()).not.toBeNull();
-    seen('leader gives up its office', kind, 'held throughout, with the same token; released as ever');
+    seen('leadership transfer', kind, 'held throughout, with the same token; released normally');
   });
 
   it('leaves the lock with its holder when the leader is killed', async () => {
@@ -57,6 +57,6 @@ describe.each(servers)('a change of the leader of %s', (kind) => {
     expect(await fixture.client(others).locks.mutex('m').tryAcquire()).toBeNull();
     await handle.release();
     expect(await fixture.client(others).locks.mutex('m').tryAcquire()).not.toBeNull();
-    seen('leader killed', kind, 'held throughout, with the same token; released as ever');
+    seen('leader killed', kind, 'held throughout, with the same token; released normally');
   });
 });

@@ -27,7 +27,7 @@ describe.each(targets)('a holder from which %s takes the lock away', (kind) => {
     expect(['key-deleted', 'revoked']).toContain(await belief.lost);
     expect(belief.toldAt - revokedAt).toBeLessThan(ttlMs / 3);
     await expect(handle.guardTxn((txn) => txn)).rejects.toMatchObject({ code: 'lock-lost' });
-    const text = 'lost at once, not at the next keep-alive; a guarded transaction refused';
+    const text = 'lost at once, not at the next keep-alive; guarded transaction rejected';
     seen('lease revoked', kind, text, `${ms(belief.toldAt - revokedAt)} after the request`);
   });
 
@@ -42,7 +42,7 @@ describe.each(targets)('a holder from which %s takes the lock away', (kind) => {
     const next = await waiting;
     await handle.release();
     await next.verify();
-    const text = 'lost: key-deleted, at once; the next one has the lock, and keeps it over the late release';
+    const text = 'lost: key-deleted, at once; the next holder is unaffected by the late release';
     seen('key deleted by hand', kind, text, `${ms(belief.toldAt - deletedAt)} after the request`);
   });
 
@@ -59,7 +59,7 @@ describe.each(targets)('a holder from which %s takes the lock away', (kind) => {
     expect(handle.isHeld()).toBe(false);
     const next = await fixture.client().locks.mutex('m').acquire();
     const isSame = next.fence().clusterId === handle.fence().clusterId;
-    const text = `lost as soon as it is connected; the new store has ${isSame ? 'the same cluster id and a lower revision' : 'another cluster id'}`;
+    const text = `lost on reconnect; the new store has ${isSame ? 'the same cluster id and a lower revision' : 'another cluster id'}`;
     seen('store wiped', kind, text);
   });
 });

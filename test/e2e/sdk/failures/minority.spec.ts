@@ -39,6 +39,6 @@ describe.runIf(full).each(targets)('a holder whose member of %s is cut off from 
     expect(await waiting.locks.mutex('m').tryAcquire()).toBeNull();
     await handle.release();
     expect(await waiting.locks.mutex('m').tryAcquire()).not.toBeNull();
-    seen('member cut off from the others', kind, 'held throughout, through another member');
+    seen('member partitioned', kind, 'held throughout, through another member');
   });
 });

@@ -112,7 +112,7 @@ describe.each(targets)('watches on %s', (kind) => {
     seen(
       'handler throws',
       kind,
-      'reported as an uncaught error; both subscribers were told all that followed',
+      'reported as an uncaught error; both subscribers received all later updates',
     );
   });
 });

@@ -1,0 +1,56 @@
+import { join } from 'node:path';
+import { failureStatus } from '@conclave/center-api';
+import ts from 'typescript';
+import { expect, it } from 'vitest';
+import { readTexts } from '../architecture/property-codes.js';
+import { repositoryRoot } from '../members/member-process.js';
+import { readPage } from './markdown.js';
+
+const page = readPage('docs/reference/error-codes.md');
+const errors = join(repositoryRoot, 'libs/client/src/base/errors.ts');
+const host = join(repositoryRoot, 'libs/client/src/base/host.ts');
+const failure = join(repositoryRoot, 'libs/center-api/src/failure.ts');
+const program = ts.createProgram([errors, host, failure], {
+  module: ts.ModuleKind.NodeNext,
+  noLib: true,
+  types: [],
+});
+const checker = program.getTypeChecker();
+
+/** The codes exist only as union types, so the compiler has to list them. Object types supply their `code`. */
+function declaredCodes(file: string, name: string): string[] {
+  const module = checker.getSymbolAtLocation(program.getSourceFile(file)!)!;
+  const declared = checker.getDeclaredTypeOfSymbol(checker.tryGetMemberInModuleExports(name, module)!);
+  const code = declared.getProperty('code');
+  const type = code === undefined ? declared : checker.getTypeOfSymbol(code);
+  return (type.isUnion() ? type.types : [type]).map((each) => (each as ts.StringLiteralType).value).sort();
+}
+
+function documentedCodes(heading: string): string[] {
+  const section = page.split(/^## /m).find((text) => text.startsWith(`${heading}\n`));
+  return [...(section?.match(/(?<=^\| `)[^`]+/gm) ?? [])].sort();
+}
+
+it.each([
+  ['SDK errors', errors, 'ErrorCode'],
+  ['Loss reasons', errors, 'LossReason'],
+  ['TLS problems', errors, 'TlsProblem'],
+  ['SDK warnings', host, 'ClientWarning'],
+  ['Config center API', failure, 'FailureCode'],
+])('documents exactly the declared codes: %s', (heading, file, name) => {
+  expect(documentedCodes(heading)).toEqual(declaredCodes(file, name));
+});
+
+it('documents the HTTP status of each config center error', () => {
+  for (const [code, status] of Object.entries(failureStatus))
+    expect(page).toContain(`| \`${code}\` | ${status} |`);
+});
+
+it('documents exactly the exit codes of the CLI and the server', () => {
+  const cli = readPage('apps/cli/src/exit-codes.ts').match(/(?<=^ {2}\w+: )\d+/gm) ?? [];
+  const server = readTexts()
+    .filter(({ path }) => path.startsWith('apps/server/'))
+    .flatMap(({ text }) => text.match(/(?<=^const exit[A-Z]\w* = )\d+(?=;)/gm) ?? []);
+  const sigkill = '137';
+  expect(documentedCodes('Exit codes')).toEqual([...new Set([...cli, ...server, sigkill])].sort());
+});

@@ -1,0 +1,35 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type ParserOptions } from 'prettier';
+import { parsers } from 'prettier/plugins/markdown';
+import { repositoryRoot } from '../members/member-process.js';
+
+/** The fields of a Markdown syntax tree that the documentation tests use. */
+export interface MarkdownNode {
+  readonly type: string;
+  readonly value?: string;
+  readonly url?: string;
+  readonly lang?: string | null;
+  readonly children?: readonly MarkdownNode[];
+}
+
+export function readPage(path: string): string {
+  return readFileSync(join(repositoryRoot, path), 'utf8');
+}
+
+/** Returns all nodes of a page in document order. */
+export async function parseMarkdown(text: string): Promise<MarkdownNode[]> {
+  return flatten((await parsers.markdown.parse(text, {} as ParserOptions)) as MarkdownNode);
+}
+
+export function textOf(node: MarkdownNode): string {
+  return node.value ?? (node.children ?? []).map(textOf).join('');
+}
+
+export async function codeBlocks(path: string): Promise<MarkdownNode[]> {
+  return (await parseMarkdown(readPage(path))).filter(({ type }) => type === 'code');
+}
+
+function flatten(node: MarkdownNode): MarkdownNode[] {
+  return [node, ...(node.children ?? []).flatMap(flatten)];
+}
