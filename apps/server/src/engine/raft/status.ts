@@ -13,6 +13,8 @@ export interface MemberProgress {
   readonly next: number;
   /** True when the member was heard from since the last check-quorum round. */
   readonly recentActive: boolean;
+  /** The value of `recentActive` before the last check-quorum round reset it. */
+  readonly previouslyActive: boolean;
   /** True when nothing more is sent until the member answers. */
   readonly paused: boolean;
   readonly inflightMessages: number;

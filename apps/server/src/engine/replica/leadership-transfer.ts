@@ -14,18 +14,19 @@ export function isSoleVoter({ id, confState: { voters, outgoing } }: RaftStatus)
 /**
  * The voter with the longest log that was heard from recently, except the leader itself. Undefined when there
  * is none.
+ *
+ * Each quorum check marks all members inactive until their next response. If no candidate has responded yet,
+ * the period before the check decides.
  */
 export function heirOf(
   { id, confState, progress }: RaftStatus,
   leaving: readonly MemberId[] = [],
 ): MemberId | undefined {
-  let best: { readonly member: MemberId; readonly match: number } | undefined;
-  for (const { member, match, recentActive } of progress) {
-    if (member === id || !recentActive || !confState.voters.includes(member) || leaving.includes(member))
-      continue;
-    if (best === undefined || match > best.match) best = { member, match };
-  }
-  return best?.member;
+  const voters = progress
+    .filter(({ member }) => member !== id && confState.voters.includes(member) && !leaving.includes(member))
+    .sort((a, b) => b.match - a.match);
+  const heir = voters.find((voter) => voter.recentActive) ?? voters.find((voter) => voter.previouslyActive);
+  return heir?.member;
 }
 
 /** Hands leadership to another member and waits until that one leads. */

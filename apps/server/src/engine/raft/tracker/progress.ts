@@ -38,6 +38,8 @@ export class Progress {
   verify = false;
   /** True when the member was heard from since the last check-quorum round. */
   recentActive = false;
+  /** The value of `recentActive` before the last check-quorum round reset it. */
+  previouslyActive = false;
   /** The highest commit index that an append carried to the member. */
   sentCommit = 0;
   /** The highest read round that the member has confirmed in this term. */

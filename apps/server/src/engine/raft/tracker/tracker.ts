@@ -68,7 +68,10 @@ export class Tracker {
   /** True when a quorum was heard from since the last call. */
   takeQuorumActive(): boolean {
     const result = quorumVote(this.configuration.electorate, this.activeOf);
-    for (const progress of this.others) progress.recentActive = false;
+    for (const progress of this.others) {
+      progress.previouslyActive = progress.recentActive;
+      progress.recentActive = false;
+    }
     return result === 'won';
   }
 
@@ -80,6 +83,7 @@ export class Tracker {
       match: progress.match,
       next: progress.next,
       recentActive: progress.recentActive,
+      previouslyActive: progress.previouslyActive,
       paused: progress.isPaused(),
       inflightMessages: progress.inflights.count,
       inflightBytes: progress.inflights.bytes,
