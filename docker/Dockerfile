@@ -1,6 +1,8 @@
 # A member in a container: docker build -f docker/Dockerfile -t conclave .
 FROM node:20-bookworm-slim AS build
 WORKDIR /opt/conclave
+# A dependency of Swagger UI would otherwise report the installation.
+ENV SCARF_ANALYTICS=false
 COPY . .
 RUN npm ci --no-audit --no-fund && npx tsc -b apps/server && node scripts/bundle-member.mjs && npm prune --omit=dev
 

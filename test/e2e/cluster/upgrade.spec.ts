@@ -1,13 +1,24 @@
 import { ClosedError, type ConclaveClient } from '@conclave/client';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { conclaveProgram, hasProgram, type MemberProcess } from '../../members/member-process.js';
-import { releasedProgram } from '../../members/released-program.js';
+import { hasRelease, releasedProgram } from '../../members/released-program.js';
 import { runEtcdctl } from '../server/command.js';
 import { listClients } from '../server/list-clients.js';
 import { ClusterFixture } from './cluster-fixture.js';
+import {
+  centerOf,
+  fillCenter,
+  importFolder,
+  readCenter,
+  runConfig,
+  subscribeWith,
+} from './upgrade-center.js';
 
 /** The first release. It knows no users and roles, and its command format is 1. */
-const first = releasedProgram('452b565');
+const firstCommit = '452b565';
+const previousCommit = '6c23ad2';
+const isFull = process.env['CONCLAVE_FULL'] === '1';
+const buildTimeoutMs = 1_200_000;
 
 /** Puts one value after the other, and remembers which were acknowledged. */
 class Traffic {
@@ -40,35 +51,127 @@ class Traffic {
   }
 }
 
-describe.skipIf(first === undefined || !hasProgram('etcdctl'))('a cluster of the first release', () => {
-  let fixture: ClusterFixture;
+let fixture: ClusterFixture;
 
-  afterEach(() => fixture.end());
+afterEach(() => fixture.end());
 
-  /** The members are under load from this process, so it must not wait for etcdctl in one piece. */
-  async function etcdctl(at: MemberProcess, ...args: string[]): Promise<string> {
-    const { stdout, stderr } = await runEtcdctl(at.address, args);
-    return `${stdout.toString('utf8')}${stderr}`.trim();
-  }
+/** The members are under load from this process, so it must not wait for etcdctl in one piece. */
+async function etcdctl(at: MemberProcess, ...args: string[]): Promise<string> {
+  const { stdout, stderr } = await runEtcdctl(at.address, args);
+  return `${stdout.toString('utf8')}${stderr}`.trim();
+}
 
-  async function switchTo(program: string, members: readonly MemberProcess[]): Promise<void> {
-    for (const member of members) {
-      await member.stop();
-      member.program = program;
-      await member.start();
-    }
-  }
-
-  async function join(name: string, program: string): Promise<MemberProcess> {
-    const member = await fixture.cluster.prepareJoining(name);
+async function switchTo(program: string, members: readonly MemberProcess[]): Promise<void> {
+  for (const member of members) {
+    await member.stop();
     member.program = program;
-    const [at] = fixture.members as [MemberProcess];
-    const add = (): Promise<string> => etcdctl(at, 'member', 'add', name, `--peer-urls=${member.peerUrl}`);
-    // Members must have been connected for some seconds before others may join.
-    await expect.poll(add, { interval: 500, timeout: 30_000 }).toContain('added to cluster');
     await member.start();
-    return member;
   }
+}
+
+async function join(name: string, program: string): Promise<MemberProcess> {
+  const member = await fixture.cluster.prepareJoining(name);
+  member.program = program;
+  const [at] = fixture.members as [MemberProcess];
+  const add = (): Promise<string> => etcdctl(at, 'member', 'add', name, `--peer-urls=${member.peerUrl}`);
+  // Members must have been connected for some seconds before others may join.
+  await expect.poll(add, { interval: 500, timeout: 30_000 }).toContain('added to cluster');
+  await member.start();
+  return member;
+}
+
+const canRun = (commit: string): boolean => hasRelease(commit) && hasProgram('etcdctl');
+
+describe.runIf(canRun(previousCommit))('a cluster of the previous release', { timeout: 600_000 }, () => {
+  let previous: string;
+
+  beforeAll(() => {
+    previous = releasedProgram(previousCommit);
+  }, buildTimeoutMs);
+
+  it('is upgraded and rolled back member by member under load, and loses no write', async () => {
+    fixture = await ClusterFixture.start(3, {}, 'conclave', previous);
+    const founders = [...fixture.members];
+    const [one, two, three] = founders;
+    expect(await etcdctl(one, 'role', 'add', 'before')).toBe('Role before created');
+    const traffic = new Traffic(fixture.client(founders));
+
+    // Each release sends a snapshot to a member of the other one.
+    const late = await join('late', conclaveProgram);
+    await switchTo(conclaveProgram, founders);
+    expect(await etcdctl(two, 'role', 'add', 'during')).toBe('Role during created');
+    const old = await join('old', previous);
+    await switchTo(previous, [...founders, late]);
+
+    const { missing, all } = await traffic.end();
+    expect({ missing, isLoaded: all > 500 }).toEqual({ missing: 0, isLoaded: true });
+    for (const member of [three, late, old])
+      expect(await etcdctl(member, 'role', 'list')).toBe('before\nduring');
+    const counts = fixture.members.map(
+      async (member) =>
+        (await fixture.client([member]).kv.range('t/', { prefix: true, countOnly: true })).count,
+    );
+    expect(new Set(await Promise.all(counts)).size).toBe(1);
+  });
+
+  it('keeps its config center through upgrade and rollback, and its SDK reads new releases', async () => {
+    fixture = await ClusterFixture.start(3, {}, 'conclave', previous);
+    const [one, two, three] = fixture.members;
+    const center = centerOf(one);
+    await fillCenter(center);
+    const service = subscribeWith(previousCommit, fixture.cluster.urls, [
+      'billing',
+      'flags',
+      'mail',
+      'hosts',
+    ]);
+    await expect.poll(() => service['billing']).toEqual({ region: 'eu', 'retry.max': 3 });
+    const stored = await readCenter(center);
+
+    // Responses of the new center may have additional fields.
+    await switchTo(conclaveProgram, [one]);
+    expect(await readCenter(center)).toMatchObject(stored);
+    // In a mixed cluster, the old CLI releases the old draft through the new center.
+    await runConfig(previous, one, 'release', 'shop/billing');
+    await expect.poll(() => service['billing']).toEqual({ region: 'eu', 'retry.max': 4 });
+
+    await switchTo(conclaveProgram, [two, three]);
+    const config = (...args: string[]) => runConfig(conclaveProgram, one, ...args);
+    const files = {
+      'flags.json': '{ "beta": true }',
+      'mail.properties': 'sender=商店\n',
+      'hosts.yaml': 'primary: &host a\nbackup: *host\n',
+    };
+    await config('import', importFolder(files), '--create');
+    await config('set', 'shop/billing', 'retry.max=5');
+    await config('set', 'shop/mail', 'subject=say "a" # b');
+    await config('release', 'shop/billing', 'shop/flags', 'shop/mail', 'shop/hosts');
+    await expect
+      .poll(() => service)
+      .toEqual({
+        billing: { region: 'eu', 'retry.max': 5 },
+        flags: { beta: true },
+        mail: { sender: '商店', subject: 'say "a" # b' },
+        hosts: { primary: 'a', backup: 'a' },
+      });
+    await config('set', 'shop/flags', 'beta=false');
+    const upgraded = await readCenter(center);
+
+    await switchTo(previous, fixture.members);
+    expect(upgraded).toMatchObject(await readCenter(center));
+    await runConfig(previous, one, 'release', 'shop/flags');
+    await expect.poll(() => service['flags']).toEqual({ beta: false });
+    await runConfig(previous, one, 'rollback', 'shop/billing');
+    await expect.poll(() => service['billing']).toEqual({ region: 'eu', 'retry.max': 4 });
+  });
+});
+
+describe.runIf(isFull && canRun(firstCommit))('a cluster of the first release', () => {
+  let first: string;
+
+  beforeAll(() => {
+    first = releasedProgram(firstCommit);
+  }, buildTimeoutMs);
 
   it(
     'is upgraded member by member under load, and back, until it has its first user',
@@ -89,16 +192,16 @@ describe.skipIf(first === undefined || !hasProgram('etcdctl'))('a cluster of the
       // Both releases send their state to a member of the other one.
       await join('late', conclaveProgram);
       await switchTo(conclaveProgram, [two, three]);
-      const old = await join('old', first!);
+      const old = await join('old', first);
       expect(await etcdctl(one, 'role', 'add', 'app')).toMatch(/upgrade or start first: old /);
-      await switchTo(first!, founders);
+      await switchTo(first, founders);
       await switchTo(conclaveProgram, [...founders, old]);
       const { missing, all } = await traffic.end();
       expect({ missing, isLoaded: all > 500 }).toEqual({ missing: 0, isLoaded: true });
 
       expect(await etcdctl(one, 'role', 'add', 'app')).toBe('Role app created');
       await two.stop();
-      two.program = first!;
+      two.program = first;
       expect(await two.startExpectingEnd()).not.toBe(0);
       expect(two.output).toMatch(/format 2.*[Ss]tart the version/);
       await switchTo(conclaveProgram, [two]);

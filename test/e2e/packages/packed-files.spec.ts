@@ -28,6 +28,13 @@ describe.each(packageNames)('@conclave/%s', (name) => {
     expect(messages).toEqual([]);
   });
 
+  it('has no install script, and no dependency that could send telemetry', () => {
+    const { scripts, dependencies } = packed.manifest(name);
+    expect({ ...scripts, ...dependencies }).toEqual({});
+    const reporting = [...packed.files(name)].filter(([, text]) => text.includes('scarf.sh'));
+    expect(reporting.map(([path]) => path)).toEqual([]);
+  });
+
   it('has the right types for every way to resolve them, in both formats', () => {
     const checked = tool(
       'node_modules/@arethetypeswrong/cli/dist/index.js',

@@ -78,10 +78,7 @@ async function keepDataOf(commit: string, program: string): Promise<void> {
 }
 
 it.each(commits)('opens what %s stored, whole', async (commit) => {
-  if (!existsSync(archiveOf(commit))) {
-    const program = releasedProgram(commit);
-    if (program !== undefined) await keepDataOf(commit, program);
-  }
+  if (!existsSync(archiveOf(commit))) await keepDataOf(commit, releasedProgram(commit));
   const directory = mkdtempSync(join(tmpdir(), 'conclave-released-data-'));
   execFileSync('tar', ['xzf', archiveOf(commit), '-C', directory]);
   const [old, same] = [
