@@ -1,4 +1,13 @@
+import { readFileSync } from 'node:fs';
+import { posix } from 'node:path';
 import tseslint from 'typescript-eslint';
+
+/** Untyped scripts are exempt by name, from ESLint and from the type checker alike. */
+const untyped = JSON.parse(readFileSync(new URL('scripts/tsconfig.json', import.meta.url), 'utf8')).exclude;
+
+/** The body of a test, also of `it.each(…)(…)` and the like. */
+const testBody =
+  'CallExpression:matches([callee.name=/^(it|test)$/], [callee.object.name=/^(it|test)$/], [callee.callee.object.name=/^(it|test)$/], [callee.callee.object.callee.object.name=/^(it|test)$/]) > :function > BlockStatement';
 
 export default tseslint.config(
   {
@@ -6,14 +15,14 @@ export default tseslint.config(
       '**/dist/**',
       '**/node_modules/**',
       '**/generated/**',
-      '**/*.mjs',
+      ...untyped.map((path) => posix.join('scripts', path)),
       'vitest.config.ts',
       'apps/console/vite.config.ts',
     ],
   },
   ...tseslint.configs.recommended,
   {
-    files: ['**/*.ts', '**/*.tsx'],
+    files: ['**/*.ts', '**/*.tsx', '**/*.mjs'],
     languageOptions: { parserOptions: { projectService: true, tsconfigRootDir: import.meta.dirname } },
     rules: {
       '@typescript-eslint/no-floating-promises': 'error',
@@ -41,6 +50,15 @@ export default tseslint.config(
             ':matches(Program > VariableDeclaration, ExportNamedDeclaration > VariableDeclaration) > VariableDeclarator > Identifier.id[name=/^[A-Z][A-Z0-9_]+$/]',
           message: 'Constants are written in camelCase.',
         },
+        {
+          selector: `${testBody} > IfStatement > :matches(ReturnStatement, BlockStatement:has(> ReturnStatement))`,
+          message: 'An early return hides a skip. Use `it.skipIf` or `skip()` from the test context.',
+        },
+        {
+          selector:
+            'IfStatement[test.callee.name=/^(hasProgram|isInstalled)$/]:has(CallExpression[callee.name=/^(it|describe|expect)$/])',
+          message: 'This condition hides a skip. Use `it.skipIf` or `skip()` from the test context.',
+        },
       ],
       'no-console': 'error',
     },
@@ -62,4 +80,11 @@ export default tseslint.config(
     files: ['**/*.spec.ts', 'test/**/*.ts'],
     rules: { 'max-lines-per-function': 'off' },
   },
+  {
+    files: ['scripts/**/*.{ts,mjs}', 'bin/*.mjs'],
+    languageOptions: { parserOptions: { projectService: false, project: 'scripts/tsconfig.json' } },
+    rules: { 'no-console': 'off' },
+  },
+  // These belong to no TypeScript project.
+  { ...tseslint.configs.disableTypeChecked, files: ['**/*.mjs'], ignores: ['scripts/**', 'bin/*.mjs'] },
 );

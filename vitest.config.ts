@@ -1,21 +1,11 @@
 import { defineConfig } from 'vitest/config';
+import { findSpecs, tierOf, tiers } from './scripts/test-tiers.mjs';
 
 // Sources are imported directly (condition `conclave-source`); only worker threads load from `dist`,
 // which `npm run check` and `npm test` build first.
 const conditions = ['conclave-source', 'module', 'node', 'import', 'default'];
 const serverConditions = ['conclave-source', 'node'];
-const nowhere = ['**/node_modules/**', '**/dist/**'];
-
-/** Faults of whole members are judged apart from everything else, which would slow them down. */
-const alone = [
-  'kill-nine',
-  'pause',
-  'clocks/*',
-  'storage-faults/*',
-  'mutual-exclusion/*',
-  'cluster/cluster',
-  'cluster/administration',
-].map((name) => `test/robustness/${name}.spec.ts`);
+const specs = findSpecs(import.meta.dirname);
 
 export default defineConfig({
   resolve: { conditions },
@@ -24,29 +14,19 @@ export default defineConfig({
   oxc: { target: 'node20', decorator: { legacy: true, emitDecoratorMetadata: true } },
   test: {
     pool: 'forks',
-    testTimeout: 60_000,
-    hookTimeout: 60_000,
-    // `isolate: false`: the files of one worker share their modules, which take longer to load than most files to run.
-    projects: [
-      {
-        extends: true,
-        test: {
-          name: 'units',
-          include: ['libs/**/src/**/*.spec.ts', 'apps/**/src/**/*.spec.ts'],
-          exclude: nowhere,
-          isolate: false,
-        },
+    // Timeouts only detect hangs. They leave room for a machine that is many times slower under load.
+    testTimeout: 180_000,
+    hookTimeout: 180_000,
+    expect: { poll: { timeout: 30_000 } },
+    setupFiles: ['test/wait-timeout.ts'],
+    projects: tiers.map((name) => ({
+      extends: true,
+      test: {
+        name,
+        include: specs.filter((spec) => tierOf(spec) === name),
+        // Without isolation the specs of a worker share their modules, which take longer to load than most specs to run.
+        isolate: name === 'faults',
       },
-      {
-        extends: true,
-        test: {
-          name: 'systems',
-          include: ['test/**/*.spec.ts'],
-          exclude: [...nowhere, ...alone],
-          isolate: false,
-        },
-      },
-      { extends: true, test: { name: 'alone', include: alone, exclude: nowhere } },
-    ],
+    })),
   },
 });

@@ -8,7 +8,7 @@ import { changedSpecs, remember, specCount } from './changed-specs.mjs';
 const node = process.execPath;
 // By content: a checkout changes the times of files.
 const cache = ['--cache', '--cache-strategy', 'content'];
-const types = ['types', 'node_modules/typescript/bin/tsc', '-b'];
+const types = ['types', 'node_modules/typescript/bin/tsc', '-b', '.', 'scripts'];
 const lint = [
   'lint',
   'node_modules/eslint/bin/eslint.js',
@@ -40,6 +40,7 @@ const tests = [
   `--outputFile.json=${report}`,
   '--maxWorkers=2',
   ...specs,
+  'scripts/',
   'test/architecture',
 ];
 

@@ -1,107 +1,100 @@
-// Runs the test suites and closes with one line: `N passed, M failed`.
-//   node scripts/test.mjs [--full] [vitest filters …]
-// Without --full the long suites (crash states, simulator, fuzz, fault rounds) run a fixed small share of themselves.
+// Runs test tiers and ends with the line `N passed, M failed`. CONTRIBUTING.md describes the options.
+//   node scripts/test.mjs [--tier=NAME …] [--full] [--strict] [Vitest filters and options …]
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { expectedSkips } from './expected-skips.mjs';
+import { linkBaseTools, missingPackages, systemTools } from './system-tools.mjs';
+import { TestSummary } from './test-summary.mjs';
+import { tiers } from './test-tiers.mjs';
 
-const full = process.argv.includes('--full');
-const filters = process.argv.slice(2).filter((argument) => argument !== '--full');
-const folder = mkdtempSync(join(tmpdir(), 'conclave-test-'));
+/** @import { Tier } from './test-tiers.mjs' */
 
-// Everything shares the cores, and mostly waits; what breaks whole members, as vitest.config.ts says, comes behind it.
-const phases =
-  filters.length > 0
-    ? [filters]
-    : [
-        ['--project=units', '--project=systems', '--maxWorkers=3'],
-        ['--project=alone', '--maxWorkers=2'],
-      ];
-/** Programs that tests talk to, with Debian's packages; a test whose program is missing is skipped. */
-const programs = {
-  etcd: 'etcd-server',
-  etcdctl: 'etcd-client',
-  h2load: 'nghttp2-client',
-  curl: 'curl',
-  openssl: 'openssl',
-  strace: 'strace',
-  'mkfs.ext4': 'e2fsprogs',
-  script: 'bsdutils',
-  caddy: 'caddy',
-  chromium: 'chromium',
-  nginx: 'nginx',
-  psql: 'postgresql',
-  mariadb: 'mariadb-server',
-  sqlite3: 'sqlite3',
+const root = resolve(import.meta.dirname, '..');
+process.chdir(root);
+
+const args = process.argv.slice(2);
+const isFull = args.includes('--full') || process.env['CONCLAVE_FULL'] === '1';
+const named = args.flatMap((arg) => /^--tier=(.*)/.exec(arg)?.slice(1) ?? []);
+const forwarded = args.filter((arg) => !/^--(full$|strict$|tier=)/.test(arg));
+const hasFilter = forwarded.some((arg) => !arg.startsWith('-'));
+
+const unknown = named.find((name) => !tiers.some((tier) => tier === name));
+if (unknown !== undefined) {
+  console.error(`Unknown tier "${unknown}". Choose from: ${tiers.join(', ')}.`);
+  process.exit(2);
+}
+
+const summary = new TestSummary({
+  root,
+  expected: expectedSkips({ isFull, isRoot: process.getuid?.() === 0 }),
+  isStrict: args.includes('--strict'),
+});
+
+// Inside the repository, so that the packed server finds LMDB's native library.
+mkdirSync('dist', { recursive: true });
+const folder = mkdtempSync(resolve('dist', 'test-run-'));
+
+/**
+ * @param {readonly string[]} selection
+ * @param {NodeJS.ProcessEnv} environment
+ */
+function runVitest(selection, environment = {}, workers = 2) {
+  const report = join(folder, 'report.json');
+  rmSync(report, { force: true });
+  const options = ['--reporter=default', '--reporter=json', `--outputFile.json=${report}`, ...forwarded];
+  if (!forwarded.some((arg) => arg.startsWith('--maxWorkers'))) options.push(`--maxWorkers=${workers}`);
+  const { status } = spawnSync(
+    process.execPath,
+    ['node_modules/vitest/vitest.mjs', 'run', ...selection, ...options],
+    {
+      stdio: 'inherit',
+      env: { ...process.env, ...(isFull ? { CONCLAVE_FULL: '1' } : {}), ...environment },
+    },
+  );
+  summary.addRun(report, status);
+}
+
+/** @type {NodeJS.ProcessEnv | undefined} */
+let packedEnvironment;
+
+/** Packs once. Specs then start the packed server, because that is what users install. */
+function packed() {
+  if (packedEnvironment !== undefined) return packedEnvironment;
+  const out = join(folder, 'packages');
+  const { status } = spawnSync(process.execPath, ['scripts/pack.mjs', `--out=${out}`], { stdio: 'inherit' });
+  if (status !== 0) summary.failures.push('scripts/pack.mjs');
+  packedEnvironment = status === 0 ? { CONCLAVE_PACKAGES: out } : {};
+  return packedEnvironment;
+}
+
+function runSystemTier() {
+  const missing = missingPackages();
+  for (const name of missing) summary.addMissingPackage(name);
+  // These specs mostly wait for other processes, so three workers fit on two cores.
+  runVitest(['--project=system'], packed(), 3);
+  if (missing.includes(systemTools.nginx)) return;
+  const proxied = isFull ? ['test/e2e/sdk', 'test/e2e/client'] : ['test/e2e/sdk/failures/loss.spec.ts'];
+  runVitest(proxied, { CONCLAVE_THROUGH: 'nginx' });
+}
+
+/** @type {Record<Tier, () => void>} */
+const runners = {
+  quick: () => runVitest(['--project=quick'], { PATH: linkBaseTools(join(folder, 'bin')) }),
+  system: runSystemTier,
+  faults: () => runVitest(['--project=faults'], packed()),
+  mutants: () => runVitest(['--project=mutants']),
+  upgrade: () => runVitest(['--project=upgrade'], packed()),
 };
 
-/** One line that says why tests were skipped and what to install; nothing when all programs are there. */
-function reportMissingPrograms() {
-  const missing = Object.keys(programs).filter((name) => spawnSync('which', [name]).status !== 0);
-  if (missing.length === 0) return;
-  const packages = missing.map((name) => programs[name]).join(' ');
-  console.log(`Tests that need ${missing.join(', ')} were skipped; to run them: apt install ${packages}`);
-}
-
-let passed = 0;
-let failed = 0;
-
-// The SDK through a real proxy: a share of its system tests, and all of them in full runs.
-const behindNginx = full
-  ? ['test/e2e/sdk', 'test/e2e/client', '--maxWorkers=2']
-  : ['test/e2e/sdk/failures/loss.spec.ts', '--maxWorkers=2'];
-
-function run(phase, report, environment = {}) {
-  const vitest = spawnSync(
-    process.execPath,
-    [
-      'node_modules/vitest/vitest.mjs',
-      'run',
-      '--reporter=default',
-      '--reporter=json',
-      `--outputFile.json=${report}`,
-      ...phase,
-    ],
-    { stdio: 'inherit', env: { ...process.env, ...(full ? { CONCLAVE_FULL: '1' } : {}), ...environment } },
+try {
+  const chosen = tiers.filter((tier) =>
+    named.length > 0 ? named.includes(tier) : isFull || tier === 'quick',
   );
-  const results = JSON.parse(readFileSync(report, 'utf8'));
-  passed += results.numPassedTests;
-  // A file that does not load has no tests to count, and must not go unnoticed.
-  const failures =
-    results.numFailedTests +
-    results.testResults.filter(
-      (file) => file.status === 'failed' && !file.assertionResults.some((test) => test.status === 'failed'),
-    ).length;
-  failed += failures === 0 && vitest.status !== 0 ? 1 : failures;
+  if (hasFilter) runVitest(named.map((tier) => `--project=${tier}`));
+  else for (const tier of chosen) runners[tier]();
+} finally {
+  rmSync(folder, { recursive: true, force: true });
 }
-
-/** Tests start the packed program, and look at the packages. These lie in the repository, where LMDB's library is found. */
-function packOnce() {
-  mkdirSync('dist', { recursive: true });
-  const packages = mkdtempSync(resolve('dist', 'test-packages-'));
-  made.push(packages);
-  const { status } = spawnSync(process.execPath, ['scripts/pack.mjs', `--out=${packages}`], {
-    stdio: 'inherit',
-  });
-  return status === 0 ? { CONCLAVE_PACKAGES: packages } : {};
-}
-
-const made = [folder];
-const packages = filters.length === 0 ? packOnce() : {};
-const runs = phases.map((phase) => [phase, packages]);
-if (filters.length === 0 && spawnSync('nginx', ['-v']).status === 0) {
-  runs.push([behindNginx, { CONCLAVE_THROUGH: 'nginx' }]);
-}
-for (const [at, [phase, environment]] of runs.entries()) {
-  try {
-    run(phase, join(folder, `report-${at}.json`), environment);
-  } catch (error) {
-    console.error(`No test report was written: ${error.message}`);
-    failed += 1;
-  }
-}
-for (const path of made) rmSync(path, { recursive: true, force: true });
-reportMissingPrograms();
-console.log(`${passed} passed, ${failed} failed`);
-process.exit(failed === 0 && passed > 0 ? 0 : 1);
+console.log(summary.lines().join('\n'));
+process.exitCode = summary.failed === 0 && summary.passed > 0 ? 0 : 1;

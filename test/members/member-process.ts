@@ -18,8 +18,9 @@ function findRoot(from: string): string {
 export const repositoryRoot = findRoot(dirname(fileURLToPath(import.meta.url)));
 
 /**
- * The program that tests start. `npm test` makes the packages once (CONCLAVE_PACKAGES) and starts the packed
- * one, because users install that, and it starts in half the time. A single spec uses the built sources.
+ * The program that tests start. scripts/test.mjs packs once (CONCLAVE_PACKAGES) and starts the packed
+ * one, because users install that, and it starts in half the time. The quick tier and single specs use the
+ * built sources.
  */
 export const conclaveProgram =
   process.env['CONCLAVE_PACKAGES'] === undefined

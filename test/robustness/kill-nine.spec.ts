@@ -40,7 +40,7 @@ describe('kill -9 at any moment', () => {
       expect(report.unknown).toBeGreaterThan(0);
       expect(report.compactions > 0).toBe(seed % 2 === 0);
     },
-    full ? 600_000 : 60_000,
+    full ? 600_000 : undefined,
   );
 });
 

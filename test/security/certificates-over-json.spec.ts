@@ -76,9 +76,12 @@ describe.each(kinds)('the JSON API of %s', (kind) => {
     const refused = await ask('kv/range', range);
     expect(refused.status).toBe(400);
     expect(refused.text).toMatch(/common ?name/i);
-    if (kind === 'etcd') return;
-    expect(refused.text).toContain('POST /v3/auth/authenticate');
-    expect((await ask('watch', `{"create_request":${range}}`)).text).toContain('POST /v3/auth/authenticate');
+    if (kind === 'conclave') {
+      expect(refused.text).toContain('POST /v3/auth/authenticate');
+      expect((await ask('watch', `{"create_request":${range}}`)).text).toContain(
+        'POST /v3/auth/authenticate',
+      );
+    }
   });
 
   // etcd refuses the login as well, so nobody with such a certificate can use its JSON API.

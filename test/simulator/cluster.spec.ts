@@ -29,7 +29,7 @@ describe('clusters in the simulator', () => {
     async ({ members, seeds }) => {
       for (let seed = firstSeed; seed < firstSeed + seeds; seed++) results.push(await pass(seed, members));
     },
-    isFull ? 3_600_000 : 180_000,
+    isFull ? 3_600_000 : undefined,
   );
 
   it.each([
@@ -46,7 +46,7 @@ describe('clusters in the simulator', () => {
         changing.push(result);
       }
     },
-    isFull ? 1_800_000 : 120_000,
+    isFull ? 1_800_000 : undefined,
   );
 
   it('has had all kinds of faults there, and work that they could disturb', () => {
@@ -72,7 +72,7 @@ describe('clusters in the simulator', () => {
       const some = results.filter((_, at) => at % (isFull ? 100 : 8) === 0);
       for (const { seed, members, hash } of some) expect((await runSeed(seed, { members })).hash).toBe(hash);
     },
-    isFull ? 600_000 : 120_000,
+    isFull ? 600_000 : undefined,
   );
 });
 
@@ -95,7 +95,7 @@ describe('scenarios', () => {
     expect(steps.length).toBeGreaterThan(3);
     const again = await runSeed(seed, { planted, profile });
     expect(again.violation?.property).toBe(violates);
-  }, 60_000);
+  });
 
   it('are refused when they are malformed', () => {
     expect(() => parseScenario('{"seed": 1}')).toThrow(/a scenario has a seed/);

@@ -24,7 +24,7 @@ describe('the simulator', () => {
     async () => {
       for (let seed = firstSeed; seed < firstSeed + freshSeeds; seed++) results.push(await pass(seed));
     },
-    isFull ? 1_800_000 : 120_000,
+    isFull ? 1_800_000 : undefined,
   );
 
   it('has had all kinds of faults there, and work that they could disturb', () => {
@@ -48,7 +48,7 @@ describe('the simulator', () => {
       }
       expect(new Set(results.map(({ hash }) => hash)).size).toBe(results.length);
     },
-    isFull ? 1_800_000 : 120_000,
+    isFull ? 1_800_000 : undefined,
   );
 
   const remembered = readFileSync(new URL('seeds.txt', import.meta.url), 'utf8').match(/^\d+/gm) ?? [];

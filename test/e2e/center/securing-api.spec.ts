@@ -127,16 +127,14 @@ describe('the token of an app', () => {
 });
 
 describe('a member that serves users only', () => {
-  it('lets in whoever has the link in its data directory, once', async () => {
+  it.skipIf(!hasProgram('etcdctl'))('lets in whoever has the link in its data directory, once', async () => {
     const member = await MemberProcess.create('conclave', { flags: ['--require-auth'] });
     try {
       await member.start();
       const anybody = new CenterClient({ url: member.url, author });
       expect(await codeOf(anybody.envs())).toBe('login-needed');
-      if (hasProgram('etcdctl')) {
-        const { code, stderr } = await runEtcdctl(member.address, ['user', 'add', `root:${password}`]);
-        expect([code === 0, stderr]).toEqual([false, expect.stringContaining('first administrator')]);
-      }
+      const { code, stderr } = await runEtcdctl(member.address, ['user', 'add', `root:${password}`]);
+      expect([code === 0, stderr]).toEqual([false, expect.stringContaining('first administrator')]);
       const file = join(member.dataDirectory, 'first-administrator');
       await expect.poll(() => statSync(file, { throwIfNoEntry: false })?.mode).toBe(0o100600);
       const [, address, link = ''] = /^(http\S+)#([\w-]+)\n/.exec(readFileSync(file, 'utf8')) ?? [];

@@ -106,11 +106,11 @@ it('a survivor goes on alone with all that was acknowledged, refuses the others,
   const rest = fixture.client(joined);
   await rest.kv.put('after', '2');
   expect((await rest.kv.range('key/', { prefix: true, countOnly: true })).count).toBe(BigInt(keys));
-}, 120_000);
+});
 
 it('a member without data is told what the flag is for', async () => {
   const member = await MemberProcess.create('conclave', { flags: ['--force-new-cluster'] });
   open.push(() => member.remove());
   expect(await member.startExpectingEnd()).toBe(1);
   expect(member.output).toMatch(/--force-new-cluster goes on with the data of a member .* is empty/);
-}, 60_000);
+});

@@ -28,6 +28,16 @@ async function change(
   }
 }
 
+/** Retries until the cluster is ready. A failure lists every error, because a later one can hide the cause. */
+async function changeWhenReady(...args: Parameters<typeof change>): ReturnType<typeof change> {
+  const errors = new Set<string>();
+  const attempt = () =>
+    change(...args).catch((error: Error) => {
+      throw new Error([...errors.add(error.message)].join('; then '));
+    });
+  return vi.waitFor(attempt, { interval: 200 });
+}
+
 const namesOf = (members: readonly etcdserverpb.Member[]): string[] => members.map(({ name }) => name).sort();
 
 it('two of three members are replaced as one change while writes go on', async () => {
@@ -47,7 +57,7 @@ it('two of three members are replaced as one change while writes go on', async (
 
   const joining = [await fixture.cluster.prepareJoining('n4'), await fixture.cluster.prepareJoining('n5')];
   const add = joining.map(({ peerUrl }) => ({ peer_urls: [peerUrl], is_learner: true }));
-  const { added } = await vi.waitFor(() => change(stays!, { add }), { timeout: 20_000, interval: 200 });
+  const { added } = await changeWhenReady(stays!, { add });
   expect(added).toHaveLength(2);
   // Each new member gets only the founders and itself as its cluster. The other new one was added too, but is
   // not running yet.
@@ -57,10 +67,7 @@ it('two of three members are replaced as one change while writes go on', async (
     [leader, goes!].map(async (member) => (await fixture.status(member)).header!.member_id),
   );
   const promote = added.map(({ ID }) => ID);
-  const { members } = await vi.waitFor(() => change(stays!, { promote, remove: ids }), {
-    timeout: 30_000,
-    interval: 200,
-  });
+  const { members } = await changeWhenReady(stays!, { promote, remove: ids });
   expect(namesOf(members)).toEqual([stays!.name, 'n4', 'n5'].sort());
   // The removed members are told, and end by themselves.
   expect(await Promise.all([leader.ended(), goes!.ended()])).toEqual([0, 0]);
@@ -73,4 +80,4 @@ it('two of three members are replaced as one change while writes go on', async (
   const rest = fixture.client(joining);
   expect((await rest.kv.range('load/', { prefix: true, countOnly: true })).count).toBe(BigInt(written));
   await rest.kv.put('after', '2');
-}, 120_000);
+});

@@ -128,10 +128,10 @@ describe('a member starts with what was written for etcd', () => {
     expect(await serve(argv, { ...variables, ...own })).toContain(`Name:${hostname()} `);
   });
 
-  it.each([
+  it.for<[string, string[]]>([
     ['3.6', ['--feature-gates=InitialCorruptCheck=true', '--watch-progress-notify-interval=5s']],
     ...(isFull ? [olderFlags] : []),
-  ])('the flags of a static pod that kubeadm writes for etcd %s', async (version, flags) => {
+  ])('the flags of a static pod that kubeadm writes for etcd %s', async ([version, flags], { skip }) => {
     const authority = new TestAuthority(folder);
     const { cert, key } = authority.issue('node', { names: 'DNS:node,IP:127.0.0.1,IP:127.0.0.2' });
     const [certFile, keyFile] = [join(folder, 'server.crt'), join(folder, 'server.key')];
@@ -168,14 +168,14 @@ describe('a member starts with what was written for etcd', () => {
     ]) {
       expect([path, (await fetch(`http://127.0.0.1:${metrics}/${path}`)).status]).toEqual([path, 200]);
     }
-    if (!hasProgram('etcdctl')) return;
+    skip(!hasProgram('etcdctl'), 'needs etcdctl');
     const shown = [`--cacert=${ca}`, `--cert=${certFile}`, `--key=${keyFile}`];
     const health = ['--endpoints', `https://127.0.0.2:${client}`, ...shown, 'endpoint', 'health'];
     const { code, stderr } = await runCommand('etcdctl', health, { environment: { ETCDCTL_API: '3' } });
     expect([code, stderr]).toEqual([0, expect.any(String)]);
   });
 
-  it('a unix socket for clients, also one that a killed member left behind', async () => {
+  it('a unix socket for clients, also one that a killed member left behind', async ({ skip }) => {
     const socket = join(folder, 'clients.sock');
     const [client, peer] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`);
     const argv = [
@@ -194,7 +194,7 @@ describe('a member starts with what was written for etcd', () => {
     );
     await running.at(0)?.stop('SIGKILL');
     await serve(argv);
-    if (!hasProgram('etcdctl')) return;
+    skip(!hasProgram('etcdctl'), 'needs etcdctl');
     const { code, stderr } = await runCommand('etcdctl', [`--endpoints=unix://${socket}`, 'put', 'a', '1'], {
       environment: { ETCDCTL_API: '3' },
     });

@@ -93,6 +93,6 @@ describe(`a cluster of ${kind} under faults`, () => {
       for (const { bug, finding, history } of spoil(report.history))
         expect([bug, checkHistory(history).join('\n')]).toEqual([bug, expect.stringMatching(finding)]);
     },
-    full ? 900_000 : 120_000,
+    full ? 900_000 : undefined,
   );
 });

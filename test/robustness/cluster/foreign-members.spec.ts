@@ -61,7 +61,7 @@ describe('a wrong member at the address of another one', () => {
     expect(await value(stranger, 'plain/a')).toBeUndefined();
     cluster.links.redirect(absent.name, absent.peerPort);
     expect(await loaded.findings()).toEqual([]);
-  }, 120_000);
+  });
 
   it('is refused when it belongs to the same cluster, and the right one catches up when it can be reached again', async () => {
     const loaded = await start(12);
@@ -76,7 +76,7 @@ describe('a wrong member at the address of another one', () => {
     await traffic.progress(50, 'writes while a member is not reached');
     cluster.links.redirect(hidden.name, hidden.peerPort);
     expect(await loaded.findings()).toEqual([]);
-  }, 120_000);
+  });
 });
 
 describe('a data directory that is used twice', () => {
@@ -87,7 +87,7 @@ describe('a data directory that is used twice', () => {
     expect(await second.startExpectingEnd()).toBe(1);
     expect(second.output).toMatch(/"level":"fatal".*in use by another/);
     expect(await loaded.findings()).toEqual([]);
-  }, 120_000);
+  });
 
   it('is reported to the process with the copy, which gets no vote and no write, and does not disturb the original', async () => {
     const loaded = await start(14);
@@ -130,5 +130,5 @@ describe('a data directory that is used twice', () => {
     expect(await termOf(loaded.cluster, original)).toBe(term);
     await copy.stop('SIGKILL');
     expect(await loaded.findings()).toEqual([]);
-  }, 120_000);
+  });
 });

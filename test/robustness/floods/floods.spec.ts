@@ -20,7 +20,7 @@ const turnBytes = 64 * 1024 * 1024;
 
 interface CrowdCase {
   readonly habit: Habit;
-  /** The sizes of the crowd, in `npm test` and in full. */
+  /** The sizes of the crowd, in CI and in full. */
   readonly sizes: readonly [few: number, many: number];
   /** The metric, and a label of it, that tells what the member does about the crowd. */
   readonly effect?: readonly [name: string, label: string];

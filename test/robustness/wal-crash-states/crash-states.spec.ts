@@ -26,7 +26,7 @@ describe('every crash state of a recorded run', () => {
       expect(run.reusedFiles).toBeGreaterThan(0);
       expect(garbageStates).toBeGreaterThan(run.moments.length);
     },
-    full ? 3_600_000 : 60_000,
+    full ? 3_600_000 : undefined,
   );
 });
 

@@ -20,7 +20,6 @@ function readTable(): Measured[] {
 }
 
 const mutants = readMutants();
-const today = Number(process.env.CONCLAVE_SEED ?? Math.floor(Date.now() / 86_400_000));
 
 describe('mutants', () => {
   it.each(mutants)('$name still applies', (mutant) => {
@@ -33,16 +32,11 @@ describe('mutants', () => {
   });
 
   const quick = readTable().filter(({ cpuSeconds }) => cpuSeconds <= 5);
-  const ofToday = [quick[(2 * today) % quick.length], quick[(2 * today + 1) % quick.length]];
-  it.each(ofToday)(
-    '$name is found, one of two that change from day to day',
-    ({ name }) => {
-      const mutant = mutants.find((each) => each.name === name)!;
-      const { found } = search(mutant, '1..40', 30);
-      expect(found, `${name} was not found within 40 seeds`).toBeDefined();
-    },
-    120_000,
-  );
+  it.each(quick)('$name is found', ({ name }) => {
+    const mutant = mutants.find((each) => each.name === name)!;
+    const { found } = search(mutant, '1..40', 30);
+    expect(found, `${name} was not found within 40 seeds`).toBeDefined();
+  });
 });
 
 describe('scenarios of incidents', () => {

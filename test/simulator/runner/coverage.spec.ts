@@ -14,4 +14,4 @@ it('tells which lines of the engine the seeds have run, and which they have not'
   // Only an operator forces a cluster, so this file is never run. Every leader appends, so that file is.
   expect(stdout).toMatch(/^engine\/engine-forced-cluster\.ts:\d+ {2}\S/m);
   expect(stdout).not.toMatch(/^engine\/raft\/leader\.ts:\d+ {2}return \{ index: this\.#append/m);
-}, 60_000);
+});

@@ -16,7 +16,7 @@ describe('locks and elections of the production client in the simulator', () => 
       if (result.violation !== undefined) expect.fail(reportOf(result));
       results.push(result);
     }
-  }, 120_000);
+  });
 
   it('include turns of the workers and all kinds of trouble', () => {
     const sum = (kind: keyof WorkerCounts): number =>
@@ -31,5 +31,5 @@ describe('locks and elections of the production client in the simulator', () => 
   it('do the same for the same seed', async () => {
     const [{ seed, hash }] = results;
     expect((await runSeed(seed, { members: 3, profile })).hash).toBe(hash);
-  }, 60_000);
+  });
 });

@@ -105,7 +105,9 @@ describe('a directory lock', () => {
     const refused = DirectoryLock.acquire(join(root, 'file', 'member'), logger);
     await expect(refused).rejects.toMatchObject({ code: 'not writable' });
     await expect(refused).rejects.toThrow(/Give it to the user/);
-    if (process.getuid?.() === 0) return;
+  });
+
+  it.skipIf(process.getuid?.() === 0)('rejects a read-only directory', async () => {
     mkdirSync(join(root, 'closed'), { mode: 0o500 });
     await expect(DirectoryLock.acquire(join(root, 'closed'), logger)).rejects.toMatchObject({
       code: 'not writable',

@@ -1,5 +1,5 @@
 import { CronTime } from 'cron';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { zoneOf } from './cron-options.js';
 import { latestDue } from './due-time.js';
 
@@ -49,6 +49,8 @@ describe('latestDue', () => {
   });
 
   it('knows the zone of an offset as the package cron writes it', () => {
+    vi.useFakeTimers({ now: Date.parse('2026-01-01T00:00:00Z') });
+    onTestFinished(() => void vi.useRealTimers());
     for (const utcOffset of [0, 330, -210, 60]) {
       const zone = zoneOf({ utcOffset });
       const times = new CronTime('0 12 * * *', null, utcOffset);

@@ -1,0 +1,59 @@
+// Assigns every spec to exactly one tier by its path. The tiers are the projects of vitest.config.ts.
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+
+export const tiers = /** @type {const} */ (['quick', 'system', 'faults', 'mutants', 'upgrade']);
+
+/** @typedef {(typeof tiers)[number]} Tier */
+
+/**
+ * Path prefixes that override the default of {@link tierOf}.
+ *
+ * @type {Readonly<Record<Tier, readonly string[]>>}
+ */
+export const overrides = {
+  quick: ['test/architecture/', 'test/e2e/smoke.spec.ts'],
+  // Unit specs that need a system package.
+  system: [
+    'apps/server/src/certificates/certs-command.spec.ts',
+    'apps/server/src/engine/backend/lmdb-space.spec.ts',
+    'apps/server/src/http-api/gateway-etcd.spec.ts',
+    'apps/server/src/options/identity.spec.ts',
+    'libs/client/src/remote/tls/tls-source.spec.ts',
+  ],
+  // These keep whole clusters under load, so they do not share the cores with other specs.
+  faults: [
+    'test/robustness/clocks/',
+    'test/robustness/cluster/administration.spec.ts',
+    'test/robustness/cluster/cluster.spec.ts',
+    'test/robustness/kill-nine.spec.ts',
+    'test/robustness/mutual-exclusion/',
+    'test/robustness/pause.spec.ts',
+    'test/robustness/storage-faults/',
+  ],
+  mutants: ['test/simulator/mutants/'],
+  upgrade: ['test/e2e/cluster/upgrade.spec.ts'],
+};
+
+/**
+ * @param {string} spec path from the repository root
+ * @returns {Tier}
+ */
+export function tierOf(spec) {
+  const listed = tiers.find((tier) => overrides[tier].some((prefix) => spec.startsWith(prefix)));
+  return listed ?? (spec.startsWith('test/') ? 'system' : 'quick');
+}
+
+/**
+ * @param {string} root
+ * @returns {string[]} the paths of all specs, relative to `root`
+ */
+export function findSpecs(root, folder = '') {
+  return readdirSync(join(root, folder), { withFileTypes: true }).flatMap((entry) => {
+    const path = folder + entry.name;
+    if (!entry.isDirectory()) return /\.spec\.(tsx?|mjs)$/.test(path) ? [path] : [];
+    // The examples are projects of their own. test/e2e/packages runs their specs against the packed packages.
+    if (path === 'examples') return [];
+    return /^(\..*|node_modules|dist|.*\.etcd)$/.test(entry.name) ? [] : findSpecs(root, `${path}/`);
+  });
+}
