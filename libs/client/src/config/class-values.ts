@@ -21,6 +21,7 @@ import {
   overriddenPaths,
   withEnvironment,
 } from './environment-layer.js';
+import { redactViolations } from './redaction.js';
 
 /** Sources for values that the documents do not contain. */
 export type ValueFallbacks = Pick<ConfigSettings, 'environment' | 'moduleValue'>;
@@ -47,9 +48,14 @@ export function evaluateClass<C extends object>(
 ): ConfigValidation<C> {
   const judged = evaluateWith(definition, view, surroundings);
   const environment = withoutEmpty(definition, surroundings.environment);
-  if (!('violations' in judged) || environment === undefined) return judged;
-  const without = evaluateWith(definition, view, { ...surroundings, environment });
-  return 'violations' in without ? judged : without;
+  if (!('violations' in judged)) return judged;
+  const without = environment && evaluateWith(definition, view, { ...surroundings, environment });
+  if (without !== undefined && !('violations' in without)) return without;
+  const violations = redactViolations(judged.violations, definition, view, (masked) => {
+    const result = evaluateWith(definition, masked, surroundings);
+    return 'violations' in result ? result.violations : [];
+  });
+  return { violations };
 }
 
 /** The paths of a class whose values come from environment variables. */
@@ -101,29 +107,12 @@ function evaluateWith<C extends object>(
       violations.push(`${property}: ${messageOf(error)}`);
     }
   }
-  if (violations.length > 0) return { violations: withoutSecrets(violations, view) };
+  if (violations.length > 0) return { violations };
   try {
-    const result = definition.validate(values);
-    return 'violations' in result ? { violations: withoutSecrets(result.violations, view) } : result;
+    return definition.validate(values);
   } catch (error) {
-    return { violations: withoutSecrets([messageOf(error)], view) };
+    return { violations: [messageOf(error)] };
   }
-}
-
-/** Removes sealed values from messages, because messages appear in logs and reports. */
-function withoutSecrets(messages: readonly string[], view: DocumentView): readonly string[] {
-  const secrets = [...view.origins]
-    .filter(([, origin]) => origin.secret === true)
-    .flatMap(([path]) => textsIn(view.values.get(path)));
-  return messages.map((message) =>
-    secrets.reduce((text, secret) => (secret === '' ? text : text.replaceAll(secret, '[secret]')), message),
-  );
-}
-
-function textsIn(value: ConfigValue | undefined): string[] {
-  if (typeof value === 'string') return [value];
-  if (typeof value !== 'object' || value === null) return [];
-  return Object.values(value).flatMap((member) => textsIn(member as ConfigValue));
 }
 
 /**

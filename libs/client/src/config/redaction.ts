@@ -1,0 +1,105 @@
+import { type ConfigValue, isTree, mergeTrees, unflatten } from '@conclave/config-model';
+import { type ConfigClassDefinition } from './config-class.js';
+import { type DocumentView } from './document-view.js';
+
+const placeholder = '[secret]';
+/** A message that shares this many consecutive characters with a secret is assumed to quote it. */
+const fragmentLength = 4;
+
+/**
+ * Removes decrypted values from violations, which reach logs and the config center.
+ *
+ * Searching a message for the plaintext is not enough: validators truncate, escape and convert what they quote.
+ * So a violation keeps its text in two cases only. Either the class reports the same text when it is given
+ * placeholders instead of the secrets, or the violation starts with a path that holds no secret.
+ *
+ * @param violationsOf evaluates the same class against another view.
+ */
+export function redactViolations(
+  violations: readonly string[],
+  { properties }: Pick<ConfigClassDefinition<object>, 'properties'>,
+  view: DocumentView,
+  violationsOf: (view: DocumentView) => readonly string[],
+): readonly string[] {
+  const encrypted = [...view.origins].filter(([, { secret }]) => secret === true).map(([path]) => path);
+  if (encrypted.length === 0) return violations;
+  const paths = pathsByName(properties, view);
+  const readByClass = encrypted.filter((secret) =>
+    [...paths.values()].some((path) => overlaps(path, secret)),
+  );
+  if (readByClass.length === 0) return violations;
+  const secrets = readByClass.flatMap((path) => stringsIn(view.values.get(path)));
+  const independent = new Set(violationsOf(maskedView(view, readByClass)));
+  const redacted = violations.map((message) => {
+    if (independent.has(message)) return message;
+    const masked = secrets.reduce((text, secret) => text.replaceAll(secret, placeholder), message);
+    if (independent.has(masked)) return masked;
+    const path = leadingPath(message, paths);
+    if (path === undefined) return withheld('the configuration is invalid', readByClass);
+    const affected = readByClass.filter((secret) => overlaps(path, secret));
+    if (affected.length > 0) return withheld(`${path}: is invalid`, affected);
+    return secrets.some((secret) => quotes(message, secret))
+      ? withheld(`${path}: is invalid`, readByClass)
+      : message;
+  });
+  return [...new Set(redacted)];
+}
+
+function withheld(summary: string, paths: readonly string[]): string {
+  const names = paths.map((path) => `'${path}'`).join(', ');
+  return `${summary} (the validator's message is hidden because it may contain the encrypted value at ${names})`;
+}
+
+/** The paths that a class reads, by the names that a validator may use: the property or the path itself. */
+function pathsByName(
+  properties: ConfigClassDefinition<object>['properties'],
+  view: DocumentView,
+): ReadonlyMap<string, string> {
+  if (properties === undefined) return new Map([...view.values.keys()].map((path) => [path, path]));
+  const named = Object.entries(properties).map(([name, { path = name }]) => [name, path] as const);
+  return new Map([...named, ...named.map(([, path]) => [path, path] as const)]);
+}
+
+/** The result comes from `paths`, never from the message: the keys inside a parsed secret are secret too. */
+function leadingPath(message: string, paths: ReadonlyMap<string, string>): string | undefined {
+  const [longest] = [...paths.keys()]
+    .filter((name) => message.startsWith(name) && /[\s:.[]/.test(message.charAt(name.length)))
+    .sort((a, b) => b.length - a.length);
+  return longest === undefined ? undefined : paths.get(longest);
+}
+
+/** Ignores escapes, which differ between formats. The empty path is the whole document. */
+function overlaps(one: string, other: string): boolean {
+  const a = `${one.replaceAll('\\', '')}.`;
+  const b = `${other.replaceAll('\\', '')}.`;
+  return one === '' || other === '' || a.startsWith(b) || b.startsWith(a);
+}
+
+/** A rule that compares two properties can quote a secret under the path of the other property. */
+function quotes(message: string, secret: string): boolean {
+  const text = message.toLowerCase();
+  const length = Math.min(fragmentLength, secret.length);
+  for (let start = 0; start + length <= secret.length; start += 1) {
+    if (text.includes(secret.slice(start, start + length).toLowerCase())) return true;
+  }
+  return false;
+}
+
+function maskedView(view: DocumentView, paths: readonly string[]): DocumentView {
+  const values = new Map(view.values);
+  for (const path of paths) values.set(path, maskedValue(values.get(path) ?? null));
+  return { ...view, values, tree: view.format === 'text' ? {} : mergeTrees({}, unflatten(values)) };
+}
+
+function maskedValue(value: ConfigValue): ConfigValue {
+  if (typeof value === 'string') return placeholder;
+  if (Array.isArray(value)) return value.map(maskedValue);
+  if (!isTree(value)) return value;
+  return Object.fromEntries(Object.entries(value).map(([name, member]) => [name, maskedValue(member)]));
+}
+
+function stringsIn(value: ConfigValue | undefined): readonly string[] {
+  if (typeof value === 'string') return value === '' ? [] : [value];
+  if (typeof value !== 'object' || value === null) return [];
+  return Object.values(value).flatMap((member) => stringsIn(member as ConfigValue));
+}

@@ -1,0 +1,87 @@
+import { Equals, IsInt, Max, MaxLength } from 'class-validator';
+import { describe, expect, it } from 'vitest';
+import { configClass, type ConfigClassRef } from '../../config/config-class.js';
+import { sealSecret } from '../../config/secret-keys.js';
+import { FakeCenter } from '../../config/testing/fake-center.js';
+import { ConfigClass, ConfigKey } from './decorators.js';
+
+const key = Buffer.alloc(32, 7);
+const namespace = 'billing';
+
+/** Starts an application with an invalid release, and returns everything that it reports. */
+async function reported(Class: ConfigClassRef<object>, secret: string, rest = '') {
+  const center = new FakeCenter();
+  const id = { env: 'dev', app: 'shop', namespace };
+  const content = `db: { pw: "${sealSecret('k1', key, { id, path: 'db.pw' }, secret)}" }\n${rest}`;
+  center.publish({ billing: { content } });
+  const client = center.client({ secretKeys: { k1: key }, report: true });
+  const failure = client.config.ref(Class).then(() => expect.unreachable(), String);
+  await center.clock.advance(10_000);
+  const text = [await failure, ...center.warnings.map(({ message }) => message)].join('\n');
+  await client.close();
+  return text;
+}
+
+describe('violations of a class that reads an encrypted value', () => {
+  @ConfigClass({ namespace })
+  class Short {
+    @ConfigKey('db.pw') @MaxLength(5) password!: string;
+  }
+
+  @ConfigClass({ namespace })
+  class Parsed {
+    @ConfigKey('db.pw', { parse: (text) => JSON.parse(String(text)) as unknown }) account!: unknown;
+    @ConfigKey('retry.max', { default: 1 }) @Max(10) max!: number;
+  }
+
+  it.each([
+    ['truncated', `planted${'y'.repeat(120)}`],
+    ['escaped', 'planted\\\n'],
+    ['quoted in full', 'planted'],
+  ])('name the path, and not a value that is %s', async (_how, secret) => {
+    const text = await reported(Short, secret);
+    expect(text).toContain('db.pw: ');
+    expect(text).not.toContain('planted');
+  });
+
+  it('hide a value that was converted to a number', async () => {
+    @ConfigClass({ namespace })
+    class Pin {
+      @ConfigKey('db.pw') @IsInt() @Max(10) pin!: number;
+    }
+    expect(await reported(Pin, '004711')).not.toContain('4711');
+  });
+
+  it("hide the excerpt in a parser's error", async () => {
+    const text = await reported(Parsed, `{"private_key": planted${'y'.repeat(100)}}`);
+    expect(text).toContain('db.pw: is invalid');
+    expect(text).not.toContain('planted');
+  });
+
+  it('hide a message without a path that depends on the value', async () => {
+    const validate = (values: object) => {
+      throw new Error(`unusable ${btoa(JSON.stringify(values))}`);
+    };
+    const text = await reported(configClass({ name: 'Whole', namespace, validate }), 'planted');
+    expect(text).toContain("encrypted value at 'db.pw'");
+    expect(text).not.toContain('unusable');
+  });
+
+  it('hide a value that the rule of another property quotes', async () => {
+    @ConfigClass({ namespace })
+    class Pair {
+      @ConfigKey('db.pw') password!: string;
+      @Equals('x', { message: ({ object }) => `differs from ${(object as Pair).password.slice(0, 7)}` })
+      confirmation = '';
+    }
+    const text = await reported(Pair, 'planted-and-more');
+    expect(text).toContain('confirmation: is invalid');
+    expect(text).not.toContain('planted');
+  });
+
+  it('keep the details of other paths', async () => {
+    expect(await reported(Parsed, '{"pw":"planted"}', 'retry.max: 99')).toMatch(
+      /retry\.max: must not be greater than 10.* 99/,
+    );
+  });
+});
