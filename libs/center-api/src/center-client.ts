@@ -235,13 +235,14 @@ export class CenterClient {
     const place = url.replace(/\/$/, '');
     const headers = { ...init.headers, ...(user === undefined ? {} : { authorization: basicOf(user) }) };
     let response: Response;
+    let text: string;
     try {
       response = await ask(`${place}/api/v1${path}`, { ...init, headers });
+      text = await response.text();
     } catch (error) {
       const message = `the config center at ${place || 'this address'} cannot be reached`;
       throw new CenterError({ code: 'unavailable', message }, { cause: error });
     }
-    const text = await response.text();
     if (response.ok) return (text === '' ? undefined : JSON.parse(text)) as T;
     throw new CenterError(failureOf(response.status, text));
   }
@@ -256,9 +257,14 @@ function basicOf({ name, password }: { readonly name: string; readonly password:
 /** Reads the error from an answer. Proxies between the client and the center may answer in another format. */
 function failureOf(status: number, text: string): Failure {
   try {
-    const { code, message, field } = JSON.parse(text) as Partial<Failure>;
+    const { code, message, field, reason } = JSON.parse(text) as Partial<Failure>;
     if (typeof code === 'string' && typeof message === 'string') {
-      return { code, message, ...(field === undefined ? {} : { field }) };
+      return {
+        code,
+        message,
+        ...(field === undefined ? {} : { field }),
+        ...(reason === undefined ? {} : { reason }),
+      };
     }
   } catch {
     // The text is no JSON, so the general message below is used.

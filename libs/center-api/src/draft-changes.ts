@@ -1,5 +1,5 @@
-import { parseRef, refText } from '@conclave/config-model';
-import { type NamespaceState } from './namespace.js';
+import { type ConfigValue, parseRef, refText } from '@conclave/config-model';
+import { type EditDraft, type NamespaceState } from './namespace.js';
 
 /**
  * A setting that the draft changes. The values that differ because of it are among the changes of the draft.
@@ -34,4 +34,10 @@ export function changeCount({ current, draft }: Documents): number {
   if (draft === null) return 0;
   const count = draft.changes.length + changedSettings({ current, draft }).length;
   return count === 0 && draft.content !== (current?.content ?? '') ? 1 : count;
+}
+
+/** An edit in the form that `editDocument` takes. A path that is both removed and set is set. */
+export function editsOf({ set, remove }: EditDraft): ReadonlyMap<string, ConfigValue | undefined> {
+  const removals = (remove ?? []).map((path) => [path, undefined] as const);
+  return new Map<string, ConfigValue | undefined>([...removals, ...Object.entries(set ?? {})]);
 }

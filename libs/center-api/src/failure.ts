@@ -16,12 +16,24 @@ export type FailureCode =
   | 'unknown-outcome'
   | 'defect';
 
+/** Distinguishes the `invalid` errors that a pipeline handles differently. Later versions may add reasons. */
+export type FailureReason =
+  /** All namespaces of the release exist, and none has changed. */
+  | 'nothing-to-release'
+  /** Some namespaces of the release have changed and others have not. None was released. */
+  | 'partly-unchanged'
+  /** The environment or a namespace of the release does not exist. */
+  | 'unknown-name'
+  /** The rollback includes the first release of a namespace. */
+  | 'no-earlier-release';
+
 export interface Failure {
   readonly code: FailureCode;
   /** Says what happened, whether anything was changed, and what to do. */
   readonly message: string;
   /** The wrong field of the request. */
   readonly field?: string;
+  readonly reason?: FailureReason;
 }
 
 /** The HTTP status for each code. */
@@ -42,10 +54,12 @@ export class CenterError extends Error {
   override readonly name = 'CenterError';
   readonly code: FailureCode;
   readonly field: string | undefined;
+  readonly reason?: FailureReason | undefined;
 
   constructor(failure: Failure, options?: ErrorOptions) {
     super(failure.message, options);
     this.code = failure.code;
     this.field = failure.field;
+    this.reason = failure.reason;
   }
 }

@@ -21,6 +21,8 @@ export interface CreateRelease {
   readonly comment?: string;
   /** Reports the outcome without writing anything. */
   readonly dryRun?: boolean;
+  /** Releases only the namespaces that changed, possibly none. By default an unchanged one is an error. */
+  readonly skipUnchanged?: boolean;
 }
 
 /** The outcome of a release for one namespace. */
@@ -36,7 +38,7 @@ export interface ReleasedDocument {
 
 export interface ReleaseOutcome {
   readonly env: string;
-  /** The revision of the release; absent for a dry run. */
+  /** The revision of the release; absent for a dry run, and when nothing was released. */
   readonly revision?: Int64;
   readonly documents: readonly ReleasedDocument[];
   /**
@@ -44,6 +46,8 @@ export interface ReleaseOutcome {
    * back.
    */
   readonly movedOn?: readonly { readonly app: string; readonly namespace: string; readonly release: Int64 }[];
+  /** The namespaces that `skipUnchanged` or `skipFirstReleases` left as they were. */
+  readonly skipped?: readonly { readonly app: string; readonly namespace: string }[];
 }
 
 /**
@@ -55,6 +59,8 @@ export interface CreateRollback extends NamespaceName {
   readonly to?: Int64;
   /** The release that the author saw in force. Without it the current one is used. */
   readonly seenRelease?: Int64;
+  /** Rolls back the rest of the group when a namespace has no earlier release. By default that is an error. */
+  readonly skipFirstReleases?: boolean;
   readonly comment?: string;
   readonly dryRun?: boolean;
 }

@@ -2,6 +2,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { type AppToken, CenterClient, type KeyRight, type NewAppToken } from '@conclave/center-api';
 import { type ConclaveClient, isConclaveError } from '@conclave/client';
+import { encodeInstance, instanceKey } from '@conclave/config-model';
 import { filter, firstValueFrom } from 'rxjs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { hasProgram, MemberProcess } from '../../members/member-process.js';
@@ -103,6 +104,38 @@ describe('the token of an app', () => {
     await root.saveDraft(names, { content: current?.content ?? '', seen: '0', extends: ['base/main'] });
     await root.release({ env, documents: [{ app: 'shop', namespace: 'main' }] });
     expect(await extended).toMatchObject({ tree: { common: 'yes' } });
+  });
+
+  it('gets no access to a private namespace through a public one that extends it', async () => {
+    await root.createNamespace('base', { name: 'internal' });
+    await root.editDraft({ env, app: 'base', namespace: 'internal' }, { set: { password } });
+    const draft = { content: 'common: again\n', seen: '0', extends: ['base/internal'] };
+    await root.saveDraft({ env, app: 'base', namespace: 'main' }, draft);
+    await root.release({
+      env,
+      documents: ['internal', 'main'].map((namespace) => ({ app: 'base', namespace })),
+    });
+    expect(await codeOf(shop.kv.get(`/conclave/config/${env}/base/internal/current`))).toBe(
+      'PermissionDenied',
+    );
+    const updated = shop.config.document$('main').pipe(filter(({ tree }) => tree['common'] === 'again'));
+    expect((await firstValueFrom(updated)).tree).toEqual({ name: 'shop', common: 'again' });
+  });
+
+  it('gets no access to a private namespace that an instance claims to read', async () => {
+    const claim = { state: 'applied', release: 1n, sha256: '0'.repeat(64) } as const;
+    const report = encodeInstance({
+      sdk: '1',
+      address: undefined,
+      labels: {},
+      namespaces: new Map([['bank/main', claim]]),
+    });
+    await shop.kv.put(instanceKey({ env, app: 'shop', instance: 'claimant' }), report);
+    await expect
+      .poll(() => root.instances(env, 'shop'), { timeout: 30_000 })
+      .toContainEqual(expect.objectContaining({ instance: 'claimant' }));
+    const { always } = await root.appRights(env, 'shop');
+    expect(always.filter(({ key }) => key.includes('/bank/'))).toEqual([]);
   });
 
   it('proposes the rights of the other tokens, lists them, and takes them away', async () => {

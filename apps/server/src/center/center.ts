@@ -93,7 +93,7 @@ export class Center {
     this.catalogue = new Catalogue(client, this.rows, wall);
     this.drafts = new Drafts(client, this.catalogue, wall);
     this.instances = new Instances(this.rows);
-    this.releases = new Releases(client, publisher, this.instances);
+    this.releases = new Releases(client, publisher, this.instances, this.catalogue);
     this.rollbacks = new Rollbacks(client, publisher, this.instances);
     this.history = new History(client);
     this.activity = new Activity(client, this.history);
@@ -131,6 +131,6 @@ function securityOf(
   const first = link === undefined ? undefined : new FirstAdministrator(client, link, wall);
   return {
     securing: new Securing(new MemberAccounts(member), users, clients, first),
-    tokens: new AppTokens(users, new AppRightsFinder(rows, clients), clients),
+    tokens: new AppTokens(client, users, new AppRightsFinder(client, rows, clients), clients),
   };
 }

@@ -24,6 +24,7 @@ export {
   type ExtendedNamespace,
   type Failure,
   type FailureCode,
+  type FailureReason,
   failureStatus,
   formatAuthor,
   type Instance,

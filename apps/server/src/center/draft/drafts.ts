@@ -4,6 +4,7 @@ import {
   type CurrentDocument,
   type DraftDocument,
   type EditDraft,
+  editsOf,
   type Int64,
   type NamespaceState,
   type SaveDraft,
@@ -16,6 +17,7 @@ import {
   type ChangeNote,
   ConfigModelError,
   type ConfigValue,
+  currentKey,
   type DocumentFormat,
   draftKey,
   type DraftRow,
@@ -32,13 +34,18 @@ import {
 import { type Catalogue } from '../catalogue/catalogue.js';
 import { changedValues, shownChange } from '../namespace/changed-values.js';
 import { lastChanges } from '../namespace/last-changes.js';
+import { checkExtends } from '../namespace/sharing.js';
 import { type InForceDocument, readNamespace, type StoredNamespace } from '../namespace/stored-namespace.js';
 import { effectiveDraft, type EffectiveDraft } from './effective-draft.js';
+import { KeyedQueue } from './keyed-queue.js';
 
 /** The maximum size of a document's content. */
 export const documentBytesMax = 512 * 1024;
-/** How often an edit of single values is repeated when another user saves the draft at the same time. */
-const attemptsMax = 5;
+/**
+ * An edit is retried when a release or another center writes first. Each lost attempt means that another write
+ * succeeded, so this is the number of concurrent writes that an edit is certain to outlast.
+ */
+const attemptsMax = 500;
 
 interface NextDraft {
   /** The release that the author saw in force; default: the current one. */
@@ -53,6 +60,9 @@ interface NextDraft {
  * release.
  */
 export class Drafts {
+  /** Without the queue, n concurrent edits of a draft would take up to n² attempts. */
+  private readonly editQueue = new KeyedQueue();
+
   constructor(
     private readonly client: Pick<ConclaveClient, 'kv'>,
     private readonly catalogue: Catalogue,
@@ -64,13 +74,14 @@ export class Drafts {
     const stored = await readNamespace(this.client, id);
     const { declared, current, draft } = stored;
     if (declared === undefined && current === undefined && draft === undefined) throw noNamespace(id);
+    const shown = await this.shown(stored);
     return {
       ...id,
-      format: formatOf(stored),
+      format: shown?.format ?? formatOf(stored),
       isPublic: declared?.public ?? false,
       current:
         current === undefined ? null : shownCurrent(current, await lastChanges(this.client, id, current)),
-      draft: await this.shown(stored),
+      draft: shown,
     };
   }
 
@@ -81,8 +92,10 @@ export class Drafts {
   async save(id: NamespaceId, save: SaveDraft, by: Actor): Promise<DraftDocument> {
     const stored = await this.writable(id);
     if ((stored.draft?.revision ?? 0n).toString() !== save.seen) throw draftMoved(id);
-    const { format = formatOf(stored), content } = save;
-    const below = save.extends?.map(parseRef) ?? extendsOf(stored);
+    const before = (await effectiveDraft(this.client, stored)) ?? inForceText(stored);
+    const { format = before.format, content } = save;
+    const below = save.extends?.map(parseRef) ?? before.extends;
+    if (save.extends !== undefined) await checkExtends(this.client, stored, below);
     const basedOn = save.basedOn === undefined ? {} : { basedOn: BigInt(save.basedOn) };
     const written = await this.write(stored, { format, content, extends: below, ...basedOn }, by);
     if (written === undefined) throw draftMoved(id);
@@ -93,9 +106,16 @@ export class Drafts {
    * Sets and removes single values in the current draft. @throws ConfigModelError `invalid-document`
    * (rejects).
    */
-  async edit(id: NamespaceId, { set = {}, remove = [] }: EditDraft, by: Actor): Promise<DraftDocument> {
-    const edits = new Map<string, ConfigValue | undefined>(remove.map((path) => [path, undefined]));
-    for (const [path, value] of Object.entries(set)) edits.set(path, value);
+  async edit(id: NamespaceId, edit: EditDraft, by: Actor): Promise<DraftDocument> {
+    const edits = editsOf(edit);
+    return this.editQueue.run(draftKey(id), () => this.applyEdits(id, edits, by));
+  }
+
+  private async applyEdits(
+    id: NamespaceId,
+    edits: ReadonlyMap<string, ConfigValue | undefined>,
+    by: Actor,
+  ): Promise<DraftDocument> {
     for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
       const stored = await this.writable(id);
       const draft = await effectiveDraft(this.client, stored);
@@ -130,7 +150,7 @@ export class Drafts {
     return stored;
   }
 
-  /** Returns undefined when another user has saved since `stored` was read. */
+  /** Returns undefined when another user has saved or released since `stored` was read. */
   private async write(
     stored: StoredNamespace,
     next: NextDraft,
@@ -154,7 +174,10 @@ export class Drafts {
     if (bytesOf([{ key, value }]) > requestBytesMax) throw tooLarge(next.content);
     const { succeeded, revision } = await this.client.kv
       .txn()
-      .if(compare.modRevision(key).equals(draft?.revision ?? 0n))
+      .if(
+        compare.modRevision(key).equals(draft?.revision ?? 0n),
+        compare.modRevision(currentKey(id)).equals(current?.revision ?? 0n),
+      )
       .do(op.put(key, value))
       .commit();
     if (!succeeded) return undefined;
@@ -230,12 +253,12 @@ function formatOf({ draft, current, declared }: StoredNamespace): DocumentFormat
   return draft?.row.format ?? current?.row.format ?? declared?.format ?? 'yaml';
 }
 
-function extendsOf({ draft, current }: StoredNamespace): DraftRow['extends'] {
-  return draft?.row.extends ?? current?.row.extends ?? [];
-}
-
 function inForceText(stored: StoredNamespace): NextDraft {
-  return { format: formatOf(stored), content: stored.current?.content ?? '', extends: extendsOf(stored) };
+  return {
+    format: formatOf(stored),
+    content: stored.current?.content ?? '',
+    extends: stored.current?.row.extends ?? [],
+  };
 }
 
 function checkSize(content: string): void {

@@ -3,6 +3,7 @@ import {
   type ChangeNotes,
   ConfigModelError,
   type DocumentFormat,
+  formatRef,
   type MergeConflict,
   mergeDrafts,
   type NamespaceRef,
@@ -32,15 +33,24 @@ export async function effectiveDraft(
   if (draft === undefined) return undefined;
   const { row, revision } = draft;
   const plain = { revision, ...row, conflicts: [] };
-  if (current === undefined || row.basedOn === current.row.release || row.format !== current.row.format)
-    return plain;
-  const base = await readRelease(client, id, row.basedOn);
+  if (current === undefined || row.basedOn === current.row.release) return plain;
+  // A draft that began before the first release must not delete that release's values.
+  const empty = { format: row.format, content: row.format === 'json' ? '{}' : '', extends: [] };
+  const base = row.basedOn === 0n ? empty : await readRelease(client, id, row.basedOn);
   if (base === undefined || base.format !== row.format) return plain;
+  const theirs = { format: current.row.format, content: current.content };
+  const bases = sameExtends(row, base) ? current.row.extends : row.extends;
+  // A rerun pipeline leaves a draft without changes. It must not bring back what a later rollback removes.
+  if (row.content === base.content) return { ...plain, ...theirs, extends: bases };
+  if (row.format !== theirs.format) return plain;
   try {
-    const theirs = { format: current.row.format, content: current.content };
-    return { ...plain, ...mergeDrafts(base, row, theirs) };
+    return { ...plain, ...mergeDrafts(base, row, theirs), extends: bases };
   } catch (error) {
     if (error instanceof ConfigModelError) return plain;
     throw error;
   }
+}
+
+export function sameExtends(a: Pick<EffectiveDraft, 'extends'>, b: Pick<EffectiveDraft, 'extends'>): boolean {
+  return a.extends.map(formatRef).join() === b.extends.map(formatRef).join();
 }

@@ -2,6 +2,7 @@ import { type Failure, failureStatus } from '@conclave/center-api';
 import { type ArgumentsHost, Catch, type ExceptionFilter, HttpException } from '@nestjs/common';
 import { type FastifyReply } from 'fastify';
 import { failureOf } from '../store/failures.js';
+import { bodyTooLarge, discardBody } from './body-limit.js';
 
 /** Receives unexpected errors. */
 export type OnDefect = (error: unknown) => void;
@@ -13,16 +14,26 @@ export class FailureFilter implements ExceptionFilter {
 
   catch(error: unknown, host: ArgumentsHost): void {
     const reply = host.switchToHttp().getResponse<FastifyReply>();
+    if (error instanceof HttpException && error.getStatus() === 413) {
+      const failure: Failure = { code: 'invalid', message: bodyTooLarge };
+      void discardBody(reply.request.raw).then(() => void reply.code(413).send(failure));
+      return;
+    }
     if (error instanceof HttpException) {
-      // Nest itself throws these errors: unknown routes, malformed JSON, and bodies that are too long.
+      // Nest itself throws these errors: unknown routes and malformed JSON.
       const status = error.getStatus();
       const failure: Failure = { code: status === 404 ? 'not-found' : 'invalid', message: error.message };
       void reply.code(status).send(failure);
       return;
     }
-    const { code, message, field } = failureOf(error);
+    const { code, message, field, reason } = failureOf(error);
     if (code === 'defect') this.onDefect(error);
-    const failure: Failure = { code, message, ...(field === undefined ? {} : { field }) };
+    const failure: Failure = {
+      code,
+      message,
+      ...(field === undefined ? {} : { field }),
+      ...(reason === undefined ? {} : { reason }),
+    };
     void reply.code(failureStatus[code]).send(failure);
   }
 }

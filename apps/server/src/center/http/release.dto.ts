@@ -54,6 +54,11 @@ export class CreateReleaseDto implements CreateRelease {
   @IsOptional()
   @IsBoolean()
   readonly dryRun?: boolean;
+
+  @ApiPropertyOptional({ description: 'Release only the namespaces that changed, possibly none.' })
+  @IsOptional()
+  @IsBoolean()
+  readonly skipUnchanged?: boolean;
 }
 
 export class CreateRollbackDto implements CreateRollback {
@@ -74,6 +79,11 @@ export class CreateRollbackDto implements CreateRollback {
 
   @IsOptionalInt64('The release that was seen in force.')
   readonly seenRelease?: Int64;
+
+  @ApiPropertyOptional({ description: 'Skip the namespaces of the group that have no earlier release.' })
+  @IsOptional()
+  @IsBoolean()
+  readonly skipFirstReleases?: boolean;
 
   @ApiPropertyOptional()
   @IsOptional()

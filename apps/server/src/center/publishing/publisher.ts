@@ -18,6 +18,7 @@ import {
   encodeAudit,
   encodeDraft,
   formatRef,
+  type NamespaceRef,
   type PublishedDocument,
   releaseKey,
   requestBytesMax,
@@ -84,7 +85,7 @@ export class Publisher {
    * the release may be in force.
    */
   async release(request: ReleaseRequest): Promise<Released> {
-    checkNumber(request.documents);
+    checkNamespaceList(request.documents.map(({ id }) => id));
     await this.options.prepare?.(request.documents);
     for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
       const inForce = await readInForce(
@@ -253,14 +254,15 @@ function bytesOfPuts(operations: readonly Operation[]): number {
   return bytesOf(rows);
 }
 
-function checkNumber(documents: readonly DocumentToRelease[]): void {
+/** @throws ReleaseRefusedError for an empty list, too many namespaces or a duplicate. */
+export function checkNamespaceList(documents: readonly NamespaceRef[]): void {
   if (documents.length === 0) throw new ReleaseRefusedError('nothing to release: no namespace was named');
   if (documents.length > documentsPerRelease) {
     throw new ReleaseRefusedError(
       `${documents.length} namespaces are too many for one release, which has at most ${documentsPerRelease}; release them in parts`,
     );
   }
-  const names = documents.map(({ id }) => formatRef(id));
+  const names = documents.map(formatRef);
   const twice = names.find((name, at) => names.indexOf(name) !== at);
   if (twice !== undefined) throw new ReleaseRefusedError(`${twice} is named twice; name it once`);
 }

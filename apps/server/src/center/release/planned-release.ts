@@ -1,21 +1,17 @@
 import { CenterError, type DraftToRelease } from '@conclave/center-api';
 import { type ConclaveClient } from '@conclave/client';
-import {
-  type ConfigValue,
-  editDocument,
-  formatRef,
-  type NamespaceId,
-  parseReleased,
-} from '@conclave/config-model';
+import { type ConfigValue, editDocument, type NamespaceId, parseReleased } from '@conclave/config-model';
 import { problemOf } from '../draft/drafts.js';
-import { effectiveDraft, type EffectiveDraft } from '../draft/effective-draft.js';
+import { effectiveDraft, type EffectiveDraft, sameExtends } from '../draft/effective-draft.js';
+import { checkExtends } from '../namespace/sharing.js';
 import { readNamespace, type StoredNamespace } from '../namespace/stored-namespace.js';
 import { type DocumentToRelease } from '../publishing/release-request.js';
 
 /** A draft together with the document that it would put in force. */
 export interface PlannedRelease {
   readonly stored: StoredNamespace;
-  readonly document: DocumentToRelease;
+  /** Undefined when there is no draft, or the draft equals the current release. */
+  readonly document: DocumentToRelease | undefined;
 }
 
 /**
@@ -33,7 +29,7 @@ export async function planRelease(
   const stored = await readNamespace(client, id);
   const draft = await effectiveDraft(client, stored);
   checkSeen(asked, stored);
-  if (draft === undefined) throw failed('invalid', id, 'has no draft: there is nothing to release');
+  if (draft === undefined) return { stored, document: undefined };
   checkReleasable(id, draft);
   const without = new Set(asked.without);
   const content = without.size === 0 ? draft.content : withoutPaths(id, draft, stored, without);
@@ -43,8 +39,9 @@ export async function planRelease(
     draft.format === current.row.format &&
     sameExtends(draft, current.row)
   ) {
-    throw failed('invalid', id, 'says what is in force already: there is nothing to release');
+    return { stored, document: undefined };
   }
+  await checkExtends(client, stored, draft.extends);
   return { stored, document: documentOf(stored, draft, content, without) };
 }
 
@@ -113,10 +110,6 @@ function checkReleasable(id: NamespaceId, draft: EffectiveDraft): void {
   if (paths.length === 0) return;
   const message = `has changes that others released differently meanwhile: ${paths.join(', ')}; save the draft as it shall be`;
   throw failed('conflict', id, message);
-}
-
-function sameExtends(a: Pick<EffectiveDraft, 'extends'>, b: Pick<EffectiveDraft, 'extends'>): boolean {
-  return a.extends.map(formatRef).join() === b.extends.map(formatRef).join();
 }
 
 function failed(code: 'invalid' | 'conflict', { app, namespace }: NamespaceId, what: string): CenterError {

@@ -5,9 +5,17 @@ import {
   type ReleaseOutcome,
 } from '@conclave/center-api';
 import { type ConclaveClient } from '@conclave/client';
-import { type Actor, type NamespaceId, parseRef, type ReleaseRow } from '@conclave/config-model';
+import {
+  type Actor,
+  formatRef,
+  type NamespaceId,
+  type NamespaceRef,
+  parseRef,
+  type ReleaseRow,
+} from '@conclave/config-model';
 import { type Instances } from '../instance/instances.js';
 import { changedValues } from '../namespace/changed-values.js';
+import { checkExtends } from '../namespace/sharing.js';
 import {
   type InForceDocument,
   readNamespace,
@@ -24,6 +32,12 @@ interface Restored {
 }
 
 type MovedOn = NonNullable<ReleaseOutcome['movedOn']>[number];
+
+interface RollbackPlan {
+  readonly restored: readonly Restored[];
+  readonly movedOn: readonly MovedOn[];
+  readonly skipped: readonly NamespaceRef[];
+}
 
 /** Restores earlier releases. Each rollback is a new release with the old content. Drafts are not changed. */
 export class Rollbacks {
@@ -47,14 +61,17 @@ export class Rollbacks {
     const id = { env, app, namespace };
     const stored = await readNamespace(this.client, id);
     const inForce = inForceOf(stored, create.seenRelease);
-    const { restored, movedOn } =
+    const { restored, movedOn, skipped } =
       to === undefined
-        ? await this.undo(id, inForce)
-        : { restored: [await this.restore(stored, BigInt(to))], movedOn: [] };
+        ? await this.undo(id, inForce, create.skipFirstReleases === true)
+        : { restored: [await this.restore(stored, BigInt(to))], movedOn: [], skipped: [] };
     permit(restored.map(({ document }) => document.id));
     const shown = restored.map((each) => each.shown);
-    const moved = movedOn.length === 0 ? {} : { movedOn };
-    if (create.dryRun === true) return { env, documents: shown, ...moved };
+    const untouched = {
+      ...(movedOn.length === 0 ? {} : { movedOn }),
+      ...(skipped.length === 0 ? {} : { skipped }),
+    };
+    if (create.dryRun === true || restored.length === 0) return { env, documents: shown, ...untouched };
     const documents = restored.map(({ document }) => document);
     const takers = await this.instances.takers(
       env,
@@ -62,7 +79,7 @@ export class Rollbacks {
     );
     const request = { documents, by, comment, action: 'rolled-back', instances: takers.length };
     const released = await this.publisher.release(request);
-    return { ...outcomeOf(env, shown, released), ...moved };
+    return { ...outcomeOf(env, shown, released), ...untouched };
   }
 
   /**
@@ -72,29 +89,35 @@ export class Rollbacks {
   private async undo(
     id: NamespaceId,
     { release }: InForceDocument,
-  ): Promise<{ readonly restored: readonly Restored[]; readonly movedOn: readonly MovedOn[] }> {
+    skipsFirstReleases: boolean,
+  ): Promise<RollbackPlan> {
     if (release === undefined) throw new CenterError(notKept(id, 'the release in force'));
-    const group = release.group ?? new Map([[`${id.app}/${id.namespace}`, release.number]]);
+    const group = release.group ?? new Map([[formatRef(id), release.number]]);
     const restored: Restored[] = [];
     const movedOn: MovedOn[] = [];
+    const skipped: NamespaceRef[] = [];
     for (const [name, number] of group) {
-      const member = { env: id.env, ...parseRef(name) };
-      const stored = await readNamespace(this.client, member);
+      const member = parseRef(name);
+      const stored = await readNamespace(this.client, { env: id.env, ...member });
       const now = stored.current?.row.release ?? 0n;
-      if (now === number) restored.push(await this.restore(stored, stored.current?.release?.basedOn ?? 0n));
-      else movedOn.push({ app: member.app, namespace: member.namespace, release: now.toString() });
+      const previous = stored.current?.release?.basedOn ?? 0n;
+      if (now !== number) movedOn.push({ ...member, release: now.toString() });
+      else if (previous === 0n && skipsFirstReleases) skipped.push(member);
+      else restored.push(await this.restore(stored, previous));
     }
-    return { restored, movedOn };
+    return { restored, movedOn, skipped };
   }
 
-  private async restore({ id, current }: StoredNamespace, number: bigint): Promise<Restored> {
+  private async restore(stored: StoredNamespace, number: bigint): Promise<Restored> {
+    const { id, current } = stored;
     const { app, namespace } = id;
     if (number === 0n) {
       const message = `${app}/${namespace} has had one release only: there is nothing to go back to; release what it shall say`;
-      throw new CenterError({ code: 'invalid', message });
+      throw new CenterError({ code: 'invalid', reason: 'no-earlier-release', message });
     }
     const former = await readRelease(this.client, id, number);
     if (former === undefined) throw new CenterError(notKept(id, `release ${number}`));
+    await checkExtends(this.client, stored, former.extends);
     const inForce = current && { format: current.row.format, content: current.content };
     const shown: ReleasedDocument = {
       app,

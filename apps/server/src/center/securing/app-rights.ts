@@ -1,4 +1,5 @@
 import { type AppRights, type KeyRight } from '@conclave/center-api';
+import { type ConclaveClient } from '@conclave/client';
 import {
   encodeSegment,
   formatRef,
@@ -8,6 +9,7 @@ import {
   parseRef,
 } from '@conclave/config-model';
 import { ofKind } from '../catalogue/catalogue.js';
+import { publicOnly } from '../namespace/sharing.js';
 import { releasesPrefix } from '../publishing/in-force.js';
 import { type LiveRows } from '../store/live-rows.js';
 import { type StoreClients } from './store-clients.js';
@@ -22,6 +24,7 @@ export interface AppPlace {
 /** Finds the rights that the instances of an app need. */
 export class AppRightsFinder {
   constructor(
+    private readonly client: Pick<ConclaveClient, 'kv'>,
     private readonly rows: LiveRows,
     private readonly clients: StoreClients,
   ) {}
@@ -37,7 +40,8 @@ export class AppRightsFinder {
 
   /**
    * The rights that every token of an app has. Its own namespaces are one prefix, so that new ones are included.
-   * Namespaces of other apps are those that its own extend and those that its instances read.
+   * Namespaces of other apps are those that its own extend and the public ones that its instances read. An
+   * instance writes its own report, so a report must never grant private access.
    */
   async always({ env, app }: AppPlace): Promise<readonly KeyRight[]> {
     const own = `${encodeSegment(env, 'env')}/${encodeSegment(app, 'app')}/`;
@@ -51,7 +55,7 @@ export class AppRightsFinder {
     return [
       ...[`/conclave/config/${own}`, `/conclave/releases/${own}`].map(readsPrefix),
       { key: instancesPrefix(env, app), isPrefix: true, access: 'readwrite' },
-      ...foreignRights({ env, app }, [...extended, ...read]),
+      ...foreignRights({ env, app }, [...extended, ...(await publicOnly(this.client, read))]),
     ];
   }
 }

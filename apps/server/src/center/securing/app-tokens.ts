@@ -7,6 +7,7 @@ import {
   type KeyRight,
   type NewAppToken,
 } from '@conclave/center-api';
+import { type ConclaveClient } from '@conclave/client';
 import {
   decodeSegment,
   encodeSegment,
@@ -14,6 +15,7 @@ import {
   namespacePrefix,
   type NamespaceRef,
 } from '@conclave/config-model';
+import { publicOnly } from '../namespace/sharing.js';
 import { type AppPlace, type AppRightsFinder, foreignRights } from './app-rights.js';
 import { type StoreClients } from './store-clients.js';
 import { type StoreUsers } from './store-users.js';
@@ -39,6 +41,7 @@ const passwordBytes = 32;
  */
 export class AppTokens {
   constructor(
+    private readonly client: Pick<ConclaveClient, 'kv'>,
     private readonly users: StoreUsers,
     private readonly rights: AppRightsFinder,
     private readonly clients: StoreClients,
@@ -92,11 +95,17 @@ export class AppTokens {
   }
 
   /**
-   * Lets everybody who reads these documents also read the namespaces that they extend. It must be done before the
+   * Lets everybody who reads these documents also read the public namespaces that they extend. It must be done before the
    * documents are in force, because instances that may not read a part of their configuration refuse it.
    */
   async letReadExtended(documents: readonly ExtendingDocument[]): Promise<void> {
-    const extending = documents.filter((document) => document.extends.length > 0);
+    const shared = await Promise.all(
+      documents.map(async ({ id, extends: bases }) => ({
+        id,
+        extends: await publicOnly(this.client, bases),
+      })),
+    );
+    const extending = shared.filter((document) => document.extends.length > 0);
     if (extending.length === 0) return;
     for (const name of await this.users.users()) {
       const place = placeOf(name);

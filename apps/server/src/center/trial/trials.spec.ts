@@ -185,7 +185,7 @@ describe('a trial', () => {
 
   it('is refused for drafts that the instance does not use', async () => {
     const start = (more: object) => center.trials.start({ ...pod, documents: [billing], ...more }, ann);
-    await expect(start({})).rejects.toThrow(/nothing to release/);
+    await expect(start({})).rejects.toThrow(/no changes to try/);
     await drafted(5);
     await expect(start({ instance: 'pod-9' })).rejects.toThrow(/no instance 'pod-9' of shop runs/);
     await expect(start({ documents: [] })).rejects.toBeInstanceOf(CenterError);

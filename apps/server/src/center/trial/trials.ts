@@ -55,7 +55,11 @@ export class Trials {
     }
     for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
       const planned = await Promise.all(documents.map((document) => planRelease(this.client, env, document)));
-      const drafts = planned.map(({ document }) => document);
+      const drafts = planned.map(({ stored, document }) => {
+        if (document === undefined)
+          throw invalid(`${refText(stored.id)} has no changes to try; edit its draft first`);
+        return document;
+      });
       const started = await this.attempt(create, await this.takenBy(create, drafts), by);
       if (started !== undefined) return this.shown(env, started.trial, started.row);
     }
