@@ -1,14 +1,21 @@
-import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir, userInfo } from 'node:os';
-import { join } from 'node:path';
-import { UsageError } from './exit-codes.js';
+import { userInfo } from 'node:os';
+import { visible } from './table.js';
 import { type Terminal } from './terminal.js';
+
+let isOutputClosed = false;
+process.stdout.once('error', () => (isOutputClosed = true));
 
 /** The terminal, the environment and the clock of this process. */
 export const processTerminal: Terminal = {
-  print: (line) => void process.stdout.write(`${line}\n`),
-  tell: (line) => void process.stderr.write(`${line}\n`),
+  print: (line) => void process.stdout.write(`${visible(line)}\n`),
+  printDocument(text) {
+    const shown = process.stdout.isTTY ? text.replace(/[^\t\r\n]+|\r(?!\n|$)/g, visible) : text;
+    process.stdout.write(`${shown}\n`);
+  },
+  tell: (line) => void process.stderr.write(`${visible(line)}\n`),
+  get isOutputClosed() {
+    return isOutputClosed;
+  },
   environment: process.env,
   get userName() {
     try {
@@ -21,25 +28,4 @@ export const processTerminal: Terminal = {
   wait: (milliseconds) => new Promise((resolve) => void setTimeout(resolve, milliseconds)),
   interruption: () => new Promise((resolve) => void process.once('SIGINT', () => resolve(true))),
   now: () => performance.now(),
-  edit: (text, ending) => Promise.resolve(editedText(text, ending)),
 };
-
-function editedText(text: string, ending: string): string | undefined {
-  const editor = process.env['VISUAL'] ?? process.env['EDITOR'] ?? 'vi';
-  const folder = mkdtempSync(join(tmpdir(), 'conclave-edit-'));
-  const file = join(folder, `draft.${ending}`);
-  try {
-    writeFileSync(file, text, { mode: 0o600 });
-    // The variable may contain arguments, as in `code --wait`.
-    const { status, error } = spawnSync(`${editor} "$0"`, [file], { shell: true, stdio: 'inherit' });
-    if (error !== undefined || status !== 0) {
-      throw new UsageError(
-        `the editor '${editor}' ended with an error; nothing was changed; set EDITOR to another one`,
-      );
-    }
-    const edited = readFileSync(file, 'utf8');
-    return edited === text ? undefined : edited;
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
-  }
-}

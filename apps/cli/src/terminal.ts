@@ -1,7 +1,11 @@
-/** The input and output of a command. */
+/** The input and output of a command. `print` and `tell` escape control characters, including newlines. */
 export interface Terminal {
   /** Prints one line of the result. */
   print(line: string): void;
+  /** Prints a document or value: unchanged into a pipe or file, with control characters escaped on a screen. */
+  printDocument(text: string): void;
+  /** True once a write has found that the reader of the output is gone. */
+  readonly isOutputClosed: boolean;
   /** Prints one line about the progress, which is not part of the result. */
   tell(line: string): void;
   readonly environment: Readonly<Record<string, string | undefined>>;
@@ -11,6 +15,4 @@ export interface Terminal {
   interruption(): Promise<true>;
   /** A time in milliseconds that never goes back. */
   now(): number;
-  /** Opens a text in the user's editor. Returns undefined when the text was not changed. */
-  edit(text: string, ending: string): Promise<string | undefined>;
 }

@@ -31,8 +31,8 @@ describe.each(quickTargets)('conclave config on %s', (kind) => {
   afterAll(() => fixture.end());
 
   it('releases to running instances from a pipeline, and waits for them', async () => {
-    const guide = readFileSync(join(repositoryRoot, 'docs/guides/config-center.md'), 'utf8');
-    const pipeline = /## From a pipeline.*?```sh\n(.*?)```/s.exec(guide)?.[1] ?? '';
+    const guide = readFileSync(join(repositoryRoot, 'docs/guides/pipelines.md'), 'utf8');
+    const pipeline = /```sh\n(.*?)```/s.exec(guide)?.[1] ?? '';
     expect(retries.value.max).toBe(3);
     const { code, stdout, stderr } = await fixture.script(pipeline);
     expect(stderr + stdout.toString()).toMatch(/applied 1 of 1/);
@@ -44,7 +44,7 @@ describe.each(quickTargets)('conclave config on %s', (kind) => {
     await fixture.config('set', 'shop/billing', 'retry.max=50', '--env', 'prod');
     const words = ['shop/billing', '--env', 'prod', '--wait', '100%', '--timeout', '30s'];
     const refused = await fixture.config('release', ...words);
-    expect(refused.stdout.toString()).toMatch(/refused {2}pod-1: .*must not be greater than 10/);
+    expect(refused.stdout.toString()).toMatch(/rejected {2}pod-1: .*must not be greater than 10/);
     expect(refused.code).toBe(4);
     expect(retries.value.max).toBe(5);
     const back = await fixture.config('rollback', ...words, '--output', 'json');

@@ -43,7 +43,7 @@ describe('conclave config try', () => {
     const refused = await fixture.config('try', 'shop/billing', '--on', 'pod-9');
     expect(refused).toMatchObject({
       code: 2,
-      stderr: expect.stringMatching(/there are shop\/pod-1/) as string,
+      stderr: expect.stringMatching(/choose from shop\/pod-1/) as string,
     });
   });
 });

@@ -1,13 +1,14 @@
 import { CenterError } from '@conclave/center-api';
 import { Command, Option } from 'commander';
 import { documentFormats } from '@conclave/config-model';
-import { exitCodeOf } from '../exit-codes.js';
+import { exitCodeOf, UsageError } from '../exit-codes.js';
 import { type Terminal } from '../terminal.js';
 import { diff, edit, get, set } from './edit-commands.js';
 import { exportArguments, exportFolder } from './export-command.js';
 import { importArguments, importFiles } from './import-command.js';
-import { history, instances, release, rollback, watch } from './release-commands.js';
+import { release, rollback } from './release-commands.js';
 import { type ConfigFlags, ConfigSession } from './session.js';
+import { history, instances, watch } from './status-commands.js';
 import { tryOn } from './try-command.js';
 
 type Run<Arguments extends readonly unknown[]> = (
@@ -33,19 +34,23 @@ export function configCommand(terminal: Terminal, done: (exitCode: number) => vo
   const config = new Command('config').description('read, change and release configuration');
   const { environment } = terminal;
   const center = environment['CONCLAVE_CENTER_URL'] ?? 'http://127.0.0.1:2379';
-  const forms = new Option('--output <form>', 'for people or for programs');
+  const forms = new Option('--output <format>', 'output format');
   const make: MakeCommand = (name, text, run) =>
     config
       .command(name)
       .description(text)
-      .option('--env <env>', 'the environment', environment['CONCLAVE_ENV'] ?? 'dev')
-      .option('--center <url>', 'where the config center answers', center)
+      .option('--env <env>', 'environment name, or set CONCLAVE_ENV', environment['CONCLAVE_ENV'] ?? 'dev')
+      .option('--center <url>', 'config center URL, or set CONCLAVE_CENTER_URL', center)
+      // The variable is not the option's default, because help prints defaults and it may contain a password.
       .option(
         '--user <name[:password]>',
-        'a user of the store, when it has users; the password may be in CONCLAVE_PASSWORD',
-        environment['CONCLAVE_USER'],
+        'credentials when authentication is enabled, or set CONCLAVE_USER and CONCLAVE_PASSWORD',
       )
-      .option('--author <name>', 'who writes; default: the system user', environment['CONCLAVE_AUTHOR'])
+      .option(
+        '--author <name>',
+        'author of the change, or set CONCLAVE_AUTHOR; defaults to the system user',
+        environment['CONCLAVE_AUTHOR'],
+      )
       .addOption(forms.choices(['table', 'json']).default('table'))
       .action(async (...given: unknown[]) => {
         // Commander appends the command itself to the arguments and options.
@@ -55,7 +60,7 @@ export function configCommand(terminal: Terminal, done: (exitCode: number) => vo
           const exitCode = await (run as unknown as Run<readonly unknown[]>)(session, ...words);
           done(exitCode ?? 0);
         } catch (error) {
-          terminal.tell(textOf(error));
+          for (const line of errorLines(error)) terminal.tell(line);
           done(exitCodeOf(error));
         }
       });
@@ -65,59 +70,73 @@ export function configCommand(terminal: Terminal, done: (exitCode: number) => vo
   return config;
 }
 
-function textOf(error: unknown): string {
-  if (!(error instanceof Error)) return String(error);
+function errorLines(error: unknown): readonly string[] {
+  if (!(error instanceof Error)) return [String(error)];
+  // Only the CLI's own errors have several lines. Any other newline comes from a name, and is escaped.
+  if (error instanceof UsageError) return error.message.split('\n');
   const needsLogin = error instanceof CenterError && error.code === 'login-needed';
-  return needsLogin ? `${error.message}; the user is given as --user NAME:PASSWORD` : error.message;
+  return [needsLogin ? `${error.message}; pass --user NAME:PASSWORD` : error.message];
 }
 
 function addReading(make: MakeCommand): void {
-  make('get', 'print what is in force, or one value of it', get)
+  make('get', 'print the current configuration or a single value', get)
     .argument('<namespace>', namespaceHelp)
-    .argument('[path]', 'such as retry.max')
-    .option('--draft', 'what is drafted instead');
-  make('diff', 'what a release would change', diff)
+    .argument('[path]', 'path of a value, such as retry.max or hosts.0')
+    .option('--draft', 'read the draft instead of the current release');
+  make('diff', 'show what a release would change', diff)
     .argument('<namespace>', namespaceHelp)
-    .option('--with <env>', 'compare what is in force here and there');
-  make('history', 'the releases of a namespace, newest first', history)
+    .option('--with <env>', 'compare the current release with that of another environment');
+  make('history', 'list the releases of a namespace, newest first', history)
     .argument('<namespace>', namespaceHelp)
-    .option('--limit <number>', 'at most so many', '20')
-    .option('--changed <path>', 'only releases that changed this value');
-  make('instances', 'who runs what', instances).argument('[app]');
+    .option('--limit <number>', 'maximum number of releases', '20')
+    .option('--changed <path>', 'list only releases that changed this path');
+  make('instances', 'list running instances and their releases', instances).argument(
+    '[app]',
+    'list only the instances of this app',
+  );
   exportArguments(make('export', 'write the current releases to a folder', exportFolder));
-  make('watch', 'follow the releases of a namespace, and who runs them', watch).argument(
+  make('watch', 'print each release of a namespace and its progress', watch).argument(
     '<namespace>',
     namespaceHelp,
   );
 }
 
 function addEditing(make: MakeCommand): void {
-  make('set', 'change values of the draft; `release` puts them in force', set)
+  make('set', 'change values in the draft; `release` publishes them', set)
     .argument('<namespace>', namespaceHelp)
-    .argument('[path=value...]', 'JSON, or text')
-    .option('--unset <path...>', 'take values away')
-    .option('--create', 'make the environment, the app and the namespace if they are not there')
-    .addOption(new Option('--format <format>', 'of a namespace that is made').choices([...documentFormats]));
-  make('edit', 'change the draft in $EDITOR', edit).argument('<namespace>', namespaceHelp);
+    .argument('[path=value...]', 'values to set; parsed as JSON if valid, otherwise strings')
+    .option('--unset <path...>', 'delete these values, maps or list items')
+    .option('--create', 'create the environment, app and namespace if they do not exist')
+    .addOption(
+      new Option(
+        '--format <format>',
+        'format of the namespace that --create creates; defaults to yaml',
+      ).choices([...documentFormats]),
+    );
+  make('edit', 'edit the draft in $VISUAL or $EDITOR', edit).argument('<namespace>', namespaceHelp);
   importArguments(make('import', 'create drafts from files, or from an Apollo or Nacos export', importFiles));
 }
 
 function addReleasing(make: MakeCommand): void {
-  make('try', 'let one instance run drafts, until Ctrl C', tryOn)
+  make('try', 'run drafts on one instance until you press Ctrl+C', tryOn)
     .argument('<namespace...>', namespaceHelp)
-    .requiredOption('--on <instance>', 'its name, or app/instance');
-  waiting(make('release', 'put drafts in force, several namespaces at once', release))
+    .requiredOption('--on <instance>', 'instance name, or app/instance');
+  waiting(make('release', 'release the namespaces that changed, in one transaction', release))
     .argument('<namespace...>', namespaceHelp)
-    .option('--without <path...>', 'leave changed values in the draft');
-  waiting(make('rollback', 'undo the release in force, with all that was released together', rollback))
+    .option('--without <path...>', 'keep the changes at these paths in the draft')
+    .option('--rollback-on-failure', 'roll back this release if --wait fails');
+  waiting(make('rollback', 'roll back the current release and all namespaces released with it', rollback))
     .argument('<namespace>', namespaceHelp)
-    .option('--to <release>', 'bring this release back instead, in this namespace only');
+    .option('--to <release>', 'restore this release number instead, in this namespace only');
 }
 
 function waiting(command: Command): Command {
   return command
-    .option('-m, --message <text>', 'why; everybody sees it')
-    .option('--dry-run', 'only say what would happen')
-    .option('--wait <share>', 'wait until so many instances have applied it, such as 95%')
-    .option('--timeout <time>', 'how long to wait', '60s');
+    .option('-m, --message <text>', 'comment for the history and audit log')
+    .option('--dry-run', 'show the changes without applying them')
+    .option(
+      '--wait <percentage>',
+      'wait until this percentage of instances has applied the release, such as 95%',
+    )
+    .option('--timeout <duration>', 'time limit for --wait, in seconds (60s) or minutes (2m)', '60s');
 }

@@ -1,6 +1,22 @@
-import { CenterError, changeCount, type DraftDocument, type NamespaceState } from '@conclave/center-api';
+import {
+  CenterError,
+  changeCount,
+  type DraftDocument,
+  editsOf,
+  type NamespaceName,
+  type NamespaceState,
+} from '@conclave/center-api';
 import { ExistingNames } from '@conclave/center-api/archive';
-import { type ConfigValue, type DocumentFormat, parseDocument, valueAt } from '@conclave/config-model';
+import {
+  type ConfigValue,
+  type DocumentFormat,
+  type DocumentText,
+  differenceOf,
+  editDocument,
+  parseReleased,
+  valueAt,
+} from '@conclave/config-model';
+import { editAndSave } from '../editor.js';
 import { UsageError } from '../exit-codes.js';
 import { changeLines, counted, settingLines } from './changes.js';
 import { type ConfigSession } from './session.js';
@@ -16,21 +32,25 @@ export async function get(
   const state = await session.center.namespace(namespaceOf(ref, session.env));
   const document = draft === true ? state.draft : state.current;
   if (document === null) {
-    const what = draft === true ? `${ref} has no draft` : `nothing was released in ${ref} yet`;
+    const what = draft === true ? `${ref} has no draft` : `${ref} has no release`;
     throw new UsageError(`${what} in '${session.env}'${hintFor(state, draft === true)}`);
   }
   if (path === undefined) {
-    session.show(state, () => [document.content.replace(/\n$/, '')]);
+    session.showDocument(state, document.content.replace(/\n$/, ''));
     return;
   }
-  const { values, tree } = parseDocument(document.format, document.content);
-  const value = values.get(path) ?? valueAt(tree, path);
+  const value = valueIn(document, path);
   if (value === undefined) throw new UsageError(`${ref} has no value at '${path}'`);
-  session.show(value, () => [typeof value === 'string' ? value : JSON.stringify(value)]);
+  session.showDocument(value, typeof value === 'string' ? value : JSON.stringify(value));
+}
+
+function valueIn({ format, content }: DocumentText, path: string): ConfigValue | undefined {
+  const { values, tree } = parseReleased(format, content).document;
+  return values.get(path) ?? valueAt(tree, path);
 }
 
 function hintFor({ draft }: NamespaceState, isDraft: boolean): string {
-  return draft === null || isDraft ? '' : '; --draft shows what is drafted';
+  return draft === null || isDraft ? '' : '; add --draft to read the draft';
 }
 
 interface SetOptions {
@@ -47,15 +67,18 @@ export async function set(
   { unset = [], create = false, format }: SetOptions,
 ): Promise<void> {
   if (words.length + unset.length === 0) {
-    throw new UsageError('nothing to set: write path=value, or --unset path');
+    throw new UsageError('nothing to set; pass path=value or --unset path');
   }
   const name = namespaceOf(ref, session.env);
   const edit = {
     set: Object.fromEntries(words.map(assignmentOf)) as Record<string, ConfigValue>,
     remove: unset,
   };
+  await checkUnset(session, name, unset);
   if (create) {
     const names = await ExistingNames.read(session.center);
+    // An edit that a new namespace would reject must not leave that namespace behind.
+    if (!(await names.has(name))) editDocument(format ?? 'yaml', '', editsOf(edit));
     await names.make(name, format === undefined ? {} : { format });
   }
   const draft = await session.center.editDraft(name, edit).catch((error: unknown) => {
@@ -65,18 +88,37 @@ export async function set(
   showDraft(session, ref, draft);
 }
 
+/** `--unset` consumes all following words, so an assignment after it would be ignored as a missing path. */
+async function checkUnset(
+  { center }: ConfigSession,
+  name: NamespaceName,
+  paths: readonly string[],
+): Promise<void> {
+  const suspects = paths.filter((path) => path.includes('='));
+  if (suspects.length === 0) return;
+  const { draft, current } = await center.namespace(name);
+  const document = draft ?? current;
+  const assignment = suspects.find((path) => document === null || valueIn(document, path) === undefined);
+  if (assignment === undefined) return;
+  throw new UsageError(
+    `--unset ${assignment}: no such path; nothing was changed; put assignments before --unset`,
+  );
+}
+
 /** `conclave config edit`: opens the whole draft in the user's editor. */
 export async function edit(session: ConfigSession, ref: string): Promise<void> {
   const name = namespaceOf(ref, session.env);
   const { draft, current, format } = await session.center.namespace(name);
-  const before = draft?.content ?? current?.content ?? '';
-  const content = await session.terminal.edit(before, format === 'text' ? 'txt' : format);
-  if (content === undefined || content === before) {
-    session.terminal.tell('nothing was changed');
-    return;
-  }
+  const input = {
+    text: draft?.content ?? current?.content ?? '',
+    extension: format === 'text' ? 'txt' : format,
+  };
   const seen = { seen: draft?.revision ?? '0', basedOn: current?.release ?? '0' };
-  showDraft(session, ref, await session.center.saveDraft(name, { content, ...seen }));
+  const saved = await editAndSave(session.terminal, input, (content) =>
+    session.center.saveDraft(name, { content, ...seen }),
+  );
+  if (saved === undefined) session.terminal.tell('nothing was changed');
+  else showDraft(session, ref, saved);
 }
 
 /** `conclave config diff`: compares the draft with the document in force, or one environment with another. */
@@ -90,14 +132,15 @@ export async function diff(
     const changes = state.draft?.changes ?? [];
     const lines = [...changeLines(changes), ...settingLines(state)];
     const isOnlyNotes = lines.length === 0 && changeCount(state) > 0;
-    const none = isOnlyNotes ? 'only comments or the order differ' : 'the draft says what is in force';
+    const none = isOnlyNotes ? 'only comments or the order differ' : 'no changes to release';
     session.show(changes, () => (lines.length === 0 ? [none] : lines));
     return;
   }
-  const { differenceOf } = await import('@conclave/config-model');
   const theirs = await session.center.namespace(namespaceOf(ref, other));
   const [here, there] = [state, theirs].map(({ current }) =>
-    current === null ? new Map<string, ConfigValue>() : parseDocument(current.format, current.content).values,
+    current === null
+      ? new Map<string, ConfigValue>()
+      : parseReleased(current.format, current.content).document.values,
   );
   const changes = differenceOf(here!, there!).map(({ path, before, after }) => ({
     path,
@@ -112,6 +155,6 @@ function showDraft(session: ConfigSession, ref: string, draft: DraftDocument): v
     `drafted  ${ref} in '${session.env}': ${counted(draft.changes.length, 'change')} to release`,
     ...changeLines(draft.changes),
     ...(draft.problem === undefined ? [] : [`  it cannot be released yet: ${draft.problem}`]),
-    ...(draft.conflicts ?? []).map(({ path }) => `  others released '${path}' differently meanwhile`),
+    ...(draft.conflicts ?? []).map(({ path }) => `  conflict: a newer release also changed '${path}'`),
   ]);
 }

@@ -1,191 +1,174 @@
-import { type NamespaceName, type Progress, type ReleaseOutcome } from '@conclave/center-api';
+import {
+  CenterError,
+  type CreateRollback,
+  type FailureReason,
+  type Progress,
+  type ReleaseOutcome,
+} from '@conclave/center-api';
+import { refText } from '@conclave/config-model';
 import { exitCodes, UsageError } from '../exit-codes.js';
-import { tableLines, visible } from '../table.js';
 import { changeLines, counted } from './changes.js';
+import { hasApplied, progressLines, waitForInstances, type WaitTarget } from './release-progress.js';
 import { type ConfigSession } from './session.js';
-import { namespaceOf, shareOf, timeOf } from './words.js';
+import { namespaceOf, positiveInteger, shareOf, timeOf } from './words.js';
 
-/** How often the progress of a release is checked while the command waits for instances. */
-const lookEveryMs = 500;
-/** The maximum number of instances that one answer lists. */
-const namedMax = 10;
-
-interface WaitOptions {
+interface PublishOptions {
+  readonly message?: string;
+  readonly dryRun?: boolean;
   readonly wait?: string;
   readonly timeout: string;
 }
 
-interface ReleaseOptions extends WaitOptions {
-  readonly message?: string;
-  readonly dryRun?: boolean;
+interface ReleaseOptions extends PublishOptions {
   readonly without?: readonly string[];
+  readonly rollbackOnFailure?: boolean;
 }
 
-/**
- * `conclave config release`: puts the drafts of one or several namespaces in force. Returns the exit code.
- */
+interface RollbackOptions extends PublishOptions {
+  readonly to?: string;
+}
+
+/** `conclave config release`: releases those of the namespaces that changed. Returns the exit code. */
 export async function release(
   session: ConfigSession,
   refs: readonly string[],
-  { message, dryRun = false, without = [], ...waiting }: ReleaseOptions,
+  options: ReleaseOptions,
 ): Promise<number> {
-  if (without.length > 0 && refs.length > 1) throw new UsageError('--without names paths of one namespace');
+  const { center, env } = session;
+  const { message: comment = '', dryRun = false, without = [], rollbackOnFailure = false } = options;
+  const target = targetOf(options);
+  if (rollbackOnFailure && target === undefined) {
+    throw new UsageError('--rollback-on-failure requires --wait, such as --wait 95%; nothing was released');
+  }
+  if (without.length > 0 && refs.length > 1) {
+    throw new UsageError('--without works with one namespace at a time; nothing was released');
+  }
   const documents = refs.map((ref) => {
-    const { app, namespace } = namespaceOf(ref, session.env);
+    const { app, namespace } = namespaceOf(ref, env);
     return { app, namespace, ...(without.length === 0 ? {} : { without }) };
   });
-  const comment = message === undefined ? {} : { comment: message };
-  const outcome = await session.center.release({ env: session.env, documents, ...comment, dryRun });
-  return conclude(session, outcome, dryRun ? 'would release' : 'released', waiting);
+  const request = { env, documents, comment, dryRun };
+  const outcome = await center
+    .release(request)
+    .catch(
+      onReason(['nothing-to-release', 'partly-unchanged'], () =>
+        center.release({ ...request, skipUnchanged: true }),
+      ),
+    );
+  session.showLines([
+    ...documentLines(outcome, dryRun ? 'would release' : 'released'),
+    ...(outcome.skipped ?? []).map((name) => `unchanged  ${refText(name)} in '${env}': nothing to release`),
+  ]);
+  return conclude(session, outcome, target, rollbackOnFailure);
 }
 
-interface RollbackOptions extends WaitOptions {
-  readonly to?: string;
-  readonly message?: string;
-  readonly dryRun?: boolean;
-}
-
-/**
- * `conclave config rollback`: undoes the release in force, with all namespaces that were released together.
- * Returns the exit code.
- */
+/** `conclave config rollback`: undoes the current release with its group. Returns the exit code. */
 export async function rollback(
   session: ConfigSession,
   ref: string,
-  { to, message, dryRun = false, ...waiting }: RollbackOptions,
+  options: RollbackOptions,
 ): Promise<number> {
+  const { to, message: comment = '', dryRun = false } = options;
+  const target = targetOf(options);
   const outcome = await session.center.rollback({
     ...namespaceOf(ref, session.env),
-    ...(to === undefined ? {} : { to }),
-    ...(message === undefined ? {} : { comment: message }),
+    ...(to === undefined ? {} : { to: positiveInteger('--to', to) }),
+    comment,
     dryRun,
   });
-  return conclude(session, outcome, dryRun ? 'would roll back' : 'rolled back', waiting);
+  session.showLines(rollbackLines(outcome, dryRun ? 'would roll back' : 'rolled back'));
+  return conclude(session, outcome, target, false);
+}
+
+function targetOf({ wait, timeout }: PublishOptions): WaitTarget | undefined {
+  const timeoutMs = timeOf(timeout);
+  return wait === undefined ? undefined : { fraction: shareOf(wait), timeoutMs };
+}
+
+/** Older centers reject unknown fields, so an option is sent only after a reason shows that the center has it. */
+function onReason<T>(
+  reasons: readonly FailureReason[],
+  retry: () => Promise<T>,
+): (error: unknown) => Promise<T> {
+  return (error) => {
+    if (error instanceof CenterError && reasons.some((reason) => reason === error.reason)) return retry();
+    throw error;
+  };
 }
 
 async function conclude(
   session: ConfigSession,
   outcome: ReleaseOutcome,
-  done: string,
-  { wait, timeout }: WaitOptions,
+  target: WaitTarget | undefined,
+  rollsBack: boolean,
 ): Promise<number> {
-  const share = wait === undefined ? undefined : shareOf(wait);
-  const patienceMs = timeOf(timeout);
-  const names = outcome.documents.map(({ app, namespace }) => ({ env: session.env, app, namespace }));
-  const progress =
-    share === undefined || outcome.revision === undefined
-      ? undefined
-      : await waitFor(session, names, share, patienceMs);
-  session.show(progress === undefined ? outcome : { ...outcome, progress }, () => [
-    ...outcome.documents.flatMap(({ app, namespace, release: number, changes, instances }) => [
-      `${done}  ${app}/${namespace} in '${outcome.env}' as release ${number}, for ${counted(instances, 'instance')}`,
-      ...changeLines(changes),
-    ]),
-    ...(outcome.movedOn ?? []).map(
-      ({ app, namespace, release: number }) =>
-        `left      ${app}/${namespace}, which has moved on to release ${number}`,
-    ),
-    ...(progress ?? []).flatMap(progressLines),
+  const result: { progress?: readonly Progress[]; rollback?: ReleaseOutcome } = {};
+  try {
+    if (target === undefined || outcome.revision === undefined) return exitCodes.done;
+    result.progress = await waitForInstances(session, outcome, target);
+    session.showLines(result.progress.flatMap(progressLines));
+    if (result.progress.every((each) => hasApplied(each, target.fraction))) return exitCodes.done;
+    if (!rollsBack) return exitCodes.notApplied;
+    // The failure of a later release is no reason to undo this one.
+    const failed = result.progress.filter(
+      (each, at) => each.release === outcome.documents[at]?.release && !hasApplied(each, target.fraction),
+    );
+    const undone = await rollBackOwnRelease(session, failed);
+    if (undone !== undefined) result.rollback = undone;
+    session.showLines(
+      undone
+        ? rollbackLines(undone, 'rolled back')
+        : ['not rolled back: a newer release has replaced this one'],
+    );
+    return exitCodes.notApplied;
+  } finally {
+    // A script needs the release numbers even when waiting or rolling back fails.
+    session.show({ ...outcome, ...result }, () => []);
+  }
+}
+
+/**
+ * Rolls back the group through any of its failed namespaces. `seenRelease` makes the center reject the request if
+ * another release has arrived. Returns undefined when that is so for all of them.
+ */
+async function rollBackOwnRelease(
+  { center, env, terminal }: ConfigSession,
+  failed: readonly Progress[],
+): Promise<ReleaseOutcome | undefined> {
+  for (const { app, namespace, release: seenRelease } of failed) {
+    const comment = 'automatic rollback: too few instances applied the release';
+    const request: CreateRollback = { env, app, namespace, seenRelease, comment };
+    try {
+      return await center
+        .rollback(request)
+        .catch(
+          onReason(['no-earlier-release'], () => center.rollback({ ...request, skipFirstReleases: true })),
+        );
+    } catch (error) {
+      if (error instanceof CenterError && error.code === 'conflict') continue;
+      terminal.tell(
+        'the automatic rollback failed; check the current release with `conclave config history`',
+      );
+      throw error;
+    }
+  }
+  return undefined;
+}
+
+function documentLines({ env, documents }: ReleaseOutcome, verb: string): readonly string[] {
+  return documents.flatMap((document) => [
+    `${verb}  ${refText(document)} in '${env}' as release ${document.release}, for ${counted(document.instances, 'instance')}`,
+    ...changeLines(document.changes),
   ]);
-  const isShort = progress?.some((each) => !hasApplied(each, share ?? 0)) ?? false;
-  return isShort ? exitCodes.notApplied : exitCodes.done;
 }
 
-/**
- * Waits until the given share of instances has applied the release in every namespace, one of them refuses
- * it, or the time is over.
- */
-async function waitFor(
-  { center, terminal }: ConfigSession,
-  names: readonly NamespaceName[],
-  share: number,
-  patienceMs: number,
-): Promise<readonly Progress[]> {
-  const until = terminal.now() + patienceMs;
-  for (;;) {
-    const progress = await Promise.all(names.map((name) => center.progress(name)));
-    const isOver = progress.every((each) => hasApplied(each, share)) || terminal.now() >= until;
-    // An instance that refuses a release will not apply it later.
-    if (isOver || progress.some((each) => canNotApply(each, share))) return progress;
-    terminal.tell(progress.map(progressLine).join('; '));
-    await terminal.wait(lookEveryMs);
-  }
-}
-
-function hasApplied({ applied, pending, rejected }: Progress, share: number): boolean {
-  return applied >= share * (applied + pending + rejected);
-}
-
-function canNotApply({ applied, pending, rejected }: Progress, share: number): boolean {
-  return applied + pending < share * (applied + pending + rejected);
-}
-
-function progressLine({ app, namespace, applied, pending, rejected }: Progress): string {
-  const refused = rejected === 0 ? '' : `, ${rejected} refused`;
-  return `${app}/${namespace}: applied ${applied} of ${applied + pending + rejected}${refused}`;
-}
-
-function progressLines(progress: Progress): readonly string[] {
-  const named = progress.laggards.slice(0, namedMax).map(({ instance, state, error }) => {
-    const why = error === undefined ? '' : `: ${visible(error)}`;
-    return `  ${state === 'rejected' ? 'refused' : 'missing'}  ${visible(instance)}${why}`;
-  });
-  return [progressLine(progress), ...named];
-}
-
-/** `conclave config history`: the releases of a namespace, newest first. */
-export async function history(
-  session: ConfigSession,
-  ref: string,
-  { limit, changed }: { readonly limit: string; readonly changed?: string },
-): Promise<void> {
-  const only = changed === undefined ? {} : { changed };
-  const name = namespaceOf(ref, session.env);
-  const releases = await session.center.releases(name, { limit: Number(limit), ...only });
-  session.show(releases, () =>
-    tableLines(
-      ['RELEASE', 'WHEN', 'WHO', 'COMMENT'],
-      releases.map(({ release: number, releasedAt, releasedBy, comment, restores, isInForce }) => [
-        `${number}${isInForce ? ' (in force)' : ''}`,
-        new Date(releasedAt).toISOString().slice(0, 19).replace('T', ' '),
-        releasedBy.name,
-        restores === undefined ? comment : `back to ${restores}${comment === '' ? '' : `: ${comment}`}`,
-      ]),
+function rollbackLines(outcome: ReleaseOutcome, verb: string): readonly string[] {
+  const { movedOn = [], skipped = [] } = outcome;
+  return [
+    ...documentLines(outcome, verb),
+    ...movedOn.map((name) => `skipped  ${refText(name)}: it has a newer release, ${name.release}`),
+    ...skipped.map(
+      (name) => `skipped  ${refText(name)}: a first release cannot be rolled back; release corrected values`,
     ),
-  );
-}
-
-/** `conclave config instances`: lists the instances with the releases that they run. */
-export async function instances(session: ConfigSession, app: string | undefined): Promise<void> {
-  const found = await session.center.instances(session.env, app);
-  session.show(found, () =>
-    tableLines(
-      ['INSTANCE', 'APP', 'ADDRESS', 'NAMESPACES'],
-      found.map(({ instance, app: of, address = '', namespaces }) => [
-        instance,
-        of,
-        address,
-        namespaces
-          .map(
-            ({ namespace, release: number, state }) =>
-              `${namespace} ${number}${state === 'applied' ? '' : ` (${state})`}`,
-          )
-          .join(', '),
-      ]),
-    ),
-  );
-}
-
-/**
- * `conclave config watch`: prints a line for each release, and for each change of the instances that run it,
- * until the program ends.
- */
-export async function watch(session: ConfigSession, ref: string): Promise<void> {
-  const name = namespaceOf(ref, session.env);
-  for (let told = ''; ; await session.terminal.wait(lookEveryMs)) {
-    const progress = await session.center.progress(name);
-    const line = `release ${progress.release}  ${progressLine(progress)}`;
-    if (line !== told) session.show(progress, () => [line]);
-    told = line;
-  }
+  ];
 }

@@ -25,15 +25,32 @@ export class ConfigSession {
     this.center = new CenterClient({
       url: flags.center,
       author: { kind: 'person', name },
-      ...userOf(flags.user, terminal.environment['CONCLAVE_PASSWORD']),
+      ...userOf(
+        flags.user ?? terminal.environment['CONCLAVE_USER'],
+        terminal.environment['CONCLAVE_PASSWORD'],
+      ),
     });
     this.env = flags.env;
   }
 
   /** Prints lines for people, or the result as JSON for programs. */
   show(result: unknown, lines: () => readonly string[]): void {
-    if (this.flags.output === 'json') this.terminal.print(JSON.stringify(result, undefined, 2));
-    else for (const line of lines()) this.terminal.print(line);
+    const printed = this.isJson ? JSON.stringify(result, undefined, 2).split('\n') : lines();
+    for (const line of printed) this.terminal.print(line);
+  }
+
+  /** Prints a part of the result early. JSON output is one value, so it waits for `show`. */
+  showLines(lines: readonly string[]): void {
+    if (!this.isJson) for (const line of lines) this.terminal.print(line);
+  }
+
+  showDocument(result: unknown, text: string): void {
+    if (this.isJson) this.show(result, () => []);
+    else this.terminal.printDocument(text);
+  }
+
+  private get isJson(): boolean {
+    return this.flags.output === 'json';
   }
 }
 

@@ -28,7 +28,7 @@ export async function tryOn(
   let trial: Trial | undefined = await center.tryOn({ env, app, instance, documents });
   const { id } = trial;
   let last = trial;
-  terminal.tell(`${instance} tries it for at most ten minutes; Ctrl C takes it back`);
+  terminal.tell(`trial started on ${instance} for up to ten minutes; press Ctrl+C to cancel it`);
   for (let told = ''; trial !== undefined;) {
     last = trial;
     const lines = linesOf(trial);
@@ -36,12 +36,12 @@ export async function tryOn(
     told = lines.join();
     if (await Promise.race([interrupted, terminal.wait(lookEveryMs)])) {
       await center.takeBack({ env, id });
-      terminal.tell(`taken back: ${instance} runs what is in force`);
+      terminal.tell(`trial canceled: ${instance} returns to the current release`);
       return exitCodeOf(last);
     }
     trial = (await center.trials(env)).find((each) => each.id === id);
   }
-  terminal.tell(`the trial is over: ${instance} runs what is in force`);
+  terminal.tell(`the trial has ended: ${instance} returns to the current release`);
   return exitCodeOf(last);
 }
 
@@ -55,15 +55,16 @@ function chosen(instances: readonly Instance[], on: string, ownApp: string): Ins
   if (found !== undefined) return found;
   const others = named.length > 0 ? named : instances.filter(({ app }) => app === ownApp);
   const names = others.slice(0, namedMax).map(({ app, instance }) => visible(`${app}/${instance}`));
-  const there = names.length === 0 ? `no instance of ${ownApp} runs` : `there are ${names.join(', ')}`;
-  throw new UsageError(`--on ${on} names no single instance: ${there}`);
+  const there =
+    names.length === 0 ? `no instance of ${ownApp} is running` : `choose from ${names.join(', ')}`;
+  throw new UsageError(`--on ${on} does not match exactly one instance; ${there}`);
 }
 
 const words = {
   applied: 'applied',
   pending: 'pending',
-  rejected: 'refused',
-  unknown: 'sent; its SDK does not report what it extends',
+  rejected: 'rejected',
+  unknown: 'sent; its SDK does not report extended namespaces',
 } as const;
 
 function linesOf({ documents, instance }: Trial): readonly string[] {

@@ -13,7 +13,7 @@ export function namespaceOf(text: string, env: string): NamespaceName {
 /** Parses `path=value`. A value that is valid JSON is used as JSON, any other as text. @throws UsageError. */
 export function assignmentOf(word: string): readonly [string, ConfigValue] {
   const at = word.indexOf('=');
-  if (at < 1) throw new UsageError(`'${word}' sets nothing: write path=value, such as retry.max=5`);
+  if (at < 1) throw new UsageError(`'${word}' is not an assignment; use path=value, such as retry.max=5`);
   return [word.slice(0, at), typedValue(word.slice(at + 1))];
 }
 
@@ -21,7 +21,8 @@ export function assignmentOf(word: string): readonly [string, ConfigValue] {
 export function shareOf(text: string): number {
   const percent = /^(\d{1,3}(?:\.\d+)?)%$/.exec(text)?.[1];
   const share = Number(percent) / 100;
-  if (percent === undefined || share > 1) throw new UsageError(`--wait ${text}: write a share such as 95%`);
+  if (percent === undefined || share > 1)
+    throw new UsageError(`--wait ${text}: expected a percentage, such as 95%`);
   return share;
 }
 
@@ -30,6 +31,12 @@ const units: Readonly<Record<string, number>> = { s: 1_000, m: 60_000 };
 /** Parses `60s` or `2m` into milliseconds. @throws UsageError. */
 export function timeOf(text: string): number {
   const [, amount, unit = 's'] = /^(\d{1,6})(s|m)?$/.exec(text) ?? [];
-  if (amount === undefined) throw new UsageError(`--timeout ${text}: write a time such as 60s or 2m`);
+  if (amount === undefined) throw new UsageError(`--timeout ${text}: expected a duration, such as 60s or 2m`);
   return Number(amount) * (units[unit] ?? 1);
+}
+
+/** Returns the digits unchanged, because release numbers have 64 bits. @throws UsageError. */
+export function positiveInteger(flag: string, text: string): string {
+  if (!/^0*[1-9]\d*$/.test(text)) throw new UsageError(`${flag} ${text}: expected a positive integer`);
+  return text;
 }

@@ -1,0 +1,40 @@
+import { CenterError, type Progress } from '@conclave/center-api';
+import { expect, it } from 'vitest';
+import { waitForInstances } from './release-progress.js';
+
+const name = { app: 'shop', namespace: 'billing' };
+const outcome = {
+  env: 'prod',
+  revision: '9',
+  documents: [{ ...name, release: '2', changes: [], instances: 1 }],
+};
+const none = { ...name, release: '2', applied: 0, pending: 0, rejected: 0, laggards: [] };
+const unavailable = new CenterError({ code: 'unavailable', message: 'restarting' });
+
+/** The last response is repeated. Time passes only while the command waits. */
+function wait(...responses: (Progress | Error)[]) {
+  let now = 0;
+  const terminal = { now: () => now, wait: async (ms: number) => void (now += ms), tell: () => undefined };
+  const progress = () => {
+    const response = responses.length > 1 ? responses.shift()! : responses[0]!;
+    return response instanceof Error ? Promise.reject(response) : Promise.resolve(response);
+  };
+  return waitForInstances({ terminal, center: { progress } }, outcome, { fraction: 1, timeoutMs: 60_000 });
+}
+
+it('does not mistake the progress of the previous release for success', async () => {
+  const progress = await wait({ ...none, release: '1', applied: 1 }, { ...none, rejected: 1 });
+  expect(progress).toMatchObject([{ release: '2', rejected: 1 }]);
+});
+
+it('outlasts a restart of the center', async () => {
+  expect(await wait(unavailable, { ...none, applied: 1 })).toMatchObject([{ applied: 1 }]);
+});
+
+it('returns the pending instances at the timeout', async () => {
+  expect(await wait({ ...none, pending: 1 })).toMatchObject([{ pending: 1 }]);
+});
+
+it('reports that the release was published when the center stays unreachable', async () => {
+  await expect(wait(unavailable)).rejects.toThrow('the release was published');
+});

@@ -1,0 +1,70 @@
+import { CenterError } from '@conclave/center-api';
+import { tableLines } from '../table.js';
+import { pollIntervalMs, progressLine } from './release-progress.js';
+import { type ConfigSession } from './session.js';
+import { namespaceOf, positiveInteger } from './words.js';
+
+/** `conclave config history`: the releases of a namespace, newest first. */
+export async function history(
+  session: ConfigSession,
+  ref: string,
+  { limit, changed }: { readonly limit: string; readonly changed?: string },
+): Promise<void> {
+  const only = changed === undefined ? {} : { changed };
+  const name = namespaceOf(ref, session.env);
+  const releases = await session.center.releases(name, {
+    limit: Number(positiveInteger('--limit', limit)),
+    ...only,
+  });
+  session.show(releases, () =>
+    tableLines(
+      ['RELEASE', 'TIME (UTC)', 'AUTHOR', 'COMMENT'],
+      releases.map(({ release: number, releasedAt, releasedBy, comment, restores, isInForce }) => [
+        `${number}${isInForce ? ' (current)' : ''}`,
+        new Date(releasedAt).toISOString().slice(0, 19).replace('T', ' '),
+        releasedBy.name,
+        restores === undefined ? comment : `rollback to ${restores}${comment === '' ? '' : `: ${comment}`}`,
+      ]),
+    ),
+  );
+}
+
+/** `conclave config instances`: lists the instances with the releases that they run. */
+export async function instances(session: ConfigSession, app: string | undefined): Promise<void> {
+  const found = await session.center.instances(session.env, app);
+  session.show(found, () =>
+    tableLines(
+      ['INSTANCE', 'APP', 'ADDRESS', 'NAMESPACES'],
+      found.map(({ instance, app: of, address = '', namespaces }) => [
+        instance,
+        of,
+        address,
+        namespaces
+          .map(
+            ({ namespace, release: number, state }) =>
+              `${namespace} ${number}${state === 'applied' ? '' : ` (${state})`}`,
+          )
+          .join(', '),
+      ]),
+    ),
+  );
+}
+
+/**
+ * `conclave config watch`: prints a line for each release, and for each change of the instances that run it,
+ * until the program ends.
+ */
+export async function watch(session: ConfigSession, ref: string): Promise<void> {
+  const name = namespaceOf(ref, session.env);
+  // A namespace may be watched before it exists, so an unknown name is only a notice.
+  await session.center.namespace(name).catch((error: unknown) => {
+    if (!(error instanceof CenterError) || error.code !== 'not-found') throw error;
+    session.terminal.tell(error.message);
+  });
+  for (let told = ''; !session.terminal.isOutputClosed; await session.terminal.wait(pollIntervalMs)) {
+    const progress = await session.center.progress(name);
+    const line = `release ${progress.release}  ${progressLine(progress)}`;
+    if (line !== told) session.show(progress, () => [line]);
+    told = line;
+  }
+}
