@@ -3,7 +3,10 @@ import {
   type ConfigValue,
   decodeText,
   differenceOf,
+  type DocumentText,
+  editDocument,
   kindOfPasted,
+  parseStored,
   type PastedKind,
   pastedKinds,
   readPasted,
@@ -15,20 +18,19 @@ import { Diff } from '../parts/values.js';
 import { WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
 
-type Values = ReadonlyMap<string, ConfigValue>;
-
 interface Reading {
+  readonly values: Readonly<Record<string, ConfigValue>>;
   readonly changes: readonly ChangedValue[];
   readonly error?: unknown;
 }
 
 /** Adds many pasted values at once. The changes are shown before they are made. */
 export function PasteValues({
-  present,
+  document: { format, content },
   take,
   onClose,
 }: {
-  readonly present: Values;
+  readonly document: DocumentText;
   readonly take: (values: Readonly<Record<string, ConfigValue>>) => Promise<unknown>;
   readonly onClose: () => void;
 }) {
@@ -36,9 +38,12 @@ export function PasteValues({
   const [text, setText] = useState('');
   const [chosen, setChosen] = useState<PastedKind>();
   const kind = chosen ?? kindOfPasted(text);
-  const { changes, error } = useMemo(() => read(kind, text, present), [kind, text, present]);
+  const { values, changes, error } = useMemo(
+    () => read(kind, text, { format, content }),
+    [kind, text, format, content],
+  );
   const taking = useMutation({
-    mutationFn: () => take(Object.fromEntries(changes.map(({ path, after }) => [path, after ?? null]))),
+    mutationFn: () => take(values),
     onSuccess: onClose,
   });
   return (
@@ -80,19 +85,25 @@ export function PasteValues({
   );
 }
 
-function read(kind: PastedKind, text: string, present: Values): Reading {
-  if (text.trim() === '') return { changes: [] };
+/** The preview comes from the edit itself, so it also lists the keys that a pasted value replaces. */
+function read(kind: PastedKind, text: string, { format, content }: DocumentText): Reading {
+  if (text.trim() === '') return { values: {}, changes: [] };
   try {
-    const pasted = readPasted(kind, text);
-    const before = new Map([...present].filter(([path]) => pasted.has(path)));
-    const changes = differenceOf(before, pasted).map(({ path, before: from, after: to }) => ({
+    const present = parseStored(format, content).values;
+    const edits = new Map(
+      differenceOf(present, readPasted(kind, text)).flatMap(({ path, after }) =>
+        after === undefined ? [] : [[path, after] as const],
+      ),
+    );
+    const edited = parseStored(format, editDocument(format, content, edits)).values;
+    const changes = differenceOf(present, edited).map(({ path, before, after }) => ({
       path,
-      ...(from === undefined ? {} : { before: from }),
-      ...(to === undefined ? {} : { after: to }),
+      ...(before === undefined ? {} : { before }),
+      ...(after === undefined ? {} : { after }),
     }));
-    return { changes };
+    return { values: Object.fromEntries(edits), changes };
   } catch (error) {
-    return { changes: [], error };
+    return { values: {}, changes: [], error };
   }
 }
 

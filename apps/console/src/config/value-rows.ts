@@ -4,7 +4,7 @@ import {
   type ConfigValue,
   isSealed,
   overlay,
-  parseReleased,
+  parseStored,
   refText,
   valuesOf,
 } from '@conclave/config-model';
@@ -64,9 +64,7 @@ export function inheritedRows(
   try {
     const { values, origins } = overlay(
       [...layers, { document: own, origin: '' }].flatMap(({ document, origin }) =>
-        document === null
-          ? []
-          : [{ document: parseReleased(document.format, document.content).document, origin }],
+        document === null ? [] : [{ document: parseStored(document.format, document.content), origin }],
       ),
     );
     return [...values].flatMap(([path, value]) => {

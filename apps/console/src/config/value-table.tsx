@@ -58,7 +58,7 @@ export function ValueTable({
       )}
       {opened === 'paste' && (
         <PasteValues
-          present={new Map(own.flatMap(({ path, value }) => (value === undefined ? [] : [[path, value]])))}
+          document={state.draft ?? state.current ?? { format: state.format, content: '' }}
           onClose={() => setOpened(undefined)}
           take={(set) => edit({ set })}
         />
