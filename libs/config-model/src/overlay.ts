@@ -34,7 +34,7 @@ export interface EffectiveDocument<O> {
 export function overlay<O>(layers: readonly OverlayLayer<O>[]): EffectiveDocument<O> {
   const top = layers.at(-1);
   if (top === undefined)
-    throw new ConfigModelError('invalid-overlay', 'an overlay has at least one document');
+    throw new ConfigModelError('invalid-overlay', 'an overlay needs at least one document');
   const { format } = top.document;
   const family = familyOf(format);
   for (const { document } of layers.slice(0, -1)) {

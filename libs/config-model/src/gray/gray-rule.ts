@@ -36,13 +36,14 @@ export function checkGrayRule(rule: string, match: GrayMatch): void {
     instances === undefined &&
     percentage === undefined
   ) {
-    throw wrong('has no condition; a release for everyone is a normal release');
+    throw wrong('has no condition; add one, or use a normal release to reach all instances');
   }
-  if (labels !== undefined && Object.keys(labels).length === 0) throw wrong('labels names no label');
+  if (labels !== undefined && Object.keys(labels).length === 0)
+    throw wrong('labels must contain at least one label');
   for (const address of addresses ?? []) {
     if (parseBlock(address) === undefined) {
       throw wrong(
-        `'${address}' is neither an address nor a block such as 10.0.0.0/8 whose bits behind the prefix are 0`,
+        `'${address}' is not an IP address or a CIDR block with zero host bits, such as 10.0.0.0/8`,
       );
     }
   }

@@ -107,7 +107,7 @@ describe('rows of the config center', () => {
     ['{"version":1,"at":1,"action":"x","by":{"kind":"person","name":"a"}}', /'by' is not an actor/],
     [
       '{"version":1,"at":1,"action":"x","by":{"kind":"person","name":"a","verified":true},"releases":{"a/b":1}}',
-      /'releases\.a\/b' is not a decimal number/,
+      /'releases\.a\/b' is not a decimal string/,
     ],
     ['{"version":2}', /upgrade/],
   ])('refuse what is no row: %s', (text, message) => {

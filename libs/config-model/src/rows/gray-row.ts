@@ -48,19 +48,18 @@ function readMatch(fields: ConfigTree, rule: string): GrayMatch {
   const wrong = (what: string): ConfigModelError =>
     new ConfigModelError('invalid-rule', `the gray rule '${rule}': ${what}`);
   const unknown = Object.keys(fields).find((name) => !known.includes(name));
-  if (unknown !== undefined)
-    throw wrong(`the condition '${unknown}' is not known; known are ${known.join(', ')}`);
+  if (unknown !== undefined) throw wrong(`unknown condition '${unknown}'; use one of ${known.join(', ')}`);
   const texts = (value: unknown, what: string): readonly string[] => {
     if (Array.isArray(value) && value.every((item): item is string => typeof item === 'string')) return value;
-    throw wrong(`${what} is not a list of texts`);
+    throw wrong(`${what} is not a list of strings`);
   };
   const { labels, addresses, instances, percentage } = fields;
   if (labels !== undefined && !isTree(labels)) throw wrong('labels is not an object');
   if (percentage !== undefined && !isTree(percentage)) throw wrong('percentage is not an object');
   const { share, salt, by } = percentage ?? {};
   if (percentage !== undefined && typeof share !== 'number') throw wrong('percentage.share is not a number');
-  if (salt !== undefined && typeof salt !== 'string') throw wrong('percentage.salt is not text');
-  if (by !== undefined && typeof by !== 'string') throw wrong('percentage.by is not text');
+  if (salt !== undefined && typeof salt !== 'string') throw wrong('percentage.salt is not a string');
+  if (by !== undefined && typeof by !== 'string') throw wrong('percentage.by is not a string');
   return {
     ...(labels === undefined
       ? {}

@@ -73,7 +73,7 @@ function extendsField(below: AppliedRelease['extends']): object | undefined {
 
 /** @throws ConfigModelError `invalid-row`, `newer-format`. */
 export function decodeInstance(text: string): InstanceRow {
-  const row = RowReader.open(text, 'the report of an instance');
+  const row = RowReader.open(text, 'the instance report');
   const labels = Object.entries(row.object('labels')).map(([name, value]) => [name, String(value)]);
   const namespaces = new Map<string, AppliedRelease>();
   for (const [name, applied] of Object.entries(row.object('namespaces'))) {
@@ -99,7 +99,7 @@ export function decodeInstance(text: string): InstanceRow {
 
 function releaseOf(name: string, { release, sha256, gray }: ConfigTree): ExtendedRelease {
   if (typeof release !== 'string' || !/^\d{1,20}$/.test(release) || typeof sha256 !== 'string') {
-    throw new ConfigModelError('invalid-row', `the report of an instance: '${name}' names no release`);
+    throw new ConfigModelError('invalid-row', `the instance report: '${name}' has no release number`);
   }
   return { release: BigInt(release), sha256, ...(typeof gray === 'string' ? { gray } : {}) };
 }

@@ -67,7 +67,7 @@ export function documentRows(
 ): readonly DocumentRows[] {
   const [first] = documents;
   if (documents.some(({ id }) => id.env !== first?.id.env)) {
-    throw new ConfigModelError('invalid-name', 'the documents of one release belong to one environment');
+    throw new ConfigModelError('invalid-name', 'the documents of one release must belong to one environment');
   }
   const isGroup = documents.length > 1;
   const refs = documents.map(({ id: { app, namespace } }) => ({ app, namespace }));

@@ -9,7 +9,7 @@ export function readReleaseNumbers(row: RowReader, field: string): ReleaseNumber
   return new Map(
     Object.entries(row.object(field)).map(([name, number]) => {
       if (typeof number !== 'string' || !/^(0|[1-9]\d{0,19})$/.test(number)) {
-        throw row.wrong(`${field}.${name}`, 'a decimal number as text');
+        throw row.wrong(`${field}.${name}`, 'a decimal string');
       }
       return [name, BigInt(number)];
     }),

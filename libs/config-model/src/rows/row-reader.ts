@@ -26,12 +26,12 @@ export class RowReader {
     const reader = new RowReader(what, value);
     const version = value['version'];
     if (typeof version !== 'number' || !Number.isInteger(version) || version < 1) {
-      throw reader.wrong('version', 'a whole number from 1 on');
+      throw reader.wrong('version', 'a positive integer');
     }
     if (version > rowVersion) {
       throw new ConfigModelError(
         'newer-format',
-        `${what}: has format version ${version}, this program reads up to ${rowVersion}; upgrade @conclave/client here before the config center writes that version`,
+        `${what}: has format version ${version}, but this client supports up to ${rowVersion}; upgrade @conclave/client here before the config center writes that version`,
       );
     }
     return reader;
@@ -39,7 +39,7 @@ export class RowReader {
 
   string(field: string): string {
     const value = this.fields[field];
-    if (typeof value !== 'string') throw this.wrong(field, 'text');
+    if (typeof value !== 'string') throw this.wrong(field, 'a string');
     return value;
   }
 
@@ -62,7 +62,7 @@ export class RowReader {
 
   integer(field: string): number {
     const value = this.fields[field];
-    if (typeof value !== 'number' || !Number.isSafeInteger(value)) throw this.wrong(field, 'a whole number');
+    if (typeof value !== 'number' || !Number.isSafeInteger(value)) throw this.wrong(field, 'an integer');
     return value;
   }
 
@@ -70,7 +70,7 @@ export class RowReader {
   bigint(field: string): bigint {
     const value = this.fields[field];
     if (typeof value !== 'string' || !/^(0|[1-9]\d{0,19})$/.test(value))
-      throw this.wrong(field, 'a decimal number as text');
+      throw this.wrong(field, 'a decimal string');
     return BigInt(value);
   }
 
@@ -78,7 +78,7 @@ export class RowReader {
   strings(field: string): readonly string[] {
     const value = this.fields[field] ?? [];
     if (!Array.isArray(value) || !value.every((item): item is string => typeof item === 'string')) {
-      throw this.wrong(field, 'a list of texts');
+      throw this.wrong(field, 'a list of strings');
     }
     return value;
   }

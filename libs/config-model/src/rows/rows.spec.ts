@@ -99,7 +99,9 @@ describe('rows', () => {
   it('of a newer version are refused with the remedy', () => {
     const text = encodeCurrent(head).replace('"version":1', '"version":2');
     const refused = (): unknown => decodeCurrent(text);
-    expect(refused).toThrow('has format version 2, this program reads up to 1; upgrade @conclave/client');
+    expect(refused).toThrow(
+      'has format version 2, but this client supports up to 1; upgrade @conclave/client',
+    );
     try {
       refused();
     } catch (error) {
@@ -110,16 +112,13 @@ describe('rows', () => {
   it.each([
     ['no JSON', 'is not JSON'],
     ['[]', 'is not a JSON object'],
-    ['{}', "the field 'version' is not a whole number from 1 on"],
+    ['{}', "the field 'version' is not a positive integer"],
     ['{"version":1}', "the field 'sha256'"],
     [
       encodeCurrent(head).replace('"yaml"', '"toml"'),
       "the field 'format' is not one of properties, json, yaml, text",
     ],
-    [
-      encodeCurrent(head).replace('"9007199254740993"', '9'),
-      "the field 'release' is not a decimal number as text",
-    ],
+    [encodeCurrent(head).replace('"9007199254740993"', '9'), "the field 'release' is not a decimal string"],
     [encodeCurrent(head).replace('shop/limits', 'limits'), 'does not name a namespace'],
   ])('refuses %s', (text, message) => {
     expect(() => decodeCurrent(text)).toThrow(message);
@@ -127,13 +126,13 @@ describe('rows', () => {
 
   it.each([
     [{}, 'has no condition'],
-    [{ regex: '.*' }, "the condition 'regex' is not known"],
-    [{ addresses: ['10.0.0.1/8'] }, "'10.0.0.1/8' is neither an address nor a block"],
+    [{ regex: '.*' }, "unknown condition 'regex'"],
+    [{ addresses: ['10.0.0.1/8'] }, "'10.0.0.1/8' is not an IP address or a CIDR block"],
     [{ percentage: { share: 101 } }, '101 is not a percentage'],
     [{ percentage: { share: 0.001 } }, '0.001 is not a percentage'],
     [{ percentage: {} }, 'percentage.share is not a number'],
-    [{ labels: { zone: 'a' } }, 'labels.zone is not a list of texts'],
-    [{ labels: {} }, 'labels names no label'],
+    [{ labels: { zone: 'a' } }, 'labels.zone is not a list of strings'],
+    [{ labels: {} }, 'labels must contain at least one label'],
   ])('refuses the gray rule %j', (match, message) => {
     const text = encodeGray({ ...head, priority: 1, match: match as never });
     expect(() => decodeGray(text, 'r')).toThrow(message);

@@ -39,7 +39,7 @@ export function parseSealed(text: string): SealedText {
   if (found > version) {
     throw new ConfigModelError(
       'newer-format',
-      `it is sealed in the format version ${found}, this program reads ${version}; upgrade it`,
+      `the value is encrypted in format version ${found}, but this client supports version ${version}; upgrade it`,
     );
   }
   const [, keyId, body] = sealedNow.exec(text) ?? [];
@@ -47,7 +47,7 @@ export function parseSealed(text: string): SealedText {
   if (keyId === undefined || bytes === undefined || bytes.length < ivBytes + tagBytes) {
     throw new ConfigModelError(
       'invalid-secret',
-      'it is damaged: a sealed value is enc:v1:<key id>:<base64url of 28 bytes or more>',
+      'the encrypted value is damaged: expected enc:v1:<key id>:<base64url of 28 bytes or more>',
     );
   }
   return {
@@ -66,7 +66,7 @@ export function formatSealed({ keyId, iv, data, tag }: SealedText): string {
   if (!isKeyId(keyId) || iv.length !== ivBytes || tag.length !== tagBytes) {
     throw new ConfigModelError(
       'invalid-secret',
-      `a sealed value has a key id of 1 to 63 of A-Z, a-z, 0-9, '.', '_' and '-', an iv of ${ivBytes} and a tag of ${tagBytes} bytes`,
+      `an encrypted value needs a key ID of 1 to 63 characters (A-Z, a-z, 0-9, '.', '_', '-'), an IV of ${ivBytes} bytes and a tag of ${tagBytes} bytes`,
     );
   }
   const characters = [iv, data, tag].flatMap((bytes) => [...bytes]).map((byte) => String.fromCharCode(byte));
