@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { type Actor } from '../rows/actor.js';
 import { type DocumentText, notesAfter } from './change-notes.js';
 import { mergeDrafts } from './merge-drafts.js';
+import { withoutChanges } from './without-changes.js';
 
 const yaml = (content: string): DocumentText => ({ format: 'yaml', content });
 const ann: Actor = { kind: 'person', name: 'Ann', verified: false };
@@ -56,6 +57,33 @@ describe('a merge of drafts', () => {
     ]);
   });
 
+  it.each([
+    ['x: 1\n', 'x: 1\na:\n  b: 2\n', 'x: 1\na: 1\n', 'a'],
+    ['x: 1\n', 'x: 1\na: 1\n', 'x: 1\na:\n  b: 2\n', 'a.b'],
+    ['x: 1\n', 'x: 1\na: [1]\n', 'x: 1\na:\n  0: 2\n', 'a.0'],
+    ['x: 1\n', 'x: 1\na.b: 1\n', 'x: 1\na:\n  b: 2\n', 'a.b'],
+    ['a: {}\n', 'a: {}\na.b: 1\n', '', 'a'],
+  ])('keeps my value where paths overlap: base %j, mine %j, theirs %j', (before, mine, theirs, path) => {
+    expect(mergeDrafts(yaml(before), yaml(mine), yaml(theirs))).toMatchObject({
+      content: mine,
+      conflicts: [{ path }],
+    });
+  });
+
+  it.each([
+    ['a.b: 1\n', 'a:\n  b: 1\n', 'a.b: 2\n', 'a:\n  b: 2\n'],
+    ['a.b: 1\n', 'a.b: 2\n', 'a:\n  b: 1\n', 'a.b: 2\n'],
+    ['', 'log: info\n', 'log.db: debug\n', 'log: info\nlog.db: debug\n'],
+    [
+      'a: &a {x: 1, y: 1}\nb: *a\n',
+      'a: &a {x: 1, y: 2}\nb: *a\n',
+      'a: &a {x: 3, y: 1}\nb: *a\n',
+      'a: &a {x: 3, y: 2}\nb: *a\n',
+    ],
+  ])('merges across spellings: base %j, mine %j, theirs %j', (before, mine, theirs, content) => {
+    expect(mergeDrafts(yaml(before), yaml(mine), yaml(theirs))).toEqual({ content, conflicts: [] });
+  });
+
   it('reports plain text as a conflict when both changed it', () => {
     const text = (content: string): DocumentText => ({ format: 'text', content });
     expect(mergeDrafts(text('a'), text('a'), text('b')).content).toBe('b');
@@ -63,5 +91,25 @@ describe('a merge of drafts', () => {
       content: 'c',
       conflicts: [{ path: '' }],
     });
+  });
+});
+
+describe('a draft without some changes', () => {
+  const current = yaml('retry.max: 1\nmail:\n  host: a\nhosts: [a]\ndb: off\n');
+  const draft = yaml('retry.max: 2\nmail:\n  host: b\n  port: 25\nhosts: [b]\ndb:\n  pool: 4\n');
+
+  it('resolves dotted keys and maps', () => {
+    expect(withoutChanges(draft, current, ['retry.max', 'mail'])).toEqual({
+      content: 'retry.max: 1\nmail:\n  host: a\nhosts: [b]\ndb:\n  pool: 4\n',
+      paths: new Set(['retry\\.max', 'mail.host', 'mail.port']),
+    });
+  });
+
+  it.each([
+    ['typo', "no value at 'typo'"],
+    ['hosts.0', "exclude 'hosts'"],
+    ['db', "would also undo the change of 'db.pool'"],
+  ])('rejects %s', (path, message) => {
+    expect(() => withoutChanges(draft, current, [path])).toThrow(message);
   });
 });

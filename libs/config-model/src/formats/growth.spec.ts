@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import * as yaml from 'yaml';
+import { editDocument } from '../editing/edit-document.js';
 import { overlay } from '../overlay.js';
 import { type DocumentFormat, parseDocument } from './document.js';
 
@@ -87,5 +88,26 @@ describe('reading a document takes work in proportion to its size', () => {
     expect(
       growth(texts[0]![2], (content) => yaml.parseDocument(content, { uniqueKeys: true })),
     ).toBeGreaterThan(10);
+  });
+});
+
+describe('the work of an edit is proportional to its size', () => {
+  it.each<[string, DocumentFormat, (count: number) => string, string?]>([
+    ['nested keys', 'yaml', (count) => `a:\n${keys(count, (at) => `  k${at}: x`)}`, 'a.k'],
+    ['dotted keys', 'yaml', (count) => keys(count, (at) => `a.${at}: x`)],
+    ['list items', 'yaml', (count) => `a:\n${keys(count, () => '- x')}`],
+    ['one line', 'json', (count) => `{"a": {${keys(count, (at) => `"${at}": "x"`, ',')}}}`],
+    ['maps', 'properties', (count) => keys(count, (at) => `a.${at}.b=x`)],
+  ])('%s in %s', (_, format, text, prefix = 'a.') => {
+    const edit = (content: string) => {
+      const count = content.split('x').length - 1;
+      const valueOf = (at: number) => (at < count && at % 2 === 0 ? undefined : at);
+      editDocument(
+        format,
+        content,
+        new Map(Array.from({ length: 2 * count }, (_, at) => [prefix + at, valueOf(at)])),
+      );
+    };
+    expect(growth(text, edit)).toBeLessThan(6);
   });
 });

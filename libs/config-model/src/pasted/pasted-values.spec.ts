@@ -1,3 +1,5 @@
+import dotenv from 'dotenv';
+import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { kindOfPasted, readPasted } from './pasted-values.js';
 
@@ -9,6 +11,12 @@ describe('a pasted text', () => {
     ['retry.max=5\r\nretry.backoff = 200ms', 'properties'],
     ['retry:\n  max: 5\n', 'yaml'],
     ['', 'yaml'],
+    ['WORD="a b" # monthly\nno_proxy=localhost', 'env'],
+    ['\uFEFFNOTICE="one\ntwo"', 'env'],
+    ['store=D:\\data', 'env'],
+    ['color=#fff\nname=caf\\u00e9', 'properties'],
+    ['db.host=a\ndb.word=x#y\nTZ=UTC', 'properties'],
+    ['script: |\n  export A=1\n', 'yaml'],
   ])('%j looks like %s', (text, kind) => {
     expect(kindOfPasted(text)).toBe(kind);
   });
@@ -52,6 +60,73 @@ describe('a .env file', () => {
       LINES: 'one\ntwo',
       LAST: 2,
     });
+  });
+
+  it('keeps quoted numbers as strings, and names that objects inherit', () => {
+    expect([...readPasted('env', 'PIN="1234"\nPAD=" 5"\nconstructor=a\n__proto__=b')]).toEqual([
+      ['PIN', '1234'],
+      ['PAD', ' 5'],
+      ['constructor', 'a'],
+      ['__proto__', 'b'],
+    ]);
+  });
+
+  const runs = { numRuns: process.env['CONCLAVE_FULL'] === '1' ? 100_000 : 1_000, seed: 24 };
+  const asStrings = (text: string) =>
+    Object.fromEntries([...readPasted('env', text)].map(([name, value]) => [name, String(value)]));
+  const pieces = [...'an01.-=:#$ü \t\\\'"`', '\\n', '\\r', '\\"', 'true', '${A}'];
+  const textOf = (units: string[]) => fc.string({ unit: fc.constantFrom(...units), maxLength: 8 });
+
+  it('has the values that dotenv reads from generated files', () => {
+    const quotedValue = fc
+      .constantFrom(...'\'"`')
+      .chain((quote) =>
+        textOf([
+          ...pieces.filter((piece) => !piece.includes(quote) && piece !== '\\'),
+          '\n',
+          '\r\n',
+          '\\d',
+          `\\${quote}`,
+        ]).map((text) => quote + text + quote),
+      );
+    const line = fc.tuple(
+      fc.constantFrom('', '  ', 'export ', '# comment\n', '\n'),
+      fc.constantFrom('A', 'DB_URL', 'no_proxy', 'a.b-c', 'export', '1'),
+      fc.constantFrom('=', ' = ', ': '),
+      fc.oneof(
+        quotedValue,
+        textOf(pieces).filter((text) => !/^\s*['"`]/.test(text)),
+      ),
+      fc.constantFrom('', ' ', ' # "note"', '#x'),
+      fc.constantFrom('\n', '\r\n', '\r'),
+    );
+    const file = fc.array(line, { maxLength: 5 }).map((lines) => lines.flat().join(''));
+    fc.assert(
+      fc.property(file, (text) => {
+        expect(asStrings(text)).toEqual(dotenv.parse(text));
+      }),
+      runs,
+    );
+  });
+
+  it('agrees with dotenv on malformed files, or names the line that it rejects', () => {
+    let accepted = 0;
+    fc.assert(
+      fc.property(fc.array(textOf([...pieces, '\n', '"', "'"]), { maxLength: 4 }), (values) => {
+        const text = values.map((value, at) => `K${at}=${value}`).join('\n');
+        let actual;
+        try {
+          actual = asStrings(text);
+        } catch (error) {
+          expect((error as Error).message).toMatch(/^line \d+, column \d+: expected NAME=value/);
+          return;
+        }
+        expect(actual).toEqual(dotenv.parse(text));
+        accepted += 1;
+      }),
+      runs,
+    );
+    expect(accepted).toBeGreaterThan(runs.numRuns / 2);
   });
 
   it('names the line that sets nothing', () => {
