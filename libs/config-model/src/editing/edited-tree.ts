@@ -6,9 +6,6 @@ import { resolvedValue } from '../read-value.js';
 import { type ConfigTree, type ConfigValue, isCollection, isTree, sameValue } from '../value.js';
 import { editRejected, type ValueEdits } from './value-edits.js';
 
-/** A nested map takes at least four bytes in any format. */
-const newMapsMax = documentBytesMax / 4;
-
 /**
  * The values that a JSON or YAML document has after an edit, independent of its text.
  *
@@ -25,7 +22,8 @@ export class EditedTree {
   private readonly shrunkMaps = new Map<ConfigValue, Slot>();
   private readonly emptiedMaps = new Set<ConfigValue | undefined>();
   private readonly appended: { readonly list: Slot; readonly index: number; readonly path: string }[] = [];
-  private newMaps = 0;
+  /** A lower bound of the size that the new keys have in the text. */
+  private addedBytes = 0;
 
   /** @throws ConfigModelError `invalid-document` when a path does not fit the document. */
   constructor(before: ConfigTree, edits: ValueEdits) {
@@ -123,6 +121,9 @@ export class EditedTree {
     // A nested map would replace `logger: info`, or absorb dotted keys with the same prefix.
     const isDotted = isBlocked || this.resolver.keysBelow(parent.value, first) !== undefined;
     const keys = isDotted ? [rest.join('.')] : rest;
+    // Each key needs at least a colon and a space. A list index is not written.
+    for (const key of keys.slice(Array.isArray(parent.value) ? 1 : 0)) this.addedBytes += key.length + 2;
+    if (this.addedBytes > documentBytesMax) throw editTooLarge();
     if (parent.value === null) this.assign(path, parent.parent!, [parent.key, ...keys], value);
     else this.assign(path, parent, keys, value);
   }
@@ -139,8 +140,6 @@ export class EditedTree {
         throw editRejected(path, `the same edit removes item ${at.key}`, 'set or remove the item, not both');
       }
     }
-    this.newMaps += keys.length - 1;
-    if (this.newMaps > newMapsMax) throw editTooLarge();
     let collection = parent.value;
     for (const key of keys.slice(0, -1)) {
       const map = {};
