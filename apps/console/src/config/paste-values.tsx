@@ -74,7 +74,7 @@ export function PasteValues({
             disabled={changes.length === 0 || taking.isPending}
             onClick={() => taking.mutate()}
           >
-            {say('takeValues', { count: changes.length })}
+            {say('takeValues', { count: changes.filter(({ after }) => after !== undefined).length })}
           </WriteButton>
           <button type="button" className="button quiet" onClick={onClose}>
             {say('cancel')}
