@@ -115,7 +115,7 @@ describe('documents', () => {
     const seen = watching(center, 'billing');
     await center.clock.settle();
     expect(seen).toEqual(['1@2 {"a":1}']);
-    expect(center.warnings[0]?.message).toContain("the condition 'regex' is not known");
+    expect(center.warnings[0]?.message).toContain("unknown condition 'regex'");
   });
 
   it('reads a document that stands in its release by reference, and waits for it through an outage', async () => {
