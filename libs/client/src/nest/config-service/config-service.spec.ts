@@ -53,7 +53,9 @@ describe('ConfigService', () => {
   });
   const applications: { close(): Promise<void> }[] = [];
   afterEach(async () => {
-    process.env = environment;
+    // Restored in place: a replaced `process.env` is a plain object that Node itself no longer reads.
+    for (const name of Object.keys(process.env)) if (!(name in environment)) delete process.env[name];
+    Object.assign(process.env, environment);
     for (const application of applications.splice(0)) await application.close();
   });
 
