@@ -23,9 +23,9 @@ export async function fillCenter(center: CenterClient): Promise<void> {
   await center.createEnv({ name: env, isProduction: true });
   await center.createApp({ name: 'platform' });
   await center.createApp({ name: 'shop', description: '商店' });
-  await center.createNamespace('platform', { name: 'defaults', format: 'properties', isPublic: true });
+  await center.createNamespace('platform', { name: 'defaults', format: 'yaml', isPublic: true });
   await center.createNamespace('shop', { name: 'billing', description: 'Invoices' });
-  await center.saveDraft({ env, ...defaults }, { content: 'region=eu\n', seen: '0' });
+  await center.saveDraft({ env, ...defaults }, { content: 'region: eu\n', seen: '0' });
   const content = '# Retries\nretry:\n  max: 3\n';
   await center.saveDraft({ env, ...billing }, { content, extends: ['platform/defaults'], seen: '0' });
   await center.release({ env, documents: [defaults, billing], comment: 'First' });

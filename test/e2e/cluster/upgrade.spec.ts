@@ -145,7 +145,9 @@ describe.runIf(canRun(previousCommit))('a cluster of the previous release', { ti
     await config('import', importFolder(files), '--create');
     await config('set', 'shop/billing', 'retry.max=5');
     await config('set', 'shop/mail', 'subject=say "a" # b');
-    await config('release', 'shop/billing', 'shop/flags', 'shop/mail', 'shop/hosts');
+    // Separate releases, because the previous version cannot roll back a group that contains a first release.
+    await config('release', 'shop/billing');
+    await config('release', 'shop/flags', 'shop/mail', 'shop/hosts');
     await expect
       .poll(() => service)
       .toEqual({
