@@ -119,7 +119,7 @@ async function changeFor(author: ConfigAuthor, changes: number): Promise<void> {
 async function killLeader({ client, troupe, observations, screen }: Stage): Promise<string> {
   const election = client.elections.election(electionName);
   const leader = await election.leader();
-  if (leader === null) throw new Error('nobody leads, though three workers campaign');
+  if (leader === null) throw new Error('no leader was elected, though three workers campaign');
   const before = observations.elections;
   observations.killed(leader.text, await troupe.kill(leader.text));
   screen.killed(leader.text);
@@ -141,7 +141,7 @@ function summarise(observations: Observations): void {
   const overlapText = overlaps === 0 ? 'zero overlaps' : `${overlaps} OVERLAPS`;
   process.stdout.write(
     `\n${releaseCount} releases, ${releasesDelivered} times seen in workers; ` +
-      `${lockHandOvers} lock hand-overs; ${elections} elections (${kills} leaders killed); ${overlapText}\n`,
+      `${lockHandOvers} lock transfers; ${elections} elections (${kills} leaders killed); ${overlapText}\n`,
   );
   if (overlaps !== 0) process.exitCode = 1;
 }

@@ -270,7 +270,10 @@ function failureOf(status: number, text: string): Failure {
     // The text is no JSON, so the general message below is used.
   }
   const code = status === 404 ? 'not-found' : status >= 500 ? 'unavailable' : 'invalid';
-  return { code, message: `the answer was no config center's: HTTP ${status} ${text.slice(0, 200)}`.trim() };
+  return {
+    code,
+    message: `the response is not from a config center: HTTP ${status} ${text.slice(0, 200)}`.trim(),
+  };
 }
 
 function segment(name: string): string {

@@ -8,10 +8,10 @@ type Call = (client: ConclaveClient) => unknown;
 const wrong = (call: (client: any) => unknown): Call => call; // eslint-disable-line @typescript-eslint/no-explicit-any
 
 const rejected: readonly (readonly [message: string, call: Call])[] = [
-  ['key: is a number, and must be text or a Uint8Array', wrong(({ kv }) => kv.get(5))],
-  ['value: is missing, and must be text or a Uint8Array; write', wrong(({ kv }) => kv.put('n'))],
-  ['value: is a number, and must be text or a Uint8Array; write', wrong(({ kv }) => kv.put('n', 5))],
-  ['options: is a text, and must be an object, or left out', wrong(({ kv }) => kv.put('n', '5', '10s'))],
+  ['key: is a number, and must be a string or a Uint8Array', wrong(({ kv }) => kv.get(5))],
+  ['value: is missing, and must be a string or a Uint8Array; convert', wrong(({ kv }) => kv.put('n'))],
+  ['value: is a number, and must be a string or a Uint8Array; convert', wrong(({ kv }) => kv.put('n', 5))],
+  ['options: is a string, and must be an object, or omitted', wrong(({ kv }) => kv.put('n', '5', '10s'))],
   ['revision: is a number, and must be a bigint', wrong(({ kv }) => kv.compact(5))],
   ['fn: is missing, and must be a function', wrong(({ locks }) => locks.mutex('a').run())],
   ['options: is a number, and must be an object', wrong(({ locks }) => locks.mutex('a').acquire(5))],
@@ -19,19 +19,19 @@ const rejected: readonly (readonly [message: string, call: Call])[] = [
     'fn: is an object, and must be a function',
     wrong(({ elections }) => elections.election('a').runAsLeader({})),
   ],
-  ['topic: is null, and must be text', wrong(({ topics }) => topics.publish(null, 'x'))],
+  ['topic: is null, and must be a string', wrong(({ topics }) => topics.publish(null, 'x'))],
   ['options: is missing, and must be an object', wrong(({ services }) => services.register('web'))],
-  ['dueAt: is a text, and must be a Date', wrong(({ schedules }) => schedules.claim('a', '2026-01-01'))],
+  ['dueAt: is a string, and must be a Date', wrong(({ schedules }) => schedules.claim('a', '2026-01-01'))],
   ['configClass: is missing, and must be a class', wrong(({ config }) => config.ref())],
-  ['endpoint: is missing, and must be text', wrong(({ cluster }) => cluster.status())],
+  ['endpoint: is missing, and must be a string', wrong(({ cluster }) => cluster.status())],
 ];
 
 const thrown: readonly (readonly [message: string, call: Call])[] = [
-  ['key: is a list, and must be text or a Uint8Array', wrong(({ watch }) => watch.events(['a']))],
-  ['options: is a text, and must be an object, or left out', wrong(({ watch }) => watch.state('a', 'b'))],
-  ['name: is missing, and must be text', wrong(({ locks }) => locks.mutex())],
-  ['name: is an object, and must be text', wrong(({ elections }) => elections.election({}))],
-  ['options: is a text, and must be an object', wrong(() => createClient('127.0.0.1:2379' as never))],
+  ['key: is a list, and must be a string or a Uint8Array', wrong(({ watch }) => watch.events(['a']))],
+  ['options: is a string, and must be an object, or omitted', wrong(({ watch }) => watch.state('a', 'b'))],
+  ['name: is missing, and must be a string', wrong(({ locks }) => locks.mutex())],
+  ['name: is an object, and must be a string', wrong(({ elections }) => elections.election({}))],
+  ['options: is a string, and must be an object', wrong(() => createClient('127.0.0.1:2379' as never))],
 ];
 
 describe('arguments that only plain JavaScript can give', () => {

@@ -33,7 +33,7 @@ const isText = (value: unknown): boolean => typeof value === 'string';
 const isBytes = (value: unknown): boolean => isText(value) || ArrayBuffer.isView(value);
 const isPlain = (value: unknown): boolean => isObject(value) && !Array.isArray(value) && !isBytes(value);
 
-const text = (name: string): Parameter => ({ name, expected: 'text', fits: isText });
+const text = (name: string): Parameter => ({ name, expected: 'a string', fits: isText });
 const callback = (name: string): Parameter => ({
   name,
   expected: 'a function',
@@ -45,20 +45,20 @@ const whole = (name: string): Parameter => ({
   fits: (value) => typeof value === 'bigint',
 });
 const object = (name: string): Parameter => ({ name, expected: 'an object', fits: isPlain });
-const key: Parameter = { name: 'key', expected: 'text or a Uint8Array', fits: isBytes };
+const key: Parameter = { name: 'key', expected: 'a string or a Uint8Array', fits: isBytes };
 const value = (name: string): Parameter => ({
   name,
-  expected: 'text or a Uint8Array; write others with String(…) or JSON.stringify(…)',
+  expected: 'a string or a Uint8Array; convert other values with String(…) or JSON.stringify(…)',
   fits: isBytes,
 });
 const options: Parameter = {
   name: 'options',
-  expected: 'an object, or left out',
+  expected: 'an object, or omitted',
   fits: (given) => given === undefined || given === null || isPlain(given),
 };
 const configClass: Parameter = {
   name: 'configClass',
-  expected: 'a class with @ConfigClass, or what configClass(…) gives',
+  expected: 'a class with @ConfigClass, or the result of configClass(…)',
   fits: (given) => typeof given === 'function' || isObject(given),
 };
 
@@ -209,5 +209,5 @@ function shown(given: unknown): string {
   if (given === undefined) return 'missing';
   if (given === null) return 'null';
   if (Array.isArray(given)) return 'a list';
-  return typeof given === 'object' ? 'an object' : `a ${typeof given === 'string' ? 'text' : typeof given}`;
+  return typeof given === 'object' ? 'an object' : `a ${typeof given}`;
 }

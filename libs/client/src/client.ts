@@ -277,7 +277,7 @@ export class StoreClient implements ConclaveClient {
     const timeoutMs = durationMs(timeout, 'timeout');
     const late = new AbortController();
     const timer = this.runtime.clock.setTimer(timeoutMs, () => {
-      late.abort(this.outage.error() ?? new UnavailableError(`no member answered in ${timeoutMs} ms`));
+      late.abort(this.outage.error() ?? new UnavailableError(`no member responded within ${timeoutMs} ms`));
     });
     try {
       await this.network.ready(signal === undefined ? late.signal : AbortSignal.any([signal, late.signal]));
@@ -287,9 +287,7 @@ export class StoreClient implements ConclaveClient {
   }
 
   stopAcquiring(): void {
-    this.acquiring.abort(
-      new ClosedError('the client takes no more locks and leaderships: it is about to close'),
-    );
+    this.acquiring.abort(new ClosedError('the client is closing and acquires no more locks or leaderships'));
   }
 
   close(options: CloseOptions = {}): Promise<void> {

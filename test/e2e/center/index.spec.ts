@@ -186,7 +186,7 @@ describe.each(databases)('search and audit on %s', (kind) => {
       expect(result).toMatchObject({
         found: [{ kind: 'app' }, { kind: 'namespace' }, { kind: 'namespace' }],
       });
-      expect(result.missing).toMatch(/the search index is not there/);
+      expect(result.missing).toMatch(/the search index is unavailable/);
       await expect(without.audit.find({})).rejects.toMatchObject({ code: 'unavailable' });
     },
   );

@@ -138,7 +138,7 @@ describe.skipIf(browserPath === undefined)('the link for the first administrator
     };
     await page.goto(`${link}x`);
     await choose();
-    await page.getByText(/this is not the link of this member; open the one in the file/).waitFor();
+    await page.getByText(/this link does not belong to this member; open the one in the file/).waitFor();
     await page.goto(link);
     await page.waitForURL((url) => url.hash === '');
     expect(await obstacles(page)).toEqual([]);
@@ -148,6 +148,6 @@ describe.skipIf(browserPath === undefined)('the link for the first administrator
     expect(page.url()).not.toContain('#');
     await page.goto(link);
     await choose();
-    await page.getByText(/there is an administrator already/).waitFor();
+    await page.getByText(/an administrator already exists/).waitFor();
   });
 });

@@ -95,7 +95,7 @@ describe('conclave dev', () => {
     expect(await value(ref, 4)).toBe(4);
 
     writeFileSync(file, 'retry: {max: 5\n');
-    await dev.says(/mistake .*billing\.yaml:\d+:\d+: .*\(release 2 stays in force\)\n/);
+    await dev.says(/invalid .*billing\.yaml:\d+:\d+: .*\(release 2 stays current\)\n/);
     expect(ref.value.retryMax).toBe(4);
 
     // Editors save like this: a new file is renamed to the old name.
@@ -106,11 +106,11 @@ describe('conclave dev', () => {
 
     writeFileSync(file, 'retry:\n  max: 11\n');
     await dev.says(
-      /refused +dev\/shop\/billing +by \S+ +release 4: Billing: retry\.max: at most 10; it keeps what it had\n/,
+      /rejected +dev\/shop\/billing +by \S+ +release 4: Billing: retry\.max: at most 10; it keeps its previous values\n/,
     );
     expect(ref.value.retryMax).toBe(6);
     writeFileSync(file, 'retry:\n  max: 7\n');
-    await dev.says(/taken +dev\/shop\/billing +by \S+ +release 5\n/);
+    await dev.says(/applied +dev\/shop\/billing +by \S+ +release 5\n/);
 
     const center = new CenterClient({ url: endpoint, author: { kind: 'person', name: 'Ann' } });
     await center.editDraft({ env: 'dev', app: 'shop', namespace: 'billing' }, { set: { 'retry.max': 8 } });
@@ -140,7 +140,7 @@ describe('conclave dev', () => {
     await once(wrong.child, 'close');
     expect(wrong.child.exitCode).toBe(2);
     expect(wrong.text).toMatch(
-      /is no folder: name one[\s\S]*--port x: a port is[\s\S]*--env: 'Dev' is not a name/,
+      /is not a folder: name one[\s\S]*--port x: expected a number[\s\S]*--env: 'Dev' is not a name/,
     );
     mkdirSync(folder, { recursive: true });
     const taken = createServer();
@@ -151,7 +151,7 @@ describe('conclave dev', () => {
     taken.close();
     expect(late.child.exitCode).toBe(1);
     expect(late.text).toBe(
-      `port ${port} of 127.0.0.1 is in use, maybe by another member: add --port 0 for any free one, or the number of another\n`,
+      `port ${port} of 127.0.0.1 is in use, maybe by another member: choose another with --port, or --port 0 for any free one\n`,
     );
   });
 });

@@ -50,11 +50,11 @@ describe('a wrong member at the address of another one', () => {
     cluster.links.redirect(absent.name, stranger.peerPort);
     await untilWarned(
       caller,
-      /does not speak with this one: this member belongs to cluster [0-9a-f]+, the caller to/,
+      /rejects connections from this one: this member belongs to cluster [0-9a-f]+, the caller to/,
     );
     await untilWarned(
       stranger,
-      /refused another member: this member belongs to cluster [0-9a-f]+, the caller to/,
+      /rejected another member: this member belongs to cluster [0-9a-f]+, the caller to/,
     );
     await traffic.progress(50, 'writes while a stranger is called');
     expect(await value(stranger, 'own')).toBe('kept');
@@ -71,7 +71,7 @@ describe('a wrong member at the address of another one', () => {
     cluster.links.redirect(hidden.name, other.peerPort);
     await untilWarned(
       leader,
-      /does not speak with this one: this is member [0-9a-f]+, the caller looks for [0-9a-f]+/,
+      /rejects connections from this one: this is member [0-9a-f]+, the caller looks for [0-9a-f]+/,
     );
     await traffic.progress(50, 'writes while a member is not reached');
     cluster.links.redirect(hidden.name, hidden.peerPort);
@@ -122,7 +122,7 @@ describe('a data directory that is used twice', () => {
     const told = /"level":"error".*runs twice: at the peer URLs .*remove its data directory/;
     await vi.waitFor(() => expect(copy.output).toMatch(told), { timeout: 30_000, interval: 50 });
     for (const member of cluster.members.filter((each) => each !== original)) {
-      await untilWarned(member, /refused another member: member [0-9a-f]+ runs twice/);
+      await untilWarned(member, /rejected another member: member [0-9a-f]+ runs twice/);
     }
     expect(original.output).not.toContain('replaced by a newer stream of the same member');
     expect(original.output).not.toContain('runs twice');

@@ -85,7 +85,7 @@ export class Screen {
       case 'leader':
         view.leads = report.state === 'elected' ? report.term : '';
         this.event(
-          `${name} ${report.state === 'elected' ? 'is elected leader' : 'leads no more'}, term ${report.term}`,
+          `${name} ${report.state === 'elected' ? 'is elected leader' : 'is no longer the leader'}, term ${report.term}`,
           yellow,
         );
         break;

@@ -63,7 +63,7 @@ describe('names', () => {
       failure('already-exists', /'shop'/),
     );
     await expect(center.catalogue.requireEnv('prdo')).rejects.toEqual(
-      failure('not-found', /there are prod, dev/),
+      failure('not-found', /existing: prod, dev/),
     );
     expect(await center.catalogue.namespaces('prod', 'shop')).toMatchObject([
       { namespace: 'billing', release: '1', draftChanges: 0 },
@@ -83,7 +83,7 @@ describe('a draft', () => {
       { path: 'backoff', before: '1s', by: li },
     ]);
     const stale = center.drafts.save(billing, { content: 'max: 7\n', seen: '1' }, ann);
-    await expect(stale).rejects.toEqual(failure('conflict', /changed by somebody else/));
+    await expect(stale).rejects.toEqual(failure('conflict', /changed after you loaded it/));
   });
 
   it('can be saved while it is invalid, but not released', async () => {
@@ -113,12 +113,12 @@ describe('a draft', () => {
     await center.drafts.save(billing, { content: 'a: 9\n', seen: draft!.revision, basedOn: '1' }, ann);
     expect((await center.drafts.read(billing)).draft?.conflicts).toMatchObject([{ path: 'a', after: 10 }]);
     const release = center.releases.release({ env: 'prod', documents: [billing] }, ann);
-    await expect(release).rejects.toEqual(failure('conflict', /others released differently meanwhile: a;/));
+    await expect(release).rejects.toEqual(failure('conflict', /conflicts with a newer release at a;/));
   });
 
   it('is refused by name when it is too large, or belongs nowhere', async () => {
     const large = center.drafts.save(billing, { content: 'x'.repeat(600_000), seen: '0' }, ann);
-    await expect(large).rejects.toEqual(failure('invalid', /600000 bytes; one has at most 524288/));
+    await expect(large).rejects.toEqual(failure('invalid', /600000 bytes, and the limit is 524288/));
     const nowhere = center.drafts.save({ ...billing, namespace: 'biling' }, { content: '', seen: '0' }, ann);
     await expect(nowhere).rejects.toBeInstanceOf(CenterError);
   });
@@ -153,9 +153,9 @@ describe('a release', () => {
     const seen = { ...billing, seenDraft: revision, seenCurrent: current!.revision };
     const release = (document: typeof seen) =>
       center.releases.release({ env: 'prod', documents: [document] }, ann);
-    await expect(release(seen)).rejects.toEqual(failure('conflict', /was edited since you looked/));
+    await expect(release(seen)).rejects.toEqual(failure('conflict', /was edited after you reviewed it/));
     await expect(release({ ...seen, seenCurrent: '1' })).rejects.toEqual(
-      failure('conflict', /was released since/),
+      failure('conflict', /was released after/),
     );
   });
 });
@@ -195,20 +195,22 @@ describe('a rollback', () => {
     await center.rollbacks.rollback({ ...billing, to: '1', seenRelease: '3' }, ann);
     expect(await contentOf(billing)).toBe('a: 1\n');
     const rollback = (more: object) => center.rollbacks.rollback({ ...billing, ...more }, ann);
-    await expect(rollback({ to: '9' })).rejects.toEqual(failure('not-found', /release 9 .* is not kept/));
+    await expect(rollback({ to: '9' })).rejects.toEqual(
+      failure('not-found', /release 9 .* is no longer retained/),
+    );
     await expect(rollback({ seenRelease: '3' })).rejects.toEqual(
-      failure('conflict', /release 4 .* is in force, not 3/),
+      failure('conflict', /current release of .* is 4, not 3/),
     );
     await released(limits, 'x: 1\n');
     await expect(center.rollbacks.rollback(limits, ann)).rejects.toEqual(
-      failure('invalid', /had one release only/),
+      failure('invalid', /has only one release/),
     );
     expect(await center.history.release(billing, 2n)).toMatchObject({ changes: [{ before: 1, after: 2 }] });
     expect(await center.history.release(billing, 3n, 1n)).toMatchObject({
       changes: [{ before: 1, after: 3 }],
     });
     await expect(center.history.release(billing, 3n, 9n)).rejects.toEqual(
-      failure('not-found', /no release 9/),
+      failure('not-found', /release 9 .* does not exist/),
     );
     expect(await center.history.releases(billing, { before: 3n, limit: 1 })).toMatchObject([
       { release: '2' },

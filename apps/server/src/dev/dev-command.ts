@@ -48,9 +48,7 @@ export async function runDev(options: DevOptions): Promise<void> {
     `folder     ${folder}  (<app>/<namespace>.yaml is for '${env}', <app>/<env>/<namespace>.yaml for any other)`,
   );
   if (sample !== undefined)
-    print(
-      `new        ${sample}  (there was no such folder; change this example, or put your own files beside it)`,
-    );
+    print(`new        ${sample}  (the folder did not exist; edit this example, or add your own files)`);
   const endRefusals = tellRefusals(client, print);
   const watch = new FolderWatch(folder, () => service.look());
   // A program that reads the line `ready` may end the process at once. So the signal handlers are installed
@@ -63,10 +61,10 @@ export async function runDev(options: DevOptions): Promise<void> {
     print('ended');
   });
   await service.look(true);
-  print('ready      every save is a release; Ctrl-C ends');
+  print('ready      every save is a release; press Ctrl-C to stop');
   watch.start();
   void member.failed.then((cause) => {
-    process.stderr.write(`the member cannot go on: ${cause.message}\n`);
+    process.stderr.write(`the member cannot continue: ${cause.message}\n`);
     process.exit(exitFailed);
   });
 }
@@ -78,9 +76,9 @@ async function mistakesOf({ folder, port, env }: DevOptions): Promise<readonly s
     (found) => found.isDirectory(),
     (error: NodeJS.ErrnoException) => error.code === 'ENOENT',
   );
-  if (!isFolder) mistakes.push(`${folder} is no folder: name one that holds <app>/<namespace>.yaml files`);
+  if (!isFolder) mistakes.push(`${folder} is not a folder: name one that holds <app>/<namespace>.yaml files`);
   if (!/^\d{1,5}$/.test(port) || Number(port) > 65_535) {
-    mistakes.push(`--port ${port}: a port is a number from 0 (any free one) to 65535`);
+    mistakes.push(`--port ${port}: expected a number from 0 (any free port) to 65535`);
   }
   try {
     checkedName(env, '--env');
@@ -117,7 +115,7 @@ async function startMember({
 function portProblem(port: string, code: string): string {
   const why =
     code === 'EADDRINUSE' ? 'is in use, maybe by another member' : `cannot be listened on (${code})`;
-  return `port ${port} of 127.0.0.1 ${why}: add --port 0 for any free one, or the number of another`;
+  return `port ${port} of 127.0.0.1 ${why}: choose another with --port, or --port 0 for any free one`;
 }
 
 /** The first signal ends the process in order, the second one at once. */

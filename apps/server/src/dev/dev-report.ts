@@ -9,7 +9,7 @@ const namedMax = 8;
 export function changeLine(change: FolderChange): string {
   const name = nameOf(change.id);
   if (change.kind === 'withdrawn')
-    return `withdrawn  ${name}  (its file is gone; release ${change.release} was in force)`;
+    return `withdrawn  ${name}  (its file was deleted; release ${change.release} was current)`;
   const { file, release, keys } = change;
   const head = `${change.kind === 'published' ? 'published' : 'unchanged'}  ${name}  release ${release}  (${file})`;
   if (change.kind === 'unchanged') return `${head}: ${counted(keys)}`;
@@ -27,15 +27,15 @@ export function changeLine(change: FolderChange): string {
 export function foreignLine({ kind, id, file, release, author }: ForeignRelease): string {
   const head = `${kind.padEnd(10)} ${nameOf(id)}  release ${release} of ${author}  (${file})`;
   if (kind === 'written') return head;
-  return `${head}: the file was saved meanwhile and stays as it is; save it again to release it instead`;
+  return `${head}: the file was saved in the meantime and is unchanged; save it again to release it instead`;
 }
 
 /** Begins with `file:line:column`, which editors and terminals can open. */
 export function mistakeLine(folder: string, mistake: FolderMistake, inForce: bigint | undefined): string {
   const { file, position, problem, remedy } = mistake;
   const place = position === undefined ? '' : `:${position.line}:${position.column}`;
-  const stays = inForce === undefined ? 'nothing of it is served' : `release ${inForce} stays in force`;
-  return `mistake    ${folder}/${file}${place}: ${problem}; ${remedy} (${stays})`;
+  const stays = inForce === undefined ? 'nothing of it is served' : `release ${inForce} stays current`;
+  return `invalid    ${folder}/${file}${place}: ${problem}; ${remedy} (${stays})`;
 }
 
 function counted(keys: number): string {

@@ -101,7 +101,7 @@ export class FolderPublisher {
       }
     }
     throw new Error(
-      `somebody else goes on changing ${documents.map(({ id }) => nameOf(id)).join(', ')}: only one may publish them`,
+      `another client keeps changing ${documents.map(({ id }) => nameOf(id)).join(', ')}: only one may publish them`,
     );
   }
 

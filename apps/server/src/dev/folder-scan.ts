@@ -137,7 +137,7 @@ export class FolderScanner {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
       const problem = `it cannot be read: ${(error as Error).message}`;
       return {
-        mistake: { file, position: undefined, problem, remedy: 'give this user the right to read it' },
+        mistake: { file, position: undefined, problem, remedy: 'give this user permission to read it' },
       };
     }
   }
@@ -153,7 +153,10 @@ function readingOf(
     mistake: { file, position, problem, remedy },
   });
   if (bytes.length > documentBytesMax) {
-    return mistake(`it has ${bytes.length} bytes`, `a document has at most ${documentBytesMax}: divide it`);
+    return mistake(
+      `it has ${bytes.length} bytes`,
+      `the limit for a document is ${documentBytesMax}: split it`,
+    );
   }
   let content: string;
   try {
@@ -168,7 +171,7 @@ function readingOf(
     return { document: { id, file, format, content, sha256, values, saved } };
   } catch (error) {
     if (!(error instanceof ConfigModelError)) throw error;
-    return mistake(problemOf(error), 'put it right and save it', error.position);
+    return mistake(problemOf(error), 'fix it and save it', error.position);
   }
 }
 

@@ -91,7 +91,7 @@ describe('a served folder', () => {
     save('shop/billing.yaml', 'a: 1\nb: [1\n');
     const [line, ...others] = await look();
     expect(line).toMatch(
-      /^mistake {4}<folder>\/shop\/billing\.yaml:\d+:\d+: .*; put it right and save it \(release 1 stays in force\)$/,
+      /^invalid {4}<folder>\/shop\/billing\.yaml:\d+:\d+: .*; fix it and save it \(release 1 stays current\)$/,
     );
     expect(others).toEqual([]);
     expect(await look()).toEqual([]);
@@ -99,7 +99,7 @@ describe('a served folder', () => {
     save('shop/billing.yaml', 'a: 1\nb: [1]\n');
     expect(await look()).toEqual([
       'published  dev/shop/billing  release 2  (shop/billing.yaml): added b',
-      'right now  shop/billing.yaml',
+      'fixed      shop/billing.yaml',
     ]);
   });
 
@@ -120,7 +120,7 @@ describe('a served folder', () => {
       'billing.xml: unsupported file extension',
       '%2E%2E.yaml: invalid name; use 1 to 255 bytes',
       'c.yaml: the path does not name an app; move it to <app>/<namespace>',
-      'big.txt: it has 600000 bytes; a document has at most 524288',
+      'big.txt: it has 600000 bytes; the limit for a document is 524288',
       'legacy.properties:2:7: it is not UTF-8 text; save it as UTF-8 (nothing of it is served)',
       'two.json: shop/two.yaml is the same namespace; keep one of them',
     ]) {
@@ -149,7 +149,7 @@ describe('a served folder', () => {
     renameSync(join(folder, 'shop/billing.yaml'), join(folder, 'shop/other.yaml'));
     expect(await look()).toEqual([
       'published  dev/shop/other  release 1  (shop/other.yaml): 1 key',
-      'withdrawn  dev/shop/billing  (its file is gone; release 1 was in force)',
+      'withdrawn  dev/shop/billing  (its file was deleted; release 1 was current)',
     ]);
     expect((await client.kv.range('/conclave/config/dev/shop/billing/', { prefix: true })).count).toBe(0n);
     expect(await client.kv.get(releaseKey(billing, 1n))).not.toBeNull();
@@ -170,7 +170,7 @@ describe('a served folder', () => {
     service = start();
     expect(await look(true)).toEqual([
       'unchanged  dev/shop/billing  release 1  (shop/billing.yaml): 1 key',
-      'withdrawn  dev/shop/gone  (its file is gone; release 1 was in force)',
+      'withdrawn  dev/shop/gone  (its file was deleted; release 1 was current)',
     ]);
     expect(await current(theirs)).not.toBeNull();
   });
@@ -203,7 +203,9 @@ describe('a served folder', () => {
       'dev/fresh.json',
     ]);
     rmSync(join(folder, 'shop/dev/fresh.json'));
-    expect(await look()).toEqual(['withdrawn  dev/shop/fresh  (its file is gone; release 1 was in force)']);
+    expect(await look()).toEqual([
+      'withdrawn  dev/shop/fresh  (its file was deleted; release 1 was current)',
+    ]);
   });
 
   it('withdraws a namespace whose file is removed as soon as it is written', async () => {
@@ -226,7 +228,7 @@ describe('a served folder', () => {
     await releaseElsewhere(billing, 'a: 2\n');
     save('shop/billing.yaml', 'a: 3\n');
     expect(await look()).toEqual([
-      'conflict   dev/shop/billing  release 2 of Ann  (shop/billing.yaml): the file was saved meanwhile and stays as it is; save it again to release it instead',
+      'conflict   dev/shop/billing  release 2 of Ann  (shop/billing.yaml): the file was saved in the meantime and is unchanged; save it again to release it instead',
     ]);
     expect(await look()).toEqual([]);
     expect([(await current())?.content, saved('shop/billing.yaml')]).toEqual(['a: 2\n', 'a: 3\n']);
@@ -291,11 +293,11 @@ describe('a served folder', () => {
     void service.look().then(() => (isOver = true));
     // The files are read in real time. The timeout of the store begins only after that.
     while (!isOver) await conclave.advance('1s');
-    expect(lines).toEqual([expect.stringMatching(/^trouble {4}.*no member could be reached; trying again$/)]);
+    expect(lines).toEqual([expect.stringMatching(/^error {6}.*no member could be reached; retrying$/)]);
     conclave.heal();
     expect(await look()).toEqual([
       'published  dev/shop/billing  release 2  (shop/billing.yaml): changed a',
-      'going on',
+      'recovered',
     ]);
   });
 });

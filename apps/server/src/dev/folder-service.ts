@@ -53,11 +53,11 @@ export class FolderService {
       for (const release of foreign) this.options.print(foreignLine(release));
       await this.publish(foreign.length === 0 ? scan : await this.scanner.scan(), inForce, isFirst);
       this.tell(scan.mistakes);
-      if (this.trouble !== undefined) this.options.print('going on');
+      if (this.trouble !== undefined) this.options.print('recovered');
       this.trouble = undefined;
     } catch (error) {
       const trouble = error instanceof Error ? error.message : String(error);
-      if (trouble !== this.trouble) this.options.print(`trouble    ${trouble}; trying again`);
+      if (trouble !== this.trouble) this.options.print(`error      ${trouble}; retrying`);
       this.trouble = trouble;
     }
   }
@@ -77,7 +77,7 @@ export class FolderService {
   private tell(mistakes: readonly FolderMistake[]): void {
     const now = new Map(mistakes.map((mistake) => [mistake.file, this.lineOf(mistake)]));
     for (const [file, line] of now) if (this.told.get(file) !== line) this.options.print(line);
-    for (const file of this.told.keys()) if (!now.has(file)) this.options.print(`right now  ${file}`);
+    for (const file of this.told.keys()) if (!now.has(file)) this.options.print(`fixed      ${file}`);
     this.told = now;
   }
 

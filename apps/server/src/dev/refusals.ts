@@ -23,12 +23,14 @@ export function tellRefusals(
       for (const { place, state, ...refusal } of reportsOf(key, value)) {
         const former = told.get(place);
         if (state !== 'rejected') {
-          if (former !== undefined) print(`taken      ${place}  release ${refusal.release}`);
+          if (former !== undefined) print(`applied    ${place}  release ${refusal.release}`);
           continue;
         }
         now.set(place, refusal);
         if (former?.release === refusal.release && former.reason === refusal.reason) continue;
-        print(`refused    ${place}  release ${refusal.release}: ${refusal.reason}; it keeps what it had`);
+        print(
+          `rejected   ${place}  release ${refusal.release}: ${refusal.reason}; it keeps its previous values`,
+        );
       }
     }
     told = now;
@@ -46,7 +48,7 @@ function reportsOf(key: string, value: Uint8Array) {
     if (parsed?.kind !== 'instance') return [];
     const { env, instance } = parsed.id;
     return [...decodeInstance(new TextDecoder().decode(value)).namespaces].map(
-      ([name, { state, release, error = 'it does not say why' }]) => ({
+      ([name, { state, release, error = 'no reason was reported' }]) => ({
         place: `${env}/${name}  by ${instance}`,
         state,
         release,

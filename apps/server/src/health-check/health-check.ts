@@ -19,11 +19,11 @@ const reachable: Readonly<Record<string, string>> = { '0.0.0.0': '127.0.0.1', ':
  */
 export async function checkHealth(pid: number): Promise<string | undefined> {
   const member = findMember(pid);
-  if (member === undefined) return `process ${pid} is no conclave server, and has started none`;
+  if (member === undefined) return `process ${pid} is not a conclave server, and has not started one`;
   process.chdir(member.workingDirectory);
   const { options } = readOptions({ argv: member.argv, env: member.env, disk: optionsDisk });
   const url = [...options.listenMetricsUrls, ...options.listenClientHttpUrls, ...options.listenClientUrls][0];
-  if (url === undefined) return 'the member listens nowhere';
+  if (url === undefined) return 'the member has no client URL';
   return ask(url, options);
 }
 
@@ -39,10 +39,12 @@ function ask(url: HostUrl, options: ServerOptions): Promise<string | undefined> 
       url.scheme === 'https' ? httpsRequest({ ...target, ...tlsOf(options) }) : httpRequest(target);
     request.on('response', (response) => {
       response.resume();
-      resolve(response.statusCode === 200 ? undefined : `${url.text}/livez answers ${response.statusCode}`);
+      resolve(
+        response.statusCode === 200 ? undefined : `${url.text}/livez responded with ${response.statusCode}`,
+      );
     });
     request.on('timeout', () => {
-      resolve(`${url.text}/livez does not answer within ${timeoutMs} ms`);
+      resolve(`${url.text}/livez did not respond within ${timeoutMs} ms`);
       request.destroy();
     });
     request.on('error', (error) => resolve(isRefusal(error) ? undefined : error.message));

@@ -14,32 +14,32 @@ export function registerAdmissionMetrics(registry: MetricRegistry, sources: Admi
   const { memory } = sources;
   registry.observed(
     'conclave_client_memory_bytes',
-    'Memory for answers that clients have not read and requests that they have not finished.',
+    'Memory used by unread responses and incomplete requests.',
     () => memory.used,
   );
   registry.observed('conclave_client_memory_max_bytes', 'The limit of that memory.', () => memory.maxBytes);
   registry.observedCounter(
     'conclave_clients_ended_for_memory_total',
-    'Connections that were ended because they had kept that memory for the longest time.',
+    'Connections that were closed because they had held that memory the longest.',
     () => memory.ended,
   );
   registry.observed(
     'conclave_grpc_connections_resting',
-    'Connections that have sent much and let others go first.',
+    'Connections that are throttled in favor of others.',
     () => sources.grpc().connectionsResting,
   );
   registry.observedCounter(
     'conclave_grpc_idle_connections_ended_total',
-    'Idle gRPC connections that were ended to make room for new ones.',
+    'Idle gRPC connections that were closed to make room for new ones.',
     () => sources.grpc().connectionsDisplaced,
   );
-  registry.observed('conclave_connections_undecided', 'Connections that have not said anything yet.', () =>
+  registry.observed('conclave_connections_undecided', 'Connections that have not sent anything yet.', () =>
     [...sources.ports().values()].reduce((sum, { pending }) => sum + pending, 0),
   );
   registry.collected(
     'counter',
     'conclave_connections_closed_early_total',
-    'Connections that were closed before they said what they want, by reason.',
+    'Connections that were closed before their first request, by reason.',
     () => closedEarly([...sources.ports().values()]),
   );
 }

@@ -152,7 +152,7 @@ describe('connections between members', () => {
     await b.stop();
     await vi.waitFor(() => expect(a.unreachable).toEqual([2n]), waiting);
     expect(a.sendFailures).toContain(2n);
-    expect(linesOf(a, /is gone/)).toHaveLength(1);
+    expect(linesOf(a, /is down/)).toHaveLength(1);
   });
 
   it('do not take silence for the end of a member, but notice it and reconnect', async () => {
@@ -245,13 +245,13 @@ describe('refusals between members', () => {
     await vi.waitFor(() => expect(wire.forwarded).toBeGreaterThan(5_000), waiting);
     expect(b.received).toEqual([]);
     expect(linesOf(b, /belongs to cluster c1, the caller to bad/)).toHaveLength(1);
-    expect(linesOf(a, /does not speak with this one.*belongs to cluster c1/)).toHaveLength(1);
+    expect(linesOf(a, /rejects connections from this one.*belongs to cluster c1/)).toHaveLength(1);
   });
 
   it('a message for another member is refused', async () => {
     const [a, b] = [await start(1n), await start(2n)];
     a.transport.setPeers(new Map([[3n, [b.url]]]));
-    await vi.waitFor(() => expect(linesOf(a, /does not speak with this one/)).toHaveLength(1), waiting);
+    await vi.waitFor(() => expect(linesOf(a, /rejects connections from this one/)).toHaveLength(1), waiting);
     expect(linesOf(b, /this is member 2, the caller looks for 3/)).toHaveLength(1);
     expect(b.received).toEqual([]);
   });
@@ -299,7 +299,7 @@ describe('refusals between members', () => {
     expect(a.metric('etcd_network_active_peers')).toBe(0);
     b.transport.onMessage = onMessage;
     await arrives(a, b);
-    expect(linesOf(a, /does not speak/)).toEqual([]);
+    expect(linesOf(a, /rejects connections/)).toEqual([]);
   });
 
   it('malformed messages end their stream, and nothing else', async () => {

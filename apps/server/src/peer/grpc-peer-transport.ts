@@ -105,7 +105,7 @@ export class GrpcPeerTransport implements PeerTransport, PeerReceiver {
   /** Opens the transport. Removes the files of interrupted transfers. @throws DiskError */
   static async open(options: GrpcPeerTransportOptions): Promise<GrpcPeerTransport> {
     const cleared = await clearSpools(options.disk, options.spoolDirectory);
-    if (cleared > 0) options.logger.info('removed states that were not received whole', { files: cleared });
+    if (cleared > 0) options.logger.info('removed incomplete snapshots', { files: cleared });
     return new GrpcPeerTransport(options);
   }
 
@@ -178,7 +178,7 @@ export class GrpcPeerTransport implements PeerTransport, PeerReceiver {
       throw new SnapshotTransferError(`there is no member ${idText(to)} to send a snapshot to`);
     }
     if (this.sending.has(to))
-      throw new SnapshotTransferError(`a state is on its way to member ${idText(to)} already`);
+      throw new SnapshotTransferError(`a snapshot is already being sent to member ${idText(to)}`);
     const urls = (): readonly string[] => this.reach(to)?.urls ?? [];
     const sender = new SnapshotSender(
       this.context,
@@ -283,7 +283,7 @@ export class GrpcPeerTransport implements PeerTransport, PeerReceiver {
   }
 
   private welcome(id: MemberId, urls: readonly string[]): void {
-    this.context.logger.info('a member of this cluster speaks that this one does not know yet', {
+    this.context.logger.info('received a message from a member that this one does not know yet', {
       'remote-peer-id': idText(id),
       urls,
     });

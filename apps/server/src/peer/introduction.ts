@@ -82,7 +82,7 @@ export function introductionOf(metadata: IncomingMetadata): Introduction | Intro
   if (protocol !== String(protocolVersion)) {
     return refusal(
       'protocol',
-      `the peer speaks version ${quoted(protocol)} of the member protocol, this member ${protocolVersion}`,
+      `the peer uses version ${quoted(protocol)} of the member protocol, this member ${protocolVersion}`,
     );
   }
   const clusterId = idOf(metadata.get(names.cluster));
@@ -99,7 +99,7 @@ export function introductionOf(metadata: IncomingMetadata): Introduction | Intro
   }
   const peerUrls = urls.map((url) => Buffer.from(url).toString('utf8'));
   const commandFormat = Number(metadata.get(names.commandFormat) ?? 1);
-  if (!Number.isSafeInteger(commandFormat)) return refusal('malformed', 'the command format is no number');
+  if (!Number.isSafeInteger(commandFormat)) return refusal('malformed', 'the command format is not a number');
   return { clusterId, from, to, lane, peerUrls, commandFormat };
 }
 
@@ -160,7 +160,7 @@ export function decodeGreeting(bytes: Uint8Array): Greeting {
   const version = cursor.byte();
   if (version !== protocolVersion) {
     throw new MalformedMessageError(
-      `the peer answers in version ${version}, this member speaks ${protocolVersion}`,
+      `the peer responded with version ${version}, this member uses ${protocolVersion}`,
     );
   }
   const greeting = { clusterId: cursor.uint64(), memberId: cursor.uint64() };

@@ -170,7 +170,7 @@ export class MessageLink {
       this.owner.linkRefused(
         this,
         'receiver',
-        `${this.urls[this.url]} is not this member: ${problem} answers there`,
+        `${this.urls[this.url]} is not this member: ${problem} responds there`,
       );
       this.delay.refused();
       stream.cancel();

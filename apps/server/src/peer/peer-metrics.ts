@@ -48,14 +48,17 @@ export class PeerMetrics {
       'etcd_server_heartbeat_send_failures_total',
       'Heartbeats of the leader that could not be sent to a member.',
     );
-    this.snapshotsSent = meter.counter('etcd_network_snapshot_send_success', 'States that were sent whole.');
+    this.snapshotsSent = meter.counter(
+      'etcd_network_snapshot_send_success',
+      'Snapshots that were sent completely.',
+    );
     this.snapshotsFailed = meter.counter(
       'etcd_network_snapshot_send_failures',
-      'States that could not be sent.',
+      'Snapshots that could not be sent.',
     );
     this.snapshotsReceived = meter.counter(
       'etcd_network_snapshot_receive_success',
-      'States that arrived whole.',
+      'Snapshots that were received completely.',
     );
     this.snapshotSave = meter.histogram(
       'etcd_snap_db_save_total_duration_seconds',
@@ -89,7 +92,7 @@ export class PeerMetrics {
       sentBytes: counter('peer_sent_bytes', 'Bytes sent to members.', to),
       receivedBytes: counter('peer_received_bytes', 'Bytes received from members.', from),
       sendFailures: counter('peer_sent_failures', 'Messages to members that were dropped.', to),
-      receiveFailures: counter('peer_received_failures', 'Messages of members that were refused.', from),
+      receiveFailures: counter('peer_received_failures', 'Messages from members that were rejected.', from),
       roundTrip: meter.histogram(
         'etcd_network_peer_round_trip_time_seconds',
         'Round trips between members, on the connection that carries heartbeats.',

@@ -221,10 +221,7 @@ export class PeerService {
     const contest = this.contestOf(introduction);
     if (contest !== undefined) return contest;
     if (!this.host.introduced(introduction)) {
-      return refusal(
-        'unknown',
-        `member ${idText(from)} is not known here, and does not say where it can be reached`,
-      );
+      return refusal('unknown', `member ${idText(from)} is unknown here, and did not send its peer URLs`);
     }
     return undefined;
   }
@@ -246,9 +243,9 @@ export class PeerService {
     return refusal(
       'twin',
       `member ${id} runs twice: at the peer URLs ${there} and, with a copy of its data directory, at ` +
-        `${peerUrls.join(',')}, which is refused. Stop the one at ${peerUrls.join(',')} and remove its data directory. ` +
-        'For one more member: etcdctl member add, and start it with an empty directory and ' +
-        `--initial-cluster-state=existing. To move this one: etcdctl member update ${id}, and stop the process at ${there}.`,
+        `${peerUrls.join(',')}, which is rejected. Stop the one at ${peerUrls.join(',')} and remove its data directory. ` +
+        'To add a member, run conclave member add, and start it with an empty directory and ' +
+        `--initial-cluster-state=existing. To move this one, run conclave member update ${id}, and stop the process at ${there}.`,
     );
   }
 
@@ -256,7 +253,7 @@ export class PeerService {
     failRefused(call, problem);
     if (isPassing(problem.cause)) return;
     const { address } = call.remote;
-    const message = `refused another member: ${problem.message}`;
+    const message = `rejected another member: ${problem.message}`;
     this.context.refusals.say(`${peer}@${address}`, problem.cause, message, { remote: address });
   }
 }

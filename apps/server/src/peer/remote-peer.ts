@@ -113,7 +113,7 @@ export class RemotePeer implements LinkOwner {
 
   linkUnreachable(link: MessageLink): void {
     if (link !== this.urgent) return;
-    this.context.logger.warn('a member is gone: nothing listens at its peer URLs', {
+    this.context.logger.warn('a member is down: nothing listens at its peer URLs', {
       'remote-peer-id': idText(this.id),
       urls: this.currentUrls,
     });
@@ -126,7 +126,7 @@ export class RemotePeer implements LinkOwner {
       return;
     }
     if (isPassing(cause)) return;
-    const said = `a member does not speak with this one: ${message}`;
+    const said = `a member rejects connections from this one: ${message}`;
     // Two processes with one id are an error, because the problem remains until somebody acts.
     const level = cause === 'twin' ? 'error' : 'warn';
     this.context.refusals.say(idText(this.id), cause, said, { urls: this.currentUrls }, level);

@@ -103,7 +103,7 @@ export class SnapshotReceiver {
     const code = statusOf(error);
     if (code === undefined) return onDefect(error, 'the reception of a snapshot');
     const message = (error as Error).message;
-    logger.warn('a snapshot of another member was not taken', { error: message });
+    logger.warn('a snapshot from another member was rejected', { error: message });
     call?.fail(code, message);
     if (call !== undefined && this.reception?.call === call) await this.discardQuietly();
   }
@@ -124,7 +124,7 @@ export class SnapshotReceiver {
   private async begin(call: StreamCall, from: MemberId, header: SnapshotHeader): Promise<void> {
     const current = this.reception;
     if (current?.from === from && current.spool.header.transfer === header.transfer) {
-      current.call?.fail(GrpcStatus.Aborted, 'the transfer goes on in a newer stream');
+      current.call?.fail(GrpcStatus.Aborted, 'the transfer continues in a newer stream');
       current.abandonTimer?.cancel();
       current.abandonTimer = undefined;
       current.call = call;
@@ -197,7 +197,7 @@ export class SnapshotReceiver {
     reception.call = undefined;
     reception.abandonTimer = runtime.after(limits.snapshotStallMs, () => {
       if (this.reception !== reception || reception.call !== undefined) return;
-      logger.warn('a snapshot that nobody sends on is dropped', { 'remote-peer-id': idText(reception.from) });
+      logger.warn('discarding an abandoned snapshot transfer', { 'remote-peer-id': idText(reception.from) });
       this.inTurn(() => this.discard(), undefined);
     });
   }

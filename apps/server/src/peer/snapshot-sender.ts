@@ -88,7 +88,7 @@ export class SnapshotSender {
     for (let attempt = 0; ; attempt++) {
       const outcome = await this.attempt(attempt);
       if (outcome === 'done') return;
-      if (this.isCancelled) throw new SnapshotTransferError('the transfer of the snapshot was given up');
+      if (this.isCancelled) throw new SnapshotTransferError('the snapshot transfer was abandoned');
       if (isFinal(outcome.error)) throw this.failure(outcome.error);
       if (outcome.error.code === GrpcStatus.DataLoss && outcome.acceptedTo === this.header.size)
         digestFailures++;
@@ -126,7 +126,7 @@ export class SnapshotSender {
       channel = openPeerChannel(this.context, urls[attempt % Math.max(1, urls.length)] ?? '');
       const metadata = metadataOf({ clusterId, from, to: this.to, peerUrls, lane: 'bulk' });
       const call = new SnapshotCall(this.context, channel.stream(peerPaths.state, { metadata }));
-      this.cancelAttempt = () => call.giveUp('given up by the sender');
+      this.cancelAttempt = () => call.giveUp('abandoned by the sender');
       if (this.isCancelled) this.cancelAttempt();
       call.send(encodeHeader(this.header));
       acceptedTo = await call.resumeOffset();
@@ -233,7 +233,7 @@ class SnapshotCall {
     this.stream.halfClose();
     await this.until(() => this.answers.length > 0);
     const answer = decodeAnswer(this.answers.shift() as Uint8Array);
-    if (answer.kind !== 'done') throw new GrpcError(GrpcStatus.Internal, 'the member began anew');
+    if (answer.kind !== 'done') throw new GrpcError(GrpcStatus.Internal, 'the member restarted the transfer');
   }
 
   giveUp(reason: string): void {

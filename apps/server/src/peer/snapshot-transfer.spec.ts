@@ -161,7 +161,7 @@ describe('a snapshot that is sent to another member', () => {
     const { a } = await transfer();
     const { state } = stateOf(a, 1_000_000);
     const first = a.transport.sendSnapshot(2n, 7, state);
-    await expect(a.transport.sendSnapshot(2n, 7, state)).rejects.toThrow(/on its way to member 2 already/);
+    await expect(a.transport.sendSnapshot(2n, 7, state)).rejects.toThrow(/already being sent to member 2/);
     await first;
     await a.transport.sendSnapshot(2n, 7, state);
   });
@@ -174,7 +174,7 @@ describe('a snapshot that is sent to another member', () => {
       if (wire.forwarded > 2 << 20) wire.silence();
     };
     const sending = a.transport.sendSnapshot(2n, 7, stateOf(a, 16 << 20).state);
-    const failed = expect(sending).rejects.toThrow(/given up/);
+    const failed = expect(sending).rejects.toThrow(/abandoned/);
     await vi.waitFor(() => expect(spoolsOf(b)).toHaveLength(1), waiting);
     await a.transport.close();
     wire.cut();
@@ -212,7 +212,7 @@ describe('a snapshot that is sent to another member', () => {
     }
     expect(read).toBeLessThan(size / 2);
     await a.transport.close();
-    expect(await sending).toMatch(/given up/);
+    expect(await sending).toMatch(/abandoned/);
   });
 
   it('replaces an older one of an earlier leader, and is refused while one of a later leader is being received', async () => {
@@ -261,7 +261,7 @@ describe('spools', () => {
     );
     await b.open();
     expect(spoolsOf(b)).toEqual([]);
-    expect(b.lines.some(({ message, files }) => /not received whole/.test(message) && files === 2)).toBe(
+    expect(b.lines.some(({ message, files }) => /incomplete snapshots/.test(message) && files === 2)).toBe(
       true,
     );
   });

@@ -59,7 +59,7 @@ describe('two processes with the id of one member', () => {
     );
     expect(text).toContain(`Stop the one at ${copy.url} and remove its data directory`);
     await vi.waitFor(
-      () => expect(said(a, /refused another member: member 2 runs twice/)).toEqual(['warn']),
+      () => expect(said(a, /rejected another member: member 2 runs twice/)).toEqual(['warn']),
       waiting,
     );
     expect(b.sendFailures).toEqual([]);

@@ -15,7 +15,7 @@ export function durationMs(value: Duration, option: string): number {
   const ms = typeof value === 'number' ? value : parse(value);
   if (!Number.isFinite(ms) || ms < 0) {
     throw new InvalidArgumentError(
-      `${option}: ${String(value)} is not a duration; give milliseconds as a number, or text such as '250ms', '15s', '4m', '1h'`,
+      `${option}: ${String(value)} is not a duration; pass milliseconds as a number, or a string such as '250ms', '15s', '4m', '1h'`,
     );
   }
   return ms;

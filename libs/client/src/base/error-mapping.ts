@@ -114,7 +114,7 @@ export function toConclaveError(error: TransportError, endpoint?: string): Concl
       return new UnavailableError(message, details);
     case 'UserEmpty':
       return new UnauthorizedError(
-        `${message}; give createClient \`auth\`, the server wants to know who calls`,
+        `${message}; the server requires authentication: pass \`auth\` to createClient, or set CONCLAVE_TOKEN`,
         details,
       );
     case 'AuthFailed':

@@ -269,7 +269,7 @@ export class ConfigInvalidError extends ConclaveError {
   ) {
     super(
       'config-invalid',
-      `the configuration '${key}' is refused: ${violations.join('; ')}`,
+      `the configuration '${key}' was rejected: ${violations.join('; ')}`,
       false,
       details,
     );

@@ -34,10 +34,10 @@ export function bytesOf(value: Key | Value): Buffer {
 }
 
 function notBytes(value: unknown): InvalidArgumentError {
-  const remedy = 'numbers and objects are written with String(…) or JSON.stringify(…)';
+  const remedy = 'convert numbers and objects with String(…) or JSON.stringify(…)';
   const shown = value === null ? 'null' : typeof value;
   return new InvalidArgumentError(
-    `a key or a value is ${shown}, and must be text or a Uint8Array; ${remedy}`,
+    `a key or a value is ${shown}, and must be a string or a Uint8Array; ${remedy}`,
   );
 }
 
@@ -81,7 +81,9 @@ export class KeyNamespace {
     const bytes = bytesOf(key);
     const { prefix = false, rangeEnd } = selection;
     if (prefix && rangeEnd !== undefined) {
-      throw new InvalidArgumentError('prefix and rangeEnd: give one of them, they select different keys');
+      throw new InvalidArgumentError(
+        'prefix and rangeEnd: pass only one of them, because they select different keys',
+      );
     }
     if (!prefix && rangeEnd === undefined) return { start: this.key(bytes), end: nothing };
     const start = this.absolute(bytes);

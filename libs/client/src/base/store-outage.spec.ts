@@ -31,7 +31,7 @@ describe('an outage of the store', () => {
       await clock.advance(900);
     }
     expect(warnings).toHaveLength(1);
-    expect(warnings[0]?.message).toMatch(/cannot be reached since .*Z \(a:1, b:2\): refused 3; it is tried/);
+    expect(warnings[0]?.message).toMatch(/has been unreachable since .*Z \(a:1, b:2\): refused 3; retrying/);
     expect(outage.error()).toMatchObject({ code: 'unavailable', cause: new Error('refused 4') });
     connection$.next(connected);
     expect(outage.error()).toBeUndefined();

@@ -42,7 +42,7 @@ export class StoreOutage {
     const { lastError: cause, endpoints } = this;
     const members = endpoints.length === 0 ? 'no endpoint is known' : endpoints.join(', ');
     const since = dateAt(this.since).toISOString();
-    const message = `the store cannot be reached since ${since} (${members}): ${cause?.message ?? 'no answer'}`;
+    const message = `the store has been unreachable since ${since} (${members}): ${cause?.message ?? 'no response'}`;
     return new UnavailableError(message, { cause });
   }
 
@@ -84,6 +84,6 @@ export class StoreOutage {
     const message = this.error()?.message;
     // The warning about the certificate was already given, with its remedy.
     if (message === undefined || this.lastError instanceof TlsError) return;
-    this.sources.warn({ code: 'store-away', message: `${message}; it is tried again until it is there` });
+    this.sources.warn({ code: 'store-away', message: `${message}; retrying until it is reachable` });
   }
 }

@@ -35,7 +35,9 @@ export const nodeCacheFiles: CacheFiles = {
     // Everybody can write to the temporary folder, so another user may have created this folder before.
     const found = await lstat(path);
     if (!found.isDirectory() || found.uid !== process.getuid?.()) {
-      throw new Error(`${path} is not a folder of this user; give fileCache({ directory }) one that is`);
+      throw new Error(
+        `${path} is not a folder owned by this user; pass one that is to fileCache({ directory })`,
+      );
     }
   },
 

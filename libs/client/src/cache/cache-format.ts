@@ -71,18 +71,18 @@ export function decodeCachedState(
   const end = text.indexOf('\n');
   const head = parseObject(text.slice(0, Math.max(0, end)), 'its first line');
   const version = head['conclave-cache'];
-  if (typeof version !== 'number') throw new Error('it is no cache file');
+  if (typeof version !== 'number') throw new Error('it is not a cache file');
   if (version > cacheFormatVersion) {
     throw new Error(
-      `its format version ${version} is newer than ${cacheFormatVersion}, which this program writes`,
+      `its format version ${version} is newer than ${cacheFormatVersion}, which this SDK writes`,
     );
   }
   const body = text.slice(end + 1, -1);
   if (!text.endsWith('\n') || head['sha256'] !== sha256Of(body))
-    throw new Error('its checksum does not fit: it is damaged');
+    throw new Error('its checksum does not match: it is damaged');
   // The checksum matches, so this program wrote the content and its fields need no further checks.
   const stored = parseObject(body, 'its second line') as unknown as StoredState;
-  if (JSON.stringify(stored.id) !== JSON.stringify(id)) throw new Error('it is the cache of something else');
+  if (JSON.stringify(stored.id) !== JSON.stringify(id)) throw new Error('it is the cache of different data');
   const entries = stored.entries.map((entry) => openedEntry(id, entry, secrets));
   const opened = entries.filter((entry) => entry !== undefined);
   return {

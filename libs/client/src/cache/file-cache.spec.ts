@@ -122,9 +122,9 @@ describe('P31 the file cache', () => {
     expect(await cacheWith().load(['config', 'dev', 'other'])).toBeUndefined();
     writeFileSync(path, readFileSync(path, 'utf8').replace('"conclave-cache":1', '"conclave-cache":2'));
     expect(await cacheWith().load(id)).toBeUndefined();
-    expect(warnings.map((warning) => warning.message.replace(/^.* is not used: /, ''))).toEqual([
-      'it is the cache of something else; remove it if it stays so',
-      'its format version 2 is newer than 1, which this program writes; remove it if it stays so',
+    expect(warnings.map((warning) => warning.message.replace(/^.* is ignored: /, ''))).toEqual([
+      'it is the cache of different data; delete it if this persists',
+      'its format version 2 is newer than 1, which this SDK writes; delete it if this persists',
     ]);
   });
 

@@ -76,12 +76,12 @@ class FileCache implements CacheStore {
       if (unopened > 0) {
         this.warn(
           'cache-unusable',
-          `${path}: ${unopened} of its secret values cannot be opened with this key; they are left out`,
+          `${path}: ${unopened} of its secret values cannot be decrypted with this key and are omitted`,
         );
       }
       return state;
     } catch (error) {
-      this.warn('cache-unusable', `${path} is not used: ${messageOf(error)}; remove it if it stays so`);
+      this.warn('cache-unusable', `${path} is ignored: ${messageOf(error)}; delete it if this persists`);
       return undefined;
     }
   }
@@ -96,7 +96,7 @@ class FileCache implements CacheStore {
       const file = await this.files.read(path);
       return file === undefined ? undefined : decodePinned(file.toString('utf8'), path);
     } catch (error) {
-      this.warn('pinned-unusable', `${path} is not used: ${messageOf(error)}`);
+      this.warn('pinned-unusable', `${path} is ignored: ${messageOf(error)}`);
       return undefined;
     }
   }

@@ -17,7 +17,7 @@ export function decodePinned(text: string, source: string): PinnedState {
   const { version, entries } = (value ?? {}) as { readonly version?: unknown; readonly entries?: unknown };
   if (version !== pinnedVersion) {
     throw new Error(
-      `its "version" is ${JSON.stringify(version) ?? 'missing'}; this program reads version ${pinnedVersion}`,
+      `its "version" is ${JSON.stringify(version) ?? 'missing'}; this SDK reads version ${pinnedVersion}`,
     );
   }
   if (typeof entries !== 'object' || entries === null || Array.isArray(entries)) {

@@ -76,7 +76,7 @@ export class AcquisitionStop extends Stop implements AbortListener {
   private timedOut(waitMs: number, what: string): LockTimeoutError {
     const away = this.context.outage.error();
     if (away === undefined) return new LockTimeoutError(`${what} did not become free in ${waitMs} ms`);
-    return new LockTimeoutError(`${what} was not asked for in ${waitMs} ms: ${away.message}`, {
+    return new LockTimeoutError(`${what} could not be requested within ${waitMs} ms: ${away.message}`, {
       cause: away,
     });
   }

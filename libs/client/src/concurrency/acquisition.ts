@@ -162,8 +162,8 @@ async function takeTurn(
 function refuseDeadlock(context: ConcurrencyContext, target: Target, clusterId: bigint | undefined): void {
   if (target.reentry === 'wait' || !holdsAlready(context, target.prefix, clusterId)) return;
   throw new DeadlockError(
-    `${target.what} is held by the chain of calls that asks for it, so the wait would never end: ` +
-      `pass the handle on (currentLock() finds it), or give reentry: 'wait' if somebody else releases it`,
+    `${target.what} is already held by the call chain that requests it, which would deadlock: ` +
+      "reuse the handle (see currentLock()), or set reentry: 'wait' if other code releases it",
   );
 }
 

@@ -127,7 +127,9 @@ export class Election {
     const { leaseId, key, token } = record;
     const { prefix, blockers, value, cession } = this.target;
     if (!key.startsWith(prefix)) {
-      throw new InvalidArgumentError(`record: ${key} is no key of ${this.target.what}, which has ${prefix}`);
+      throw new InvalidArgumentError(
+        `record: ${key} is not a key of ${this.target.what}, whose prefix is ${prefix}`,
+      );
     }
     const stop = options.signal ?? this.context.closing;
     // The key is checked before the lease is renewed, so that an outdated record cannot keep another leader's

@@ -124,6 +124,6 @@ function boundStatement(dialect: SqlDialect, template: string): GateStatement {
 function tableName(table: string): string {
   if (/^[A-Za-z_]\w*(\.[A-Za-z_]\w*)?$/.test(table)) return table;
   throw new InvalidArgumentError(
-    `table: '${table}' is no plain name; take letters, digits, _ and one dot for a schema`,
+    `table: '${table}' is not a plain name; use letters, digits, _ and one dot for a schema`,
   );
 }

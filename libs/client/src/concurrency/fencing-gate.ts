@@ -34,7 +34,7 @@ export function checkFence(resource: string, fence: Fence, seen: Fence): void {
   }
   if (fence.token < seen.token) {
     throw new FencedOffError(
-      `'${resource}' has seen token ${seen.token}, this one is ${fence.token}: somebody else holds it, nothing was written`,
+      `'${resource}' has seen token ${seen.token}, this one is ${fence.token}: the lock has a newer holder, nothing was written`,
     );
   }
 }

@@ -43,7 +43,7 @@ function unwatched(what: string, key: string, cause: unknown): ClientWarning {
   const { message } = asConclaveError(cause);
   return {
     code: 'own-key-unwatched',
-    message: `${what} is held, but its key cannot be watched (${message}): if somebody deletes it, this process is not told; let the user read ${key}`,
+    message: `${what} is held, but its key cannot be watched (${message}), so this process is not notified if the key is deleted; grant the user read permission for ${key}`,
     key,
   };
 }
@@ -182,9 +182,9 @@ export abstract class Held implements AsyncDisposable {
     const leastMs = durationMs(minRemaining, 'minRemaining');
     const remainingMs = this.remainingMs();
     if (remainingMs > 0 && remainingMs >= leastMs) return;
-    if (this.over === 'released') throw new NotHeldError(`${this.kind.what} was given back`);
+    if (this.over === 'released') throw new NotHeldError(`${this.kind.what} was released`);
     if (this.over !== undefined) throw this.lossError(this.over);
-    const message = `${this.kind.what} is certain for ${remainingMs} ms only, ${leastMs} ms are needed`;
+    const message = `${this.kind.what} is valid for only ${remainingMs} ms, and ${leastMs} ms are needed`;
     throw this.kind.lost(message, 'lease-expired-local');
   }
 

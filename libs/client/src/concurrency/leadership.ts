@@ -133,7 +133,7 @@ export class Leadership extends Held {
   record(): LeadershipRecord {
     if (this.claim.session.isShared) {
       throw new InvalidArgumentError(
-        'record: the leadership is bound to the shared session of the client; give the election one of its own, of locks.session()',
+        'record: the leadership uses the shared session of the client; pass the election its own session from locks.session()',
       );
     }
     return { leaseId: this.leaseId, key: this.key, token: this.token };

@@ -141,7 +141,7 @@ function numberOf(value: unknown): bigint {
   if (typeof value === 'string' && /^\d{20}$/.test(value)) return BigInt(value);
   throw new ConclaveError(
     'server',
-    `the row of the fencing gate holds ${String(value)} where twenty digits belong: the table is not the one of fencingTableSql()`,
+    `the row of the fencing gate holds ${String(value)} instead of twenty digits; create the table with fencingTableSql()`,
     false,
   );
 }

@@ -120,7 +120,7 @@ function joining<Manager extends TypeOrmManager>(
 ): Transaction<Manager> {
   if (manager.queryRunner?.isTransactionActive === true) return (run) => manager.transaction(run);
   throw new InvalidArgumentError(
-    'manager: this EntityManager is in no transaction; take the one that a guarded function or dataSource.transaction() gives',
+    'manager: this EntityManager is not in a transaction; use the one that a guarded function or dataSource.transaction() provides',
   );
 }
 
@@ -164,7 +164,7 @@ function dialectOf(type: string): SqlDialect {
   const dialect = dialects[type];
   if (dialect !== undefined) return dialect;
   throw new InvalidArgumentError(
-    `dataSource: a fencing gate in '${type}' is not known; possible are ${Object.keys(dialects).join(', ')}`,
+    `dataSource: fencing gates do not support '${type}'; supported databases are ${Object.keys(dialects).join(', ')}`,
   );
 }
 
@@ -194,8 +194,8 @@ function oneAtATime<Manager extends TypeOrmManager>(
     if (around?.dataSource === dataSource && !around.isOver) {
       return Promise.reject(
         new DeadlockError(
-          'a guarded function waits for a gate on the same connection of SQLite, which it occupies itself: ' +
-            'give the second gate the EntityManager of the first (option `manager`), or call it after the first',
+          'a guarded function waits for a gate on the SQLite connection that it occupies itself: ' +
+            `pass the EntityManager of the first gate to the second (option \`manager\`), or call it after the first`,
         ),
       );
     }

@@ -63,7 +63,7 @@ const definition = Symbol.for('@conclave/client/config-class');
  */
 export function configClass<C extends object>(options: ConfigClassDefinition<C>): ConfigClassRef<C> {
   if ((options.namespace === undefined) === (options.keys === undefined)) {
-    throw new InvalidArgumentError(`the config class ${options.name}: give it either a namespace or keys`);
+    throw new InvalidArgumentError(`the config class ${options.name}: set either namespace or keys`);
   }
   const made = class {};
   Object.defineProperty(made, 'name', { value: options.name });
@@ -92,7 +92,7 @@ export function definitionOf<C extends object>(ref: ConfigClassRef<C>): ConfigCl
   const found = (ref as unknown as Record<symbol, ConfigClassDefinition<C> | undefined>)[definition];
   if (found === undefined) {
     throw new InvalidArgumentError(
-      `${ref.name || 'this'} is not a config class; make one with configClass(…)`,
+      `${ref.name || 'this'} is not a config class; create one with configClass(…)`,
     );
   }
   return found;

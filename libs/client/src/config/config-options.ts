@@ -111,7 +111,7 @@ export function settingsOf(options: ConfigOptions, warn: OnConfigWarning): Confi
   const env = options.env ?? 'dev';
   const address = options.address ?? hostAddress();
   const holdMs = durationMs(options.holdRelease ?? '500ms', 'config.holdRelease');
-  if (holdMs === 0) throw new InvalidArgumentError('config.holdRelease: 0 must be longer than nothing');
+  if (holdMs === 0) throw new InvalidArgumentError('config.holdRelease: must be greater than 0');
   return {
     app: named(() => encodeSegment(options.app, 'config.app') && options.app),
     env: named(() => encodeSegment(env, 'config.env') && env),

@@ -260,7 +260,7 @@ export class ConfigReader {
         remark: (message) => warn({ code: 'release-rejected', message: `${name}: ${message}` }),
         corrected: (release, corrections) => {
           const namespace = shownName(this.settings, name);
-          const message = `release ${release} of '${namespace}' says what is refused today, and is read as it was meant: ${corrections}`;
+          const message = `release ${release} of '${namespace}' uses syntax that new releases reject, and is read with these corrections: ${corrections}`;
           warn({ code: 'document-corrected', namespace, message });
         },
       },
@@ -295,7 +295,7 @@ export class ConfigReader {
       tracked.live = state;
       if (state.rejected !== undefined && state.rejected !== before) {
         const { message, release } = state.rejected;
-        this.warnOfRejection(state.name, `release ${release} is refused: ${message}`);
+        this.warnOfRejection(state.name, `release ${release} was rejected: ${message}`);
       }
     }
     const cause = states.map((state) => state.cause).find((other) => other !== 'change') ?? 'change';

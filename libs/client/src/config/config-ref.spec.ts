@@ -133,7 +133,7 @@ describe('config classes', () => {
     const [a, b] = await Promise.all([client.config.ref(billing), client.config.ref(billing)]);
     expect(a).toBe(b);
     await expect(client.config.ref(class {})).rejects.toThrow('is not a config class');
-    expect(() => configClass({ name: 'X', validate })).toThrow('either a namespace or keys');
+    expect(() => configClass({ name: 'X', validate })).toThrow('either namespace or keys');
   });
 
   it('P30 an invalid release leaves the last good value in force as a whole, and a valid one ends that', async () => {
@@ -152,7 +152,7 @@ describe('config classes', () => {
     expect(center.warnings).toEqual([
       {
         code: 'release-rejected',
-        message: "Billing keeps its last good value, release 2 of 'billing' is refused: max is 99",
+        message: "Billing keeps its last good value; release 2 of 'billing' was rejected: max is 99",
         namespace: 'billing',
       },
     ]);
@@ -264,7 +264,7 @@ describe('config classes', () => {
     center.overrides.set('/o', '{ broken');
     await center.clock.advance(5_000);
     expect(ref.value.limits?.perMinute).toBe(9);
-    expect(center.warnings[0]?.message).toContain('/o is not used: it is not JSON');
+    expect(center.warnings[0]?.message).toContain('/o is ignored: it is not JSON');
     center.overrides.delete('/o');
     await center.clock.advance(5_000);
     expect(ref.value.limits?.perMinute).toBe(5);

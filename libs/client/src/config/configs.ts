@@ -177,7 +177,7 @@ export class Configs {
     const { settings, context } = this;
     if (settings === undefined) {
       throw new InvalidArgumentError(
-        "config: this client does not know whose configuration to read; give createClient({ config: { app: '…' } })",
+        "config: this client has no app; pass createClient({ config: { app: '…' } })",
       );
     }
     if (this.reader !== undefined) return this.reader;
@@ -220,7 +220,7 @@ export class Configs {
     const { app, env, cache, startMs } = settings;
     const place = cache?.location?.(['config', env, app]) ?? 'the cache';
     const saved = dateAt(cached.freshness.savedAt).toISOString();
-    const message = `the store did not answer within ${startMs} ms: the configuration of ${saved} is in force, from ${place}`;
+    const message = `the store did not respond within ${startMs} ms: using the configuration of ${saved} from ${place}`;
     settings.warn({ code: 'started-from-cache', message });
   }
 
@@ -306,7 +306,7 @@ export class Configs {
   ): void {
     if (refusal !== undefined && tracked.refusals.get(name) !== refusal) {
       const namespace = shownName(reader.settings, tracked.name);
-      const message = `${name} keeps its last good value, release ${tracked.view?.release ?? ''} of '${namespace}' is refused: ${refusal}`;
+      const message = `${name} keeps its last good value; release ${tracked.view?.release ?? ''} of '${namespace}' was rejected: ${refusal}`;
       reader.settings.warn({ code: 'release-rejected', message, namespace });
     }
     reader.judge(tracked.name, name, refusal);

@@ -130,7 +130,7 @@ export class InstanceReport {
     this.hasWarned = true;
     this.context.settings.warn({
       code: 'report-failed',
-      message: `the store is not told what this instance runs (${this.key}): ${message}; set config.report to false if it shall not be`,
+      message: `this instance cannot report its releases to the store (${this.key}): ${message}; set config.report to false to disable reports`,
     });
   }
 }

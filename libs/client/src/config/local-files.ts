@@ -71,7 +71,7 @@ export class LocalFiles {
       this.pinned = state === undefined ? new Map() : this.pinnedDocuments(state);
       return true;
     } catch (error) {
-      this.warn(`the pinned configuration is not used: ${messageOf(error)}`);
+      this.warn(`the pinned configuration is ignored: ${messageOf(error)}`);
       return false;
     }
   }
@@ -85,10 +85,10 @@ export class LocalFiles {
       const text =
         typeof content === 'string' ? content : known === 'json' ? JSON.stringify(content) : undefined;
       if (text === undefined)
-        throw new Error(`'${asked}' has no "content" that is text, or an object for json`);
+        throw new Error(`'${asked}' has no "content" that is a string, or an object for json`);
       const { document, warnings } = parseReleased(known, text);
       if (warnings.length > 0) {
-        const message = `the pinned '${asked}' is read as it was meant: ${correctionsOf(warnings)}`;
+        const message = `the pinned '${asked}' is read with these corrections: ${correctionsOf(warnings)}`;
         this.settings.warn({ code: 'document-corrected', message });
       }
       documents.set(namespaceName(this.settings, asked), { document, text, source: state.source });
@@ -106,7 +106,7 @@ export class LocalFiles {
       this.overrides = seen === '' ? new Map() : this.overrideValues(seen, overrideFile);
       return true;
     } catch (error) {
-      this.warn(`${overrideFile} is not used: ${messageOf(error)}`);
+      this.warn(`${overrideFile} is ignored: ${messageOf(error)}`);
       return false;
     }
   }

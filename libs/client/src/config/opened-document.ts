@@ -45,7 +45,7 @@ export function openedDocument(
       if (origin !== undefined) origins.set(path, { ...origin, secret: true });
     } catch (error) {
       if (!(error instanceof ConfigModelError)) throw error;
-      refused.push(`'${path}' cannot be opened: ${error.message}`);
+      refused.push(`'${path}' cannot be decrypted: ${error.message}`);
     }
   }
   if (refused.length > 0) throw new ConfigModelError('invalid-secret', refused.join('; '));

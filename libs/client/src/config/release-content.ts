@@ -45,13 +45,13 @@ export function* loadRelease(choice: ReleaseChoice, contentRow: StoredRow | unde
     head.content ?? (contentRow === undefined ? undefined : decodeRelease(textOf(contentRow.value)).content);
   if (text === undefined) {
     throw new UnusableReleaseError(
-      `the document of release ${head.release} is not in the store any more; publish it again`,
+      `the document of release ${head.release} is no longer in the store; release it again`,
     );
   }
   const sha256 = createHash('sha256').update(text, 'utf8').digest('hex');
   if (sha256 !== head.sha256) {
     throw new UnusableReleaseError(
-      `the document of release ${head.release} has the checksum ${sha256}, it was released with ${head.sha256}; publish it again`,
+      `the document of release ${head.release} has the checksum ${sha256} instead of ${head.sha256}; release it again`,
     );
   }
   return { ...choice, text, ...(yield* parseReleasedInSteps(head.format, text)), contentRow };

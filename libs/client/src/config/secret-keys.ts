@@ -27,7 +27,7 @@ export class SecretKeys {
   constructor(keys: Readonly<Record<string, Uint8Array>>) {
     const wrong: string[] = [];
     for (const [id, key] of Object.entries(keys)) {
-      if (!isKeyId(id)) wrong.push(`'${id}' is no id of a key (1 to 63 of A-Z, a-z, 0-9, '.', '_', '-')`);
+      if (!isKeyId(id)) wrong.push(`'${id}' is not a valid key id (1 to 63 of A-Z, a-z, 0-9, '.', '_', '-')`);
       if (!(key instanceof Uint8Array) || key.length !== keyBytes)
         wrong.push(`'${id}' is not a Uint8Array of ${keyBytes} bytes`);
     }
@@ -47,14 +47,14 @@ export class SecretKeys {
     if (key === undefined) {
       throw new ConfigModelError(
         'invalid-secret',
-        `it is sealed with the key '${sealed.keyId}', which config.secretKeys does not have`,
+        `it is encrypted with the key '${sealed.keyId}', which is missing from config.secretKeys`,
       );
     }
     const opened = decrypted(key, sealedPlace(id, path), sealed);
     if (opened === undefined) {
       throw new ConfigModelError(
         'invalid-secret',
-        `the key '${sealed.keyId}' does not open it: it was sealed with another key of this id, for another place, or changed; seal it again here`,
+        `the key '${sealed.keyId}' does not decrypt it: it was encrypted with another key of this id or for another path, or it was modified; encrypt it again for this path`,
       );
     }
     return opened.toString('utf8');

@@ -84,17 +84,17 @@ describe('sealed values', () => {
     [
       'another key',
       () => sealSecret('k1', Buffer.alloc(32, 8), { id: billing, path: 'p' }, 'x'),
-      /does not open it/,
+      /does not decrypt it/,
     ],
     [
       'a missing key',
       () => sealed('x', 'p', billing, 'k9'),
-      /key 'k9', which config.secretKeys does not have/,
+      /key 'k9', which is missing from config.secretKeys/,
     ],
-    ['another path', () => sealed('x', 'q'), /for another place/],
-    ['another namespace', () => sealed('x', 'p', { ...billing, namespace: 'other' }), /for another place/],
-    ['another environment', () => sealed('x', 'p', { ...billing, env: 'prod' }), /for another place/],
-    ['damage', () => `${sealed('x', 'p').slice(0, -2)}AA`, /does not open it/],
+    ['another path', () => sealed('x', 'q'), /for another path/],
+    ['another namespace', () => sealed('x', 'p', { ...billing, namespace: 'other' }), /for another path/],
+    ['another environment', () => sealed('x', 'p', { ...billing, env: 'prod' }), /for another path/],
+    ['damage', () => `${sealed('x', 'p').slice(0, -2)}AA`, /does not decrypt it/],
     ['a newer format', () => 'enc:v2:k1:AAAA', /upgrade it/],
   ])('refuse a release with %s, tell why, and keep the last good one', async (_name, value, reason) => {
     const center = new FakeCenter();
@@ -106,7 +106,7 @@ describe('sealed values', () => {
     expect(views.map((view) => view.tree)).toEqual([{ p: 'good' }]);
     expect(status()).toMatchObject({ state: 'rejected', release: '1' });
     expect(status()?.error).toMatch(reason);
-    expect(status()?.error).toContain("'p' cannot be opened");
+    expect(status()?.error).toContain("'p' cannot be decrypted");
     expect(center.warnings).toMatchObject([{ code: 'release-rejected', namespace: 'billing' }]);
     center.publish({ billing: { content: `p: "${sealed('better', 'p')}"` } });
     await center.clock.advance(1_000);
@@ -158,7 +158,7 @@ describe('sealed values', () => {
   it('lists every malformed key before anything is read', () => {
     const center = new FakeCenter();
     const make = () => center.client({ secretKeys: { 'a b': key, short: Buffer.alloc(16) } });
-    expect(make).toThrow("config.secretKeys: 'a b' is no id of a key");
+    expect(make).toThrow("config.secretKeys: 'a b' is not a valid key id");
     expect(make).toThrow("'short' is not a Uint8Array of 32 bytes");
   });
 

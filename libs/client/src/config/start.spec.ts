@@ -125,7 +125,7 @@ describe('a start without the store', () => {
     expect(ref.value).toEqual({ max: 7 });
     await center.clock.advance(1_000);
     expect(center.warnings.map((warning) => warning.message)).toEqual([
-      'the cached configuration is of cluster 1001, this is 1002: it is not used',
+      'the cached configuration belongs to cluster 1001, not 1002, and is ignored',
     ]);
     expect(center.cache.states.get('config/dev/shop')).toMatchObject({ clusterId: 0x1002n, entries: [] });
   });
@@ -262,7 +262,7 @@ describe('a pinned document', () => {
     };
     await center.clock.advance(5_000);
     expect(ref.value).toEqual({ max: 100 });
-    expect(center.warnings[0]?.message).toContain('the pinned configuration is not used');
+    expect(center.warnings[0]?.message).toContain('the pinned configuration is ignored');
     center.cache.pinnedState = undefined;
     await center.clock.advance(5_000);
     expect(ref.value).toEqual({ max: 1 });

@@ -90,7 +90,7 @@ export class StateCache {
         const corrections = correctionsOf(release.warnings);
         this.warn(
           'document-corrected',
-          `the cached configuration of ${name} is read as it was meant: ${corrections}`,
+          `the cached configuration of ${name} is read with these corrections: ${corrections}`,
         );
       }
       return { release, revision };
@@ -181,7 +181,7 @@ export class StateCache {
         const name = nameOf(key.id);
         all.set(name, (all.get(name) ?? new Map<string, StoredRow>()).set(row.key, row));
       } catch (error) {
-        this.warn('cache-unusable', `a cached row is left out: ${messageOf(error)}`);
+        this.warn('cache-unusable', `a cached row is skipped: ${messageOf(error)}`);
       }
     }
     return all;
@@ -195,7 +195,7 @@ export class StateCache {
     const [theirs, ours] = [cached.toString(16), this.clusterId.toString(16)];
     this.warn(
       'cache-unusable',
-      `the cached configuration is of cluster ${theirs}, this is ${ours}: it is not used`,
+      `the cached configuration belongs to cluster ${theirs}, not ${ours}, and is ignored`,
     );
   }
 

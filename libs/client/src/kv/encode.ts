@@ -37,7 +37,7 @@ export function rangeRequest(names: KeyNamespace, key: Key, options: RangeOption
   const { start, end } = names.range(key, options);
   const { sort, limit = 0 } = options;
   if (!Number.isSafeInteger(limit) || limit < 0) {
-    throw new InvalidArgumentError(`limit: ${limit} is not a whole number from 0 (no limit) on`);
+    throw new InvalidArgumentError(`limit: ${limit} is not a non-negative integer (0 means no limit)`);
   }
   const order =
     sort?.order === 'descend' ? pb.RangeRequest_SortOrder.DESCEND : pb.RangeRequest_SortOrder.ASCEND;
@@ -61,7 +61,7 @@ export function rangeRequest(names: KeyNamespace, key: Key, options: RangeOption
 /** @throws InvalidArgumentError for an empty key, or both a lease and keepLease. */
 export function putRequest(names: KeyNamespace, key: Key, value: Value, options: PutOptions): pb.PutRequest {
   if (options.keepLease === true && options.lease !== undefined) {
-    throw new InvalidArgumentError('lease and keepLease: give one of them');
+    throw new InvalidArgumentError('lease and keepLease: pass only one of them');
   }
   return {
     key: names.key(key),

@@ -101,7 +101,7 @@ function toOperationResult(answer: pb.ResponseOp, names: KeyNamespace): Operatio
       return { kind: 'txn', succeeded, results: responses.map((inner) => toOperationResult(inner, names)) };
     }
     case undefined:
-      throw new ConclaveError('server', 'the answer to an operation of a transaction is empty', false);
+      throw new ConclaveError('server', 'the response to a transaction operation is empty', false);
   }
 }
 
@@ -112,6 +112,6 @@ export function rangeResult(result: TxnResult, index: number): readonly Entry[] 
   const answer = result.results[index];
   if (answer?.kind === 'range') return answer.entries;
   throw new InvalidArgumentError(
-    `operation ${index} of the transaction is no range but ${answer?.kind ?? 'absent'}`,
+    `operation ${index} of the transaction is ${answer?.kind ?? 'absent'}, not a range`,
   );
 }

@@ -45,7 +45,7 @@ export function readTtl(store: KvStore, clock: Clock, id: LeaseId, options: Call
       stream.send({ ID: id });
     };
     const onTimeout = (): void => {
-      const message = `the renewal of lease ${id.toString(16)} had no answer in ${timeoutMs} ms`;
+      const message = `the renewal of lease ${id.toString(16)} got no response within ${timeoutMs} ms`;
       end(() => reject(new TimeoutError(message, { cause: reset })));
     };
     const onAbort = (): void => end(() => signal !== undefined && reject(cancellationOf(signal)));

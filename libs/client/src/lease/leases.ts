@@ -67,7 +67,7 @@ export function leaseTimes(options: LeaseOptions): { readonly ttlMs: number; rea
 
 function starvation(leaseId: LeaseId, ttlMs: number, delayMs: number): ClientWarning {
   const late = `a keep-alive of lease ${leaseId.toString(16)} was sent ${Math.round(delayMs)} ms late`;
-  const remedy = 'divide long computations, move them to a worker thread, or take a longer ttl';
+  const remedy = 'split long computations, move them to a worker thread, or use a longer ttl';
   return {
     code: 'keepalive-starved',
     message: `${late} (ttl ${ttlMs} ms): the event loop was blocked; ${remedy}`,

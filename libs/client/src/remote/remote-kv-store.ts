@@ -224,7 +224,7 @@ export class RemoteKvStore implements KvStore {
   ): Promise<S> {
     const answer = await this.caller.call(codec, request, options, localRevision ? 'ignored' : false);
     if (answer === undefined)
-      throw new ConclaveError('server', 'a member answered with an older revision', true);
+      throw new ConclaveError('server', 'a member responded with an older revision', true);
     return answer;
   }
 }

@@ -168,13 +168,15 @@ function checkEncryption({ endpoints, tls, discovery }: NetworkOptions): void {
     endpoints.length > 0 && endpoints.every((endpoint) => parseEndpoint(endpoint).scheme === 'http');
   if (!areClear) return;
   throw new InvalidArgumentError(
-    'tls: no endpoint is encrypted; write https://, or host:port without a scheme',
+    'tls: no endpoint is encrypted; use https://, or host:port without a scheme',
   );
 }
 
 function budgetOf(perSecond: number, { clock }: Runtime): RetryBudget {
   if (!Number.isFinite(perSecond) || perSecond < 0) {
-    throw new InvalidArgumentError(`retryBudget: ${perSecond} is no number of repeats per second from 0 on`);
+    throw new InvalidArgumentError(
+      `retryBudget: ${perSecond} is not a non-negative number of retries per second`,
+    );
   }
   return new RetryBudget(perSecond, clock);
 }
@@ -182,6 +184,6 @@ function budgetOf(perSecond: number, { clock }: Runtime): RetryBudget {
 /** @throws InvalidArgumentError for a duration that is malformed or not positive. */
 export function positive(value: Duration, option: string): number {
   const ms = durationMs(value, option);
-  if (ms <= 0) throw new InvalidArgumentError(`${option}: ${String(value)} must be longer than nothing`);
+  if (ms <= 0) throw new InvalidArgumentError(`${option}: ${String(value)} must be greater than 0`);
   return ms;
 }

@@ -26,7 +26,7 @@ export function servicePrefix(service: string): string {
 /** @throws InvalidArgumentError for an empty id. */
 export function instanceKey(service: string, id: string): string {
   if (id === '')
-    throw new InvalidArgumentError(`service '${service}': the id is empty; leave it out for one of its own`);
+    throw new InvalidArgumentError(`service '${service}': the id is empty; omit it to get a generated one`);
   return servicePrefix(service) + segment(id);
 }
 

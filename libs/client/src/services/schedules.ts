@@ -33,7 +33,7 @@ export class Schedules {
     if (name === '')
       throw new InvalidArgumentError('schedule: the name is empty; it needs at least one character');
     if (Number.isNaN(dueAt.getTime()))
-      throw new InvalidArgumentError(`schedule '${name}': dueAt is no valid date`);
+      throw new InvalidArgumentError(`schedule '${name}': dueAt is not a valid date`);
     const { ttl = '1m' } = options;
     leaseTimes({ ttl });
     const key = `schedules/${segment(name)}/${dueAt.toISOString()}`;

@@ -155,7 +155,7 @@ export class TopicReader {
 
   private foreignCursor(): StoreReplacedError {
     return new StoreReplacedError(
-      `the cursors of topic '${this.topic}' are of another store: subscribe anew`,
+      `the cursors of topic '${this.topic}' belong to another store: subscribe again`,
     );
   }
 

@@ -15,12 +15,12 @@ export const metricCatalogue: Readonly<Record<ClientMetric, MetricDescription>> 
   },
   conclave_client_call_seconds: {
     kind: 'histogram',
-    help: 'How long unary calls took, attempt by attempt, in seconds.',
+    help: 'Latency of unary calls per attempt, in seconds.',
     labels: ['method'],
   },
   conclave_client_retries_total: {
     kind: 'counter',
-    help: 'Calls that were made again after a failure.',
+    help: 'Calls that were retried after a failure.',
     labels: ['method'],
   },
   conclave_client_watch_resyncs_total: {
@@ -35,12 +35,12 @@ export const metricCatalogue: Readonly<Record<ClientMetric, MetricDescription>> 
   },
   conclave_client_losses_total: {
     kind: 'counter',
-    help: 'Locks, leaderships and leases that ended without being given back, by reason.',
+    help: 'Locks, leaderships and leases that ended without being released, by reason.',
     labels: ['kind', 'reason'],
   },
   conclave_client_config_rejections_total: {
     kind: 'counter',
-    help: 'Releases of configuration that were refused; the last good one stays in force.',
+    help: 'Configuration releases that were rejected; the last good one stays in use.',
     labels: ['namespace'],
   },
 };

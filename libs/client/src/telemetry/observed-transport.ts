@@ -113,7 +113,7 @@ class ObservedStreamingTransport extends ObservedTransport {
   ): PausableStream {
     const counted = this.counted(path, observer);
     const { serverStream } = this.inner;
-    if (serverStream === undefined) throw new Error('this transport has no streams of answers');
+    if (serverStream === undefined) throw new Error('this transport does not support response streams');
     const stream = serverStream.call(this.inner, path, request, this.traced(options), counted.observer);
     return {
       pause: () => stream.pause(),

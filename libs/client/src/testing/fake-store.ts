@@ -330,7 +330,7 @@ export class FakeStore implements KvStore, FakeServer {
     if (this.cut === 'requests') return this.timeOut(options, unanswered(method, writes));
     const fault = this.faults.take(method, request);
     await Promise.resolve();
-    if (fault?.kind === 'refuse') throw new UnavailableError(`${method} was refused`);
+    if (fault?.kind === 'refuse') throw new UnavailableError(`${method} was rejected`);
     if (fault?.kind === 'delay') await fault.held;
     this.calls.push(method);
     let answer: T;
@@ -398,6 +398,6 @@ export class FakeStore implements KvStore, FakeServer {
 
 /** The error for a call that was sent and got no answer. */
 function unanswered(method: Method, writes: boolean): ConclaveError {
-  const message = `the answer to ${method} was lost`;
+  const message = `the response to ${method} was lost`;
   return writes ? new MaybeAppliedError(message) : new TimeoutError(message);
 }

@@ -22,7 +22,7 @@ export function iterateBatches(
   highWaterMark: number,
 ): AsyncIterable<IteratedBatch> {
   if (!Number.isSafeInteger(highWaterMark) || highWaterMark < 1) {
-    throw new InvalidArgumentError(`highWaterMark: ${highWaterMark} is no whole number of 1 or more`);
+    throw new InvalidArgumentError(`highWaterMark: ${highWaterMark} is not a positive integer`);
   }
   return pulled(batches$, () => new BatchBacklog(highWaterMark));
 }

@@ -110,7 +110,7 @@ class KeptState<T> {
     const seen = clusterIdSeen();
     if (seen !== 0n && seen !== cached.clusterId) {
       const [theirs, ours] = [cached.clusterId.toString(16), seen.toString(16)];
-      const message = `the cached state ${id.join(' ')} is of cluster ${theirs}, this is ${ours}: it is not used`;
+      const message = `the cached state ${id.join(' ')} belongs to cluster ${theirs}, not ${ours}, and is ignored`;
       return this.warn('cache-unusable', message);
     }
     this.jobs.add(this.seed(cached));
@@ -127,7 +127,7 @@ class KeptState<T> {
     try {
       pin = await store.pinned?.(id);
     } catch (error) {
-      this.warn('pinned-unusable', `the pinned state ${id.join(' ')} is not used: ${messageOf(error)}`);
+      this.warn('pinned-unusable', `the pinned state ${id.join(' ')} is ignored: ${messageOf(error)}`);
     }
     if (this.subscriber.closed) return;
     const seen = pin === undefined ? '' : JSON.stringify([...pin.entries]);

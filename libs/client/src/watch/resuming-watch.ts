@@ -349,7 +349,7 @@ class ResumingWatch {
   ): void {
     this.resynced?.(undefined);
     this.resynced = this.options.monitor?.resyncing(reason);
-    this.stale(new UnavailableError(`the watch starts again from a list (${cause})`));
+    this.stale(new UnavailableError(`the watch restarts from a list (${cause})`));
     this.listChanges((listing, all) => this.deliverDifference(cause, listing, all));
   }
 

@@ -36,7 +36,7 @@ export function warningMonitor(range: string, warn: (warning: WatchWarning) => v
 function lostChangeWarning(range: string, keys: number, position: Revision): WatchWarning {
   return {
     code: 'watch-lost-change',
-    message: `a watch on '${range}' was not told of ${keys} changed keys up to revision ${position}: a server lost them; the watch has read them now, look at the members for damage`,
+    message: `a watch on '${range}' missed ${keys} changed keys up to revision ${position} because a server lost them; the watch has now read them; check the members for corruption`,
     range,
     keys,
   };

@@ -169,7 +169,7 @@ describe.each(kinds)('fencing gate of TypeORM on %s', (kind) => {
     await typeOrmFencingGate(source).run('to', fence(8n), () => Promise.resolve());
     await expect(move(6n)).rejects.toMatchObject({ code: 'fenced-off' });
     expect([await balanceOf('from'), await balanceOf('to')]).toEqual([-1, 1]);
-    expect(() => typeOrmFencingGate(source, { manager: source.manager })).toThrow(/in no transaction/);
+    expect(() => typeOrmFencingGate(source, { manager: source.manager })).toThrow(/not in a transaction/);
   });
 
   it('P34 keeps revisions and tokens of 64 bits exactly, as text that sorts as the numbers do', async () => {

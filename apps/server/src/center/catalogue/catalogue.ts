@@ -152,7 +152,7 @@ export class Catalogue {
       ...ref,
     });
     if (isWritten) return declaredSummary(ref, row);
-    const message = `somebody else changed '${refText(ref)}' at the same time; nothing was changed; look again`;
+    const message = `another user changed '${refText(ref)}' at the same time; nothing was changed; reload and retry`;
     throw new CenterError({ code: 'conflict', message });
   }
 
@@ -203,7 +203,7 @@ export class Catalogue {
     about: Omit<AuditRow, 'at'>,
   ): Promise<void> {
     if (await this.write(key, 0n, row, about)) return;
-    throw new CenterError({ code: 'already-exists', message: `${what} is there already`, field: 'name' });
+    throw new CenterError({ code: 'already-exists', message: `${what} already exists`, field: 'name' });
   }
 
   /**
@@ -262,8 +262,8 @@ function undeclaredSummary(
 
 function missing(what: string, name: string, there: readonly { readonly name: string }[]): CenterError {
   const names = there.map((each) => each.name);
-  const known = names.length === 0 ? 'there is none yet' : `there are ${names.slice(0, 20).join(', ')}`;
-  const remedy = isName(name) ? 'create it first' : 'names have a-z, 0-9, . _ and -';
+  const known = names.length === 0 ? 'none exists yet' : `existing: ${names.slice(0, 20).join(', ')}`;
+  const remedy = isName(name) ? 'create it first' : 'names consist of a-z, 0-9, . _ and -';
   return new CenterError({
     code: 'not-found',
     message: `there is no ${what} '${name}' (${known}); ${remedy}`,

@@ -267,7 +267,7 @@ function checkSize(content: string): void {
 
 function tooLarge(content: string): CenterError {
   const bytes = new TextEncoder().encode(content).length;
-  const message = `the document has ${bytes} bytes; one has at most ${documentBytesMax}. Nothing was saved; divide it into namespaces`;
+  const message = `the document has ${bytes} bytes, and the limit is ${documentBytesMax}; nothing was saved; split it into several namespaces`;
   return new CenterError({ code: 'invalid', message, field: 'content' });
 }
 
@@ -277,6 +277,6 @@ function noNamespace({ env, app, namespace }: NamespaceId): CenterError {
 }
 
 function draftMoved({ app, namespace }: NamespaceId): CenterError {
-  const message = `the draft of ${app}/${namespace} was changed by somebody else since you read it; nothing was saved; read it again`;
+  const message = `the draft of ${app}/${namespace} changed after you loaded it; nothing was saved; reload it`;
   return new CenterError({ code: 'conflict', message });
 }

@@ -17,11 +17,11 @@ export const Author = createParamDecorator((_: unknown, context: ExecutionContex
   if (viewer?.user !== undefined)
     return { kind: author?.kind ?? 'person', name: viewer.user, verified: true };
   if (author === undefined) {
-    const message = `say who you are: the header ${authorHeader} is 'person <name>' or 'program <name>', the name percent-encoded`;
+    const message = `the author is missing: set the header ${authorHeader} to 'person <name>' or 'program <name>', with the name percent-encoded`;
     throw new CenterError({ code: 'invalid', message, field: authorHeader });
   }
   if (author.kind === 'person' && reserved.test(author.name)) {
-    const message = `'${author.name}' is a name of Conclave's own programs; give another one`;
+    const message = `the author name '${author.name}' is reserved for Conclave; choose another one`;
     throw new CenterError({ code: 'invalid', message, field: authorHeader });
   }
   return { ...author, verified: false };

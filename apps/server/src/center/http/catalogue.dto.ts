@@ -16,7 +16,7 @@ class NamedDto {
   readonly name!: string;
 
   @ApiPropertyOptional({
-    description: 'The name comes from another config center and stays as it was.',
+    description: 'The name was imported from another config center and is kept unchanged.',
     default: false,
   })
   @IsOptional()
@@ -25,7 +25,7 @@ class NamedDto {
 }
 
 export class CreateEnvDto extends NamedDto implements CreateEnv {
-  @ApiPropertyOptional({ description: 'Shown with a colour and a word of its own.' })
+  @ApiPropertyOptional({ description: 'The console marks production environments with a color and a label.' })
   @IsOptional()
   @IsBoolean()
   readonly isProduction?: boolean;
@@ -63,7 +63,7 @@ export class ChangeNamespaceDto implements ChangeNamespace {
   @IsBoolean()
   readonly isPublic?: boolean;
 
-  @ApiPropertyOptional({ description: 'An empty text takes it away.' })
+  @ApiPropertyOptional({ description: 'An empty string removes it.' })
   @IsOptional()
   @IsString()
   @MaxLength(descriptionMax)

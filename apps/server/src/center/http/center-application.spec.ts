@@ -153,7 +153,7 @@ describe('the HTTP API', () => {
     await expect(ann.createApp({ name: 'Shop Front' })).rejects.toMatchObject({ code: 'invalid' });
     await expect(ann.saveDraft(billing, { content: 'a', seen: 'x' })).rejects.toMatchObject({
       field: 'seen',
-      message: 'seen is a whole number as text, such as "12"; nothing was changed',
+      message: 'seen must be an integer in a string, such as "12"; nothing was changed',
     });
     await expect(ann.namespace({ ...billing, namespace: 'none' })).rejects.toMatchObject({
       code: 'not-found',
@@ -161,7 +161,7 @@ describe('the HTTP API', () => {
     const nested = ann.release({ env: 'prod', documents: [{ app: 'shop' } as never] });
     await expect(nested).rejects.toMatchObject({ field: 'documents.0.namespace' });
     const unknown = new CenterClient({ url, author: { kind: 'person', name: 'conclave dev' } });
-    await expect(unknown.createApp({ name: 'x' })).rejects.toThrow(/a name of Conclave's own programs/);
+    await expect(unknown.createApp({ name: 'x' })).rejects.toThrow(/is reserved for Conclave/);
   });
 
   it('accepts writes only from programs and from its own pages', async () => {

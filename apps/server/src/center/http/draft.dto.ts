@@ -14,16 +14,18 @@ export class SaveDraftDto implements SaveDraft {
   @IsIn(documentFormats)
   readonly format?: DocumentFormat;
 
-  @ApiPropertyOptional({ description: 'Public namespaces below this one, as app/namespace; later ones win.' })
+  @ApiPropertyOptional({
+    description: 'Public namespaces that this one extends, as app/namespace; later ones take precedence.',
+  })
   @IsOptional()
   @IsArray()
   @IsString({ each: true })
   readonly extends?: readonly string[];
 
-  @IsInt64('The revision of the draft that was read; "0": there was none.')
+  @IsInt64('The revision of the loaded draft, or "0" if there was none.')
   readonly seen!: Int64;
 
-  @IsOptionalInt64('The release that was in force in what was read.')
+  @IsOptionalInt64('The release that was current when the draft was loaded.')
   readonly basedOn?: Int64;
 }
 

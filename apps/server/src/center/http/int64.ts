@@ -3,7 +3,7 @@ import { ApiProperty, ApiPropertyOptional } from '@nestjs/swagger';
 import { IsOptional, Matches } from 'class-validator';
 
 const decimal = /^(0|[1-9]\d{0,19})$/;
-const message = '$property is a whole number as text, such as "12"';
+const message = '$property must be an integer in a string, such as "12"';
 
 /** Validates a 64-bit number, which JSON carries as decimal text. */
 export function IsInt64(description: string): PropertyDecorator {

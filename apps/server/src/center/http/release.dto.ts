@@ -23,7 +23,7 @@ export class DraftToReleaseDto implements DraftToRelease {
   @IsOptionalInt64('The revision of the draft that was read.')
   readonly seenDraft?: Int64;
 
-  @IsOptionalInt64('The revision of what was in force.')
+  @IsOptionalInt64('The revision of the current release that was read.')
   readonly seenCurrent?: Int64;
 
   @ApiPropertyOptional({ description: 'Changed paths that stay in the draft.' })
@@ -50,7 +50,7 @@ export class CreateReleaseDto implements CreateRelease {
   @MaxLength(commentMax)
   readonly comment?: string;
 
-  @ApiPropertyOptional({ description: 'Only say what would happen.' })
+  @ApiPropertyOptional({ description: 'Report the outcome without changing anything.' })
   @IsOptional()
   @IsBoolean()
   readonly dryRun?: boolean;
@@ -74,10 +74,10 @@ export class CreateRollbackDto implements CreateRollback {
   @IsString()
   readonly namespace!: string;
 
-  @IsOptionalInt64('Bring the content of this release back. Default: undo the one in force, with its group.')
+  @IsOptionalInt64('Restore the content of this release. Default: undo the current release, with its group.')
   readonly to?: Int64;
 
-  @IsOptionalInt64('The release that was seen in force.')
+  @IsOptionalInt64('The release that the caller saw as current.')
   readonly seenRelease?: Int64;
 
   @ApiPropertyOptional({ description: 'Skip the namespaces of the group that have no earlier release.' })
@@ -91,7 +91,7 @@ export class CreateRollbackDto implements CreateRollback {
   @MaxLength(commentMax)
   readonly comment?: string;
 
-  @ApiPropertyOptional({ description: 'Only say what would happen.' })
+  @ApiPropertyOptional({ description: 'Report the outcome without changing anything.' })
   @IsOptional()
   @IsBoolean()
   readonly dryRun?: boolean;

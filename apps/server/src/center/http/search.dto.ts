@@ -21,16 +21,16 @@ function OptionalNumber(description: string, min: number, max: number): Property
 export class SearchQueryDto implements SearchQuery {
   @ApiProperty({
     example: 'payment timeout',
-    description: 'Words that all have to be there; case does not matter.',
+    description: 'Words that must all match, ignoring case.',
   })
   @IsString()
   @MaxLength(textMax)
   readonly text!: string;
 
-  @OptionalText('Only this environment, and what belongs to none.')
+  @OptionalText('Only this environment, and items without an environment.')
   readonly env?: string;
 
-  @OptionalNumber('Of each kind; default 8.', 1, limitMax)
+  @OptionalNumber('Results per kind; default 8.', 1, limitMax)
   readonly limit?: number;
 }
 
@@ -38,7 +38,7 @@ export class AuditQueryDto implements AuditQuery {
   @OptionalText('An environment.')
   readonly env?: string;
 
-  @OptionalText('A part of the name of who did it.')
+  @OptionalText("A part of the author's name.")
   readonly by?: string;
 
   @OptionalText('An app.')
@@ -56,7 +56,7 @@ export class AuditQueryDto implements AuditQuery {
   @OptionalNumber('Milliseconds since the Unix epoch.', 0, timeMax)
   readonly since?: number;
 
-  @OptionalNumber('Only what was done before; milliseconds since the Unix epoch.', 0, timeMax)
+  @OptionalNumber('Only entries before this time, in milliseconds since the Unix epoch.', 0, timeMax)
   readonly until?: number;
 
   @ApiPropertyOptional({ description: 'Only entries with smaller ids.' })

@@ -65,7 +65,7 @@ export class SecuringController {
   private get security(): StoreSecurity {
     const { security } = this.center;
     if (security !== undefined) return security;
-    const message = 'this config center belongs to no member; manage users of its store with etcdctl';
+    const message = `a standalone config center cannot manage users; use \`conclave user\` and \`conclave role\``;
     throw new CenterError({ code: 'invalid', message });
   }
 }

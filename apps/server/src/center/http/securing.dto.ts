@@ -26,7 +26,7 @@ const rightsMax = 1_000;
 const accesses = ['read', 'write', 'readwrite'] as const;
 
 export class KeyRightDto implements KeyRight {
-  @ApiProperty({ example: 'shop/', description: 'The empty text with isPrefix means all keys.' })
+  @ApiProperty({ example: 'shop/', description: 'An empty string with isPrefix means all keys.' })
   @IsString()
   @MaxLength(textMax)
   readonly key!: string;
@@ -51,7 +51,7 @@ export class CreateAppTokenDto implements CreateAppToken {
   @IsNotEmpty()
   readonly env!: string;
 
-  @ApiProperty({ type: [KeyRightDto], description: 'Given beside those that every token has.' })
+  @ApiProperty({ type: [KeyRightDto], description: 'Permissions in addition to those that every token has.' })
   @IsArray()
   @ArrayMaxSize(rightsMax)
   @ValidateNested({ each: true })
@@ -66,7 +66,7 @@ export class CreateAdministratorDto implements CreateAdministrator {
   @MaxLength(textMax)
   readonly password!: string;
 
-  @ApiPropertyOptional({ description: 'The secret of the one-time link, if the member demands it.' })
+  @ApiPropertyOptional({ description: 'The secret of the one-time link, if the member requires it.' })
   @IsOptional()
   @IsString()
   @MaxLength(textMax)
@@ -74,7 +74,10 @@ export class CreateAdministratorDto implements CreateAdministrator {
 }
 
 export class EnableAuthenticationDto implements EnableAuthentication {
-  @ApiPropertyOptional({ default: 0, description: 'Programs without a right login that may be shut out.' })
+  @ApiPropertyOptional({
+    default: 0,
+    description: 'The number of clients without valid credentials that may lose access.',
+  })
   @IsOptional()
   @IsInt()
   @Min(0)

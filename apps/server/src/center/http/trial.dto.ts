@@ -9,7 +9,7 @@ export class CreateTrialDto implements CreateTrial {
   @IsString()
   readonly env!: string;
 
-  @ApiProperty({ description: 'Of the instance.', example: 'shop' })
+  @ApiProperty({ description: 'The app of the instance.', example: 'shop' })
   @IsString()
   readonly app!: string;
 

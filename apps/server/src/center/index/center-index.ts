@@ -29,7 +29,7 @@ export class CenterIndex {
   private open: OpenIndex | undefined;
   private reported = '';
   private opening: Promise<void> = Promise.resolve();
-  private trouble = 'no database was named';
+  private trouble = 'no database is configured';
   private retryMs = firstRetryMs;
   private retry: Timer | undefined;
   private running: Promise<void> = Promise.resolve();
@@ -47,7 +47,7 @@ export class CenterIndex {
   start(): void {
     const { place } = this.options;
     if (place === undefined) return;
-    this.trouble = 'it is being opened';
+    this.trouble = 'it is still opening';
     this.running = this.run(place);
   }
 
@@ -63,7 +63,7 @@ export class CenterIndex {
   async queries(): Promise<IndexQueries> {
     await this.within(openingMs, from(this.opening.catch(() => undefined)));
     if (this.open !== undefined) return this.open.queries;
-    const message = `the search index is not there: ${this.trouble}; everything else works without it`;
+    const message = `the search index is unavailable: ${this.trouble}; everything else works without it`;
     throw new CenterError({ code: 'unavailable', message });
   }
 

@@ -133,7 +133,7 @@ describe('a release', () => {
     await expect(release()).rejects.toThrow(/nothing to release/);
     await expect(release(one, one)).rejects.toThrow(/named twice/);
     const many = Array.from({ length: 26 }, (_, at) => ({ ...one, id: { ...billing, namespace: `n${at}` } }));
-    await expect(release(...many)).rejects.toThrow(/at most 25/);
+    await expect(release(...many)).rejects.toThrow(/limit of 25/);
     await expect(release({ ...one, content: '\u0001'.repeat(300_000) })).rejects.toThrow(ReleaseRefusedError);
     expect((await client.kv.range('/conclave/', { prefix: true })).entries).toHaveLength(0);
   });

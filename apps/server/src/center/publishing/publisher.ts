@@ -259,7 +259,7 @@ export function checkNamespaceList(documents: readonly NamespaceRef[]): void {
   if (documents.length === 0) throw new ReleaseRefusedError('nothing to release: no namespace was named');
   if (documents.length > documentsPerRelease) {
     throw new ReleaseRefusedError(
-      `${documents.length} namespaces are too many for one release, which has at most ${documentsPerRelease}; release them in parts`,
+      `${documents.length} namespaces exceed the limit of ${documentsPerRelease} per release; release them in parts`,
     );
   }
   const names = documents.map(formatRef);
@@ -269,6 +269,6 @@ export function checkNamespaceList(documents: readonly NamespaceRef[]): void {
 
 function tooLarge(release: Row): ReleaseRefusedError {
   return new ReleaseRefusedError(
-    `${release.key} takes ${bytesOf([release])} bytes in the store, which takes at most ${requestBytesMax} at once; divide the document`,
+    `${release.key} needs ${bytesOf([release])} bytes in the store, whose request limit is ${requestBytesMax}; split the document`,
   );
 }

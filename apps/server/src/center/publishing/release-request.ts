@@ -65,7 +65,7 @@ export class ReleaseConflictError extends Error {
       ({ id, what }) => `${id.app}/${id.namespace} (${what === 'current' ? 'released' : 'edited'})`,
     );
     super(
-      `nothing was released: ${names.join(', ') || 'a namespace'} changed since you looked; look at it again`,
+      `nothing was released: ${names.join(', ') || 'a namespace'} changed after you reviewed it; review it again`,
     );
   }
 }

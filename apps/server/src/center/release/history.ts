@@ -57,7 +57,7 @@ export class History {
   private async kept(id: NamespaceId, number: bigint): Promise<ReleaseRow> {
     const release = await readRelease(this.client, id, number);
     if (release !== undefined) return release;
-    const message = `there is no release ${number} of ${id.app}/${id.namespace} in ${id.env}, or it is not kept any more`;
+    const message = `release ${number} of ${id.app}/${id.namespace} in ${id.env} does not exist, or is no longer retained`;
     throw new CenterError({ code: 'not-found', message });
   }
 }

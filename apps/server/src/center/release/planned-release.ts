@@ -81,8 +81,7 @@ function withoutPaths(
       ? new Map<string, ConfigValue>()
       : parseReleased(current.row.format, current.content).document.values;
   const unknown = [...without].find((path) => !drafted.has(path) && !inForce.has(path));
-  if (unknown !== undefined)
-    throw failed('invalid', id, `has no value at '${unknown}', which shall be left out`);
+  if (unknown !== undefined) throw failed('invalid', id, `has no value at '${unknown}' to leave out`);
   return editDocument(
     draft.format,
     draft.content,
@@ -94,7 +93,7 @@ function checkSeen(
   { seenCurrent, seenDraft }: DraftToRelease,
   { id, current, draft }: StoredNamespace,
 ): void {
-  const moved = 'since you looked; nothing was released; look at it again';
+  const moved = 'after you reviewed it; nothing was released; review it again';
   if (seenCurrent !== undefined && seenCurrent !== (current?.revision ?? 0n).toString()) {
     throw failed('conflict', id, `was released ${moved}`);
   }
@@ -108,7 +107,7 @@ function checkReleasable(id: NamespaceId, draft: EffectiveDraft): void {
   if (problem !== undefined) throw failed('invalid', id, `cannot be released: ${problem}`);
   const paths = draft.conflicts.map(({ path }) => path || 'the text');
   if (paths.length === 0) return;
-  const message = `has changes that others released differently meanwhile: ${paths.join(', ')}; save the draft as it shall be`;
+  const message = `conflicts with a newer release at ${paths.join(', ')}; save the draft with the values that you want`;
   throw failed('conflict', id, message);
 }
 

@@ -91,7 +91,7 @@ export class Rollbacks {
     { release }: InForceDocument,
     skipsFirstReleases: boolean,
   ): Promise<RollbackPlan> {
-    if (release === undefined) throw new CenterError(notKept(id, 'the release in force'));
+    if (release === undefined) throw new CenterError(notKept(id, 'the current release'));
     const group = release.group ?? new Map([[formatRef(id), release.number]]);
     const restored: Restored[] = [];
     const movedOn: MovedOn[] = [];
@@ -112,7 +112,7 @@ export class Rollbacks {
     const { id, current } = stored;
     const { app, namespace } = id;
     if (number === 0n) {
-      const message = `${app}/${namespace} has had one release only: there is nothing to go back to; release what it shall say`;
+      const message = `${app}/${namespace} has only one release, so there is nothing to roll back to; release corrected values instead`;
       throw new CenterError({ code: 'invalid', reason: 'no-earlier-release', message });
     }
     const former = await readRelease(this.client, id, number);
@@ -142,15 +142,15 @@ function documentOf(
 function inForceOf({ id, current }: StoredNamespace, seen: string | undefined): InForceDocument {
   const { app, namespace } = id;
   if (current === undefined) {
-    throw new CenterError({ code: 'not-found', message: `nothing is in force in ${app}/${namespace}` });
+    throw new CenterError({ code: 'not-found', message: `${app}/${namespace} has no current release` });
   }
   if (seen !== undefined && seen !== current.row.release.toString()) {
-    const message = `release ${current.row.release} of ${app}/${namespace} is in force, not ${seen}; nothing was changed; look at it again`;
+    const message = `the current release of ${app}/${namespace} is ${current.row.release}, not ${seen}; nothing was changed; review it again`;
     throw new CenterError({ code: 'conflict', message });
   }
   return current;
 }
 
 function notKept({ app, namespace }: NamespaceId, what: string) {
-  return { code: 'not-found', message: `${what} of ${app}/${namespace} is not kept any more` } as const;
+  return { code: 'not-found', message: `${what} of ${app}/${namespace} is no longer retained` } as const;
 }

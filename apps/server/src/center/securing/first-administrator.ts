@@ -29,7 +29,7 @@ export class FirstAdministrator {
     const link = readLink(await readFile(this.file, 'utf8').catch(() => ''));
     const isRight = link !== undefined && secret !== undefined && isSame(secret, link.secret);
     if (!isRight || link.validUntil <= this.wall()) {
-      const what = isRight ? 'this link is not valid any more' : 'this is not the link of this member';
+      const what = isRight ? 'this link has expired' : 'this link does not belong to this member';
       throw new CenterError({ code: 'forbidden', message: `${what}; open the one in the file ${this.file}` });
     }
     const lease = await this.client.leases.grantOnce(useTtl);
@@ -39,7 +39,7 @@ export class FirstAdministrator {
       .do(op.put(useKey, randomBytes(8).toString('hex'), { lease }))
       .commit();
     if (!succeeded) {
-      const message = 'somebody makes the first administrator at this moment; try again in half a minute';
+      const message = 'another user is creating the first administrator; retry in 30 seconds';
       throw new CenterError({ code: 'conflict', message });
     }
     try {

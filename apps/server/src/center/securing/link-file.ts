@@ -10,7 +10,7 @@ const format = /#([\w-]{43})\nIt is valid until (\S+)\./;
 /** @param console The address of the console, which ends with a slash. */
 export function writeLink(console: string, { secret, validUntil }: AdministratorLink): string {
   const until = new Date(validUntil).toISOString();
-  return `${console}-/first-administrator#${secret}\nIt is valid until ${until}. Afterwards this file has another one.\n`;
+  return `${console}-/first-administrator#${secret}\nIt is valid until ${until}. After that, this file contains a new link.\n`;
 }
 
 /** Returns undefined when the text is not that of such a file. */

@@ -39,7 +39,7 @@ export class Securing {
   async createAdministrator({ password, link }: CreateAdministrator): Promise<Secured> {
     const { exists, roles, isEnabled } = await this.accounts.describe(root, true);
     if (isEnabled || (this.first === undefined && roles.includes(root))) {
-      const message = `there is an administrator already; log in as ${root}, or give that user another password: etcdctl user passwd ${root}`;
+      const message = `an administrator already exists; log in as ${root}, or change that user's password: conclave user passwd ${root}`;
       throw new CenterError({ code: 'conflict', message });
     }
     const make = async (): Promise<void> => {
@@ -58,12 +58,12 @@ export class Securing {
     const now = await this.read();
     if (now.isEnabled) return now;
     if (!now.hasAdministrator) {
-      const message = 'there is no administrator yet, who could log in afterwards; make one first';
+      const message = 'no administrator exists who could log in afterwards; create one first';
       throw new CenterError({ code: 'invalid', message });
     }
     const open = now.clients.filter(({ login }) => login !== 'right').length;
     if (open > mayShutOut) {
-      const message = `${open} programs have no right login and would be shut out; give them one, or agree to it`;
+      const message = `${open} clients have no valid credentials and would lose access; give them tokens, or confirm that they may lose access`;
       throw new CenterError({ code: 'conflict', message });
     }
     await this.users.enableAuthentication();

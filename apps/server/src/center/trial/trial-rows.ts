@@ -77,7 +77,7 @@ export async function writeTried(
   }
   for (const { release } of rows) {
     if (bytesOf([release]) > requestBytesMax) {
-      throw new ReleaseRefusedError(`${release.key} is too large for the store; divide the document`);
+      throw new ReleaseRefusedError(`${release.key} is too large for the store; split the document`);
     }
     await client.kv.put(release.key, release.value, { lease });
   }

@@ -109,6 +109,6 @@ export class TrialStarts {
 
 function triedByOthers({ by, instance, drafts }: TrialRow): CenterError {
   const names = [...drafts.keys()].map(parseRef).map(refText).join(', ');
-  const message = `${by.name} tries ${names} on ${instance}; nothing was changed; try on another instance, or take that trial back first`;
+  const message = `${by.name} has a trial of ${names} on ${instance}; nothing was changed; choose another instance, or cancel that trial first`;
   return new CenterError({ code: 'conflict', message });
 }

@@ -92,7 +92,7 @@ describe('a trial', () => {
     expect(await trials()).toEqual([]);
     const ended = { action: 'trial-ended', reason: 'taken-back', instance: 'pod-1', by: li };
     expect(await lastDone()).toMatchObject(ended);
-    await expect(center.trials.takeBack('prod', trial.id, li)).rejects.toThrow(/over already/);
+    await expect(center.trials.takeBack('prod', trial.id, li)).rejects.toThrow(/already ended/);
   });
 
   it('shows why the instance refuses it', async () => {
@@ -160,7 +160,7 @@ describe('a trial', () => {
     await center.trials.start({ ...pod, documents: [billing] }, ann);
     await drafted(6);
     const theirs = center.trials.start({ ...pod, documents: [billing] }, li);
-    await expect(theirs).rejects.toThrow(/Ann tries shop\/billing on pod-1; nothing was changed/);
+    await expect(theirs).rejects.toThrow(/Ann has a trial of shop\/billing on pod-1; nothing was changed/);
     await center.trials.start({ ...pod, documents: [billing] }, ann);
     await conclave.advance('1s');
     expect(running()).toEqual([6, 3]);

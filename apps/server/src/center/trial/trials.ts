@@ -63,7 +63,8 @@ export class Trials {
       const started = await this.attempt(create, await this.takenBy(create, drafts), by);
       if (started !== undefined) return this.shown(env, started.trial, started.row);
     }
-    const message = 'these namespaces are released or tried all the time; nothing was changed; try again';
+    const message =
+      'concurrent releases or trials keep changing these namespaces; nothing was changed; try again';
     throw new CenterError({ code: 'conflict', message });
   }
 
@@ -71,7 +72,7 @@ export class Trials {
   async takeBack(env: string, trial: string, by: Actor): Promise<void> {
     const isEnded = await this.parts.endings.end(env, trial, by, 'taken-back');
     if (isEnded) return;
-    const message = 'this trial is over already: the instance runs what is in force';
+    const message = 'this trial has already ended: the instance runs the current release';
     throw new CenterError({ code: 'not-found', message });
   }
 
@@ -101,7 +102,7 @@ export class Trials {
   ): Promise<readonly DocumentToRelease[]> {
     const taken = await this.instances.taken({ env, app, instance });
     if (taken === undefined) {
-      const message = `no instance '${instance}' of ${app} runs in '${env}'; nothing was changed; look at the list of instances`;
+      const message = `no instance '${instance}' of ${app} runs in '${env}'; nothing was changed; check the list of instances`;
       throw new CenterError({ code: 'not-found', message, field: 'instance' });
     }
     const isTaken = ({ id }: Pick<DocumentToRelease, 'id'>): boolean => taken.has(formatRef(id));
@@ -120,7 +121,7 @@ export class Trials {
     if (namesake !== undefined) {
       const remedy = 'give each its own config.instanceId';
       throw invalid(
-        `an instance of ${namesake.app} is called ${instance}, too, and would take the draft: ${remedy}`,
+        `an instance of ${namesake.app} is also named ${instance}, and would apply the draft: ${remedy}`,
       );
     }
     return there;

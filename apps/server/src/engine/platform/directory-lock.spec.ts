@@ -104,7 +104,7 @@ describe('a directory lock', () => {
     writeFileSync(join(root, 'file'), '');
     const refused = DirectoryLock.acquire(join(root, 'file', 'member'), logger);
     await expect(refused).rejects.toMatchObject({ code: 'not writable' });
-    await expect(refused).rejects.toThrow(/Give it to the user/);
+    await expect(refused).rejects.toThrow(/Make the user that runs this process its owner/);
   });
 
   it.skipIf(process.getuid?.() === 0)('rejects a read-only directory', async () => {

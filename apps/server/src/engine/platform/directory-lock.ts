@@ -129,7 +129,7 @@ function notWritable(directory: string, cause: unknown): DirectoryLockError {
   return new DirectoryLockError(
     'not writable',
     directory,
-    `cannot be created or written (${errorCode(cause)}). Give it to the user that runs this process, mount it writable, or choose ` +
+    `cannot be created or written (${errorCode(cause)}). Make the user that runs this process its owner, mount it writable, or choose ` +
       'another one.',
     { cause },
   );

@@ -110,7 +110,7 @@ describe('ranges over several keys', () => {
     ask('m', newClient());
     settle();
     expect(errors.length).toBeGreaterThan(0);
-    expect(errors[0]).toMatchObject({ code: 8, message: expect.stringContaining('fewer') as string });
+    expect(errors[0]).toMatchObject({ code: 8, message: expect.stringContaining('reduce') as string });
     expect(await metric('conclave_server_ranges_refused_total')).toBe(errors.length);
     expect(await metric('conclave_server_ranges_waiting_bytes')).toBeGreaterThan(30 << 20);
   });

@@ -54,7 +54,7 @@ export class RangeTurns {
     meter.observed('conclave_server_ranges_waiting_bytes', help, () => this.heldBytes);
     this.refused = meter.counter(
       'conclave_server_ranges_refused_total',
-      'Ranges that were refused because too many waited.',
+      'Ranges that were rejected because too many were waiting.',
     );
   }
 
@@ -157,7 +157,8 @@ export class RangeTurns {
   }
 }
 
-const tooMany = 'conclave: too many ranges wait for this member; have fewer of them in flight';
+const tooMany =
+  'conclave: too many ranges are waiting on this member; reduce the number of concurrent requests';
 
 /** What a connection still has to read, if its transport tells. */
 function unreadBytes(connection: object): number {

@@ -40,7 +40,7 @@ export async function openLog(options: Required<WalOptions>): Promise<OpenedLog>
   if (recovery === undefined && !create) {
     throw new WalError(
       'missing',
-      `${directory} holds no write-ahead log, but this member has run before. Put its data directory back; if it is lost, remove ` +
+      `${directory} holds no write-ahead log, but this member has run before. Restore its data directory; if it is lost, remove ` +
         'the member from the cluster and add it again under a new id.',
     );
   }
@@ -88,10 +88,7 @@ async function prepareFirst(
     }
   }
   const bytes = contentBytes + least;
-  throw new WalError(
-    'no space',
-    `${directory}: the disk is full. Free at least ${bytes} bytes and start again.`,
-  );
+  throw new WalError('no space', `${directory}: the disk is full. Free at least ${bytes} bytes and restart.`);
 }
 
 async function cutOff(disk: Disk, proven: ProvenEnd): Promise<void> {

@@ -45,7 +45,7 @@ export async function openSegments(
     if (parsed !== undefined) {
       names.push(parsed);
     } else if (claimsToBeSegment(name)) {
-      const reason = 'its name is not one that a log has';
+      const reason = 'it is not named like a log segment';
       throw new WalError(
         'unknown file',
         `${joinPath(directory, name)} cannot be part of the log: ${reason}. Move it away.`,
@@ -102,7 +102,7 @@ async function openSegment(
   if (header.segment !== name.sequence || head.firstIndex !== name.firstIndex) {
     throw new WalError(
       'renamed segment',
-      `${path} holds segment ${header.segment} from index ${head.firstIndex} on. Give the file its own name back.`,
+      `${path} holds segment ${header.segment} from index ${head.firstIndex} on. Restore the original name of the file.`,
     );
   }
   checkOwner(path, head.metadata, owner);

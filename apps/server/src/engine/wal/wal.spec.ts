@@ -283,7 +283,7 @@ describe('a write-ahead log', () => {
     await settle();
     expect(done).toEqual([]);
     expect(failures).toHaveLength(1);
-    expect(failures[0]!.message).toMatch(/EIO.*start the member again/s);
+    expect(failures[0]!.message).toMatch(/EIO.*restart the member/s);
     expect(failures[0]!.message).toContain(fixtureDirectory);
     await wal.close();
     const again = await walFixture(fixture.disk.model.crash(() => 0)).open();

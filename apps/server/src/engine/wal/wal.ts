@@ -344,7 +344,7 @@ export class Wal {
     this.durableMarkIndex = head.mark.index;
     this.statedLsn = this.chain.syncedLsn;
     this.filling.fileOffset = this.active.offset;
-    logger.debug('log segment begun', { segment: this.active.path, firstIndex: head.firstIndex });
+    logger.debug('started a new log segment', { segment: this.active.path, firstIndex: head.firstIndex });
     this.preparer.start(this.active.sequence + 1);
     this.rolling = false;
   }
@@ -389,8 +389,8 @@ export class Wal {
     if (this.failure !== undefined) return;
     const reason = cause instanceof Error ? cause.message : String(cause);
     this.failure = new Error(
-      `the write-ahead log failed: ${reason}. The member stops, because after a failed write or sync nobody knows what the disk ` +
-        'holds. Check the disk and the log of the kernel, then start the member again: it recovers everything that was confirmed.',
+      `the write-ahead log failed: ${reason}. The member stops, because the content of the disk is unknown after a failed write or ` +
+        'sync. Check the disk and the kernel log, then restart the member: it recovers every acknowledged write.',
       { cause },
     );
     this.idleTimer?.cancel();

@@ -52,7 +52,7 @@ function settingWith(set: (path: unknown, value: unknown) => void, values: LiveV
     set(path, value);
     if (isStored(values, path)) {
       logger.warn(
-        `ConfigService.set('${String(path)}') has no effect: the store has a value for it, and wins`,
+        `ConfigService.set('${String(path)}') has no effect: the value in the store takes precedence`,
       );
     }
   };

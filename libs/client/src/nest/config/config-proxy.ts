@@ -10,7 +10,7 @@ export function configProxy<C extends object>(
   ref: ConfigRef<C>,
 ): Readonly<C> {
   const refuse = (): never => {
-    throw new TypeError(`${configClass.name} is configuration, and read only: change it in the store`);
+    throw new TypeError(`${configClass.name} is read-only configuration: change it in the config center`);
   };
   return new Proxy(Object.create(configClass.prototype as object) as C, {
     get: (_, property) => Reflect.get(ref.value, property, ref.value) as unknown,

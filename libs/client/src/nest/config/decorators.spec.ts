@@ -266,9 +266,7 @@ regions: [{ name: 1, key: k }, { name: us, key: 987654321 }]`;
   });
 
   it('refuses a class without a namespace or keys, and with both', () => {
-    expect(() => ConfigClass({})(Limits)).toThrow(
-      '@ConfigClass of Limits: give it either a namespace or keys',
-    );
+    expect(() => ConfigClass({})(Limits)).toThrow('@ConfigClass of Limits: set either namespace or keys');
     expect(() => ConfigClass({ namespace: 'a', keys: 'b/' })(Limits)).toThrow('either');
   });
 });

@@ -18,7 +18,7 @@ import { addSecret } from './secrets.js';
 export function ConfigClass(options: DecoratedClassOptions): ClassDecorator {
   return (target) => {
     if ((options.namespace === undefined) === (options.keys === undefined)) {
-      throw new InvalidArgumentError(`@ConfigClass of ${target.name}: give it either a namespace or keys`);
+      throw new InvalidArgumentError(`@ConfigClass of ${target.name}: set either namespace or keys`);
     }
     setClassOptions(target, options);
     describeConfigClass(target, describeClass);

@@ -248,7 +248,7 @@ describe('forFeature with config classes', () => {
     expect([ref.value.a, billing.a, billing.b]).toEqual([2, 2, 3]);
     expect(Object.keys(billing)).toEqual(['a', 'b']);
     expect('a' in billing).toBe(true);
-    expect(() => Object.assign(billing, { a: 1 })).toThrow('Billing is configuration, and read only');
+    expect(() => Object.assign(billing, { a: 1 })).toThrow('Billing is read-only configuration');
     await app.close();
   });
 
@@ -261,7 +261,7 @@ describe('forFeature with config classes', () => {
     center.publish({ billing: { content: 'a: x' }, mail: { content: 'host: a' } });
     const imports = [ConclaveModule.forRoot(connectedTo(center)), ConclaveModule.forFeature([Billing, Mail])];
     await expect(Test.createTestingModule({ imports }).compile()).rejects.toThrow(
-      /'billing' is refused: a: .*must be an integer number, is 'x'\n.*'mail' is refused: port: must be an integer number, is missing/s,
+      /'billing' was rejected: a: .*must be an integer number, is 'x'\n.*'mail' was rejected: port: must be an integer number, is missing/s,
     );
     expect(center.clock.timers).toBe(0);
   });

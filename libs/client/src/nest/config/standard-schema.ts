@@ -37,7 +37,7 @@ export function validateBySchema(
   const result = schema['~standard'].validate(overInitializers(configClass, values));
   if (result instanceof Promise) {
     result.catch(() => undefined);
-    return { violations: [`the schema of ${configClass.name} is asynchronous; give it a synchronous one`] };
+    return { violations: [`the schema of ${configClass.name} is asynchronous; use a synchronous one`] };
   }
   if (result.issues !== undefined) {
     const secrets = secretsOf(configClass.prototype as object);

@@ -72,7 +72,7 @@ describe('the health indicator, in @nestjs/terminus', () => {
     await center.clock.advance(20_000);
     const stale = await check();
     expect(stale).toMatchObject({ status: 'degraded', details: { conclave: { status: 'degraded' } } });
-    expect(JSON.stringify(stale)).toContain("the configuration 'billing' is stale since");
+    expect(JSON.stringify(stale)).toContain("the configuration 'billing' has been stale for");
     await center.clock.advance(30_000);
     await expect(check()).rejects.toMatchObject({ status: 503 });
     center.store.heal();

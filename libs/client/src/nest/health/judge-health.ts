@@ -91,12 +91,12 @@ function judgeConfig(
   }
   if (state === 'rejected') {
     degraded.push(
-      `the configuration '${name}' stays at release ${release || 'none'}: ${error ?? 'the newest is refused'}`,
+      `the configuration '${name}' stays at release ${release || 'none'}: ${error ?? 'the newest was rejected'}`,
     );
   }
   const ageMs = ageOf(freshness, now);
   if (ageMs === undefined) return;
-  const sentence = `the configuration '${name}' is ${freshness.kind} since ${seconds(ageMs)}`;
+  const sentence = `the configuration '${name}' has been ${freshness.kind} for ${seconds(ageMs)}`;
   (ageMs > maxStaleMs ? down : degraded).push(sentence);
 }
 

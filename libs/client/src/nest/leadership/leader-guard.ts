@@ -37,7 +37,7 @@ export interface LeaderGuardOptions {
 export function LeaderGuard(election: string, options: LeaderGuardOptions = {}): Type<CanActivate> {
   const { status = 503, redirectToLeader = false, retryAfter = 1, connection } = options;
   if (!Number.isInteger(status) || status < 400 || status > 599)
-    throw new InvalidArgumentError(`LeaderGuard: status ${status} is none of an error, which are 400 to 599`);
+    throw new InvalidArgumentError(`LeaderGuard: status ${status} is not an error status (400 to 599)`);
 
   class LeaderGuardOfElection implements CanActivate, OnModuleInit {
     constructor(

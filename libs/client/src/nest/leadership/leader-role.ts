@@ -139,7 +139,7 @@ export class LeaderRole {
     this.current = undefined;
     this.participation = undefined;
     if (this.isOver) return;
-    logFailure(`cannot take part in the election '${this.election}', and tries again`, error);
+    logFailure(`cannot join the election '${this.election}'; retrying`, error);
     this.retry = this.surroundings.clock.setTimer(failureRestMs, () => this.begin());
   }
 }

@@ -107,7 +107,7 @@ describe('an election that decorators name', () => {
     const module = await world.start({ providers: [Worker] });
     world.store.cutStreams(new UnauthorizedError('permission denied'));
     await world.clock.advance(4_000);
-    expect(world.logs.has('cannot take part', "'billing'", 'permission denied')).toBe(true);
+    expect(world.logs.has('cannot join', "'billing'", 'permission denied')).toBe(true);
     expect(told).toEqual(['worker 1 up', 'worker 1 is up', 'worker 1 down: resigned']);
     await world.clock.advance(2_000);
     expect(told.slice(3)).toEqual(['worker 1 up', 'worker 1 is up']);

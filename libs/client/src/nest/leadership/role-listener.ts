@@ -70,7 +70,7 @@ export class RoleListener {
           await handlers[method]?.(news);
         } catch (error) {
           const title = `${this.instance.constructor.name}.${method}`;
-          logFailure(`${title}, told that it is ${event} in '${this.election}'`, error);
+          logFailure(`${title}, on being ${event} in '${this.election}'`, error);
         }
       }),
     );

@@ -76,7 +76,7 @@ export class LockedCall {
   private async unavailable(error: unknown): Promise<unknown> {
     if (this.plan.onUnavailable === 'throw' || !isConclaveError(error) || !unanswered.has(error.code))
       throw error;
-    logger.warn(`lock '${this.mutex.name}' cannot be had, and the method runs without it: ${error.message}`);
+    logger.warn(`lock '${this.mutex.name}' is unavailable, and the method runs without it: ${error.message}`);
     return this.proceed(undefined);
   }
 }

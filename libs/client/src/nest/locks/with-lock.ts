@@ -102,7 +102,7 @@ function lockPlan(options: WithLockOptions): LockPlan {
   if (abortGrace !== undefined) durationMs(abortGrace, 'abortGrace');
   if (onUnavailable === 'run' && wait === 'forever') {
     throw new InvalidArgumentError(
-      `onUnavailable: 'run' needs a limited wait, such as wait: '5s': a store that does not answer is waited for otherwise`,
+      "onUnavailable: 'run' needs a limited wait, such as wait: '5s'; otherwise the call waits indefinitely for an unreachable store",
     );
   }
   return {

@@ -25,7 +25,7 @@ export const applicationMetrics: readonly ApplicationMetric[] = [
   {
     name: 'conclave_connected',
     kind: 'gauge',
-    help: '1 while the connection to the store is there.',
+    help: '1 while the client is connected to the store.',
     labels: ['connection'],
     samples: (connections) =>
       Promise.all(
@@ -39,7 +39,7 @@ export const applicationMetrics: readonly ApplicationMetric[] = [
   {
     name: 'conclave_config_age_seconds',
     kind: 'gauge',
-    help: 'For how long the configuration may be out of date: 0 while it is live, or pinned by an operator.',
+    help: 'How long the configuration may have been out of date: 0 while it is live, or pinned by an operator.',
     labels: ['connection', 'namespace'],
     samples: (connections) =>
       namespaceSamples(connections, ({ freshness }, now) => (ageOf(freshness, now) ?? 0) / 1_000),
@@ -47,14 +47,14 @@ export const applicationMetrics: readonly ApplicationMetric[] = [
   {
     name: 'conclave_config_refused',
     kind: 'gauge',
-    help: '1 while the newest release is refused, and an older one is in force.',
+    help: '1 while the newest release is rejected and an older one is in use.',
     labels: ['connection', 'namespace'],
     samples: (connections) => namespaceSamples(connections, ({ state }) => (state === 'rejected' ? 1 : 0)),
   },
   {
     name: 'conclave_config_handler_calls_total',
     kind: 'counter',
-    help: 'Calls of methods with @OnConfigChange, by how they ended: ok or failed.',
+    help: 'Calls of @OnConfigChange methods, by outcome: ok or failed.',
     labels: ['handler', 'outcome'],
     samples: (connections) =>
       Promise.resolve(
@@ -82,7 +82,7 @@ export const applicationMetrics: readonly ApplicationMetric[] = [
   {
     name: 'conclave_job_runs_total',
     kind: 'counter',
-    help: 'Due times of @LeaderCron and @CronOnce, by what became of them in this process.',
+    help: 'Due times of @LeaderCron and @CronOnce, by their outcome in this process.',
     labels: ['job', 'outcome'],
     samples: (connections) =>
       Promise.resolve(

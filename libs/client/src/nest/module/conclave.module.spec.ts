@@ -75,7 +75,7 @@ describe('ConclaveModule', () => {
     expect(application.get(Connections).client('second')).toBe(application.get(getConclaveToken('second')));
     expect(application.get(Connections).options('second').env).toBe('prod');
     expect(() => application.get(Connections).client()).toThrow(
-      "there is no connection 'default' (there are: 'second'); import ConclaveModule.forRoot({ name: 'default'",
+      "there is no connection 'default' (existing: 'second'); import ConclaveModule.forRoot({ name: 'default'",
     );
   });
 
@@ -120,12 +120,12 @@ describe('ConclaveModule', () => {
     const build = (...imports: Parameters<typeof Test.createTestingModule>[0]['imports'] & object) =>
       Test.createTestingModule({ imports }).compile();
     await expect(build(ConclaveModule.forFeature([], { locks: ['a'], name: 'x' }))).rejects.toThrow(
-      "the connection 'x', which is nowhere: import ConclaveModule.forRoot({ name: 'x', … }) in the root module",
+      "the connection 'x', which does not exist: import ConclaveModule.forRoot({ name: 'x', … }) in the root module",
     );
     const twice = [0, 1].map(() => ConclaveModule.forRoot(connectedTo(center)));
-    await expect(build(...twice)).rejects.toThrow("there are two connections 'default'");
+    await expect(build(...twice)).rejects.toThrow("two connections are named 'default'");
     expect(() => clientOptionsOf({ endpoints: ['a:1'], labels: { zone: 'a' } })).toThrow(
-      'the option labels belongs to an app',
+      'the option labels requires an app',
     );
   });
 
@@ -218,7 +218,9 @@ describe('the explorer', () => {
     expect(connectionsOf(new Service())).toBe(one.get(Connections));
     const two = await start(Service);
     expect(connectionsOf(two.get(Service))).toBe(two.get(Connections));
-    expect(() => connectionsOf(new Service())).toThrow('was not made by Nest, and 2 applications run');
+    expect(() => connectionsOf(new Service())).toThrow(
+      'was not created by Nest, and 2 applications are running',
+    );
     await two.close();
     expect(connectionsOf(new Service())).toBe(one.get(Connections));
     await one.close();
@@ -231,7 +233,7 @@ describe('the explorer', () => {
       @Marked('x') method(): void {}
     }
     await expect(start(PerRequest)).rejects.toThrow(
-      '@Marked on PerRequest.method: Nest makes this class anew',
+      '@Marked on PerRequest.method: Nest creates this class for each request',
     );
   });
 

@@ -50,7 +50,7 @@ export class Connections {
   add(name: string, client: ConclaveClient, options: ConclaveModuleOptions): void {
     if (this.byName.has(name)) {
       throw new InvalidArgumentError(
-        `there are two connections '${name}': give one of the ConclaveModule.forRoot(…) another name`,
+        `two connections are named '${name}': give one ConclaveModule.forRoot(…) another name`,
       );
     }
     this.byName.set(name, { name, client, options });
@@ -83,7 +83,7 @@ export class Connections {
     if (found !== undefined) return found;
     const known = [...this.byName.keys()].map((other) => `'${other}'`).join(', ') || 'none';
     throw new InvalidArgumentError(
-      `there is no connection '${name}' (there are: ${known}); import ConclaveModule.forRoot({ name: '${name}', … }) in the root module`,
+      `there is no connection '${name}' (existing: ${known}); import ConclaveModule.forRoot({ name: '${name}', … }) in the root module`,
     );
   }
 }
@@ -131,7 +131,7 @@ export function connectionsOf(instance: object): Connections {
   const name = instance.constructor?.name || 'this object';
   throw new InvalidArgumentError(
     only === undefined
-      ? `${name} belongs to no running application: import ConclaveModule.forRoot(…) and call it after the start`
-      : `${name} was not made by Nest, and ${running.size} applications run: let Nest make it as a provider or controller`,
+      ? `${name} belongs to no running application: import ConclaveModule.forRoot(…) and call it after startup`
+      : `${name} was not created by Nest, and ${running.size} applications are running: register it as a provider or controller`,
   );
 }

@@ -112,7 +112,7 @@ export class ConclaveExplorer
       for (const { key, onlyStatic } of features().values()) {
         if (onlyStatic === undefined || Reflect.getMetadata(key, method) === undefined) continue;
         throw new InvalidArgumentError(
-          `${onlyStatic} on ${wrapper.name}.${methodName}: Nest makes this class anew for each request; put it on one of default scope`,
+          `${onlyStatic} on ${wrapper.name}.${methodName}: Nest creates this class for each request; use a class with the default scope`,
         );
       }
     }

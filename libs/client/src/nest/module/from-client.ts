@@ -16,7 +16,7 @@ export function fromClient<T>(
     useFactory: (client, connections) => {
       if (client === undefined) {
         throw new InvalidArgumentError(
-          `ConclaveModule.forFeature uses the connection '${name}', which is nowhere: import ConclaveModule.forRoot({ name: '${name}', … }) in the root module`,
+          `ConclaveModule.forFeature uses the connection '${name}', which does not exist: import ConclaveModule.forRoot({ name: '${name}', … }) in the root module`,
         );
       }
       return make(client, connections);

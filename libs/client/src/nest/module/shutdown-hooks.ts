@@ -15,7 +15,7 @@ export function watchForShutdownHooks(clock: Clock): Timer {
   return clock.setTimer(graceMs, () => {
     if (process.listenerCount('SIGTERM') > 0) return;
     logger.warn(
-      'nothing listens to SIGTERM: what this process holds (locks, leaderships, leases) stays taken until its TTL is over. ' +
+      'nothing listens to SIGTERM, so the locks, leaderships and leases of this process stay held until their TTL expires. ' +
         'Call app.enableShutdownHooks() in main.ts',
     );
   });

@@ -71,7 +71,7 @@ export function clientOptionsOf(options: ConclaveModuleOptions): ClientOptions {
     const [first] = Object.keys(identity);
     if (first === undefined) return client;
     throw new InvalidArgumentError(
-      `the option ${first} belongs to an app: give ConclaveModule the option app too`,
+      `the option ${first} requires an app: also pass the option app to ConclaveModule`,
     );
   }
   const reading = defined({

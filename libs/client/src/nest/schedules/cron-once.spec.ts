@@ -108,7 +108,7 @@ describe('@CronOnce', () => {
     expect(runs).toEqual(['sync 03:00:00.001']);
     expect(outcomes(b)).toEqual({ missed: 1 });
     expect(world.store.keys()).toEqual([]);
-    expect(world.logs.has("schedule 'sync'", 'more than 30000 ms after it was due')).toBe(true);
+    expect(world.logs.has("schedule 'sync'", 'more than 30000 ms late')).toBe(true);
   });
 
   it('does not run when its claim was granted too late', async () => {

@@ -93,9 +93,7 @@ class RunClaim {
     const { name, zone, ttlMs } = this.schedule;
     const dueMs = latestDue(this.jobs.timesOf(name), this.clock.wall(), this.latestMs, zone);
     if (dueMs === undefined) {
-      logger.warn(
-        `${this.title()} was not run: this process came more than ${this.latestMs} ms after it was due`,
-      );
+      logger.warn(`${this.title()} was not run: this process was more than ${this.latestMs} ms late`);
       return 'missed';
     }
     const dueAt = dateAt(dueMs);

@@ -77,7 +77,9 @@ export class ScheduledJobs {
         cause,
       });
     }
-    throw new InvalidArgumentError(`the cron job '${name}' has not begun: the application has not started`);
+    throw new InvalidArgumentError(
+      `the cron job '${name}' is not scheduled yet: the application has not started`,
+    );
   }
 
   count(job: string, outcome: RunOutcome): void {

@@ -55,7 +55,7 @@ export class Application {
 
   private async untilSettled(): Promise<void> {
     this.stopAcquiring();
-    this.work.tellToStop(new ClosedError('the application shuts down'));
+    this.work.tellToStop(new ClosedError('the application is shutting down'));
     this.roles.drain();
     const limitMs = Math.max(0, ...this.connections.all().map(({ options }) => drainMsOf(options)));
     await settledWithin(this.clock(), limitMs, this.work.settled());

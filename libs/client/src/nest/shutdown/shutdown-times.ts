@@ -24,6 +24,6 @@ export function drainMsOf(options: ConclaveModuleOptions): number {
   if (drainMs + rest < ttlMs) return drainMs;
   throw new InvalidArgumentError(
     `shutdown.drain: ${drainMs} ms, and ${rest} ms for the rest of the shutdown, are not less than the TTL of ${ttlMs} ms: ` +
-      `take less, or a longer elections.ttl`,
+      'use a shorter drain, or a longer elections.ttl',
   );
 }

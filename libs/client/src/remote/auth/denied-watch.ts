@@ -61,6 +61,6 @@ export class DeniedWatch implements StreamObserver<pb.WatchResponse> {
     if (used === this.tokens.now() && denial.reason === 'PermissionDenied')
       return this.observer.next(response);
     this.stream?.cancel();
-    this.error(new UnavailableError(`the watch opens again with a new token (${denial.message})`));
+    this.error(new UnavailableError(`the watch reopens with a new token (${denial.message})`));
   }
 }

@@ -171,7 +171,7 @@ export class Tokens {
     if (secret.text !== this.lastRefusedToken) return secret.text;
     throw this.refuse(
       secret,
-      new UnauthorizedError('auth.token gave the token that the server has refused; give a valid one', {
+      new UnauthorizedError('auth.token returned the token that the server rejected; return a valid one', {
         reason: 'InvalidAuthToken',
       }),
     );
@@ -201,7 +201,7 @@ export class Tokens {
       return '';
     }
     if (reason === 'AuthFailed' || reason === 'UserEmpty' || reason === 'PermissionDenied') {
-      const message = `${endpoint} refused the user '${secret.username}': ${error.message}; check auth.username and auth.password`;
+      const message = `${endpoint} rejected the user '${secret.username}': ${error.message}; check auth.username and auth.password`;
       throw this.refuse(secret, new UnauthorizedError(message, { cause: error, endpoint, reason }));
     }
     this.options.unanswered(link, error);
@@ -222,7 +222,7 @@ export class Tokens {
     this.hasWarned = true;
     this.options.warn({
       code: 'auth-not-enabled',
-      message: `auth: credentials were given, but ${endpoint} lets everybody in; enable authentication there`,
+      message: `auth: credentials were given, but authentication is disabled on ${endpoint}; enable authentication there`,
     });
   }
 }

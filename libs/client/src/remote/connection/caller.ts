@@ -180,8 +180,8 @@ export class Caller {
     if (verdict === 'behind' && older === true) return !this.options.monotonicReads;
     const error = new StoreReplacedError(
       verdict === 'foreign'
-        ? `${link.endpoint} answered for another cluster`
-        : `${link.endpoint} answered at revision ${answer.header?.revision}, after revision ${mark.revision} had been seen`,
+        ? `${link.endpoint} responded for another cluster`
+        : `${link.endpoint} responded at revision ${answer.header?.revision}, after revision ${mark.revision} had been seen`,
       { endpoint: link.endpoint },
     );
     if (verdict === 'behind' && answer.header !== undefined) {

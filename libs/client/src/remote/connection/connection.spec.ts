@@ -368,7 +368,7 @@ describe('connection', () => {
   it('refuses options that cannot work, with what is allowed', () => {
     const make = (options: Partial<ClientOptions>) => () => createClient({ endpoints: ['a'], ...options });
     expect(make({ endpoints: [] })).toThrow('at least one address');
-    expect(make({ endpoints: ['http://a b'] })).toThrow('no address');
+    expect(make({ endpoints: ['http://a b'] })).toThrow('not an address');
     expect(make({ requestTimeout: 0 })).toThrow('requestTimeout');
     expect(make({ requestTimeout: '5 minutes' as '5m' })).toThrow("'15s'");
     expect(make({ retry: { base: '2s', max: '1s' } })).toThrow('retry.max');

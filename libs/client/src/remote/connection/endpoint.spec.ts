@@ -15,7 +15,7 @@ describe('endpoints', () => {
   it.each(['', 'ftp://a:1', 'a:0', 'a:65536', 'a:b', 'http://a/path', 'a b:1', '::1', 'user@a:1'])(
     'refuses %s',
     (text) => {
-      expect(() => parseEndpoint(text)).toThrow('is no address');
+      expect(() => parseEndpoint(text)).toThrow('is not an address');
     },
   );
 });

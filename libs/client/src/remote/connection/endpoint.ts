@@ -27,7 +27,7 @@ export function parseEndpoint(endpoint: string): EndpointAddress {
   const host = match?.[2];
   if (host === undefined || port < 1 || port > 65_535) {
     throw new InvalidArgumentError(
-      `endpoints: ${JSON.stringify(endpoint)} is no address; write 'http://host:port', 'https://host:port' or 'host:port'`,
+      `endpoints: ${JSON.stringify(endpoint)} is not an address; use 'http://host:port', 'https://host:port' or 'host:port'`,
     );
   }
   const scheme = match?.[1] as 'http' | 'https' | undefined;

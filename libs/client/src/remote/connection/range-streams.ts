@@ -56,7 +56,11 @@ export class RangeStreams {
       (observer) => {
         const stream = link.serverStream(path, bytes, { metadata }, observer);
         if (stream !== undefined) return stream;
-        throw new TransportError(GrpcStatus.Unimplemented, 'the transport has no streams of answers', false);
+        throw new TransportError(
+          GrpcStatus.Unimplemented,
+          'the transport does not support response streams',
+          false,
+        );
       },
       decodeRangeStreamResponse,
       signal,
@@ -66,7 +70,7 @@ export class RangeStreams {
   private check(header: pb.ResponseHeader | undefined, link: Link): void {
     const { identity } = this.connection;
     if (identity.admit(header, { ...identity.mark(), revision: 0n }) !== 'foreign') return;
-    const error = new StoreReplacedError(`${link.endpoint} answered for another cluster`, {
+    const error = new StoreReplacedError(`${link.endpoint} responded for another cluster`, {
       endpoint: link.endpoint,
     });
     this.connection.drop(link, error);
@@ -77,7 +81,7 @@ export class RangeStreams {
     const { endpoint } = link;
     if (error.code === GrpcStatus.Unimplemented) {
       this.isRefused = true;
-      return new UnavailableError(`${endpoint} does not know ${path}`, { cause: error, endpoint });
+      return new UnavailableError(`${endpoint} does not implement ${path}`, { cause: error, endpoint });
     }
     if (used !== undefined && this.tokens.judge(used, error) === 'renewable') {
       return new UnavailableError(`${path}: ${error.message}`, { cause: error, endpoint });

@@ -136,7 +136,7 @@ export class RemoteStream<Q, S extends Headed> implements RequestStream<Q> {
   private deliver(message: S, link: Link, mark: ReadMark): void {
     const verdict = this.connection.identity.admit(message.header, mark);
     if (verdict !== 'foreign') return this.observer.next(message);
-    const error = new StoreReplacedError(`${link.endpoint} answered for another cluster`, {
+    const error = new StoreReplacedError(`${link.endpoint} responded for another cluster`, {
       endpoint: link.endpoint,
     });
     this.stream?.cancel();
@@ -149,11 +149,11 @@ export class RemoteStream<Q, S extends Headed> implements RequestStream<Q> {
     this.decoding.flush();
     if (this.stop.signal.aborted) return;
     if (error === undefined) {
-      return this.finish(new UnavailableError(`${this.codec.path} was ended by ${link.endpoint}`));
+      return this.finish(new UnavailableError(`${this.codec.path} was closed by ${link.endpoint}`));
     }
     if (this.used !== undefined && this.tokens.judge(this.used, error) === 'renewable') {
       return this.finish(
-        new UnavailableError(`${this.codec.path}: ${error.message}; it opens again with a new token`, {
+        new UnavailableError(`${this.codec.path}: ${error.message}; it reopens with a new token`, {
           cause: error,
           endpoint: link.endpoint,
         }),

@@ -111,7 +111,7 @@ export class SharedWatchStream implements StreamObserver<pb.WatchResponse> {
     if (this.creating.size === 0 || this.running.has(response.watch_id)) return;
     const watch = this.answered(response);
     if (watch === undefined) {
-      return this.giveUp(new UnavailableError('the server answered a watch that was not asked for'));
+      return this.giveUp(new UnavailableError('the server responded to a watch that was not requested'));
     }
     this.creating.delete(watch);
     if (!response.canceled) {

@@ -12,11 +12,11 @@ const authorityCodes: ReadonlySet<string> = new Set([
 
 const remedies: Readonly<Record<Exclude<TlsProblem, 'files'>, string>> = {
   expired: 'renew the certificate of the member, or check the clock of this machine',
-  'wrong-host': 'dial a name that the certificate is for, or give tls.serverName',
-  'unknown-authority': 'give the authority that signed it as tls.ca or tls.caFile',
+  'wrong-host': 'connect to a name that the certificate covers, or set tls.serverName',
+  'unknown-authority': 'set tls.ca or tls.caFile to the certificate authority (CA) that signed it',
   'client-certificate':
-    'give tls.cert and tls.key (or certFile and keyFile) signed by an authority that the member trusts',
-  'not-tls': 'write http:// if it is meant to be unencrypted',
+    'set tls.cert and tls.key (or certFile and keyFile) to a certificate signed by a CA that the member trusts',
+  'not-tls': 'use http:// if it is meant to be unencrypted',
 };
 
 /**

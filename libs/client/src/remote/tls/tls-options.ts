@@ -36,10 +36,10 @@ export function checkTls(tls: TlsOptions | TlsFiles): void {
   const given: Partial<Record<(typeof fileOptions)[number] | (typeof pemOptions)[number], unknown>> = tls;
   const wrong: string[] = [];
   const isMixed = areFiles(tls) && pemOptions.some((name) => given[name] !== undefined);
-  if (isMixed) wrong.push('give either files (caFile, certFile, keyFile) or their content (ca, cert, key)');
+  if (isMixed) wrong.push('pass either files (caFile, certFile, keyFile) or their content (ca, cert, key)');
   const [cert, key] = areFiles(tls) ? (['certFile', 'keyFile'] as const) : (['cert', 'key'] as const);
   if ((given[cert] === undefined) !== (given[key] === undefined))
-    wrong.push(`${cert} and ${key}: give both or none`);
+    wrong.push(`${cert} and ${key}: pass both or neither`);
   if (wrong.length === 0 && !areFiles(tls)) {
     const fault = faultOf(tls);
     if (fault !== undefined) wrong.push(fault);
@@ -51,7 +51,8 @@ export function checkTls(tls: TlsOptions | TlsFiles): void {
 export function faultOf({ ca, cert, key }: TlsOptions): string | undefined {
   const faults: string[] = [];
   for (const [name, pem] of Object.entries({ ca, cert })) {
-    if (pem !== undefined && !Buffer.from(pem).includes('-----BEGIN ')) faults.push(`${name} is no PEM`);
+    if (pem !== undefined && !Buffer.from(pem).includes('-----BEGIN '))
+      faults.push(`${name} is not in PEM format`);
   }
   if (faults.length > 0) return faults.join('; ');
   try {

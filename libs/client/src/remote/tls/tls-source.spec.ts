@@ -151,9 +151,9 @@ describe('certificate files', () => {
 
 describe('TLS options', () => {
   it.each([
-    [{ ca: 'x', caFile: 'y' }, 'give either files'],
-    [{ certFile: 'x' }, 'certFile and keyFile: give both'],
-    [{ ca: 'no pem' }, 'ca is no PEM'],
+    [{ ca: 'x', caFile: 'y' }, 'pass either files'],
+    [{ certFile: 'x' }, 'certFile and keyFile: pass both'],
+    [{ ca: 'no pem' }, 'ca is not in PEM format'],
     [{ caFile: 'x', reloadEvery: 0 }, 'tls.reloadEvery'],
   ])('refuses %j', (tls, message) => {
     expect(() => createClient({ endpoints: ['a'], tls })).toThrow(message);

@@ -58,7 +58,7 @@ class FileTlsSource implements TlsSource {
     private readonly options: TlsSourceOptions,
   ) {
     this.everyMs = durationMs(files.reloadEvery ?? '1m', 'tls.reloadEvery');
-    if (this.everyMs <= 0) throw new InvalidArgumentError('tls.reloadEvery: must be longer than nothing');
+    if (this.everyMs <= 0) throw new InvalidArgumentError('tls.reloadEvery: must be greater than 0');
   }
 
   async next(): Promise<TlsOptions | undefined> {
