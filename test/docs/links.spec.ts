@@ -1,0 +1,58 @@
+import { existsSync, readdirSync } from 'node:fs';
+import { join, posix } from 'node:path';
+import { expect, it } from 'vitest';
+import { repositoryRoot } from '../members/member-process.js';
+import { parseMarkdown, readPage, textOf } from './markdown.js';
+
+function pagesIn(folder: string): string[] {
+  return readdirSync(join(repositoryRoot, folder), { withFileTypes: true }).flatMap((entry) => {
+    const path = posix.join(folder, entry.name);
+    if (!entry.isDirectory()) return path.endsWith('.md') ? [path] : [];
+    return /^(\..*|node_modules|dist|.*\.etcd)$/.test(entry.name) ? [] : pagesIn(path);
+  });
+}
+
+/** The anchors that GitHub derives from the headings of a page. */
+async function anchorsOf(text: string): Promise<string[]> {
+  const headings = (await parseMarkdown(text)).filter(({ type }) => type === 'heading');
+  return headings.map((heading) =>
+    textOf(heading)
+      .toLowerCase()
+      .replaceAll(/[^\p{L}\p{N} _-]/gu, '')
+      .replaceAll(' ', '-'),
+  );
+}
+
+async function brokenLinks(page: string, text: string): Promise<string[]> {
+  const broken: string[] = [];
+  for (const { url } of await parseMarkdown(text)) {
+    if (url === undefined || /^[a-z]+:/.test(url)) continue;
+    const [file = '', anchor] = decodeURI(url).split('#');
+    const target = file === '' ? page : posix.join(posix.dirname(page), file);
+    const resolves =
+      existsSync(join(repositoryRoot, target)) &&
+      (anchor === undefined || (await anchorsOf(readPage(target))).includes(anchor));
+    if (!resolves) broken.push(`${page}: ${url}`);
+  }
+  return broken;
+}
+
+it('resolves every relative link and anchor', async () => {
+  const broken = await Promise.all(pagesIn('').map((page) => brokenLinks(page, readPage(page))));
+  expect(broken.flat()).toEqual([]);
+});
+
+it('lists every page of the manual in its index', () => {
+  const index = readPage('docs/README.md');
+  const pages = pagesIn('docs').map((page) => posix.relative('docs', page));
+  expect(pages.filter((page) => page !== 'README.md' && !index.includes(`(${page})`))).toEqual([]);
+});
+
+it('finds a missing page, anchor and image', async () => {
+  const text = '[a](../README.md#limits) [b](none.md) [c](../README.md#none) ![d](none.png)';
+  expect(await brokenLinks('docs/page.md', text)).toEqual([
+    'docs/page.md: none.md',
+    'docs/page.md: ../README.md#none',
+    'docs/page.md: none.png',
+  ]);
+});
