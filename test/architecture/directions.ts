@@ -185,7 +185,11 @@ export const directions: readonly Direction[] = [
     mayImport: [],
     packages: ['yaml'],
   },
-  { folder: 'libs/center-api/src', mayImport: [], packages: ['@conclave/config-model', 'fflate'] },
+  {
+    folder: 'libs/center-api/src',
+    mayImport: [],
+    packages: ['@conclave/config-model', '@zip.js/zip.js', 'fflate', 'strip-json-comments', 'yaml'],
+  },
   {
     folder: 'apps/server/src/center',
     mayImport: ['apps/server/src/start/product-version.ts'],

@@ -25,6 +25,7 @@ export { type DocumentWarning } from './formats/objection.js';
 export { decodeText } from './formats/encoding.js';
 export { flatten, unflatten } from './formats/flatten.js';
 export { valueAt } from './formats/path-resolver.js';
+export { propertyLines } from './formats/properties.js';
 export { typedValue } from './formats/typed-value.js';
 export { joinPath, pathSegment, plainPath, splitPath } from './formats/path.js';
 export { type AddressBlock, contains, parseBlock } from './gray/address.js';
@@ -58,7 +59,7 @@ export {
 export { checkedName, decodeSegment, encodeSegment, isImportableName, isName } from './keyspace/names.js';
 export { formatRef, type NamespaceRef, parseRef, refText } from './keyspace/namespace-ref.js';
 export { decodeNumber, encodeNumber } from './keyspace/number.js';
-export { documentBytesMax, LimitError } from './limits.js';
+export { byteLength, documentBytesMax, LimitError } from './limits.js';
 export { merge, mergeTrees } from './merge.js';
 export { type EffectiveDocument, overlay, type OverlayLayer } from './overlay.js';
 export { kindOfPasted, type PastedKind, pastedKinds, readPasted } from './pasted/pasted-values.js';
