@@ -1,107 +1,124 @@
-import { readdir, readFile, stat } from 'node:fs/promises';
-import { join } from 'node:path';
-import { CenterError } from '@conclave/center-api';
+import { basename, resolve } from 'node:path';
 import {
-  type ArchivedDocument,
-  importDocuments,
-  type ImportedDocument,
-  readArchive,
+  type ImportPlan,
+  type Layout,
+  layouts,
+  noDocuments,
+  outcomeOf,
+  planImport,
+  readSource,
+  type RejectedDocument,
+  writeImport,
 } from '@conclave/center-api/archive';
-import { ConfigModelError, decodeText, placeOf, refText } from '@conclave/config-model';
-import { type Command } from 'commander';
-import { UsageError } from '../exit-codes.js';
+import { isImportableName, refText } from '@conclave/config-model';
+import { type Command, Option } from 'commander';
+import { exitCodes, UsageError } from '../exit-codes.js';
 import { tableLines } from '../table.js';
 import { counted } from './changes.js';
+import { openSource } from './import-source.js';
+import { progressLines } from './progress.js';
 import { type ConfigSession } from './session.js';
 
 interface ImportFlags {
   readonly dryRun?: boolean;
   readonly create?: boolean;
-}
-
-const tellEvery = 100;
-
-/**
- * `conclave config import`: saves the documents of a folder or an archive as drafts, without releasing them.
- * If any file cannot be used, nothing is imported.
- */
-export async function importFiles(
-  session: ConfigSession,
-  source: string,
-  { dryRun = false, create = false }: ImportFlags,
-): Promise<void> {
-  const { env, center, terminal } = session;
-  const found = await stat(source).catch(cannotRead(source));
-  const documents = found.isFile()
-    ? readArchiveFile(session, source, await readFile(source))
-    : await readFolder(source, env);
-  const onDone = (done: number): void => {
-    if (done % tellEvery === 0) terminal.tell(`${done} of ${documents.length}`);
-  };
-  const imported = await importDocuments(center, documents, { env, dryRun, create, onDone }).catch(
-    (error: unknown) => {
-      if (!(error instanceof CenterError) || error.code !== 'not-found') throw error;
-      throw new UsageError(`${error.message}, or add --create`);
-    },
-  );
-  const drafted = imported.filter(({ outcome }) => outcome !== 'same');
-  session.show(drafted, () => outcomeLines(drafted, dryRun));
-}
-
-function outcomeLines(drafted: readonly ImportedDocument[], dryRun: boolean): readonly string[] {
-  const done = dryRun ? 'would be drafted' : 'drafted; `conclave config release` puts them in force';
-  const rows = drafted.map((each) => [each.env, refText(each), each.outcome]);
-  return [
-    ...(rows.length === 0 ? [] : tableLines(['env', 'namespace', ''], rows)),
-    `${counted(drafted.length, 'document')} ${done}`,
-  ];
-}
-
-function cannotRead(source: string): (error: Error) => never {
-  return ({ message }) => {
-    throw new UsageError(`${source} cannot be read: ${message}`);
-  };
-}
-
-function readArchiveFile(
-  { env, terminal }: ConfigSession,
-  source: string,
-  bytes: Uint8Array,
-): readonly ArchivedDocument[] {
-  try {
-    const { documents, skipped } = readArchive(bytes, env);
-    for (const { file, reason } of skipped) terminal.tell(`left out ${file}: ${reason}`);
-    return documents;
-  } catch (error) {
-    if (error instanceof CenterError) throw new UsageError(`${source}: ${error.message}`);
-    throw error;
-  }
-}
-
-async function readFolder(folder: string, env: string): Promise<readonly ArchivedDocument[]> {
-  const entries = await readdir(folder, { recursive: true, withFileTypes: true }).catch(cannotRead(folder));
-  const documents: ArchivedDocument[] = [];
-  const mistakes: string[] = [];
-  for (const entry of entries.filter((each) => each.isFile())) {
-    const path = join(entry.parentPath, entry.name);
-    const file = path.slice(join(folder, '/').length).replaceAll('\\', '/');
-    const place = placeOf(file, env);
-    if (place.kind === 'misplaced') mistakes.push(`${file}: ${place.problem}; ${place.remedy}`);
-    if (place.kind !== 'document' || place.id.env !== env) continue;
-    try {
-      documents.push({ file, ...place.id, format: place.format, content: decodeText(await readFile(path)) });
-    } catch (error) {
-      if (!(error instanceof ConfigModelError)) throw error;
-      mistakes.push(`${file}: ${error.message}; save it as UTF-8`);
-    }
-  }
-  if (mistakes.length > 0) throw new UsageError(`nothing was imported\n${mistakes.join('\n')}`);
-  return documents;
+  readonly keepGoing?: boolean;
+  readonly app?: string;
+  readonly layout?: Layout;
+  readonly encoding?: string;
 }
 
 export function importArguments(command: Command): void {
   command
-    .argument('<source>', 'a folder or a zip archive')
+    .argument('<source>', 'a folder, a zip archive or a single file')
     .option('--dry-run', 'print the plan and write nothing')
-    .option('--create', 'create missing environments, apps and namespaces');
+    .option('--create', 'create missing environments, apps and namespaces')
+    .option('--keep-going', 'import the valid documents of a folder even if others are rejected')
+    .option('--app <app>', 'app of a single file, or of the files at the top of a folder')
+    .option('--encoding <name>', 'encoding of files that are not UTF-8, such as gbk or windows-1252')
+    .addOption(new Option('--layout <layout>', 'layout of the source; detected by default').choices(layouts));
+}
+
+/** `conclave config import`: reads everything, plans, and then saves drafts. Nothing is released. */
+export async function importFiles(
+  session: ConfigSession,
+  source: string,
+  flags: ImportFlags,
+): Promise<number> {
+  const { center, terminal } = session;
+  const { plan, isArchive } = await readAndPlan(session, source, flags);
+  if (plan.documents.length + plan.rejected.length === 0) throw new UsageError(noDocuments);
+  if (plan.rejected.length > 0 && (plan.documents.length === 0 || !(isArchive || flags.keepGoing === true))) {
+    for (const { file, reason } of plan.rejected) terminal.tell(`rejected ${file}: ${reason}`);
+    const alternative = plan.documents.length === 0 ? '' : ', or add --keep-going to import the rest';
+    terminal.tell(
+      `nothing was imported; fix ${counted(plan.rejected.length, 'rejected file')}${alternative}`,
+    );
+    return exitCodeOfRejections(plan.rejected);
+  }
+  const { dryRun = false } = flags;
+  const result = dryRun ? plan : await writeImport(center, plan, progressLines(terminal, 'saved'));
+  for (const { file, notices } of result.documents) {
+    for (const notice of notices) terminal.tell(`note: ${file}: ${notice}`);
+  }
+  for (const { file, reason } of result.rejected) terminal.tell(`rejected ${file}: ${reason}`);
+  const drafted = result.documents.filter(({ outcome }) => outcome !== 'same');
+  session.show(drafted.map(outcomeOf), () => outcomeLines(result, drafted.length, dryRun));
+  return exitCodeOfRejections(result.rejected);
+}
+
+async function readAndPlan(
+  { center, env, terminal }: ConfigSession,
+  source: string,
+  { app, layout, encoding, create }: ImportFlags,
+): Promise<{ readonly plan: ImportPlan; readonly isArchive: boolean }> {
+  if (app !== undefined && !isImportableName(app))
+    throw new UsageError("--app must have 1 to 255 bytes, and be neither '.' nor '..'");
+  const [storedEnvs, apps] = await Promise.all([center.envs(), center.apps()]);
+  const envs = [env, ...storedEnvs.map(({ name }) => name)];
+  const local = await openSource(source, { envs, apps: apps.map(({ name }) => name) }, { app, encoding });
+  const isArchive = local.kind === 'archive';
+  const read = await readSource(center, local.files, {
+    ...(isArchive ? { envs } : { onlyEnv: true }),
+    name: basename(resolve(source)),
+    env,
+    app,
+    layout,
+    encoding,
+    onProgress: progressLines(terminal, 'read'),
+  });
+  for (const notice of read.notices) terminal.tell(`note: ${notice}`);
+  for (const { file, reason } of [...local.skipped, ...read.skipped])
+    terminal.tell(`skipped ${file}: ${reason}`);
+  const onProgress = progressLines(terminal, 'checked');
+  const { documents, rejected } = await planImport(center, read.documents, { env, create, onProgress });
+  return { plan: { documents, rejected: [...local.rejected, ...read.rejected, ...rejected] }, isArchive };
+}
+
+function exitCodeOfRejections(rejected: readonly RejectedDocument[]): number {
+  if (rejected.length === 0) return exitCodes.done;
+  if (rejected.some(({ code }) => code === 'forbidden')) return exitCodes.failed;
+  return rejected.every(({ code }) => code === 'conflict') ? exitCodes.conflict : exitCodes.usage;
+}
+
+function outcomeLines(
+  { documents, rejected }: ImportPlan,
+  drafted: number,
+  dryRun: boolean,
+): readonly string[] {
+  const rows = documents.map((each) => [
+    each.env,
+    refText(each),
+    each.outcome === 'same' ? 'unchanged' : each.outcome,
+  ]);
+  const counts = [
+    `${counted(drafted, 'document')} ${dryRun ? 'would be drafted' : 'drafted'}`,
+    ...(documents.length > drafted ? [`${documents.length - drafted} unchanged`] : []),
+    ...(rejected.length > 0 ? [`${rejected.length} rejected`] : []),
+  ];
+  const next = dryRun || drafted === 0 ? '' : '; publish drafts with `conclave config release`';
+  return [
+    ...(rows.length === 0 ? [] : tableLines(['env', 'namespace', 'result'], rows)),
+    counts.join(', ') + next,
+  ];
 }

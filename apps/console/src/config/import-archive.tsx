@@ -1,105 +1,119 @@
-import { type Archive, type ImportedDocument } from '@conclave/center-api/archive';
 import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
 import { center, queries } from '../center.js';
 import { Failure } from '../parts/failure.js';
 import { WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
+import { ImportFields, type ImportSettings } from './import-fields.js';
+import { ImportPreview, type Preview } from './import-preview.js';
 
 const archives = () => import('@conclave/center-api/archive');
 
-interface Opened extends Archive {
-  readonly outcome: readonly ImportedDocument[];
+interface Choice extends ImportSettings {
+  readonly file?: File;
 }
 
-/** Imports an exported archive as drafts. A table first shows the changes for each document. */
+type OnProgress = (done: number, total: number) => void;
+
+async function preview(
+  env: string,
+  file: File,
+  settings: ImportSettings,
+  onProgress: OnProgress,
+): Promise<Preview> {
+  const { archivedFiles, planImport, readSource, singleFile } = await archives();
+  const envs = [env, ...(await center().envs()).map(({ name }) => name)];
+  const files = (await archivedFiles(file.name, file, settings.encoding)) ?? [singleFile(file.name, file)];
+  const source = await readSource(center(), files, { ...settings, env, envs, name: file.name, onProgress });
+  const { documents, rejected } = await planImport(center(), source.documents, {
+    env,
+    create: true,
+    onProgress,
+  });
+  return { ...source, documents, rejected: [...source.rejected, ...rejected] };
+}
+
+/** Imports an archive or a single file as drafts. A table first shows what will happen to each file. */
 export function ImportArchive({ env, onClose }: { readonly env: string; readonly onClose: () => void }) {
   const { say } = useTexts();
-  const [done, setDone] = useState(0);
+  const [choice, setChoice] = useState<Choice>({});
+  const [progress, setProgress] = useState({ done: 0, total: 0 });
+  const onProgress: OnProgress = (done, total) => setProgress({ done, total });
   const opening = useMutation({
-    mutationFn: async (file: File): Promise<Opened> => {
-      const { importDocuments, readArchive } = await archives();
-      const archive = readArchive(new Uint8Array(await file.arrayBuffer()), env);
-      const outcome = await importDocuments(center(), archive.documents, { env, dryRun: true });
-      return { ...archive, outcome };
-    },
+    mutationFn: ({ file, ...settings }: Choice & { readonly file: File }) =>
+      preview(env, file, settings, onProgress),
   });
   const importing = useMutation({
-    mutationFn: async ({ documents }: Opened) => {
-      const { importDocuments } = await archives();
-      return importDocuments(center(), documents, { env, create: true, onDone: setDone });
+    mutationFn: async (planned: Preview): Promise<Preview> => {
+      onProgress(0, draftCount(planned));
+      return { ...planned, ...(await (await archives()).writeImport(center(), planned, onProgress)) };
     },
     onSettled: () => queries.invalidateQueries(),
   });
-  const open = (input: HTMLInputElement): void => {
-    const file = input.files?.[0];
-    if (file === undefined) return;
+  const choose = (next: Choice): void => {
+    setChoice(next);
     importing.reset();
-    setDone(0);
-    opening.mutate(file);
-    // Without this, choosing the same file again would trigger no event.
-    input.value = '';
+    onProgress(0, 0);
+    if (next.file !== undefined) opening.mutate({ ...next, file: next.file });
   };
-  const { data: opened } = opening;
-  const news = opened?.outcome.filter(({ outcome }) => outcome !== 'same').length ?? 0;
+  const shown = importing.data ?? opening.data;
+  const count = shown === undefined ? 0 : draftCount(shown);
   return (
     <section className="panel" style={{ marginBottom: 16 }} aria-label={say('importTitle')}>
       <div className="head row">
         <h2 className="grow">{say('importTitle')}</h2>
-        <label className="button">
-          {say('chooseFile')}
-          <input type="file" accept=".zip" className="hidden" onChange={({ target }) => open(target)} />
-        </label>
+        <FileButton disabled={importing.isPending} onChoose={(file) => choose({ ...choice, file })} />
         <button type="button" className="button quiet" onClick={onClose}>
-          {say('cancel')}
+          {say(importing.isSuccess ? 'importClose' : 'cancel')}
         </button>
       </div>
       <div className="body">
+        <p className="dim">{choice.file?.name ?? say('importText', { env })}</p>
+        <ImportFields
+          settings={choice}
+          disabled={importing.isPending}
+          onChange={(next) => choose({ ...choice, ...next })}
+        />
         <Failure error={opening.error ?? importing.error} />
-        {opened === undefined ? <p className="dim">{say('importText', { env })}</p> : <Outcome {...opened} />}
-        {opened !== undefined && !importing.isSuccess && (
+        {opening.isPending && <p role="status">{say('importChecking', progress)}</p>}
+        {shown !== undefined && <ImportPreview {...shown} />}
+        {shown !== undefined && count > 0 && !importing.isSuccess && (
           <WriteButton
             className="button primary"
-            disabled={news === 0 || importing.isPending}
-            onClick={() => importing.mutate(opened)}
+            disabled={importing.isPending}
+            onClick={() => importing.mutate(shown)}
           >
-            {importing.isPending
-              ? say('appliedOf', { applied: done, all: opened.documents.length })
-              : say('importDocuments', { count: news })}
+            {importing.isPending ? say('importSaving', progress) : say('importDocuments', { count })}
           </WriteButton>
         )}
-        {importing.isSuccess && <p role="status">{say('imported', { count: news })}</p>}
+        {importing.isSuccess && <p role="status">{say('imported', { count })}</p>}
       </div>
     </section>
   );
 }
 
-function Outcome({ outcome, skipped }: Opened) {
+function draftCount({ documents }: Preview): number {
+  return documents.filter(({ outcome }) => outcome !== 'same').length;
+}
+
+function FileButton({
+  disabled,
+  onChoose,
+}: {
+  readonly disabled: boolean;
+  readonly onChoose: (file: File) => void;
+}) {
   const { say } = useTexts();
+  const open = (input: HTMLInputElement): void => {
+    const file = input.files?.[0];
+    if (file !== undefined) onChoose(file);
+    // Without this, choosing the same file again would trigger no event.
+    input.value = '';
+  };
   return (
-    <div className="sheet scroller" style={{ marginBottom: 12 }} tabIndex={-1}>
-      <table>
-        <tbody>
-          {outcome.map(({ env, app, namespace, outcome: what, file }) => (
-            <tr key={file}>
-              <td className="dim" style={{ width: 96 }}>
-                {env}
-              </td>
-              <td className="mono">
-                {app} / {namespace}
-              </td>
-              <td style={{ width: 160 }}>{say(`import_${what}`)}</td>
-            </tr>
-          ))}
-          {skipped.map(({ file, reason }) => (
-            <tr key={file}>
-              <td />
-              <td className="mono">{file}</td>
-              <td className="small dim">{reason}</td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
-    </div>
+    <label className="button">
+      {say('chooseFile')}
+      <input type="file" className="hidden" disabled={disabled} onChange={({ target }) => open(target)} />
+    </label>
   );
 }

@@ -1,85 +1,99 @@
-import { formatRef, renderDocument } from '@conclave/config-model';
-import { type ArchivedDocument, type ArchivedFiles, formatNamed, textOf } from './archived-document.js';
+import { renderDocument } from '@conclave/config-model';
+import { DocumentRejection, formatNamed } from './archived-document.js';
+import { type SourceReading } from './source-reading.js';
 
 /**
  * The path of a document in an export of Apollo's portal: `<owner>/<app>/<env>/<app>+<cluster>+<namespace>`,
- * or the same without the owner. The file has a list of items in JSON. Each namespace also has an
+ * or a part of it. The file has a list of items in JSON. In a full export, each namespace also has an
  * `.appnamespace.metadata` file, which says whether the namespace is public.
  */
-const documentPath = /([^/]+)\/([^/+]+)\+([^/+]+)\+([^/]+)$/;
+const documentPath = /(?:^|\/)([^/+]+)\+([^/+]+)\+([^/]+)$/;
 const metadata = /\.metadata$/;
 /** Names without one of these endings are properties files. */
 const otherFormats = /\.(json|ya?ml|xml|txt)$/;
 
 interface ApolloItem {
   readonly key: string;
-  readonly value: string;
-  readonly comment?: string;
+  readonly value?: string | null;
+  readonly comment?: unknown;
   readonly lineNum?: number;
 }
 
-interface PublicNamespace {
+/** A namespace as its app declares it, for all environments and clusters. */
+export interface ApolloDeclaration {
   readonly app: string;
+  readonly name: string;
+  readonly isPublic: boolean;
   readonly description?: string;
 }
 
+export function isApolloFile(path: string): boolean {
+  return documentPath.test(path) || metadata.test(path);
+}
+
+/** True for a path that is unlikely in any other layout. */
 export function isApolloDocument(path: string): boolean {
-  return documentPath.test(path) && !metadata.test(path);
+  const [, app, cluster] = documentPath.exec(path) ?? [];
+  if (app === undefined || metadata.test(path)) return false;
+  return cluster === 'default' || path.split('/').at(-3) === app;
 }
 
-export function readApolloDocuments(files: ArchivedFiles): readonly ArchivedDocument[] {
-  const publicOnes = publicNamespaces(files);
-  return [...files].flatMap(([file, bytes]) => {
-    const [, env, app, cluster, name] = (isApolloDocument(file) && documentPath.exec(file)) || [];
-    if (env === undefined || app === undefined || cluster === undefined || name === undefined) return [];
-    const namespace = name.replace(/\.properties$/, '');
-    const extension = otherFormats.exec(name)?.[1];
-    const format = extension === undefined ? 'properties' : formatNamed(extension);
-    const shared = publicOnes.get(namespace);
-    const content = contentOf(textOf(file, bytes), format === 'properties');
-    return {
-      file,
-      env,
-      app,
-      // Every instance reads the default cluster. Other clusters have no counterpart here, so their name
-      // becomes part of the namespace.
-      namespace: cluster === 'default' ? namespace : `${namespace}+${cluster}`,
-      format,
-      content,
-      // When an app uses the name of another app's public namespace, its own values are merged over that one.
-      ...(shared === undefined || shared.app === app
-        ? {}
-        : { extends: [formatRef({ app: shared.app, namespace })] }),
-      ...(shared?.app === app ? { isPublic: true } : {}),
-      ...(shared?.app === app && shared.description !== undefined ? { description: shared.description } : {}),
-    };
-  });
-}
-
-function publicNamespaces(files: ArchivedFiles): ReadonlyMap<string, PublicNamespace> {
-  const found = new Map<string, PublicNamespace>();
-  for (const [file, bytes] of files) {
-    if (!file.endsWith('.appnamespace.metadata')) continue;
-    const row = jsonOf(textOf(file, bytes));
-    if (row === null || typeof row !== 'object') continue;
-    const { name, appId, isPublic, comment } = row as Readonly<Record<string, unknown>>;
-    if (isPublic !== true || typeof name !== 'string' || typeof appId !== 'string') continue;
-    const described = typeof comment === 'string' && comment !== '' ? { description: comment } : {};
-    found.set(name, { app: appId, ...described });
+/** Reads the documents without their inheritance, which `apollo-inheritance.ts` adds. */
+export function readApolloDocuments(
+  reading: SourceReading,
+  files: readonly string[],
+): readonly ApolloDeclaration[] {
+  const declarations: ApolloDeclaration[] = [];
+  for (const file of files) {
+    if (file.endsWith('.appnamespace.metadata'))
+      reading.read(file, (text) => void declarations.push(declarationOf(text)));
+    else if (!metadata.test(file)) readDocument(reading, file);
   }
-  return found;
+  return declarations;
+}
+
+function readDocument(reading: SourceReading, file: string): void {
+  const [, app = '', cluster = '', name = ''] = documentPath.exec(file) ?? [];
+  const env = file.split('/').at(-2);
+  const namespace = name.replace(/\.properties$/, '');
+  const extension = otherFormats.exec(name)?.[1];
+  const format = extension === undefined ? 'properties' : formatNamed(extension);
+  reading.read(file, (text) => ({
+    file,
+    ...(env === undefined ? {} : { env }),
+    app,
+    // Every instance reads the default cluster. Other clusters have no counterpart here, so their name
+    // becomes part of the namespace.
+    namespace: cluster === 'default' ? namespace : `${namespace}+${cluster}`,
+    format,
+    content: contentOf(text, format === 'properties'),
+  }));
+}
+
+function declarationOf(text: string): ApolloDeclaration {
+  const { name, appId, isPublic, comment } = (jsonOf(text) ?? {}) as Readonly<Record<string, unknown>>;
+  if (typeof name !== 'string' || typeof appId !== 'string')
+    throw new DocumentRejection('the metadata is damaged, so its namespace is not public; export it again');
+  const described = typeof comment === 'string' && comment !== '' ? { description: comment } : {};
+  return { app: appId, name, isPublic: isPublic === true, ...described };
 }
 
 /** Early versions of Apollo export the plain text instead of a list of items. */
 function contentOf(text: string, isProperties: boolean): string {
   const items = itemsOf(jsonOf(text));
+  // Properties would accept a broken list as one long key.
+  if (items === undefined && /^\s*\[\s*\{/.test(text) && (isProperties || text.includes('"lineNum"')))
+    throw new DocumentRejection("Apollo's list of items is damaged; export it again");
   if (items === undefined) return text;
-  if (!isProperties) return items[0]?.value ?? '';
+  // A JSON document can itself be a list of keys and values.
+  if (!isProperties && !items.every(({ key }) => key === 'content' || key === '')) return text;
+  if (!isProperties) return items.find(({ key }) => key === 'content')?.value ?? '';
   return [...items]
     .sort((a, b) => (a.lineNum ?? 0) - (b.lineNum ?? 0))
-    .map(({ key, value, comment = '' }) => {
-      const notes = comment === '' ? [] : comment.split(/\r\n|[\r\n]/).map(commentLine);
-      const line = key === '' ? '' : renderDocument('properties', new Map([[key, value]]), {});
+    .map(({ key, value, comment }) => {
+      const hasComment = typeof comment === 'string' && comment !== '';
+      const notes = hasComment ? comment.split(/\r\n|[\r\n]/).map(commentLine) : [];
+      const line = key === '' ? '' : renderDocument('properties', new Map([[key, value ?? '']]), {});
       // An item without a key is a comment or an empty line.
       return notes.length === 0 ? line || '\n' : `${notes.join('\n')}\n${line}`;
     })
@@ -87,14 +101,14 @@ function contentOf(text: string, isProperties: boolean): string {
 }
 
 function commentLine(text: string): string {
-  return /^\s*[#!]/.test(text) ? text : `# ${text}`;
+  return /^[ \t]*[#!]/.test(text) ? text : `# ${text}`;
 }
 
 function itemsOf(value: unknown): readonly ApolloItem[] | undefined {
   if (!Array.isArray(value)) return undefined;
   const isItem = (item: unknown): item is ApolloItem => {
     const { key, value: text } = (item ?? {}) as Partial<ApolloItem>;
-    return typeof key === 'string' && typeof text === 'string';
+    return typeof key === 'string' && typeof (text ?? '') === 'string';
   };
   return value.every(isItem) ? value : undefined;
 }

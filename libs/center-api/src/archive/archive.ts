@@ -1,87 +1,134 @@
-import { ConfigModelError, placeOf } from '@conclave/config-model';
 import { unzipSync } from 'fflate';
+import { type CenterClient } from '../center-client.js';
 import { CenterError } from '../failure.js';
-import { isApolloDocument, readApolloDocuments } from './apollo-archive.js';
-import { type Archive, type ArchivedDocument, type ArchivedFiles, textOf } from './archived-document.js';
-import { nacosMetadata, readNacosDocuments } from './nacos-archive.js';
+import { type ApolloDeclaration, readApolloDocuments } from './apollo-archive.js';
+import { storedBases, withInheritance } from './apollo-inheritance.js';
+import { type Archive, type DocumentRejection, type ImportSource } from './archived-document.js';
+import { checkEncoding } from './file-text.js';
+import { type FolderOptions, readFolderDocuments } from './folder-archive.js';
+import { readNacosDocuments } from './nacos-archive.js';
+import {
+  checkFileCount,
+  checkSourceSize,
+  invalidSource,
+  readFiles,
+  sizeRejection,
+  type SourceFile,
+} from './source-files.js';
+import { ignoredPart, isNeeded, type LayoutHints, layoutOf, type SourceLayout } from './source-layout.js';
+import { SourceReading } from './source-reading.js';
+import { damagedZip, entryPath, isZip, zipFiles } from './zip-files.js';
 
-/** The limit for the unpacked size of all files together. */
-const archiveBytesMax = 256 * 1024 * 1024;
-/** Files that operating systems add when a folder is packed. */
-const leftover = /(?:^|\/)(?:__MACOSX\/|\.DS_Store$|Thumbs\.db$)/;
+export interface SourceOptions extends FolderOptions, LayoutHints {
+  /** The encoding of files that are not UTF-8. */
+  readonly encoding?: string | undefined;
+  readonly onProgress?: (done: number, total: number) => void;
+}
+
+export const noDocuments =
+  'no documents were found; nothing was imported; use an export of Apollo or Nacos, or files at <app>/<namespace>.yaml';
+
+/** The files of a zip archive, or undefined for any other file. */
+export async function archivedFiles(
+  name: string,
+  file: Blob,
+  encoding?: string,
+): Promise<readonly SourceFile[] | undefined> {
+  checkEncoding(encoding);
+  const firstBytes = new Uint8Array(await file.slice(0, 4).arrayBuffer());
+  return isZip(name, firstBytes) ? zipFiles(file, encoding) : undefined;
+}
+
+export function singleFile(path: string, file: Blob): SourceFile {
+  return { path, size: file.size, read: async () => new Uint8Array(await file.arrayBuffer()) };
+}
 
 /**
- * Reads the documents of a zip archive. The archive may be an export of Apollo's portal or of Nacos's
- * console, or contain files in the layout of `conclave dev`. Names stay as they are.
+ * The first step of an import: reads every document of a folder, an archive or a single file.
+ *
+ * @throws CenterError `invalid` (rejects) when the source as a whole is unusable.
+ */
+export async function readSource(
+  center: CenterClient,
+  files: readonly SourceFile[],
+  options: SourceOptions,
+): Promise<ImportSource> {
+  checkEncoding(options.encoding);
+  const paths = [...new Set(files.map(({ path }) => path))];
+  const layout = layoutOf(paths, options);
+  const needed = files.filter(({ path }) => isNeeded(path, layout));
+  const reading = new SourceReading(await readFiles(needed, options.onProgress), options.encoding);
+  const declarations = readDocuments(reading, paths, layout, options);
+  const { documents, skipped, rejected } = reading;
+  const source = { kind: layout.kind, documents, skipped, rejected, notices: layout.notices };
+  if (layout.kind !== 'apollo') return source;
+  const stored = await storedBases(center, documents, options.env);
+  return { ...source, documents: withInheritance(documents, declarations, stored) };
+}
+
+/**
+ * Reads the documents of a zip archive synchronously. Prefer {@link readSource}, which verifies checksums, consults
+ * the config center, and continues after a bad file.
  *
  * @param env the environment of documents whose path does not name one.
- * @throws CenterError `invalid` when it is none of these.
+ * @throws CenterError `invalid` when it has no document, or one that cannot be read.
  */
 export function readArchive(bytes: Uint8Array, env: string): Archive {
-  const files = unpacked(bytes);
+  const contents = unpacked(bytes);
+  const paths = [...contents.keys()];
+  const layout = layoutOf(paths, {});
+  const reading = new SourceReading(contents, undefined);
+  const declarations = readDocuments(reading, paths, layout, { env });
+  const { documents, skipped, rejected } = reading;
+  const [first] = rejected;
+  if (first !== undefined) throw invalidSource(`${first.file}: ${first.reason}`, 'fix or remove the file');
+  if (documents.length === 0) throw new CenterError({ code: 'invalid', message: noDocuments });
+  const { kind } = layout;
+  return {
+    kind,
+    skipped,
+    documents: kind === 'apollo' ? withInheritance(documents, declarations) : documents,
+  };
+}
+
+function readDocuments(
+  reading: SourceReading,
+  paths: readonly string[],
+  layout: SourceLayout,
+  options: FolderOptions,
+): readonly ApolloDeclaration[] {
+  const files: string[] = [];
+  const ignored = new Set<string>();
+  for (const path of paths.filter((each) => each !== layout.metadata)) {
+    const needed = isNeeded(path, layout) && !/\/(?:\.DS_Store|Thumbs\.db|\._[^/]*)$/.test(path);
+    const hidden = needed ? undefined : ignoredPart(path);
+    if (hidden !== undefined) ignored.add(hidden);
+    else if (!path.startsWith(layout.root)) reading.skip(path, `it is outside ${layout.root}`);
+    else if (needed || layout.kind !== 'apollo') files.push(path);
+    else reading.skip(path, 'its name is not <app>+<cluster>+<namespace>');
+  }
+  for (const path of ignored) reading.skip(path, 'hidden or temporary');
+  if (layout.kind === 'apollo') return readApolloDocuments(reading, files);
+  if (layout.kind === 'nacos') readNacosDocuments(reading, files, layout);
+  else readFolderDocuments(reading, files, layout, options);
+  return [];
+}
+
+function unpacked(bytes: Uint8Array): ReadonlyMap<string, Uint8Array | DocumentRejection> {
+  const contents = new Map<string, Uint8Array | DocumentRejection>();
+  let [count, total] = [0, 0];
+  const filter = ({ name, originalSize }: { name: string; originalSize: number }): boolean => {
+    checkFileCount((count += 1));
+    const rejection = sizeRejection({ path: name, size: originalSize });
+    if (rejection === undefined) checkSourceSize((total += originalSize));
+    else contents.set(entryPath(name), rejection);
+    return rejection === undefined && !name.endsWith('/');
+  };
   try {
-    const metadata = nacosMetadata(files);
-    if (metadata !== undefined) {
-      return archiveOf('nacos', files, readNacosDocuments(files, metadata), 'it stands in no group');
-    }
-    if ([...files.keys()].some(isApolloDocument)) {
-      return archiveOf('apollo', files, readApolloDocuments(files), 'it is no document of a namespace');
-    }
-    return readFolder(files, env);
+    for (const [name, content] of Object.entries(unzipSync(bytes, { filter })))
+      contents.set(entryPath(name), content);
   } catch (error) {
-    if (error instanceof ConfigModelError) throw invalid(error.message);
-    throw error;
+    throw error instanceof CenterError ? error : damagedZip();
   }
-}
-
-function unpacked(bytes: Uint8Array): ArchivedFiles {
-  let total = 0;
-  let files: Record<string, Uint8Array>;
-  try {
-    files = unzipSync(bytes, {
-      filter: ({ name, originalSize }) => {
-        total += originalSize;
-        if (total > archiveBytesMax)
-          throw invalid('it has more than 256 MiB unpacked; export fewer at a time');
-        return !name.endsWith('/') && !leftover.test(name);
-      },
-    });
-  } catch (error) {
-    if (error instanceof CenterError) throw error;
-    throw invalid(
-      'this is no zip archive, or it is damaged; take the file as the other config center exported it',
-    );
-  }
-  return new Map(Object.entries(files).map(([path, content]) => [path.replaceAll('\\', '/'), content]));
-}
-
-function archiveOf(
-  kind: Archive['kind'],
-  files: ArchivedFiles,
-  documents: readonly ArchivedDocument[],
-  reason: string,
-): Archive {
-  const taken = new Set(documents.map(({ file }) => file));
-  const isOfExporter = (file: string): boolean => /\.metadata$|(?:^|\/)\.meta(?:data)?\.yml$/.test(file);
-  const others = [...files.keys()].filter((file) => !taken.has(file) && !isOfExporter(file));
-  return { kind, documents, skipped: others.map((file) => ({ file, reason })) };
-}
-
-function readFolder(files: ArchivedFiles, env: string): Archive {
-  const documents: ArchivedDocument[] = [];
-  const skipped: { readonly file: string; readonly reason: string }[] = [];
-  for (const [file, bytes] of files) {
-    const place = placeOf(file, env);
-    if (place.kind === 'misplaced') skipped.push({ file, reason: `${place.problem}; ${place.remedy}` });
-    if (place.kind !== 'document') continue;
-    documents.push({ file, ...place.id, format: place.format, content: textOf(file, bytes) });
-  }
-  if (documents.length > 0) return { kind: 'folder', documents, skipped };
-  throw invalid(
-    'no configuration was found in it: take an export of Apollo or Nacos, or files at <app>/<namespace>.yaml',
-  );
-}
-
-function invalid(message: string): CenterError {
-  return new CenterError({ code: 'invalid', message });
+  return contents;
 }

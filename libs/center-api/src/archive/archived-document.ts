@@ -1,4 +1,4 @@
-import { ConfigModelError, decodeText, type DocumentFormat } from '@conclave/config-model';
+import { type DocumentFormat } from '@conclave/config-model';
 
 /** One document of an archive, with its original names. */
 export interface ArchivedDocument {
@@ -10,45 +10,62 @@ export interface ArchivedDocument {
   readonly namespace: string;
   readonly format: DocumentFormat;
   readonly content: string;
-  /** The documents that this one extends, as `app/namespace`. */
+  /** The documents that this one extends, as `app/namespace`. If absent, the namespace keeps its bases. */
   readonly extends?: readonly string[];
   /** True when other apps may extend it. */
   readonly isPublic?: boolean;
   readonly description?: string;
+  /** Present when the manifest of a Conclave export lists the document. */
+  readonly exported?: { readonly isProduction?: boolean; readonly appDescription?: string };
+  /** What the user should know about how the file was read. */
+  readonly notices?: readonly string[];
 }
+
+/** A file that is not imported. */
+export interface ListedFile {
+  readonly file: string;
+  readonly reason: string;
+}
+
+export const layouts = ['apollo', 'nacos', 'folder'] as const;
+export type Layout = (typeof layouts)[number];
 
 /** The contents of an archive. */
 export interface Archive {
-  readonly kind: 'apollo' | 'nacos' | 'folder';
+  readonly kind: Layout;
   readonly documents: readonly ArchivedDocument[];
   /** Files that are no documents, with the reason. */
-  readonly skipped: readonly { readonly file: string; readonly reason: string }[];
+  readonly skipped: readonly ListedFile[];
 }
 
-/** The files of an archive: their bytes by path, with `/` as the separator. */
-export type ArchivedFiles = ReadonlyMap<string, Uint8Array>;
+/** The contents of a folder, an archive or a single file. Each file is in at most one list. */
+export interface ImportSource extends Archive {
+  /** Documents that cannot be read. */
+  readonly rejected: readonly ListedFile[];
+  /** Notices about the source as a whole. */
+  readonly notices: readonly string[];
+}
 
-const formats: Readonly<Record<string, DocumentFormat>> = {
-  properties: 'properties',
-  json: 'json',
-  yaml: 'yaml',
-  yml: 'yaml',
-};
+/** One document cannot be imported. The others are not affected. */
+export class DocumentRejection extends Error {
+  override readonly name = 'DocumentRejection';
+}
+
+const formats: ReadonlyMap<string, DocumentFormat> = new Map([
+  ['properties', 'properties'],
+  ['json', 'json'],
+  ['yaml', 'yaml'],
+  ['yml', 'yaml'],
+]);
 
 /**
  * Returns the format for a file ending, or for the name of a format in another config center. XML, TOML and
  * HTML are treated as plain text.
  */
 export function formatNamed(name: string): DocumentFormat {
-  return formats[name.toLowerCase()] ?? 'text';
+  return formats.get(name.toLowerCase()) ?? 'text';
 }
 
-/** Decodes a file. @throws ConfigModelError `invalid-document` that names the file. */
-export function textOf(file: string, bytes: Uint8Array): string {
-  try {
-    return decodeText(bytes);
-  } catch (error) {
-    if (!(error instanceof ConfigModelError)) throw error;
-    throw new ConfigModelError('invalid-document', `${file}: ${error.message}; save it as UTF-8`);
-  }
+export function withNotice(document: ArchivedDocument, notice: string): ArchivedDocument {
+  return { ...document, notices: [...(document.notices ?? []), notice] };
 }

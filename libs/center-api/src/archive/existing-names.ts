@@ -1,8 +1,9 @@
-import { formatRef } from '@conclave/config-model';
-import { type CreateNamespace } from '../catalogue.js';
+import { formatRef, type NamespaceRef } from '@conclave/config-model';
+import { type CreateNamespace, type NamespaceSummary } from '../catalogue.js';
 import { type CenterClient } from '../center-client.js';
 import { CenterError } from '../failure.js';
 import { type NamespaceName } from '../namespace.js';
+import { type ArchivedDocument } from './archived-document.js';
 
 /**
  * The names that exist in a config center. They are read once, so an import of thousands of documents only
@@ -11,6 +12,7 @@ import { type NamespaceName } from '../namespace.js';
 export class ExistingNames {
   /** The namespaces as `app/namespace`, by environment. */
   private readonly namespaces = new Map<string, Set<string>>();
+  private readonly summaries = new Map<string, ReadonlyMap<string, NamespaceSummary>>();
 
   private constructor(
     private readonly center: CenterClient,
@@ -27,24 +29,46 @@ export class ExistingNames {
     return this.envs.has(env) && (await this.namespacesOf(env)).has(formatRef({ app, namespace }));
   }
 
+  hasEnv(name: string): boolean {
+    return this.envs.has(name);
+  }
+
+  /** A declared namespace exists in every environment, including one that has not been created yet. */
+  async find(env: string, ref: NamespaceRef): Promise<NamespaceSummary | undefined> {
+    return (await this.summariesOf(env)).get(formatRef(ref));
+  }
+
   /** Finds an environment regardless of case, because other config centers write `DEV` instead of `dev`. */
   envNamed(name: string): string {
     return !this.envs.has(name) && this.envs.has(name.toLowerCase()) ? name.toLowerCase() : name;
   }
 
   /** Creates the environment, the app and the namespace if they do not exist. */
-  async make({ env, app, namespace }: NamespaceName, about: Omit<CreateNamespace, 'name'>): Promise<void> {
+  async make(
+    { env, app, namespace }: NamespaceName,
+    about: Omit<CreateNamespace, 'name'>,
+    { isProduction = false, appDescription }: ArchivedDocument['exported'] = {},
+  ): Promise<void> {
     const { isImported = false } = about;
-    await made(this.envs, env, () => this.center.createEnv({ name: env, isImported }));
-    await made(this.apps, app, () => this.center.createApp({ name: app, isImported }));
+    const described = appDescription === undefined ? {} : { description: appDescription };
+    await made(this.envs, env, () => this.center.createEnv({ name: env, isImported, isProduction }));
+    await made(this.apps, app, () => this.center.createApp({ name: app, isImported, ...described }));
     await made(await this.namespacesOf(env), formatRef({ app, namespace }), () =>
       this.center.createNamespace(app, { name: namespace, ...about }),
     );
   }
 
   private async namespacesOf(env: string): Promise<Set<string>> {
-    const known = this.namespaces.get(env) ?? new Set((await this.center.namespaces(env)).map(formatRef));
+    const known = this.namespaces.get(env) ?? new Set((await this.summariesOf(env)).keys());
     this.namespaces.set(env, known);
+    return known;
+  }
+
+  private async summariesOf(env: string): Promise<ReadonlyMap<string, NamespaceSummary>> {
+    const known =
+      this.summaries.get(env) ??
+      new Map((await this.center.namespaces(env)).map((summary) => [formatRef(summary), summary]));
+    this.summaries.set(env, known);
     return known;
   }
 }

@@ -70,6 +70,17 @@ export async function readExport(center: CenterClient, options: ExportOptions): 
   return { documents, manifest, drafts, missingBases };
 }
 
+/** Reads the current releases of an environment, for one app or for all, without the manifest. */
+export async function exportDocuments(
+  center: CenterClient,
+  env: string,
+  app?: string,
+): Promise<readonly ExportedDocument[]> {
+  // Unlike `readExport`, this returns no documents for an unknown name.
+  if ((await center.namespaces(env, app)).every(({ release }) => release === undefined)) return [];
+  return (await readExport(center, { env, app })).documents;
+}
+
 /** All files of an export, including its manifest. */
 export function exportFiles({ documents, manifest }: ConfigExport): readonly ExportedDocument[] {
   return [...documents, { file: manifestFile, content: manifest.render() }];

@@ -1,8 +1,15 @@
-import { type CreateNamespace } from '../catalogue.js';
 import { type CenterClient } from '../center-client.js';
-import { type NamespaceName } from '../namespace.js';
+import { CenterError } from '../failure.js';
 import { type ArchivedDocument } from './archived-document.js';
 import { ExistingNames } from './existing-names.js';
+import {
+  type ImportedDocument,
+  type ImportPlan,
+  planImport,
+  type PlannedDocument,
+  type RejectedDocument,
+  rejectionOf,
+} from './import-plan.js';
 
 export interface ImportOptions {
   /** The environment of documents that do not name one. */
@@ -15,68 +22,79 @@ export interface ImportOptions {
   readonly onDone?: (done: number) => void;
 }
 
-/** The outcome of the import for one document. */
-export interface ImportedDocument extends NamespaceName {
-  readonly file: string;
-  /**
-   * `new`: the namespace had no content. `changed`: its draft now has this content. `same`: it already had
-   * this content.
-   */
-  readonly outcome: 'new' | 'changed' | 'same';
+/**
+ * The last step of an import: saves the planned documents as drafts, without releasing them. Returns the plan with
+ * the documents that the config center rejected moved to `rejected`. An interrupted import can be run again.
+ */
+export async function writeImport(
+  center: CenterClient,
+  plan: ImportPlan,
+  onProgress?: (done: number, total: number) => void,
+): Promise<ImportPlan> {
+  const names = await ExistingNames.read(center);
+  const pending = plan.documents.filter(({ outcome }) => outcome !== 'same');
+  const failed = new Map<PlannedDocument, RejectedDocument>();
+  let saved = 0;
+  const attempt = async (document: PlannedDocument, write: () => Promise<void>): Promise<void> => {
+    try {
+      if (!failed.has(document)) await write();
+    } catch (error) {
+      failed.set(document, rejectionOf(document.file, error));
+    }
+  };
+  try {
+    // A draft can only extend a public namespace that already exists.
+    for (const document of pending.filter(({ isPublic }) => isPublic))
+      await attempt(document, () => createNames(names, document));
+    for (const [at, document] of pending.entries()) {
+      await attempt(document, async () => {
+        await createNames(names, document);
+        await saveDraft(center, document);
+        saved += 1;
+      });
+      onProgress?.(at + 1, pending.length);
+    }
+  } catch (error) {
+    if (!(error instanceof CenterError)) throw error;
+    const message = `${error.message}; the import stopped after ${saved} of ${pending.length} drafts; run it again to continue`;
+    throw new CenterError({ code: error.code, message }, { cause: error });
+  }
+  const documents = plan.documents.filter((document) => !failed.has(document));
+  return { documents, rejected: [...plan.rejected, ...failed.values()] };
 }
 
-/**
- * Saves documents as drafts, one after the other, without releasing them. An interrupted import can be
- * started again, and continues where it stopped.
- */
+/** Plans and writes in one call. @throws CenterError (rejects) for the first document that is rejected. */
 export async function importDocuments(
   center: CenterClient,
   documents: readonly ArchivedDocument[],
-  options: ImportOptions,
+  { env, dryRun = false, create = false, onDone }: ImportOptions,
 ): Promise<readonly ImportedDocument[]> {
-  const names = await ExistingNames.read(center);
-  const done: ImportedDocument[] = [];
-  for (const document of documents) {
-    done.push(await importDocument(center, document, options, names));
-    options.onDone?.(done.length);
-  }
-  return done;
+  const plan = await planImport(center, documents, { env, create: create || dryRun });
+  checkAccepted(plan);
+  let done = 0;
+  const report = (): void => onDone?.((done += 1));
+  if (!dryRun) checkAccepted(await writeImport(center, plan, report));
+  while (onDone !== undefined && done < documents.length) report();
+  return plan.documents.map(outcomeOf);
 }
 
-async function importDocument(
-  center: CenterClient,
-  document: ArchivedDocument,
-  { env: defaultEnv, dryRun = false, create = false }: ImportOptions,
-  names: ExistingNames,
-): Promise<ImportedDocument> {
-  const { file, app, namespace, format, content, extends: below } = document;
-  const env = names.envNamed(document.env ?? defaultEnv);
-  const name = { env, app, namespace };
-  const state = (await names.has(name)) ? await center.namespace(name) : undefined;
-  const there = state?.draft ?? state?.current ?? undefined;
-  const isSame = there?.content === content && there.format === format && isSameList(there.extends, below);
-  if (isSame) return { ...name, file, outcome: 'same' };
-  if (!dryRun) {
-    if (create) await names.make(name, aboutNamespace(document));
-    const seen = { seen: state?.draft?.revision ?? '0', basedOn: state?.current?.release ?? '0' };
-    await center.saveDraft(name, {
-      content,
-      format,
-      ...(below === undefined ? {} : { extends: below }),
-      ...seen,
-    });
-  }
-  return { ...name, file, outcome: there === undefined ? 'new' : 'changed' };
+export function outcomeOf({ env, app, namespace, file, outcome }: PlannedDocument): ImportedDocument {
+  return { env, app, namespace, file, outcome };
 }
 
-function aboutNamespace({
-  format,
-  isPublic = false,
-  description,
-}: ArchivedDocument): Omit<CreateNamespace, 'name'> {
-  return { format, isPublic, isImported: true, ...(description === undefined ? {} : { description }) };
+function checkAccepted({ rejected: [first] }: ImportPlan): void {
+  if (first === undefined) return;
+  throw new CenterError({ code: first.code ?? 'invalid', message: `${first.file}: ${first.reason}` });
 }
 
-function isSameList(there: readonly string[], wanted: readonly string[] | undefined): boolean {
-  return wanted === undefined || there.join('\n') === wanted.join('\n');
+function createNames(names: ExistingNames, document: PlannedDocument): Promise<void> {
+  const { format, isPublic = false, description } = document;
+  const described = description === undefined ? {} : { description };
+  return names.make(document, { format, isPublic, isImported: true, ...described }, document.exported);
+}
+
+async function saveDraft(center: CenterClient, document: PlannedDocument): Promise<void> {
+  const { content, format, extends: bases, seen, basedOn } = document;
+  const extended = bases === undefined ? {} : { extends: bases };
+  await center.saveDraft(document, { content, format, ...extended, seen, basedOn });
 }

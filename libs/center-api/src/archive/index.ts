@@ -2,14 +2,39 @@
  * Imports and exports documents of the config center as files. This is a separate entry point, so that pages
  * load the code only when they need it.
  */
-export { readArchive } from './archive.js';
-export { type Archive, type ArchivedDocument } from './archived-document.js';
+export {
+  archivedFiles,
+  noDocuments,
+  readArchive,
+  readSource,
+  singleFile,
+  type SourceOptions,
+} from './archive.js';
+export {
+  type Archive,
+  type ArchivedDocument,
+  DocumentRejection,
+  type ImportSource,
+  type Layout,
+  layouts,
+  type ListedFile,
+} from './archived-document.js';
 export {
   type ConfigExport,
+  exportDocuments,
   type ExportedDocument,
   exportFiles,
   readExport,
   writeArchive,
 } from './export-documents.js';
 export { ExistingNames } from './existing-names.js';
-export { importDocuments, type ImportedDocument, type ImportOptions } from './import-documents.js';
+export { importDocuments, type ImportOptions, outcomeOf, writeImport } from './import-documents.js';
+export {
+  type ImportedDocument,
+  type ImportPlan,
+  planImport,
+  type PlannedDocument,
+  type RejectedDocument,
+} from './import-plan.js';
+export { checkFileCount, type SourceFile } from './source-files.js';
+export { isEnvName } from './source-layout.js';

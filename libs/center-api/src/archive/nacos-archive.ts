@@ -1,60 +1,64 @@
-import { isTree, parseReleased } from '@conclave/config-model';
-import { type ArchivedDocument, type ArchivedFiles, formatNamed, textOf } from './archived-document.js';
-
-/**
- * The metadata file of a Nacos export, which lies beside the files `<group>/<dataId>`. Only the newer
- * `.metadata.yml` names formats.
- */
-const metadataFile = /(?:^|\/)\.meta(?:data)?\.yml$/;
-
-export function nacosMetadata(files: ArchivedFiles): string | undefined {
-  return [...files.keys()].find((path) => metadataFile.test(path));
-}
-
-/**
- * Reads a Nacos export. A group becomes an app, a data id becomes a namespace. The archive does not name the
- * environment.
- */
-export function readNacosDocuments(files: ArchivedFiles, metadata: string): readonly ArchivedDocument[] {
-  const root = metadata.slice(0, metadata.lastIndexOf('/') + 1);
-  const known = knownItems(textOf(metadata, files.get(metadata) ?? new Uint8Array()));
-  return [...files].flatMap(([file, bytes]) => {
-    const [app, ...rest] = file.startsWith(root) ? file.slice(root.length).split('/') : [];
-    const namespace = rest.join('/');
-    if (file === metadata || app === undefined || namespace === '') return [];
-    const { type, description } = known.get(`${app}/${namespace}`) ?? {};
-    const ending = namespace.slice(namespace.lastIndexOf('.') + 1);
-    return {
-      file,
-      app,
-      namespace,
-      format: formatNamed(type ?? ending),
-      content: textOf(file, bytes),
-      ...(description === undefined ? {} : { description }),
-    };
-  });
-}
+import { ConfigModelError, formatOfFile, isTree, parseStored } from '@conclave/config-model';
+import { DocumentRejection, formatNamed } from './archived-document.js';
+import { type SourceLayout } from './source-layout.js';
+import { type SourceReading } from './source-reading.js';
 
 interface KnownItem {
   readonly type?: string;
   readonly description?: string;
 }
 
-function knownItems(text: string): ReadonlyMap<string, KnownItem> {
-  const found = new Map<string, KnownItem>();
+/**
+ * Reads a Nacos export, which has a file `<group>/<dataId>` for each document. A group becomes an app, a data ID
+ * becomes a namespace. The archive does not name the environment.
+ */
+export function readNacosDocuments(
+  reading: SourceReading,
+  files: readonly string[],
+  { root, metadata }: SourceLayout,
+): void {
+  const known = new Map<string, KnownItem>();
+  // The older `.meta.yml` is not YAML, and has neither formats nor descriptions.
+  if (metadata?.endsWith('.metadata.yml') === true)
+    reading.read(metadata, (text) => void addItems(known, text));
+  for (const file of files) {
+    const [app = '', ...rest] = file.slice(root.length).split('/');
+    const namespace = rest.join('/');
+    const { type, description } = known.get(`${app}/${namespace}`) ?? {};
+    if (namespace === '') reading.skip(file, 'it is not in a group folder');
+    else if (rest.length > 1 && metadata === undefined)
+      reading.reject(file, 'the path is not <group>/<dataId>; import one Nacos namespace at a time');
+    else {
+      const format = type === undefined ? (formatOfFile(namespace) ?? 'text') : formatNamed(type);
+      const isMistyped = format === 'text' && (formatOfFile(namespace) ?? 'text') !== 'text';
+      const details = {
+        ...(description === undefined ? {} : { description }),
+        ...(isMistyped ? { notices: [`imported as text, because its type in Nacos is ${type}`] } : {}),
+      };
+      reading.read(file, (content) => ({ file, app, namespace, format, content, ...details }));
+    }
+  }
+  const present = new Set(files);
+  for (const path of known.keys()) {
+    if (!present.has(root + path))
+      reading.skip(root + path, 'the metadata lists it, but the file is missing');
+  }
+}
+
+function addItems(known: Map<string, KnownItem>, text: string): void {
   let items: unknown;
   try {
-    items = parseReleased('yaml', text).document.tree['metadata'];
-  } catch {
-    // The older metadata file is not valid YAML, and contains nothing that is needed.
+    items = parseStored('yaml', text).tree['metadata'];
+  } catch (error) {
+    if (!(error instanceof ConfigModelError)) throw error;
+    throw new DocumentRejection(`${error.message}; formats are taken from file extensions instead`);
   }
   for (const item of Array.isArray(items) ? items : []) {
     if (!isTree(item)) continue;
     const { group, dataId, type, desc } = item;
-    found.set(`${String(group)}/${String(dataId)}`, {
+    known.set(`${String(group)}/${String(dataId)}`, {
       ...(typeof type === 'string' && type !== '' ? { type } : {}),
       ...(typeof desc === 'string' && desc !== '' ? { description: desc } : {}),
     });
   }
-  return found;
 }

@@ -1,0 +1,155 @@
+import {
+  byteLength,
+  ConfigModelError,
+  documentBytesMax,
+  type DocumentFormat,
+  type DocumentText,
+  LimitError,
+  parseDocument,
+  parseStored,
+  propertyLines,
+  renderDocument,
+} from '@conclave/config-model';
+import stripJsonComments from 'strip-json-comments';
+import { type Document, isScalar, parseAllDocuments } from 'yaml';
+import { DocumentRejection } from './archived-document.js';
+import { documentTooLarge } from './source-files.js';
+
+/** A document that can be released, and that SDKs of earlier versions can parse. */
+export interface ConvertedDocument extends DocumentText {
+  readonly notices: readonly string[];
+  /** Present when the document is valid but became text: the reason why it has no keys. */
+  readonly textReason?: string;
+}
+
+/** Each rewrite keeps the values that the document's original readers saw. */
+const rewrites: Readonly<Record<DocumentFormat, readonly [(text: string) => string, string] | undefined>> = {
+  json: [withoutComments, 'comments and trailing commas were removed'],
+  properties: [
+    withoutRepeatedKeys,
+    'repeated keys keep their last value; the earlier lines are now comments',
+  ],
+  yaml: [withoutEmptyDocuments, 'separators of empty YAML documents are now comments'],
+  text: undefined,
+};
+
+/** Errors of the strict parsers that their formats' general parsers do not report. */
+const ambiguity = /^line \d+, column \d+: (?:duplicate key|the alias \*|the merge key)/;
+
+/**
+ * @param wasReleased true for an export. Its readers saw keys, so it never becomes text.
+ * @throws DocumentRejection
+ */
+export function convertDocument(given: DocumentText, wasReleased = false): ConvertedDocument {
+  const { format } = given;
+  checkSize(given.content);
+  if (given.content.includes('\0') && !wasReleased) {
+    throw new DocumentRejection(
+      'it contains NUL characters; if it is UTF-16, set the encoding (--encoding) to utf-16le or utf-16be',
+    );
+  }
+  // Earlier SDKs do not treat a single carriage return in YAML as a line ending.
+  const content = format === 'yaml' ? given.content.replace(/\r(?!\n)/g, '\n') : given.content;
+  const first = problemOf(format, content);
+  const [rewrite, notice] = rewrites[format] ?? [];
+  if (first === undefined || rewrite === undefined || notice === undefined)
+    return { format, content, notices: [] };
+  const rewritten = rewrite(content);
+  checkSize(rewritten);
+  const problem = rewritten === content ? first : problemOf(format, rewritten);
+  const notices = rewritten === content ? [] : [notice];
+  if (problem === undefined) return { format, content: rewritten, notices };
+  if (wasReleased) return corrected({ format, content }, problem);
+  if (ambiguity.test(problem) || !isValid(format, rewritten)) throw new DocumentRejection(problem);
+  return { format: 'text', content: rewritten, notices, textReason: problem };
+}
+
+export function isReadAsKeys(document: DocumentText): boolean {
+  try {
+    return convertDocument(document).format !== 'text';
+  } catch (error) {
+    if (error instanceof DocumentRejection) return false;
+    throw error;
+  }
+}
+
+function checkSize(content: string): void {
+  const bytes = byteLength(content);
+  if (bytes > documentBytesMax) throw documentTooLarge(bytes);
+}
+
+function problemOf(format: DocumentFormat, content: string): string | undefined {
+  try {
+    parseDocument(format, content);
+    return undefined;
+  } catch (error) {
+    if (error instanceof LimitError) throw new DocumentRejection(error.message);
+    if (error instanceof ConfigModelError) return error.message;
+    throw error;
+  }
+}
+
+/** Renders the values that the SDK reads from a release which only an earlier version accepted. */
+function corrected({ format, content }: DocumentText, problem: string): ConvertedDocument {
+  try {
+    const { values, tree } = parseStored(format, content);
+    const rendered = renderDocument(format, values, tree);
+    checkSize(rendered);
+    parseDocument(format, rendered);
+    const notice = `rewritten without comments, with the values that the SDK reads (${problem})`;
+    return { format, content: rendered, notices: [notice] };
+  } catch (error) {
+    throw error instanceof ConfigModelError ? new DocumentRejection(problem) : error;
+  }
+}
+
+function isValid(format: DocumentFormat, content: string): boolean {
+  if (format === 'yaml') return yamlDocuments(content).every(({ errors }) => errors.length === 0);
+  try {
+    // Every text is valid properties, except for a malformed escape.
+    if (format === 'properties') propertyLines(content);
+    else JSON.parse(content);
+    return format === 'json' || !/\\u(?![0-9a-fA-F]{4})/.test(content.replaceAll('\\\\', ''));
+  } catch {
+    return false;
+  }
+}
+
+/** Keeps line numbers, so that a later error points at the user's file. */
+function withoutComments(text: string): string {
+  const stripped = stripJsonComments(text, { trailingCommas: true });
+  if (stripped === text) return text;
+  return stripped
+    .split('\n')
+    .map((line) => line.trimEnd())
+    .join('\n');
+}
+
+function withoutRepeatedKeys(text: string): string {
+  let lines: ReturnType<typeof propertyLines>;
+  try {
+    lines = propertyLines(text);
+  } catch (error) {
+    if (error instanceof ConfigModelError) return text;
+    throw error;
+  }
+  const last = new Map(lines.map((line) => [line.path, line]));
+  let [result, from] = ['', 0];
+  for (const { start, end } of lines.filter((line) => last.get(line.path) !== line)) {
+    result += `${text.slice(from, start)}# ${text.slice(start, end).replace(/\r\n|[\r\n]/g, '$&# ')}`;
+    from = end;
+  }
+  return result + text.slice(from);
+}
+
+function withoutEmptyDocuments(text: string): string {
+  if (!/^---/m.test(text)) return text;
+  const documents = yamlDocuments(text);
+  const filled = documents.filter(({ contents }) => !isScalar(contents) || contents.source !== '');
+  return documents.length > 1 && filled.length <= 1 ? text.replace(/^---(?=[ \t]*(?:#|$))/gm, '# ---') : text;
+}
+
+function yamlDocuments(text: string): readonly Document.Parsed[] {
+  // The library's check for duplicate keys takes quadratic time, and so does adding source lines to errors.
+  return parseAllDocuments(text, { uniqueKeys: false, prettyErrors: false, logLevel: 'silent' });
+}

@@ -1,0 +1,76 @@
+import {
+  ConfigModelError,
+  encodeFileName,
+  FolderManifest,
+  formatRef,
+  type ManifestDocument,
+  type NamespaceId,
+  parseRef,
+  placeOf,
+} from '@conclave/config-model';
+import { type ArchivedDocument, DocumentRejection } from './archived-document.js';
+import { invalidSource } from './source-files.js';
+import { type SourceLayout } from './source-layout.js';
+import { type SourceReading } from './source-reading.js';
+
+export interface FolderOptions {
+  /** The environment of documents whose path does not name one. */
+  readonly env: string;
+  /** The app of documents whose path does not name one. */
+  readonly app?: string | undefined;
+  /** Skips the documents of other environments. */
+  readonly onlyEnv?: boolean | undefined;
+}
+
+/** Reads files in the layout of `conclave dev` and of exports. */
+export function readFolderDocuments(
+  reading: SourceReading,
+  files: readonly string[],
+  { root, metadata }: SourceLayout,
+  { env, app, onlyEnv = false }: FolderOptions,
+): void {
+  const manifest = metadata === undefined ? new FolderManifest() : readManifest(reading, metadata);
+  for (const file of files) {
+    const inner = file.slice(root.length);
+    const path = app === undefined || inner.includes('/') ? inner : `${encodeFileName(app)}/${inner}`;
+    const place = placeOf(path, env, manifest.entryAt(path));
+    if (place.kind === 'ignored') reading.skip(file, 'hidden or temporary file');
+    else if (place.kind === 'misplaced') {
+      const alternative =
+        place.cause === 'location' && !path.includes('/') ? ', or name the app (--app)' : '';
+      const reason = `${place.problem}; ${place.remedy}${alternative}`;
+      if (place.cause === 'name') reading.reject(file, reason);
+      else reading.skip(file, reason);
+    } else if (onlyEnv && place.id.env !== env) {
+      reading.skip(file, `it belongs to another environment; import it with --env ${place.id.env}`);
+    } else {
+      const { id, format } = place;
+      reading.read(file, (content) => ({ file, ...id, format, content, ...settingsOf(manifest, id) }));
+    }
+  }
+}
+
+/** Without its manifest an export would import without its bases, so this fails the whole import. */
+function readManifest(reading: SourceReading, file: string): FolderManifest {
+  try {
+    return FolderManifest.parse(reading.bytes(file));
+  } catch (error) {
+    if (!(error instanceof ConfigModelError || error instanceof DocumentRejection)) throw error;
+    const problem = error instanceof ConfigModelError ? error.message : `${file}: ${error.message}`;
+    throw invalidSource(problem, 'fix the file or export again');
+  }
+}
+
+function settingsOf(manifest: FolderManifest, id: NamespaceId): Partial<ArchivedDocument> {
+  const entry: ManifestDocument | undefined = manifest.settingsOf(id);
+  if (entry === undefined) return {};
+  const { isPublic = false, description } = entry;
+  const isProduction = manifest.envs.find(({ name }) => name === id.env)?.isProduction ?? false;
+  const appDescription = manifest.apps.find(({ name }) => name === id.app)?.description;
+  return {
+    extends: entry.extends.map((base) => formatRef(parseRef(base))),
+    isPublic,
+    ...(description === undefined ? {} : { description }),
+    exported: { isProduction, ...(appDescription === undefined ? {} : { appDescription }) },
+  };
+}

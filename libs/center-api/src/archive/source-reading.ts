@@ -1,0 +1,49 @@
+import {
+  type ArchivedDocument,
+  DocumentRejection,
+  type ListedFile,
+  withNotice,
+} from './archived-document.js';
+import { fileText } from './file-text.js';
+import { type FileContents } from './source-files.js';
+
+/** Gives a layout's reader the text of each file, and collects what becomes of it. */
+export class SourceReading {
+  readonly documents: ArchivedDocument[] = [];
+  readonly skipped: ListedFile[] = [];
+  readonly rejected: ListedFile[] = [];
+
+  constructor(
+    private readonly contents: FileContents,
+    private readonly encoding: string | undefined,
+  ) {}
+
+  /** @throws DocumentRejection */
+  bytes(file: string): Uint8Array {
+    const bytes = this.contents.get(file);
+    if (bytes === undefined) throw new Error(`${file} was not read`);
+    if (bytes instanceof DocumentRejection) throw bytes;
+    return bytes;
+  }
+
+  /** Reads one file. A {@link DocumentRejection} lists the file as rejected. */
+  read(file: string, use: (text: string) => ArchivedDocument | undefined): void {
+    try {
+      const { text, notice } = fileText(this.bytes(file), this.encoding);
+      const document = use(text);
+      if (document === undefined) return;
+      this.documents.push(notice === undefined ? document : withNotice(document, notice));
+    } catch (error) {
+      if (!(error instanceof DocumentRejection)) throw error;
+      this.reject(file, error.message);
+    }
+  }
+
+  skip(file: string, reason: string): void {
+    this.skipped.push({ file, reason });
+  }
+
+  reject(file: string, reason: string): void {
+    this.rejected.push({ file, reason });
+  }
+}
