@@ -36,6 +36,7 @@ import { changedValues, shownChange } from '../namespace/changed-values.js';
 import { lastChanges } from '../namespace/last-changes.js';
 import { checkExtends } from '../namespace/sharing.js';
 import { type InForceDocument, readNamespace, type StoredNamespace } from '../namespace/stored-namespace.js';
+import { checkLimits } from './draft-limits.js';
 import { effectiveDraft, type EffectiveDraft } from './effective-draft.js';
 import { KeyedQueue } from './keyed-queue.js';
 
@@ -94,6 +95,7 @@ export class Drafts {
     if ((stored.draft?.revision ?? 0n).toString() !== save.seen) throw draftMoved(id);
     const before = (await effectiveDraft(this.client, stored)) ?? inForceText(stored);
     const { format = before.format, content } = save;
+    checkLimits(format, content);
     const below = save.extends?.map(parseRef) ?? before.extends;
     if (save.extends !== undefined) await checkExtends(this.client, stored, below);
     const basedOn = save.basedOn === undefined ? {} : { basedOn: BigInt(save.basedOn) };
