@@ -6,6 +6,7 @@ import { hasProgram, repositoryRoot } from '../members/member-process.js';
 import { ceilingTable } from './ceiling/ceiling.js';
 import { measureCenter } from './center/center.js';
 import { type ClusterEffort, type ClusterFigures, measureCluster } from './cluster/cluster.js';
+import { measureImport } from './import/import-times.js';
 import { measureMillionKeys } from './million-keys.js';
 import { compareMix, mixSettings } from './mix/mix.js';
 import { profileMix } from './profile.js';
@@ -36,7 +37,8 @@ const usage = `npm run bench -- [options]
                                users, requests of a user with 20 permissions; engine, the CPU time of the mix
                                in the engine alone, and where it goes; start, the time until a member answers;
                                sizes, jobs at their usual size and at ten times that; ceiling, what this
-                               machine allows a server without a store
+                               machine allows a server without a store; import, import time and the cost of
+                               rejecting oversized input
   --against=FOLDER             instead of all parts: requests, watch and keys beside another checkout, which is built
   --shape=TEXT                 only rows whose name contains this
   --members=3                  three members get the mix, by default one
@@ -154,6 +156,10 @@ async function centerFigures(effort: ClusterEffort): Promise<void> {
   process.stdout.write(`${limitTable(limits, 'the config center')}\n\n`);
 }
 
+async function importFigures(): Promise<void> {
+  process.stdout.write(`${limitTable(await measureImport(values.quick), 'imports and input limits')}\n\n`);
+}
+
 async function ceilingFigures(effort: ClusterEffort): Promise<void> {
   process.stdout.write(`${await withTargets((targets) => ceilingTable(targets, effort))}\n\n`);
 }
@@ -197,6 +203,7 @@ async function main(): Promise<void> {
   const sdk = parts.includes('sdk') ? await sdkFigures(effort) : undefined;
   if (parts.includes('crowd')) await crowdFigures();
   if (parts.includes('center')) await centerFigures(effort);
+  if (parts.includes('import')) await importFigures();
   if (parts.includes('users')) await userFigures(effort);
   if (parts.includes('ceiling')) await ceilingFigures(effort);
   if (parts.includes('engine')) await engineFigures();
