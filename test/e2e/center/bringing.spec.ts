@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { strToU8, zipSync } from 'fflate';
 import { type Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { browserPath } from './browser.js';
+import { browserPath, obstacles } from './browser.js';
 import { CenterFixture } from './center-fixture.js';
 import { usePage } from './use-page.js';
 
@@ -79,6 +79,22 @@ describe.skipIf(browserPath === undefined)('values from elsewhere', () => {
     await button('Draft 1 document').click();
     await page.getByText('1 document is drafted').waitFor();
     expect(await drafted('shop/mail')).toMatch(/a@example\.com/);
+  });
+
+  it('come from a single file in another encoding, and a bad file is listed with its reason', async () => {
+    await open('/dev/-/config?open=import');
+    const choose = (name: string, bytes: Uint8Array): Promise<void> =>
+      page.locator('input[type=file]').setInputFiles({ name, mimeType: '', buffer: Buffer.from(bytes) });
+    await choose('port.properties', Uint8Array.of(0x61, 0x3d, 0xb6, 0xcb));
+    await page.getByText('No documents were found').waitFor();
+    await page.getByRole('textbox', { name: 'App' }).fill('shop');
+    await page.keyboard.press('Enter');
+    await page.getByRole('row', { name: /Rejected.*port\.properties.*not UTF-8/ }).waitFor();
+    await page.getByRole('combobox', { name: 'Encoding' }).selectOption('GBK');
+    await button('Draft 1 document').click();
+    await page.getByText('1 document is drafted').waitFor();
+    expect(await drafted('shop/port')).toMatch(/端/);
+    expect(await obstacles(page)).toEqual([]);
   });
 
   it('stay as they are when a draft that cannot be read shall get another format', async () => {

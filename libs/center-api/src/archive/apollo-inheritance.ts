@@ -46,7 +46,13 @@ export function withInheritance(
 
 function inheriting(document: ArchivedDocument, found: readonly ArchivedDocument[]): ArchivedDocument {
   const bases = found.filter(({ app, namespace }) => [app, namespace].every(isImportableName));
-  if (document.format === 'properties') return { ...document, extends: bases.map(formatRef) };
+  if (document.format === 'properties') {
+    const [shared, own] = bases;
+    if (shared === undefined || own === undefined) return { ...document, extends: bases.map(formatRef) };
+    // The default cluster itself extends the public namespace, and inheritance has only one level.
+    const copy = { ...document, content: own.content, extends: [formatRef(shared)] };
+    return hasValues(own) ? withNotice(copy, `copied from ${own.app}/${own.namespace}`) : copy;
+  }
   const base = bases.findLast(hasValues);
   if (base === undefined || hasValues(document)) return { ...document, extends: [] };
   if (isReadAsKeys(base)) return { ...document, extends: [formatRef(base)] };

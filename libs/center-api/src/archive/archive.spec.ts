@@ -110,8 +110,8 @@ describe('an archive', () => {
     expect(skipped).toMatchObject([{ file: 'shop/notes.md' }]);
   });
 
-  it('without usable documents is refused with a reason and an alternative', () => {
-    expect(() => readArchive(strToU8('retry: 5'), 'dev')).toThrow(/no zip archive/);
+  it('without usable documents is rejected with a reason and an alternative', () => {
+    expect(() => readArchive(strToU8('retry: 5'), 'dev')).toThrow(/not a zip archive/);
     expect(() => readArchive(zipped({ 'a.txt': 'x' }), 'dev')).toThrow(/export of Apollo or Nacos/);
     const damaged = zipSync({ 'shop/billing.yaml': Uint8Array.of(0x61, 0xe4) });
     expect(() => readArchive(damaged, 'dev')).toThrow(/shop\/billing\.yaml: .*UTF-8/);

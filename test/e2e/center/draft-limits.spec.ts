@@ -1,0 +1,34 @@
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { ImportFixture } from './import-fixture.js';
+
+const name = { env: 'dev', app: 'shop', namespace: 'billing' };
+let fixture: ImportFixture;
+
+beforeAll(async () => {
+  fixture = await ImportFixture.start();
+  await fixture.api.createEnv({ name: name.env });
+  await fixture.api.createApp({ name: name.app });
+  await fixture.api.createNamespace(name.app, { name: name.namespace });
+});
+afterAll(() => fixture.end());
+
+const save = (content: string): Promise<unknown> => fixture.api.saveDraft(name, { content, seen: '0' });
+const set = (paths: readonly string[]): Promise<unknown> =>
+  fixture.api.editDraft(name, { set: Object.fromEntries(paths.map((path) => [path, 1])) });
+
+it.each([
+  ['a path with 20,000 levels', /100/, () => set([`${'a.'.repeat(19_999)}a`])],
+  [
+    '3,000 aliases of 100 KB',
+    /8 MiB/,
+    () => save(`a: &a ${'x'.repeat(100_000)}\nb:\n${'- *a\n'.repeat(3_000)}`),
+  ],
+  ['an edit of 60,000 keys', /20,?000/, () => set(Array.from({ length: 60_000 }, (_, at) => `key${at}`))],
+  ['a draft of 20 MB', /512 KiB/, () => save('x'.repeat(20_000_000))],
+])('rejects %s, names the limit and saves nothing', async (_, limit, request) => {
+  await expect(request()).rejects.toMatchObject({
+    code: 'invalid',
+    message: expect.stringMatching(limit) as string,
+  });
+  expect((await fixture.api.namespace(name)).draft).toBeNull();
+});
