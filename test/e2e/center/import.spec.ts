@@ -196,6 +196,14 @@ describe('the plan', () => {
     expect(rejected[0]?.reason).toMatch(reason);
   });
 
+  it('warns when an empty file would replace released values', async () => {
+    const released = { ...document, env: 'dev', namespace: 'released' };
+    await importDocuments(fixture.api, [released], options);
+    await fixture.api.release({ env: 'dev', documents: [{ app: 'plan', namespace: 'released' }] });
+    const { documents } = await planImport(fixture.api, [{ ...released, content: '' }], options);
+    expect(documents[0]?.notices).toEqual(['the file is empty, so the draft removes all values']);
+  });
+
   it('needs --create for a new name', async () => {
     const { rejected } = await planImport(fixture.api, [{ ...document, namespace: 'b' }], { env: 'dev' });
     expect(rejected[0]?.reason).toMatch(/plan\/b does not exist.*--create/);

@@ -1,4 +1,5 @@
 import { familyOf, isImportableName, parseRef, refText } from '@conclave/config-model';
+import { allows, type Grant } from '../access.js';
 import { type NamespaceSummary } from '../catalogue.js';
 import { type CenterClient } from '../center-client.js';
 import { CenterError, type FailureCode } from '../failure.js';
@@ -77,11 +78,12 @@ export async function planImport(
     }
     options.onProgress?.(at + 1, located.length);
   }
+  const { grants } = await center.session();
   // Rejecting a document can remove the base of another.
   for (let before = -1; before !== planned.size;) {
     before = planned.size;
     for (const [key, document] of planned) {
-      const reason = await baseProblem(document, planned, names);
+      const reason = await baseProblem(document, planned, names, grants);
       if (reason === undefined) continue;
       planned.delete(key);
       rejected.push({ file: document.file, reason });
@@ -176,7 +178,7 @@ function checkText(
 }
 
 function changeNotices(
-  { format, textReason }: ConvertedDocument,
+  { format, content, textReason }: ConvertedDocument,
   state: NamespaceState | undefined,
 ): string[] {
   const { draft = null, current = null } = state ?? {};
@@ -185,6 +187,9 @@ function changeNotices(
     ...(current === null || current.format === format
       ? []
       : [`changes the format from ${current.format} to ${format}`]),
+    ...(content.trim() === '' && (current?.content.trim() ?? '') !== ''
+      ? ['the file is empty, so the draft removes all values']
+      : []),
     ...(draft === null ? [] : [`replaces an unreleased draft by ${draft.savedBy.name}`]),
   ];
 }
@@ -199,8 +204,11 @@ async function baseProblem(
   document: PlannedDocument,
   planned: ReadonlyMap<string, PlannedDocument>,
   names: ExistingNames,
+  grants: readonly Grant[],
 ): Promise<string | undefined> {
   for (const ref of (document.newBases ?? []).map(parseRef)) {
+    // Lists omit what the user cannot view. The config center checks such a base when the draft is saved.
+    if (!allows(grants, 'viewer', { env: document.env, ...ref })) continue;
     const stored = await names.find(document.env, ref);
     const imported = planned.get(keyOf({ env: document.env, ...ref }));
     const format = (imported ?? stored)?.format;
