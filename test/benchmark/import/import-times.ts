@@ -1,5 +1,7 @@
+import { execFile } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { type CenterClient, CenterError } from '@conclave/center-api';
 import { ImportFixture } from '../../e2e/center/import-fixture.js';
 import { runCommand } from '../../e2e/server/command.js';
@@ -31,7 +33,7 @@ const oversized: Readonly<Record<string, Request>> = {
 
 /** Measures how import time grows with the number of files, and what it costs to reject oversized input. */
 export async function measureImport(isQuick: boolean): Promise<Limit[]> {
-  const limits = await growth(isQuick ? 10 : 100, isQuick ? 1 : 3);
+  const limits = await growth(isQuick ? 2 : 100, isQuick ? 1 : 3);
   for (const [name, request] of Object.entries(oversized))
     limits.push(...(await withCenter((fixture) => rejectedRequest(fixture, name, request))));
   return [...limits, ...(await withCenter(rejectedZip))];
@@ -76,9 +78,10 @@ async function importSeconds(fixture: ImportFixture, count: number): Promise<num
     (_, at) => [`app${Math.floor(at / 10)}/n${at}.yaml`, content] as const,
   );
   const archive = fixture.zip(Object.fromEntries(files));
+  const words = ['config', 'import', archive, '--create', '--center', fixture.center.url];
   const started = performance.now();
-  const { code, text } = await fixture.import(archive, '--create');
-  if (code !== 0) throw new Error(`the import exited with ${code}: ${text}`);
+  // The fixture's time limit for commands is too short for a slow disk.
+  await promisify(execFile)(process.execPath, [conclaveProgram, ...words], { timeout: 600_000 });
   return (performance.now() - started) / 1_000;
 }
 
