@@ -41,6 +41,18 @@ export async function found(wal: Wal, backend: Backend, options: EngineOptions):
   };
 }
 
+/** Flushes a backend that no replica listens to yet. Rejects when the flush fails or the disk is full. */
+export function flushDurably(backend: Backend): Promise<void> {
+  return new Promise<void>((resolve, reject) => {
+    backend.onFailure = reject;
+    backend.onNoSpace = () => reject(new Error(backend.stats.noSpace));
+    void backend.flush().then(resolve);
+  }).finally(() => {
+    backend.onFailure = undefined;
+    backend.onNoSpace = undefined;
+  });
+}
+
 /** Waits until a write to the log and everything in the backend are durable. */
 function durably(wal: Wal, backend: Backend, write: (done: () => void) => void): Promise<void> {
   return new Promise((resolve, reject) => {
@@ -74,7 +86,7 @@ function writeFounding(backend: Backend, options: EngineOptions, confState: Conf
 }
 
 /** All founders as voters, ordered by id. So every founder computes the same configuration. */
-function foundingConfState({ foundingMembers }: EngineOptions): ConfState {
+export function foundingConfState({ foundingMembers }: Pick<EngineOptions, 'foundingMembers'>): ConfState {
   const voters = foundingMembers.map(({ id }) => id).sort((a, b) => (a < b ? -1 : 1));
   return { ...emptyConfState, voters };
 }

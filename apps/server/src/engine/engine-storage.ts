@@ -1,7 +1,8 @@
 import { type ApplyResult } from './apply/apply-result.js';
 import { ClusterState } from './apply/cluster-state.js';
+import { RestoreState } from './apply/restore-state.js';
 import { type AppliedMark, type Backend } from './backend/backend.js';
-import { found, refound } from './engine-founding.js';
+import { flushDurably, found, refound } from './engine-founding.js';
 import { StorageMismatchError } from './engine-errors.js';
 import { forceNewCluster } from './engine-forced-cluster.js';
 import { type EngineOptions } from './engine-options.js';
@@ -28,8 +29,8 @@ export interface EnginePlatform {
   readonly passwords: Passwords;
   /** Signs and verifies tokens. Default: tokens are random letters that the members remember. */
   readonly jsonWebTokens?: JsonWebTokens | undefined;
-  /** Opens or creates the store of applied state in its own directory. */
-  openBackend(directory: string): Promise<Backend>;
+  /** Opens or creates the store of applied state in its own directory. Snapshots record `clusterId`. */
+  openBackend(directory: string, clusterId: bigint): Promise<Backend>;
   /** Locks the directory for this process. Rejects when another process has it. */
   lockDirectory(directory: string): Promise<DirectoryLock>;
   /**
@@ -70,7 +71,7 @@ export async function openStorage(options: EngineOptions, platform: EnginePlatfo
     while (opened.length > 0) await opened.pop()!.close();
   };
   try {
-    const backend = await platform.openBackend(`${options.directory}/db`);
+    const backend = await platform.openBackend(`${options.directory}/db`, options.clusterId);
     opened.push(backend);
     const wal = await openWal(options, platform, backend);
     opened.push(wal);
@@ -78,6 +79,7 @@ export async function openStorage(options: EngineOptions, platform: EnginePlatfo
     let recovered = await recover(wal, backend, platform, options);
     if (options.forcesNewCluster === true) {
       recovered = await forceNewCluster(wal, recovered, backend, platform, options.memberId);
+      if (options.forcedBump !== undefined) await prepareRaise(backend, recovered, options.forcedBump);
     }
     wal.forgetRecovered();
     return { backend, wal, identity, recovered, close: closeAll };
@@ -85,6 +87,17 @@ export async function openStorage(options: EngineOptions, platform: EnginePlatfo
     await closeAll();
     throw error;
   }
+}
+
+/**
+ * Treats a forced new cluster as restored. This follows the removal of the other members, because only this
+ * member has the mark.
+ */
+function prepareRaise(backend: Backend, log: RecoveredState, bump: number | 'time'): Promise<void> {
+  const index = log.snapshotIndex + log.entries.length;
+  RestoreState.prepare(backend, { index, bump: bump === 'time' ? undefined : bump });
+  backend.setApplied(backend.applied);
+  return flushDurably(backend);
 }
 
 /**

@@ -52,6 +52,14 @@ export class ClusterState {
     backend.put('meta', confStateKey, encodeConfState(confState));
   }
 
+  /** Deletes the members, the removed ids and the alarms, so that the data can found another cluster. */
+  static reset(backend: Backend): void {
+    const keys: string[] = [];
+    for (const prefix of [memberPrefix, removedPrefix, alarmPrefix])
+      backend.scan('meta', prefix, `${prefix}\xff`, {}, (key) => void keys.push(key));
+    for (const key of keys) backend.delete('meta', key);
+  }
+
   /** The configuration at the applied mark. Undefined when the store never had one. @throws BackendError */
   static storedConfState(backend: Backend): ConfState | undefined {
     const row = backend.get('meta', confStateKey);
@@ -83,6 +91,11 @@ export class ClusterState {
   /** All members, ordered by id. */
   get members(): readonly etcdserverpb.Member[] {
     return [...this.memberById.values()].sort((a, b) => (a.ID < b.ID ? -1 : 1));
+  }
+
+  /** The number of members that were removed. */
+  get removedCount(): number {
+    return this.removedIds.size;
   }
 
   /** The number of members. */

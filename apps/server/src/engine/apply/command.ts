@@ -66,7 +66,7 @@ export enum CommandKind {
    * Several changes of members at once, as conclave.v1.MembersChange. Only in the context of config entries.
    */
   MembersChange = 16,
-  /** This kind and all following ones exist only in format 2. */
+  /** The kinds from here to RoleRevokePermission exist only in format 2. */
   AuthEnable = 17,
   AuthDisable = 18,
   /**
@@ -85,6 +85,8 @@ export enum CommandKind {
   RoleDelete = 26,
   RoleGrantPermission = 27,
   RoleRevokePermission = 28,
+  /** Completes a restore (see commands/restore.ts). It exists in both formats. */
+  Restore = 29,
 }
 
 /** One process of a member, which proposes commands. */

@@ -18,6 +18,7 @@ import { commandTable } from './commands/command-table.js';
 import { answered, type Effect, refused, type Slices } from './effect.js';
 import { KvMachine } from './kv-machine.js';
 import { Membership } from './membership.js';
+import { RestoreState } from './restore-state.js';
 import { Revocations } from './revocations.js';
 
 /** What the state machine needs. */
@@ -35,6 +36,8 @@ export interface StateMachineListener {
   readonly changed: (changes: ChangeSet) => void;
   /** Called when a compaction was applied. Its work is still to be done, in slices. */
   readonly compacted: () => void;
+  /** Called when a restore has raised the revision and compacted there. */
+  readonly raised?: (() => void) | undefined;
   /**
    * Called exactly once for each config entry, to tell the consensus core. `change` is undefined when the
    * entry is refused and changes nothing. Returns the configuration from now on.
@@ -64,6 +67,7 @@ export class StateMachine {
   readonly chains: Chains;
   readonly auth: AuthState;
   readonly access: AccessCheck;
+  readonly restore: RestoreState;
   private readonly writers = new LeaseWriters();
   /** The caller of the command that is being applied. */
   private caller = ownMember;
@@ -93,8 +97,9 @@ export class StateMachine {
       (lease) => (from) => lessor.keysOf(lease, from, 1).at(0),
     );
     this.isChained = this.cluster.size > 1;
-    const { kv, cluster, membership, auth, revocations } = this;
-    this.target = { kv, store, lessor, revocations, cluster, membership, auth, ...listener };
+    this.restore = new RestoreState(parts.backend);
+    const { kv, cluster, membership, auth, revocations, restore } = this;
+    this.target = { kv, store, lessor, revocations, cluster, membership, auth, restore, ...listener };
   }
 
   /**
@@ -155,6 +160,7 @@ export class StateMachine {
     this.cluster.reload();
     this.chains.reload();
     this.auth.reload();
+    this.restore.reload();
     this.writers.forgetAll();
     this.isChained = this.cluster.size > 1;
     this.revocations.reloaded((id) => lessor.has(id));

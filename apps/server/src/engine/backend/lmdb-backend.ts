@@ -32,6 +32,8 @@ export interface LmdbBackendOptions {
    * the old ones. A larger file still works, but the map then grows, which costs resident memory.
    */
   readonly mapBytes: number;
+  /** Snapshots record this id and their time. Default: they record neither. */
+  readonly clusterId?: bigint | undefined;
   readonly clock: Clock;
   /** Must stay open as long as the backend is. */
   readonly disk: Disk;
@@ -274,7 +276,9 @@ export class LmdbBackend implements Backend, LmdbOwner {
 
   copyTo(path: string): Promise<SnapshotCopy> {
     assert(!this.isClosed, 'a closed backend is not copied');
-    return this.snapshots.copy(this.file, path);
+    const { clusterId, clock } = this.options;
+    const origin = clusterId === undefined ? undefined : { clusterId, takenAt: clock.wall() };
+    return this.snapshots.copy(this.file, path, origin);
   }
 
   install(...state: Parameters<Backend['install']>): Promise<void> {

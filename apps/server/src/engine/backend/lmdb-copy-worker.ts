@@ -16,6 +16,7 @@ import { type CopyAnswer, type CopyThreadData } from './copy-message.js';
 import { asBackendError } from './lmdb-error.js';
 import { LmdbReader } from './lmdb-reader.js';
 import { type LmdbOptions, openTables } from './lmdb-tables.js';
+import { type SnapshotOrigin } from './snapshot-origin.js';
 
 assert(parentPort !== null, 'the copy thread is a thread');
 const port = parentPort;
@@ -23,7 +24,7 @@ const partBytes = 1024 * 1024;
 const niceness = 5;
 if (process.platform === 'linux') setPriority(0, niceness);
 
-async function copy({ source, path }: CopyThreadData): Promise<CopyAnswer> {
+async function copy({ source, path, origin }: CopyThreadData): Promise<CopyAnswer> {
   const temporary = `${path}.tmp`;
   // Fails when the directory is missing. LMDB would create it.
   accessSync(parentPath(path));
@@ -35,7 +36,7 @@ async function copy({ source, path }: CopyThreadData): Promise<CopyAnswer> {
     } finally {
       await tables.root.close();
     }
-    const mark = await readMark({ path: temporary, mapBytes: source.mapBytes });
+    const mark = await stamp({ path: temporary, mapBytes: source.mapBytes }, origin);
     const bytes = seal(temporary, mark);
     renameSync(temporary, path);
     syncDirectory(parentPath(path));
@@ -47,12 +48,13 @@ async function copy({ source, path }: CopyThreadData): Promise<CopyAnswer> {
 }
 
 /**
- * The mark of the copy. It can be newer than at the time of the request, because a flush may have ended in
- * between.
+ * Records the origin in the copy and returns the copy's mark. The mark can be newer than at the time of the
+ * request, because a flush may have ended in between.
  */
-async function readMark(options: LmdbOptions): Promise<AppliedMark> {
+async function stamp(options: LmdbOptions, origin: SnapshotOrigin | undefined): Promise<AppliedMark> {
   const reader = LmdbReader.open(options);
   try {
+    if (origin !== undefined) reader.writeOrigin(origin);
     return reader.readMark();
   } finally {
     await reader.close();

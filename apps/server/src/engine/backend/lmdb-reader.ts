@@ -16,6 +16,7 @@ import { decodeOddRow, type OddEntry } from './odd-row.js';
 import { type RowSource } from './row-source.js';
 import { decodeFormat, decodeMark, encodeFormat, encodeMark, fileFormat } from './schema.js';
 import { isOddKey, oddKeyBytesMin, oddRowKey, tableNames } from './schema.js';
+import { decodeOrigin, encodeOrigin, originKey, type SnapshotOrigin } from './snapshot-origin.js';
 
 /**
  * Reads the file through one read transaction, which sees a fixed state until `renew` moves on to the newest.
@@ -67,6 +68,17 @@ export class LmdbReader {
     const mark = row === undefined ? undefined : decodeMark(row);
     if (mark === undefined) throw damagedFile(this.path, 'its applied index is missing or unreadable');
     return mark;
+  }
+
+  /** Undefined unless the file is an unchanged snapshot that records its origin. */
+  readOrigin(): SnapshotOrigin | undefined {
+    const { index } = this.readMark();
+    return decodeOrigin(this.tables.state.get(originKey), index);
+  }
+
+  /** Only for a copy that no flush thread has open. */
+  writeOrigin(origin: SnapshotOrigin): void {
+    this.tables.state.putSync(originKey, encodeOrigin(origin, this.readMark().index));
   }
 
   /** Moves on to the newest state of the file. `figures` describe this state. */

@@ -7,6 +7,7 @@ import { type FlushListener } from './flush-thread.js';
 import { copyLmdb } from './lmdb-copy.js';
 import { OpenedFile } from './lmdb-opened-file.js';
 import { type InstallTarget, SnapshotInstalls } from './snapshot-installs.js';
+import { type SnapshotOrigin } from './snapshot-origin.js';
 
 /** The backend whose file is copied and replaced. */
 export interface LmdbOwner {
@@ -57,8 +58,8 @@ export class LmdbSnapshots implements InstallTarget<OpenedFile> {
     return this.copies.size;
   }
 
-  copy(file: OpenedFile, path: string): Promise<SnapshotCopy> {
-    const copy = copyLmdb({ source: file.options, path });
+  copy(file: OpenedFile, path: string, origin: SnapshotOrigin | undefined): Promise<SnapshotCopy> {
+    const copy = copyLmdb({ source: file.options, path, origin });
     const ended = copy.then(ignore, ignore).then(() => void this.copies.delete(ended));
     this.copies.add(ended);
     return copy;

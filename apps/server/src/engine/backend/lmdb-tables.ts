@@ -112,6 +112,8 @@ export interface LmdbOptions {
    * the map grow.
    */
   readonly mapBytes: number;
+  /** True to leave the file unchanged. LMDB still creates its lock file. */
+  readonly isReadOnly?: boolean;
 }
 
 /** The databases of the file. */
@@ -143,6 +145,7 @@ export function openTables(options: LmdbOptions): LmdbTables {
   const settings: RootDatabaseOptionsWithPath & { safeRestore: boolean } = {
     path: options.path,
     noSubdir: true,
+    readOnly: options.isReadOnly === true,
     mapSize: options.mapBytes,
     maxDbs: tableNames.length + 3,
     maxReaders: 32,

@@ -137,6 +137,14 @@ export class MvccStore implements RangeSource, WriteTxnStore {
     saveState(this.backend, state);
   }
 
+  /** Continues at a higher revision and compacts there, so that every watcher reads the state again. */
+  raise(revision: number, isProvisional: boolean): void {
+    assert(Number.isSafeInteger(revision) && revision > this.currentRevision, 'a raised revision is higher');
+    this.state.currentRevision = revision;
+    this.state.isProvisional = isProvisional;
+    this.compact(revision);
+  }
+
   /** The number of versions that compactions removed since the start of the process. */
   get compactedRows(): number {
     return this.compaction.removedRows;

@@ -8,12 +8,13 @@ import { VarintReader, writeVarint } from './varint.js';
  * the same applied boundary. So revisions never have to be guessed from the keys that are left (etcd
  * #17780).
  *
- *     byte 0    format, 1
+ *     byte 0    format: 1, or 2 with the same fields while the revision is provisional
  *     varints   current revision, compact revision + 1, finished compact revision + 1, where compaction goes on
  *               (main, sub), live keys, tombstone heads
  */
 const rowName = 'mvcc';
 const format = 1;
+const provisionalFormat = 2;
 const fields = 7;
 
 /**
@@ -35,17 +36,21 @@ export class StoreState {
   liveKeys = 0;
   /** The number of head rows whose key is deleted and not compacted yet. */
   tombstoneHeads = 0;
+  /** True from a restore until the revision is raised. Releases that cannot raise it reject the row. */
+  isProvisional = false;
 }
 
 const scratch = new ScratchRow(1 + fields * 8);
 
 /** @throws CorruptionError, UnknownFormatError */
-export function loadState(backend: Backend): StoreState {
+export function loadState(backend: Pick<Backend, 'get'>): StoreState {
   const state = new StoreState();
   const row = backend.get('meta', rowName);
   if (row === undefined) return state;
   if (row.length === 0) throw new CorruptionError('the row of revisions is empty');
-  if (row[0] !== format) throw new UnknownFormatError('the row of revisions', row[0], format);
+  state.isProvisional = row[0] === provisionalFormat;
+  if (row[0] !== format && !state.isProvisional)
+    throw new UnknownFormatError('the row of revisions', row[0], provisionalFormat);
   const reader = new VarintReader();
   reader.reset(row, 1, row.length);
   state.currentRevision = reader.next();
@@ -66,7 +71,7 @@ export function loadState(backend: Backend): StoreState {
 
 export function saveState(backend: Backend, state: StoreState): void {
   const { buffer } = scratch;
-  buffer[0] = format;
+  buffer[0] = state.isProvisional ? provisionalFormat : format;
   let at = writeVarint(buffer, 1, state.currentRevision);
   at = writeVarint(buffer, at, state.compactRevision + 1);
   at = writeVarint(buffer, at, state.finishedRevision + 1);

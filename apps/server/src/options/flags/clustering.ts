@@ -1,4 +1,16 @@
-import { choice, text, toggle, urlList, wholeNumber } from '../flag.js';
+import { choice, duration, type Flag, text, toggle, urlList, wholeNumber } from '../flag.js';
+
+const bumpAmount = wholeNumber('bump-revision', 1, { min: 1, max: 1e15 }, '');
+
+const bumpRevision: Flag<number | 'time' | undefined> = {
+  ...bumpAmount,
+  description:
+    'With --force-new-cluster, raise the revision as a restore does, so that fencing tokens keep increasing: ' +
+    'to the current time in microseconds (time), or by a number.',
+  expects: `time, or ${bumpAmount.expects}`,
+  defaultText: '',
+  parse: (given) => (given === '' ? undefined : given === 'time' ? given : bumpAmount.parse(given)),
+};
 
 /** Options for finding the cluster, and for the addresses that other members get. */
 export const clusteringFlags = {
@@ -36,6 +48,13 @@ export const clusteringFlags = {
     'force-new-cluster',
     false,
     'Recover from permanent quorum loss by making this member the only member. Remove the flag after one start.',
+  ),
+  bumpRevision,
+  restoreGrace: duration(
+    'restore-grace',
+    '15s',
+    { min: 0, max: 86_400_000 },
+    "How long a restored cluster waits before it serves clients. It must cover the longest lock TTL. The leader's value applies.",
   ),
   strictReconfigCheck: toggle(
     'strict-reconfig-check',

@@ -9,6 +9,7 @@ import { commandPayload } from '../command.js';
 import { type Effect, type Slices } from '../effect.js';
 import { type KvMachine } from '../kv-machine.js';
 import { type Membership } from '../membership.js';
+import { type RestoreState } from '../restore-state.js';
 import { type Revocations } from '../revocations.js';
 
 /** The replicated state that commands change. */
@@ -20,6 +21,9 @@ export interface CommandTarget {
   readonly cluster: ClusterState;
   readonly membership: Membership;
   readonly auth: AuthState;
+  readonly restore: RestoreState;
+  /** Called when a restore has raised the revision and compacted there. */
+  readonly raised?: (() => void) | undefined;
   /** Called when a compaction was applied. Its work is still to be done, in slices. */
   readonly compacted: () => void;
   /** Called when the members, or data about them, have changed. */

@@ -5,6 +5,7 @@ import { type CommandDefinition } from './command-definition.js';
 import { kvCommands } from './kv.js';
 import { leaseCommands } from './lease.js';
 import { membersCommands } from './members.js';
+import { restoreCommands } from './restore.js';
 
 /**
  * The definitions of all kinds of commands. A new kind is added here, and the build fails without its
@@ -16,6 +17,7 @@ export const commandTable: Readonly<Record<CommandKind, CommandDefinition>> = {
   ...membersCommands,
   ...clusterCommands,
   ...authCommands,
+  ...restoreCommands,
 };
 
 /** True when a member accepts this encoded command even though its store cannot keep up. */

@@ -1,0 +1,56 @@
+import { mkdtemp, rm, symlink } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { type etcdserverpb } from '@conclave/protocol';
+import { ClusterState } from '../engine/apply/cluster-state.js';
+import { AuthState } from '../engine/auth/auth-state.js';
+import { type AppliedMark, type Backend } from '../engine/backend/backend.js';
+import { inspectLmdb } from '../engine/backend/lmdb-inspection.js';
+import { type SnapshotOrigin } from '../engine/backend/snapshot-origin.js';
+import { loadState } from '../engine/mvcc/state-row.js';
+
+export interface SnapshotContents {
+  readonly mark: AppliedMark;
+  /** Undefined for snapshots of etcd, and of releases up to 6c23ad2. */
+  readonly origin: SnapshotOrigin | undefined;
+  readonly revision: number;
+  readonly keys: number;
+  readonly leases: number;
+  readonly users: number;
+  readonly isAuthEnabled: boolean;
+  readonly members: readonly etcdserverpb.Member[];
+  readonly hasRemovedMembers: boolean;
+}
+
+/** Reads a verified snapshot, which may be on a read-only volume. */
+export async function readSnapshotContents(path: string): Promise<SnapshotContents> {
+  // LMDB creates its lock file next to the link.
+  const folder = await mkdtemp(join(tmpdir(), 'conclave-snapshot-'));
+  try {
+    await symlink(resolve(path), join(folder, 'state'));
+    return await readContents(join(folder, 'state'));
+  } finally {
+    await rm(folder, { recursive: true, force: true });
+  }
+}
+
+/** Reads an LMDB file in a writable directory. */
+export function readContents(path: string): Promise<SnapshotContents> {
+  return inspectLmdb(path, ({ rows, mark, origin }) => {
+    const { currentRevision, liveKeys } = loadState(rows);
+    // The constructors only read.
+    const cluster = new ClusterState(rows as Backend);
+    const auth = new AuthState(rows as Backend);
+    return {
+      mark,
+      origin,
+      revision: currentRevision,
+      keys: liveKeys,
+      leases: rows.count('lease', '', undefined),
+      users: auth.userNames.length,
+      isAuthEnabled: auth.isEnabled,
+      members: cluster.members,
+      hasRemovedMembers: cluster.removedCount > 0,
+    };
+  });
+}

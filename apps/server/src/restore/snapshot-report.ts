@@ -1,0 +1,87 @@
+import { formatBytes } from './progress-bar.js';
+import { type RestoredMember, type SkippedRestore } from './restore-member.js';
+import { type RestorePlan } from './restore-plan.js';
+import { type SavedSnapshot } from './saved-snapshot.js';
+import { type SnapshotContents } from './snapshot-contents.js';
+
+/** The result of a command, for scripts and for people. */
+export interface Report {
+  readonly json: Readonly<Record<string, unknown>>;
+  readonly lines: readonly string[];
+  /** Printed to standard error in every format. */
+  readonly warnings?: readonly string[];
+}
+
+/** `hash`, `revision`, `totalKey` and `totalSize` are the fields of etcdutl's JSON. */
+export function statusReport(snapshot: SavedSnapshot, contents: SnapshotContents): Report {
+  const { origin, revision, keys, leases, users, isAuthEnabled } = contents;
+  const clusterId = origin?.clusterId.toString(16) ?? null;
+  const takenAt = origin === undefined ? null : isoTime(origin.takenAt);
+  const rows: readonly (readonly [string, string | number])[] = [
+    ['Taken at', takenAt ?? `not recorded (file modified at ${isoTime(snapshot.modifiedAt)})`],
+    ['Cluster ID', clusterId ?? 'not recorded'],
+    ['Revision', revision],
+    ['Keys', keys],
+    ['Leases', leases],
+    ['Users', `${users} (authentication ${isAuthEnabled ? 'enabled' : 'disabled'})`],
+    ['Size', formatBytes(snapshot.bytes)],
+    ['Checksum', `${snapshot.digest} (verified)`],
+  ];
+  return {
+    json: {
+      ...{ hash: Number.parseInt(snapshot.digest.slice(0, 8), 16), revision },
+      ...{ totalKey: keys, totalSize: snapshot.bytes, checksum: snapshot.digest },
+      ...{ takenAt, clusterId, leases, users, authEnabled: isAuthEnabled },
+    },
+    lines: rows.map(([name, value]) => `${name.padEnd(12)}${value}`),
+  };
+}
+
+export function restoreReport(plan: RestorePlan, result: RestoredMember | SkippedRestore): Report {
+  if (result.kind !== 'restored') return skippedReport(plan, result);
+  const { contents, identity } = result;
+  const { revision, keys } = contents;
+  const [clusterId, memberId] = [identity.clusterId.toString(16), identity.memberId.toString(16)];
+  const takenAt = isoTime(result.backupAt);
+  const time = contents.origin === undefined ? `${takenAt} (the file's modification time)` : takenAt;
+  const others = [...plan.members.keys()].filter((name) => name !== plan.name);
+  return {
+    json: {
+      ...{ restored: true, dataDir: plan.dataDir, takenAt, revision, totalKey: keys },
+      ...{ exact: plan.revision === 'exact', clusterId, clusterIdSource: identity.clusterIdSource, memberId },
+    },
+    lines: [
+      `Restored member ${plan.name} (${memberId}) of cluster ${clusterId} into ${plan.dataDir}.`,
+      `The backup is from ${time}: revision ${revision}, ${keys} ${keys === 1 ? 'key' : 'keys'}.`,
+      'Later changes are undone, including releases, password changes and token revocations.',
+      ...(others.length === 0
+        ? []
+        : [`Restore the same file with the same options on: ${others.join(', ')}.`]),
+      plan.revision === 'exact'
+        ? 'Revisions, history and leases are unchanged. Fencing tokens issued after the backup will repeat.'
+        : 'Once started, the cluster waits for --restore-grace, raises its revision, and then serves clients.',
+      'Keep the old cluster stopped.',
+    ],
+    warnings: identity.clusterIdSource === 'flags' ? [guessedIdWarning(clusterId)] : [],
+  };
+}
+
+function guessedIdWarning(clusterId: string): string {
+  return (
+    `the snapshot does not record its cluster ID, so ${clusterId} was derived from --initial-cluster and ` +
+    '--initial-cluster-token. If the old cluster was founded with other values, restore again with ' +
+    '--cluster-id. Otherwise SQL gates reject lock holders until you call `adopt`.'
+  );
+}
+
+function skippedReport({ name, dataDir }: RestorePlan, skipped: SkippedRestore): Report {
+  const reason =
+    skipped.kind === 'not-empty'
+      ? `${dataDir} is not empty.`
+      : `member ${name} has already restored this file. To restore it again, delete ${skipped.record}.`;
+  return { json: { restored: false, dataDir, reason: skipped.kind }, lines: [`Nothing restored: ${reason}`] };
+}
+
+function isoTime(at: number): string {
+  return new Date(at).toISOString();
+}
