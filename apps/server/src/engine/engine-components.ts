@@ -62,6 +62,7 @@ export function assemble(
       applied: platform.onApplied,
       changed: (changes) => hub.notify(changes),
       compacted: () => compactor.wake(),
+      raised: listener.restored,
       configured: (change, index) => replica.configured(change, index),
       membersChanged: () => roster.refresh(),
       rightsChanged: (concerned) => streams.rightsChanged(concerned),

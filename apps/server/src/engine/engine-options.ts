@@ -1,4 +1,5 @@
 import { type AutoCompactionOptions } from './replica/auto-compaction.js';
+import { type RestoreOptions } from './replica/restore-completion.js';
 import { type RequestLimits } from './requests/member-components.js';
 
 /** A member of a cluster that is being founded. */
@@ -31,6 +32,10 @@ export interface EngineOptions {
    * data.
    */
   readonly forcesNewCluster?: boolean | undefined;
+  /** Makes a forced new cluster raise its revision, as after a restore: by an amount, or to the time. */
+  readonly forcedBump?: number | 'time' | undefined;
+  /** Default: no grace period and no changes. */
+  readonly restore?: RestoreOptions | undefined;
   readonly peerUrls: readonly string[];
   readonly clientUrls: readonly string[];
   /** The length of a Raft tick, and the interval of a leader's heartbeats. */

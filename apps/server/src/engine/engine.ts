@@ -13,6 +13,7 @@ import { type Answerer } from './replica/leader-link.js';
 import { LeaseExpiry } from './replica/lease-expiry.js';
 import { type PeerTransport } from './replica/peer-transport.js';
 import { type Replica } from './replica/replica.js';
+import { RestoreCompletion } from './replica/restore-completion.js';
 import { AutoPromotion } from './requests/auto-promotion.js';
 import { answerMember } from './requests/clients/list-clients.js';
 import { leaderAnswers } from './requests/leader-answers.js';
@@ -40,6 +41,8 @@ export interface EngineState {
   raisedAlarms(): readonly { readonly memberId: bigint; readonly kind: AlarmName }[];
   /** The result of comparing this member with the others. If it is not `sound`, the member serves nobody. */
   integrity(): Integrity;
+  /** True while a restored member holds requests, until the cluster has raised its revision. */
+  isRestoring(): boolean;
   /** Undefined until the cluster has agreed on a version. */
   clusterVersion(): string | undefined;
   storageVersion(): string | undefined;
@@ -91,6 +94,7 @@ class RunningEngine implements Engine {
   private readonly expiry: LeaseExpiry;
   private readonly autoCompaction: AutoCompaction;
   private readonly promotion: AutoPromotion | undefined;
+  private readonly restore: RestoreCompletion;
   private readonly quota: SpaceQuota;
   private readonly parts: EngineComponents;
   private readonly answer: Answerer;
@@ -118,6 +122,7 @@ class RunningEngine implements Engine {
     this.expiry = new LeaseExpiry({ replica, lessor, machine, meter, renewal, ...timing });
     this.autoCompaction = new AutoCompaction({ replica, store, clock, logger }, options.autoCompaction);
     this.promotion = options.promotesLearners === true ? new AutoPromotion(parts) : undefined;
+    this.restore = new RestoreCompletion(parts, options.restore);
     const { wal, backend } = storage;
     this.quota = new SpaceQuota(parts, () => wal.stats.noSpace || backend.stats.noSpace !== undefined);
     this.methods = createMethods(parts, this.quota);
@@ -152,11 +157,11 @@ class RunningEngine implements Engine {
     const { clock } = this.platform;
     return {
       leadershipChanged: (term) => this.leadershipChanged(term),
-      leaderKnown: () => {
-        this.publish();
-        clock.defer(() => this.parts.early.beginAll());
+      leaderKnown: () => this.serve(),
+      ticked: () => {
+        this.observeMembers();
+        this.restore.tick();
       },
-      ticked: () => this.observeMembers(),
       noSpace: () => this.quota.raiseAlarm(),
       doubted: () => {
         this.parts.early.failAll(ProtocolError.of('Unhealthy'));
@@ -165,11 +170,19 @@ class RunningEngine implements Engine {
       restored: () => {
         this.parts.hub.restored();
         this.parts.compactor.wake();
+        clock.defer(() => this.serve());
       },
       failed: (error) => this.markFailed(error),
       answer: (question, reply) => this.answer(question, reply),
       catchUpWanted: () => this.catchUpLater(),
     };
+  }
+
+  /** Begins to serve clients once a leader was known and no restore is pending. Idempotent. */
+  private serve(): void {
+    if (this.replica.leaderChanges === 0 || this.state.isRestoring()) return;
+    this.publish();
+    this.platform.clock.defer(() => this.parts.early.beginAll());
   }
 
   private start(): void {
@@ -255,6 +268,7 @@ class RunningEngine implements Engine {
       isLearner: () => this.replica.isLearner,
       alarms: () => [...new Set(raisedAlarms().map(({ kind }) => kind))],
       integrity: () => this.machine.chains.integrity,
+      isRestoring: () => this.machine.restore.pending !== undefined,
       clusterVersion: () => this.machine.cluster.version,
       storageVersion: () => storageVersion,
       isAuthEnabled: () => this.machine.auth.isEnabled,

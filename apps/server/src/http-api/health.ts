@@ -52,9 +52,12 @@ export class HealthChecker {
     const serializableRead: [string, Check] = ['serializable_read', () => this.read(true)];
     this.checks = {
       // A member whose state is in doubt refuses reads until it has a new state. It counts as alive, because
-      // a restart would not bring the new state sooner.
+      // a restart would not bring the new state sooner. The same holds while a restore is pending.
       livez: new Map<string, Check>([
-        ['serializable_read', async () => (doubtOf(state) === undefined ? this.read(true) : undefined)],
+        [
+          'serializable_read',
+          async () => (doubtOf(state) === undefined && !isRestoring(state) ? this.read(true) : undefined),
+        ],
       ]),
       readyz: new Map<string, Check>([
         ['data_corruption', async () => (isCorrupt(state) ? 'alarm activated: CORRUPT' : doubtOf(state))],
@@ -91,6 +94,7 @@ export class HealthChecker {
     if (alarm !== undefined) return `ALARM ${alarm}`;
     const doubt = doubtOf(this.services.state);
     if (doubt !== undefined) return `IN DOUBT:${doubt}`;
+    if (isRestoring(this.services.state)) return serializable ? undefined : restoring;
     if (!serializable && this.services.state.leader() === 0n) return 'RAFT NO LEADER';
     const problem = await this.read(serializable || this.services.state.isLearner());
     return problem === undefined ? undefined : `RANGE ERROR:${problem}`;
@@ -131,6 +135,7 @@ export class HealthChecker {
    * serializable reads, so it is checked with those and with whether it knows a leader.
    */
   private read(serializable: boolean): Promise<string | undefined> {
+    if (isRestoring(this.services.state)) return Promise.resolve(restoring);
     const range = this.services.methods.get('/etcdserverpb.KV/Range');
     if (range?.kind !== 'unary') return Promise.resolve('the store is not served');
     const request = etcdserverpb.RangeRequest.encode(
@@ -158,6 +163,12 @@ export class HealthChecker {
       });
     });
   }
+}
+
+const restoring = 'RESTORING: waiting for a quorum and for --restore-grace';
+
+function isRestoring(state: MemberState): boolean {
+  return state.isRestoring?.() === true;
 }
 
 function isCorrupt(state: MemberState): boolean {

@@ -5,6 +5,7 @@ export interface MemberState {
   /** The id of the leader that this member knows; 0n when there is none. */
   leader(): bigint;
   isLearner(): boolean;
+  isRestoring?(): boolean;
   /** The kinds of all alarms in the cluster. */
   alarms(): readonly AlarmKind[];
   /**

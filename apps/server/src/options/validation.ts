@@ -129,6 +129,11 @@ function checkLogs(check: Check): void {
 function checkInitialCluster(check: Check): void {
   const { initialMembers, name, initialAdvertisePeerUrls, listenPeerUrls } = check.options;
   const given = check.options.initialCluster;
+  const { bumpRevision, forceNewCluster } = check.options;
+  if (bumpRevision !== undefined && !forceNewCluster) {
+    const problem = 'requires --force-new-cluster; for a snapshot, pass it to `conclave snapshot restore`';
+    check.refuse('bumpRevision', String(bumpRevision), problem);
+  }
   const isJoining = check.options.initialClusterState === 'existing';
   if (isJoining && initialMembers.size < 2) {
     const problem = 'must list at least one other member to join an existing cluster';

@@ -3,6 +3,7 @@ import { type AutoCompactionOptions } from '../engine/replica/auto-compaction.js
 import { minLeaseTtlSeconds } from '../engine/lease/lessor.js';
 import { type AutoCompactionSetting } from '../options/auto-compaction.js';
 import { type ServerOptions } from '../options/server-options.js';
+import { centerChanges } from '../restore/center-changes.js';
 import { memberDirectory } from './member-directory.js';
 import { type StartingMembership } from './membership.js';
 
@@ -22,6 +23,8 @@ export function engineOptionsOf(
     memberId: identity.memberId,
     foundingMembers,
     forcesNewCluster: options.forceNewCluster,
+    forcedBump: options.bumpRevision,
+    restore: { graceMs: options.restoreGrace, changes: centerChanges },
     peerUrls: options.initialAdvertisePeerUrls.map(({ text }) => text),
     clientUrls,
     heartbeatMs: options.heartbeatInterval,

@@ -45,7 +45,8 @@ export function createNodePlatform(
     logger,
     meter,
     ...credentials,
-    openBackend: (directory) => LmdbBackend.start({ directory, mapBytes, clock, disk, logger, flushThread }),
+    openBackend: (directory, clusterId) =>
+      LmdbBackend.start({ directory, clusterId, mapBytes, clock, disk, logger, flushThread }),
     lockDirectory: (directory) => DirectoryLock.acquire(directory, logger),
     close: async () => {
       await credentials.passwords.close();

@@ -37,6 +37,7 @@ export function createMethods(parts: MemberComponents, quota: SpaceQuota): Metho
  * - A learner refuses methods that it does not serve.
  * - A member whose data is in doubt refuses nearly all methods.
  * - Before the first leader is known, requests that need one wait.
+ * - While a restore is pending, all requests wait, except those for diagnosis.
  * - While authentication is on, the caller needs the rights that the method names.
  */
 function guarded(
@@ -61,7 +62,9 @@ function guardedCall(
   const call: UnaryMethod['call'] = (request, context, reply) => {
     const error = refusal(context);
     if (error !== undefined) return reply(error, undefined);
-    const waits = isEarly(parts.replica) && (context.requireLeader || needsLeader(definition, request));
+    const waits =
+      awaitsRestore(parts, definition) ||
+      (isEarly(parts.replica) && (context.requireLeader || needsLeader(definition, request)));
     if (!waits) return control.call(access, method, request, context, reply);
     parts.early.holdCall(request, context, reply, (held) => call(held, context, reply));
   };
@@ -100,12 +103,19 @@ function guardedStream(
   return {
     kind: 'stream',
     open(context, responses) {
-      if (!isEarly(parts.replica) || refusal(context) !== undefined) return open(context, responses);
+      const isRestoring = awaitsRestore(parts, definition);
+      if (!(isRestoring || isEarly(parts.replica)) || refusal(context) !== undefined)
+        return open(context, responses);
       const mayBegin = (request: Uint8Array): boolean =>
-        !context.requireLeader && !needsLeader(definition, request);
+        !isRestoring && !context.requireLeader && !needsLeader(definition, request);
       return parts.early.holdStream(responses, () => open(context, responses), mayBegin);
     },
   };
+}
+
+/** Even a serializable read or a watch would show revisions that the lost cluster has used. */
+function awaitsRestore({ machine }: MemberComponents, { inDoubt }: MethodDefinition): boolean {
+  return machine.restore.pending !== undefined && !inDoubt;
 }
 
 /** True after the start of this member, until it knows a leader. */
