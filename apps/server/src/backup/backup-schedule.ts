@@ -1,0 +1,132 @@
+import { type Clock, type Timer } from '../engine/platform/clock.js';
+import { type Logger } from '../engine/platform/logger.js';
+import { type BackupFolder } from './backup-folder.js';
+import { backupFile, type BackupFile } from './backup-name.js';
+import { type StateCopy } from './state-copy.js';
+
+export interface BackupScheduleOptions {
+  readonly intervalMs: number;
+  readonly keep: number;
+  readonly folder: BackupFolder;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** Resolves when the member serves clients. */
+  readonly ready: Promise<void>;
+  isLearner(): boolean;
+  withCopy<T>(signal: AbortSignal, use: (copy: StateCopy) => Promise<T>): Promise<T>;
+}
+
+const retryMs = 60_000;
+
+/** Writes one backup at a time and prunes old ones. The file names are its only persistent state. */
+export class BackupSchedule {
+  /** When the last successful backup began, in milliseconds since the Unix epoch; 0 if there is none. */
+  lastSuccess = 0;
+  failures = 0;
+  private readonly stopping = new AbortController();
+  private timer: Timer | undefined;
+  private running: Promise<void> = Promise.resolve();
+
+  constructor(private readonly options: BackupScheduleOptions) {}
+
+  /** Resolves when the first backup is scheduled. */
+  async start(): Promise<void> {
+    const { folder, clock, intervalMs, ready } = this.options;
+    // If the directory is unusable, the first backup is due at once and reports the cause.
+    for (const { time } of await folder.list().catch(() => [])) {
+      // A file from the future was written with a wrong clock. It must not postpone backups.
+      if (time <= clock.wall()) this.lastSuccess = Math.max(this.lastSuccess, time);
+    }
+    await ready;
+    this.runAfter(this.lastSuccess === 0 ? 0 : this.lastSuccess + intervalMs - clock.wall());
+  }
+
+  /** Cancels a running backup. Resolves when its temporary files are removed. */
+  stop(): Promise<void> {
+    this.stopping.abort();
+    this.timer?.cancel();
+    return this.running;
+  }
+
+  private runAfter(delayMs: number): void {
+    if (this.stopping.signal.aborted) return;
+    const { clock, intervalMs } = this.options;
+    this.timer = clock.after(Math.min(Math.max(0, delayMs), intervalMs), () => {
+      // A learner cannot read linearizably. It begins after its promotion.
+      if (this.options.isLearner()) this.runAfter(retryMs);
+      else this.running = this.run();
+    });
+  }
+
+  private async run(): Promise<void> {
+    const { folder, clock, logger, intervalMs } = this.options;
+    const began = clock.now();
+    try {
+      await this.backUp();
+      this.runAfter(began + intervalMs - clock.now());
+    } catch (error) {
+      if (this.stopping.signal.aborted) return;
+      this.failures++;
+      logger.error('scheduled backup failed; existing backups are unchanged, and it will be retried', {
+        'backup-dir': folder.directory,
+        error: explain(error),
+      });
+      this.runAfter(retryMs);
+    }
+  }
+
+  private async backUp(): Promise<void> {
+    const { folder, clock, logger } = this.options;
+    const { signal } = this.stopping;
+    const began = clock.wall();
+    const earlier = await folder.list();
+    const added = await this.options.withCopy(signal, async ({ path, mark }) => {
+      const file = backupFile(folder.owner, began, mark.index);
+      await folder.add(path, file, signal);
+      return file;
+    });
+    await this.prune(earlier, added);
+    this.lastSuccess = added.time;
+    logger.info('saved and verified a backup', {
+      path: folder.pathOf(added),
+      'took-ms': Math.round(clock.wall() - began),
+    });
+  }
+
+  private async prune(earlier: readonly BackupFile[], added: BackupFile): Promise<void> {
+    const { folder, logger, keep } = this.options;
+    // A member that lost its disk can start empty under the same cluster id. Its backups must not replace
+    // those that have the data.
+    const ahead = earlier.filter(({ index }) => index > added.index);
+    if (ahead.length > 0) {
+      logger.warn(
+        'some backups are ahead of this store and are not pruned; restore one if data was lost, or delete them',
+        { count: ahead.length, newest: folder.pathOf(ahead[ahead.length - 1]!) },
+      );
+    }
+    const expired = earlier
+      .filter(({ index, name }) => index <= added.index && name !== added.name)
+      .sort((a, b) => b.index - a.index || b.time - a.time)
+      .slice(keep - 1);
+    for (const file of expired) {
+      await folder.remove(file).catch((error: unknown) => {
+        logger.warn('cannot delete an old backup', { path: folder.pathOf(file), error: explain(error) });
+      });
+    }
+  }
+}
+
+const remedies: Readonly<Record<string, string>> = {
+  EACCES: "give the member's user write access to --backup-dir",
+  EPERM: "give the member's user write access to --backup-dir",
+  EROFS: 'mount a writable volume at --backup-dir',
+  ENOSPC: 'enlarge the backup volume, or delete old backups and lower --backup-keep',
+  EDQUOT: 'raise the disk quota, or delete old backups and lower --backup-keep',
+  ENOTDIR: '--backup-dir must be a directory',
+  EEXIST: '--backup-dir must be a directory',
+};
+
+function explain(error: unknown): string {
+  const { message, code = '' } = error as NodeJS.ErrnoException;
+  return code in remedies ? `${message}; ${remedies[code]}` : message;
+}

@@ -1,0 +1,55 @@
+import { rm, statfs } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type SnapshotCopy } from '../engine/backend/backend.js';
+import { type SnapshotSource } from '../engine/engine.js';
+
+/** A sealed snapshot in the data directory. */
+export interface StateCopy extends SnapshotCopy {
+  readonly path: string;
+}
+
+/** The space that a copy leaves free for the WAL and for flushes. */
+const reserveBytes = 256 * 1024 * 1024;
+const mebibytes = (bytes: number): string => `${Math.ceil(bytes / 2 ** 20)} MiB`;
+
+/**
+ * Passes a temporary copy of the state to `use`. It includes every write that was acknowledged before this call.
+ * The copy is in the data directory, because LMDB maps and locks it, which not every backup volume supports.
+ */
+export async function withStateCopy<T>(
+  { replica, backend, disk, spoolDirectory }: SnapshotSource,
+  signal: AbortSignal,
+  use: (copy: StateCopy) => Promise<T>,
+): Promise<T> {
+  // A partitioned member fails here, so its stale state cannot replace good backups.
+  await new Promise<void>((resolve, reject) => {
+    replica.linearizable((error) => {
+      if (error === undefined) resolve();
+      else reject(new Error(`this member cannot confirm that its data is current (${error.message})`));
+    });
+  });
+  signal.throwIfAborted();
+  await disk.makeDirectory(spoolDirectory);
+  await checkFreeSpace(spoolDirectory, backend.spaceInUse);
+  signal.throwIfAborted();
+  await backend.flush();
+  signal.throwIfAborted();
+  const path = join(spoolDirectory, 'backup');
+  const copy = await backend.copyTo(path);
+  try {
+    return await use({ ...copy, path });
+  } finally {
+    await rm(path, { force: true });
+  }
+}
+
+/** A backup must not fill the data disk, because that would stop all writes. */
+export async function checkFreeSpace(directory: string, stateBytes: number): Promise<void> {
+  const { bavail, bsize } = await statfs(directory);
+  const needed = stateBytes + Math.min(4 * stateBytes, reserveBytes);
+  if (bavail * bsize >= needed) return;
+  throw new Error(
+    `the data disk has ${mebibytes(bavail * bsize)} free, but the temporary copy of the store needs ` +
+      `${mebibytes(needed)}; free some space or enlarge the disk`,
+  );
+}
