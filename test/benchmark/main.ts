@@ -3,6 +3,7 @@ import { register } from 'node:module';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { hasProgram, repositoryRoot } from '../members/member-process.js';
+import { measureBackup } from './backup.js';
 import { ceilingTable } from './ceiling/ceiling.js';
 import { measureCenter } from './center/center.js';
 import { type ClusterEffort, type ClusterFigures, measureCluster } from './cluster/cluster.js';
@@ -36,7 +37,7 @@ const usage = `npm run bench -- [options]
                                users, requests of a user with 20 permissions; engine, the CPU time of the mix
                                in the engine alone, and where it goes; start, the time until a member answers;
                                sizes, jobs at their usual size and at ten times that; ceiling, what this
-                               machine allows a server without a store
+                               machine allows a server without a store; backup, put latency during a scheduled backup
   --against=FOLDER             instead of all parts: requests, watch and keys beside another checkout, which is built
   --shape=TEXT                 only rows whose name contains this
   --members=3                  three members get the mix, by default one
@@ -201,6 +202,7 @@ async function main(): Promise<void> {
   if (parts.includes('ceiling')) await ceilingFigures(effort);
   if (parts.includes('engine')) await engineFigures();
   if (parts.includes('start')) await startFigures();
+  if (parts.includes('backup')) process.stdout.write(`${await measureBackup(keys, values.quick)}\n\n`);
   if (parts.includes('sizes')) process.stdout.write(`${sizeTable(await measureSizes(values))}\n\n`);
   const profiles = parts.includes('profile') ? await profileMix(setting, effort, values.shape) : [];
   for (const profile of profiles) process.stdout.write(`${profileTable(profile)}\n\n`);

@@ -118,6 +118,10 @@ const elsewhere: Readonly<Record<string, readonly string[]>> = {
     ...['etcd_server_health_failures', 'etcd_server_health_success'],
     ...['etcd_server_healthcheck', 'etcd_server_healthchecks_total'],
   ],
+  'test/e2e/server/scheduled-backups.spec.ts': [
+    ...['conclave_backup_enabled', 'conclave_backup_failures_total'],
+    ...['conclave_backup_last_success_timestamp_seconds'],
+  ],
   'test/e2e/server/metrics.spec.ts': [
     ...['etcd_server_quota_backend_bytes', 'etcd_disk_backend_snapshot_duration_seconds'],
   ],

@@ -49,10 +49,14 @@ export interface EngineState {
   authRevision(): number;
 }
 
+/** The components that a scheduled backup needs. */
+export type SnapshotSource = Pick<EngineComponents, 'replica' | 'backend' | 'disk' | 'spoolDirectory'>;
+
 /** A running member. */
 export interface Engine {
   readonly methods: MethodTable;
   readonly state: EngineState;
+  readonly snapshotSource: SnapshotSource;
   /**
    * Resolves when clients can be served: a leader is known, and this member has published its name and URLs.
    */
@@ -126,6 +130,10 @@ class RunningEngine implements Engine {
     this.state = this.describe();
     observeEngine(parts, meter);
     this.start();
+  }
+
+  get snapshotSource(): SnapshotSource {
+    return this.parts;
   }
 
   async drain(): Promise<void> {

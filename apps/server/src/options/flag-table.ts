@@ -1,4 +1,5 @@
 import { type Flag } from './flag.js';
+import { backupFlags } from './flags/backup.js';
 import { clusteringFlags } from './flags/clustering.js';
 import { centerFlags } from './flags/center.js';
 import { inertMemberFlags, memberFlags } from './flags/member.js';
@@ -15,6 +16,7 @@ export const flagTable = {
   ...securityFlags,
   ...observabilityFlags,
   ...centerFlags,
+  ...backupFlags,
   ...tuningFlags,
   ...inertMemberFlags,
 } as const;
@@ -33,6 +35,7 @@ export const flagGroups: readonly { readonly title: string; readonly flags: read
   { title: 'Security', flags: Object.values(securityFlags) },
   { title: 'Logging and metrics', flags: Object.values(observabilityFlags) },
   { title: 'Config center', flags: Object.values(centerFlags) },
+  { title: 'Backups', flags: Object.values(backupFlags) },
   { title: 'Tuning', flags: Object.values(tuningFlags) },
   { title: 'Accepted for etcd compatibility and ignored', flags: Object.values(inertMemberFlags) },
 ];

@@ -8,6 +8,7 @@ import {
   type Pipe,
   type ServerStats,
 } from '@conclave/grpc';
+import { type ScheduledBackups, startScheduledBackups } from '../backup/scheduled-backups.js';
 import { CenterSupervisor } from '../center/process/center-supervisor.js';
 import { CenterProxy } from '../center/process/center-proxy.js';
 import { createEngine, type Engine } from '../engine/engine.js';
@@ -177,6 +178,7 @@ class RunningServer implements Server {
   private readonly stopMeasuring: () => void;
   private readonly application: LoadedApplication | undefined;
   private readonly center: CenterSupervisor | undefined;
+  private readonly backups: ScheduledBackups;
   private administratorLink: AdministratorLinkFile | undefined;
   private stopping: Promise<void> | undefined;
 
@@ -199,6 +201,7 @@ class RunningServer implements Server {
     this.ownGrpc = new GrpcServer(grpcOptions);
     bindMethods(this.ownGrpc, engine.methods, true);
     this.stopMeasuring = this.registerMetrics();
+    this.backups = startScheduledBackups(options, engine, platform);
     ports.client.serve((pipe, head) => this.grpc.serve(pipe, head));
     this.failed = engine.failed;
     this.ready = engine.ready.then(() => this.announce());
@@ -264,6 +267,7 @@ class RunningServer implements Server {
     const portsClosed = this.ports.client.close();
     this.front.drain();
     this.administratorLink?.stop();
+    const backupsStopped = this.backups.stop();
     await this.center?.stop();
     const drained = this.grpc.drain(drainGraceMs + 1_000);
     await this.engine.drain();
@@ -276,6 +280,7 @@ class RunningServer implements Server {
     await drained;
     await this.front.close(answerGraceMs);
     await portsClosed;
+    await backupsStopped;
     await this.platform.close();
     this.stopMeasuring();
     logger.info('stopped');
