@@ -1,8 +1,14 @@
-import { useState } from 'react';
+import { type ReactNode, useState } from 'react';
 import { useTexts } from '../texts/texts.js';
 
 /** A text with a button that copies it. */
-export function Copyable({ text }: { readonly text: string }) {
+export function Copyable({
+  text,
+  children = text,
+}: {
+  readonly text: string;
+  readonly children?: ReactNode;
+}) {
   const { say } = useTexts();
   const [isCopied, setIsCopied] = useState(false);
   const copy = (): void => {
@@ -11,7 +17,7 @@ export function Copyable({ text }: { readonly text: string }) {
   };
   return (
     <div style={{ position: 'relative', marginTop: 8 }}>
-      <pre className="snippet">{text}</pre>
+      <pre className="snippet">{children}</pre>
       <button
         type="button"
         className="button"
