@@ -88,7 +88,8 @@ function Namespace(name: Name) {
       <Views {...name} view={view} />
       {conflicts.length > 0 && (
         <div className="notice" role="status">
-          <strong>{say('conflictTitle')}</strong>{' '}
+          <strong>{say('conflictTitle')}</strong>
+          {say('sentenceGap')}
           {say('conflictText', { paths: conflicts.map(({ path }) => path).join(say('listSeparator')) })}
         </div>
       )}
@@ -120,15 +121,17 @@ function Heading({ env, app, namespace, state }: Name & { readonly state: Namesp
       <div className="grow">
         <h1>{namespace}</h1>
         <p className="row">
-          <span>{format.toUpperCase()}</span>
-          {current === null ? (
-            <span>{say('neverReleased')}</span>
-          ) : (
-            <span>
-              {say('release', { number: current.release })} · {current.releasedBy.name} ·{' '}
-              <When at={current.releasedAt} />
-            </span>
-          )}
+          <span>
+            {format.toUpperCase()} ·{' '}
+            {current === null ? (
+              say('neverReleased')
+            ) : (
+              <>
+                {say('release', { number: current.release })} · {current.releasedBy.name} ·{' '}
+                <When at={current.releasedAt} />
+              </>
+            )}
+          </span>
           {running !== undefined && all > 0 && (
             <Link
               to="/$env/$app/$namespace/released"

@@ -88,7 +88,9 @@ export default function TextView({
       )}
       <div ref={place} />
       <p className="small faint" style={{ marginTop: 10 }}>
-        {say('pasteHint')} {say('notLive')}
+        {say('pasteHint')}
+        {say('sentenceGap')}
+        {say('notLive')}
       </p>
     </>
   );

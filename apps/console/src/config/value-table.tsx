@@ -107,7 +107,7 @@ function Tools({
   const find = (text: string): void =>
     void navigate({ to: '.', search: text === '' ? {} : { filter: text }, replace: true });
   return (
-    <div className="row" style={{ marginBottom: 12 }}>
+    <div className="row tools" style={{ marginBottom: 12 }}>
       <input
         className="field"
         style={{ width: 280 }}
@@ -164,7 +164,7 @@ function Lines({
   const before = items[0]?.start ?? 0;
   const after = lines.getTotalSize() - (items.at(-1)?.end ?? 0);
   return (
-    <div className="sheet scroller" ref={scroller} tabIndex={-1}>
+    <div className="sheet scroller stacked" ref={scroller} tabIndex={-1}>
       <table aria-rowcount={rows.length}>
         <thead>
           <tr>
@@ -218,7 +218,8 @@ function Saved({
         say('saving')
       ) : (
         <span>
-          {say('draftSaved', { name: draft.savedBy.name, time: ago(draft.savedAt, language) })}{' '}
+          {say('draftSaved', { name: draft.savedBy.name, time: ago(draft.savedAt, language) })}
+          {say('sentenceGap')}
           {say('notLive')}
         </span>
       )}

@@ -1,56 +1,86 @@
+import './first-run.css';
 import { useQuery } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
-import { useEffect } from 'react';
+import { lazy, Suspense, useEffect } from 'react';
 import { follow, read } from '../center.js';
+import { takenBy } from '../instances/taking.js';
 import { Copyable } from '../parts/copyable.js';
+import { NarrowTitle } from '../parts/narrow-title.js';
 import { useTexts } from '../texts/texts.js';
 import { type First } from './first-value.js';
-import { installCommand, nestFile, placeOf } from './snippet.js';
+import { endpointOf, installCommand, moduleImport, modulePath, nestFile } from './snippet.js';
 
-/** Explains how a service reads the first value. The notice turns green when a service does. */
+const Highlighted = lazy(() => import('./highlighted.js'));
+
+/** Explains how a service reads the first value. The status turns green when a service does. */
 export function FirstInstance({ first }: { readonly first: First }) {
   const { say } = useTexts();
   const { env, app, namespace, path, value } = first;
-  const { data: instances = [] } = useQuery(read.instances(env, app));
-  const [running] = instances;
-  const { file, module } = placeOf(first);
   useEffect(() => follow(env), [env]);
   return (
-    <main className="narrow">
-      <div className="title">
-        <div className="grow">
-          <h1>{say('waitTitle')}</h1>
-          <p>{say('waitText', { app, env, value: `${namespace} ${path} = ${value}` })}</p>
-        </div>
-      </div>
-      <h2>{say('inNest')}</h2>
-      <Copyable text={installCommand(location.origin)} />
-      <p className="small dim" style={{ margin: '12px 0 0' }}>
-        <span className="mono">{file}</span>
-      </p>
-      <Copyable text={nestFile(location.host, first)} />
-      <p className="small dim" style={{ margin: '12px 0 0' }}>
-        <span className="mono">src/app.module.ts</span>
-      </p>
-      <Copyable
-        text={`import { ${module} } from './${namespace}.module.js';\n\n// @Module({ imports: [${module}, …] })`}
+    <main className="narrow first-run">
+      <NarrowTitle
+        title={say('waitTitle')}
+        text={say('waitText', { app, namespace, env, value: `${path} = ${value}` })}
       />
-      <div className="panel body row" style={{ marginTop: 24, padding: '14px 16px' }} role="status">
-        <span className={`dot ${running === undefined ? 'wait' : ''}`} style={{ width: 12, height: 12 }} />
-        <div className="grow">
-          <strong>
-            {running === undefined ? say('waiting', { app }) : say('running', { instance: running.instance })}
-          </strong>
-          <div className="dim">{say(running === undefined ? 'waitingText' : 'runningText')}</div>
-        </div>
-        <Link
-          to="/$env/$app/$namespace"
-          params={{ env, app, namespace }}
-          className={`button ${running === undefined ? '' : 'primary'}`}
-        >
-          {say('openConfig')}
-        </Link>
-      </div>
+      <Status first={first} />
+      <ol>
+        <li>
+          <h2>{say('stepInstall')}</h2>
+          <Copyable text={installCommand(location.origin)} />
+        </li>
+        <li>
+          <h2>{say('stepCreate', { file: modulePath(first) })}</h2>
+          <TypeScript code={nestFile(endpointOf(location), first)} />
+        </li>
+        <li>
+          <h2>{say('stepImport', { file: 'src/app.module.ts' })}</h2>
+          <TypeScript code={moduleImport(first)} />
+        </li>
+      </ol>
     </main>
+  );
+}
+
+function TypeScript({ code }: { readonly code: string }) {
+  return (
+    <Copyable text={code}>
+      <Suspense fallback={code}>
+        <Highlighted code={code} />
+      </Suspense>
+    </Copyable>
+  );
+}
+
+/** Only an instance that applied this namespace counts as a success, not any instance of the app. */
+function Status({ first: { env, app, namespace } }: { readonly first: First }) {
+  const { say } = useTexts();
+  const { data: instances = [] } = useQuery(read.instances(env, app));
+  const reports = instances.flatMap((each) =>
+    takenBy(each, { app, namespace }).map(({ state, error }) => ({ instance: each.instance, state, error })),
+  );
+  const applied = reports.find(({ state }) => state === 'applied');
+  const rejected = reports.find(({ state }) => state === 'rejected');
+  const [tone, title, text] =
+    applied !== undefined
+      ? ['good', say('running', { instance: applied.instance }), say('runningText')]
+      : rejected !== undefined
+        ? ['bad', say('firstRejected', { instance: rejected.instance }), rejected.error]
+        : ['wait', say('waiting', { app }), say('waitingText')];
+  return (
+    <div className={`panel row status ${tone}`} role="status">
+      <span className={`dot ${tone}`} />
+      <div className="grow">
+        <strong>{title}</strong>
+        <div className="dim">{text}</div>
+      </div>
+      <Link
+        to="/$env/$app/$namespace"
+        params={{ env, app, namespace }}
+        className={`button ${tone === 'good' ? 'primary' : ''}`}
+      >
+        {say('openConfig')}
+      </Link>
+    </div>
   );
 }

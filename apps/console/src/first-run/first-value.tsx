@@ -74,7 +74,8 @@ export function FirstValue() {
       </form>
       {session?.needsLogin === false && (
         <p className="small dim" style={{ marginTop: 16 }}>
-          {say('storeIsOpen')}{' '}
+          {say('storeIsOpen')}
+          {say('sentenceGap')}
           <Link to="/-/access" className="link">
             {say('secureIt')}
           </Link>

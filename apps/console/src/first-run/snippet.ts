@@ -1,3 +1,4 @@
+import { type ConfigValue, typedValue } from '@conclave/config-model';
 import { type First } from './first-value.js';
 
 /** The command that installs the SDK for this member, with everything that a Nest service needs. */
@@ -5,47 +6,73 @@ export function installCommand(origin: string): string {
   return `npm install ${origin}/console/sdk/client.tgz rxjs reflect-metadata class-validator class-transformer`;
 }
 
-/** The name of the property for a path: `retry.max` becomes `max`. */
-function propertyOf(path: string): string {
-  const name = (path.split('.').at(-1) ?? '').replace(/[^a-zA-Z0-9_$]/g, '_');
-  return /^[a-zA-Z_$]/.test(name) ? name : `_${name}`;
+/** The SDK's default port is 2379, so the port that a browser omits has to be written out. */
+export function endpointOf({
+  protocol,
+  hostname,
+  port,
+}: Pick<URL, 'protocol' | 'hostname' | 'port'>): string {
+  return protocol === 'https:' ? `https://${hostname}:${port || 443}` : `${hostname}:${port || 80}`;
 }
 
-/** The name of the class for a namespace: `billing-api` becomes `BillingApi`. */
+/** The name of the property for a path: `retry.max` becomes `max`. */
+function propertyOf(path: string): string {
+  const name = (path.split('.').at(-1) ?? '').replace(/\W+/g, '_').replace(/^_+|_+$/g, '');
+  if (name === '') return 'value';
+  return /^\d/.test(name) || name in Object.prototype ? `_${name}` : name;
+}
+
+/** These would collide with `AppModule`, `ConclaveModule` and `InjectConfig`. */
+const reservedPrefixes: ReadonlySet<string> = new Set(['App', 'Conclave', 'Inject']);
+
+/** The prefix of the class names for a namespace: `billing-api` becomes `BillingApi`. */
 function classOf(namespace: string): string {
   const words = namespace.split(/[^a-zA-Z0-9]+/).filter((word) => word !== '');
   const name = words.map((word) => (word[0] ?? '').toUpperCase() + word.slice(1)).join('');
-  return /^[A-Z]/.test(name) ? name : `App${name}`;
+  if (!/^[A-Z]/.test(name)) return `Settings${name}`;
+  return reservedPrefixes.has(name) ? `${name}Settings` : name;
 }
 
-/** A file for a Nest service that reads the first value and logs its changes. */
-export function nestFile(host: string, { env, app, namespace, path }: First): string {
+/** The TypeScript type of a value, and the class-validator decorator that enforces it. */
+function declarationOf(value: ConfigValue): readonly [type: string, validator: string] {
+  if (typeof value === 'number') return ['number', 'IsNumber'];
+  if (typeof value === 'boolean') return ['boolean', 'IsBoolean'];
+  if (typeof value === 'string') return ['string', 'IsString'];
+  if (value === null) return ['unknown', 'IsOptional'];
+  return Array.isArray(value) ? ['unknown[]', 'IsArray'] : ['Record<string, unknown>', 'IsObject'];
+}
+
+/** A string literal in single quotes, as in the files that the Nest CLI generates. */
+function quoted(text: string): string {
+  return `'${JSON.stringify(text).slice(1, -1).replaceAll('\\"', '"').replaceAll("'", "\\'")}'`;
+}
+
+/** A Nest module with a service that reads the first value and logs its changes. */
+export function nestFile(endpoint: string, { env, app, namespace, path, value }: First): string {
   const name = classOf(namespace);
   const property = propertyOf(path);
-  const text = JSON.stringify;
+  const [type, validator] = declarationOf(typedValue(value));
   return `import { type ConfigRef } from '@conclave/client';
 import { ConclaveModule, ConfigClass, ConfigKey, InjectConfig } from '@conclave/client/nest';
-import { Injectable, Logger, Module } from '@nestjs/common';
-import { IsDefined } from 'class-validator';
+import { Injectable, Module } from '@nestjs/common';
+import { ${validator} } from 'class-validator';
 
-@ConfigClass({ namespace: ${text(namespace)} })
+@ConfigClass({ namespace: ${quoted(namespace)} })
 export class ${name}Config {
-  @ConfigKey(${text(path)}) @IsDefined() readonly ${property}!: unknown;
+  @ConfigKey(${quoted(path)}) @${validator}() readonly ${property}!: ${type};
 }
 
 @Injectable()
 export class ${name}Service {
-  private readonly logger = new Logger(${text(namespace)});
-
   constructor(@InjectConfig(${name}Config) config: ConfigRef<${name}Config>) {
-    this.logger.log(\`${property} is \${config.value.${property}}\`);
-    config.changes$.subscribe(({ current }) => this.logger.log(\`${property} is \${current.${property}} now\`));
+    console.log('${property} is', config.value.${property});
+    config.changes$.subscribe(({ current }) => console.log('${property} is now', current.${property}));
   }
 }
 
 @Module({
   imports: [
-    ConclaveModule.forRoot({ endpoints: [${text(host)}], app: ${text(app)}, env: ${text(env)} }),
+    ConclaveModule.forRoot({ endpoints: [${quoted(endpoint)}], app: ${quoted(app)}, env: ${quoted(env)} }),
     ConclaveModule.forFeature([${name}Config]),
   ],
   providers: [${name}Service],
@@ -54,7 +81,17 @@ export class ${name}Module {}
 `;
 }
 
-/** The path of the file, and the code that adds it to the application. */
-export function placeOf({ namespace }: First): { readonly file: string; readonly module: string } {
-  return { file: `src/${namespace}.module.ts`, module: `${classOf(namespace)}Module` };
+/** Every Nest project already has an `app.module.ts`. */
+function moduleName(namespace: string): string {
+  return `${namespace.toLowerCase() === 'app' ? 'app-settings' : namespace}.module`;
+}
+
+export function modulePath({ namespace }: First): string {
+  return `src/${moduleName(namespace)}.ts`;
+}
+
+/** The lines that add the module to the application. */
+export function moduleImport({ namespace }: First): string {
+  const module = `${classOf(namespace)}Module`;
+  return `import { ${module} } from './${moduleName(namespace)}.js';\n// @Module({ imports: [${module}, …] })`;
 }

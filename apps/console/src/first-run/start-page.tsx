@@ -1,5 +1,6 @@
 import { useQuery } from '@tanstack/react-query';
 import { Navigate } from '@tanstack/react-router';
+import { useState } from 'react';
 import { read } from '../center.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { FirstValue } from './first-value.js';
@@ -11,6 +12,9 @@ import { FirstValue } from './first-value.js';
 export function StartPage() {
   const envs = useQuery(read.envs());
   const apps = useQuery(read.apps());
+  // The first run creates an environment and an app. It must stay open until the user leaves it.
+  const [isFirstRun, setIsFirstRun] = useState(false);
+  if (isFirstRun) return <FirstValue />;
   if (envs.data === undefined || apps.data === undefined) {
     const error = envs.error ?? apps.error;
     return (
@@ -18,6 +22,8 @@ export function StartPage() {
     );
   }
   const [first] = envs.data;
-  if (first === undefined || apps.data.length === 0) return <FirstValue />;
-  return <Navigate to="/$env" params={{ env: first.name }} replace />;
+  if (first !== undefined && apps.data.length > 0)
+    return <Navigate to="/$env" params={{ env: first.name }} replace />;
+  setIsFirstRun(true);
+  return null;
 }

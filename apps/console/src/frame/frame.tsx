@@ -9,6 +9,7 @@ import { SearchDialog } from '../search/search-dialog.js';
 import { SearchField } from '../search/search-field.js';
 import { useTexts } from '../texts/texts.js';
 import { clock } from '../texts/time.js';
+import { Brand, productName } from './brand.js';
 import { EnvSelect } from './env-select.js';
 import { Icon } from './icons.js';
 import { useEnv } from './last-env.js';
@@ -31,7 +32,7 @@ export function Frame() {
   useEffect(() => (env === undefined ? undefined : follow(env)), [env]);
   useEffect(() => {
     document.documentElement.dataset['production'] = String(isProduction);
-    document.title = [namespace, app, place].filter(Boolean).join(' · ');
+    document.title = [namespace, app, place, productName].filter(Boolean).join(' · ');
   }, [isProduction, namespace, app, place]);
   const [opened, setOpened] = useState<Opened>();
   // Everything that can be found is in an environment.
@@ -67,6 +68,7 @@ function TopBar({ env, app, namespace, search }: Place & { readonly search: (() 
   const [isAsking, setIsAsking] = useState(name === '');
   return (
     <header>
+      <Brand />
       <EnvSelect env={env} />
       <nav className="crumbs grow cut" aria-label={say('config')}>
         {env !== undefined && app !== undefined && (

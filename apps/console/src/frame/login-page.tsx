@@ -19,7 +19,7 @@ export function LoginPage() {
     entering.mutate();
   };
   return (
-    <main className="narrow">
+    <main className="narrow login">
       <NarrowTitle title={say('loginTitle')} text={say('loginText')} />
       <Failure error={entering.error} />
       <form className="panel body form" onSubmit={submit}>

@@ -29,7 +29,7 @@ export function OverviewPage() {
         {activity.isPending ? (
           <Skeleton />
         ) : (
-          <div className="panel list">
+          <div className="panel list changes">
             {activity.data?.length === 0 && <FirstSteps env={env} />}
             {activity.data?.map((entry) => (
               <Entry key={entry.id} env={env} entry={entry} progress={progress.data ?? []} />
@@ -59,7 +59,7 @@ function Entry({
     <ActivityLine env={env} entry={entry}>
       {isInForce && (
         <>
-          <div style={{ width: 120 }}>
+          <div className="rollout">
             <ProgressBar progress={running} />
           </div>
           <div className="undo">

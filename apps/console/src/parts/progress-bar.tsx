@@ -4,10 +4,11 @@ import { useTexts } from '../texts/texts.js';
 /** Shows the progress of a release: how many instances have applied it, refused it, or are pending. */
 export function ProgressBar({
   progress,
-  height = 6,
+  isLarge = false,
 }: {
   readonly progress: Pick<Progress, 'applied' | 'pending' | 'rejected'> | undefined;
-  readonly height?: number;
+  /** A large bar has its numbers in a heading, so it shows no caption. */
+  readonly isLarge?: boolean;
 }) {
   const { say } = useTexts();
   const { applied = 0, pending = 0, rejected = 0 } = progress ?? {};
@@ -16,12 +17,12 @@ export function ProgressBar({
   const text = say('appliedOf', { applied, all });
   return (
     <div role="img" aria-label={text}>
-      <div className="bar" style={{ height }}>
+      <div className="bar" style={{ height: isLarge ? 8 : 6 }}>
         <i style={{ flex: applied }} />
         <i className="bad" style={{ flex: rejected }} />
         <i className="wait" style={{ flex: pending }} />
       </div>
-      <span className="small dim">{text}</span>
+      {!isLarge && <span className="small dim">{text}</span>}
     </div>
   );
 }

@@ -106,7 +106,7 @@ function HowFar({ progress }: { readonly progress: Progress }) {
             <span className="chip">{say('unknownInstances', { count: unknown })}</span>
           )}
         </div>
-        <ProgressBar progress={progress} height={8} />
+        <ProgressBar progress={progress} isLarge />
       </div>
     </div>
   );
@@ -137,7 +137,7 @@ function Instances({
 }) {
   const { say } = useTexts();
   return (
-    <div className="sheet">
+    <div className="sheet stacked">
       <table>
         <thead>
           <tr>

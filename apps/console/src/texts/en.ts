@@ -28,6 +28,7 @@ export const en = {
   // Punctuation between parts that components join
   colon: ': ',
   comma: ', ',
+  sentenceGap: ' ',
   listSeparator: ', ',
   // User name
   whoTitle: 'Enter your name',
@@ -155,8 +156,11 @@ export const en = {
   namespace: 'Namespace',
   firstCreate: 'Release this value',
   waitTitle: 'Connect your service',
-  waitText: 'Released {{value}} to {{app}} in {{env}}.',
-  inNest: 'In your Nest service',
+  waitText: 'Released {{value}} to {{app}} / {{namespace}} in {{env}}.',
+  stepInstall: 'Install the SDK in your NestJS project',
+  stepCreate: 'Create {{file}}',
+  stepImport: 'Import the module in {{file}}, and start your service',
+  firstRejected: '{{instance}} rejected the release',
   waiting: 'Waiting for {{app}} to connect…',
   waitingText: 'Complete the steps below. This status updates automatically.',
   running: '{{instance}} applied the release',

@@ -14,7 +14,7 @@ export async function joinPictures(
   title: string,
   pictures: readonly Picture[],
 ): Promise<Buffer> {
-  const page = await browser.newPage({ viewport: { width: columns * (width + 16) + 16, height: 800 } });
+  const page = await browser.newPage({ viewport: { width: columns * (width + 16) + 16, height: 600 } });
   const figures = pictures.map(
     (picture) =>
       `<figure><figcaption>${title}: ${picture.title}</figcaption>` +

@@ -1,5 +1,6 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { parseArgs } from 'node:util';
 import { type Browser, type Page } from 'playwright-core';
 import { repositoryRoot } from '../../../members/member-process.js';
 import { browserPath, openBrowser } from '../browser.js';
@@ -11,6 +12,8 @@ import { openPage, openView, typical, type View, views } from './views.js';
 
 /** The number of pages that load at once. Each of them mostly waits. */
 const atOnce = 3;
+
+const disconnected = 'disconnected';
 
 type Pictures = ReadonlyMap<ShownPage, Picture[]>;
 
@@ -45,12 +48,16 @@ async function takeDisconnected(browser: Browser, fixture: CenterFixture, pictur
   await fixture.member.stop();
   for (const [shown, page] of open) {
     await page.locator('header [role=status]').waitFor();
-    pictures.get(shown)?.push({ title: 'disconnected', png: await page.screenshot() });
+    pictures.get(shown)?.push({ title: disconnected, png: await page.screenshot() });
   }
 }
 
 /** Makes one picture for each page, with all its states. */
-async function makeSheets(folder: string, wanted: readonly ShownPage[]): Promise<void> {
+async function makeSheets(
+  folder: string,
+  wanted: readonly ShownPage[],
+  states: readonly string[],
+): Promise<void> {
   const [fixture, browser] = await Promise.all([
     CenterFixture.start('conclave'),
     openBrowser({ handleSIGINT: false }),
@@ -60,11 +67,11 @@ async function makeSheets(folder: string, wanted: readonly ShownPage[]): Promise
   const pictures: Pictures = new Map(wanted.map((shown) => [shown, []]));
   try {
     await fillExample(fixture);
-    for (const view of views) {
+    for (const view of views.filter(({ name }) => states.includes(name))) {
       process.stdout.write(`${view.name} …\n`);
       await takeView(browser, fixture.url, view, pictures);
     }
-    await takeDisconnected(browser, fixture, pictures);
+    if (states.includes(disconnected)) await takeDisconnected(browser, fixture, pictures);
     mkdirSync(folder, { recursive: true });
     for (const [{ name }, taken] of pictures) {
       const path = join(folder, `${name}.png`);
@@ -81,10 +88,20 @@ if (browserPath === undefined) {
   process.stderr.write('The sheets need Chromium: apt install chromium\n');
   process.exit(1);
 }
-const names = process.argv.slice(2);
-const wanted = pageList.filter(({ name }) => names.length === 0 || names.includes(name));
-if (wanted.length === 0) {
-  process.stderr.write(`There are these pages: ${pageList.map(({ name }) => name).join(', ')}\n`);
+const pageNames = pageList.map(({ name }) => name);
+const viewNames = [...views.map(({ name }) => name), disconnected];
+const { positionals: names, values } = parseArgs({
+  allowPositionals: true,
+  options: { view: { type: 'string', multiple: true, default: viewNames } },
+});
+if (
+  names.some((name) => !pageNames.includes(name)) ||
+  values.view.some((name) => !viewNames.includes(name))
+) {
+  process.stderr.write(
+    `Unknown page or view.\nPages: ${pageNames.join(', ')}\nViews: ${viewNames.join(', ')}\n`,
+  );
   process.exit(2);
 }
-await makeSheets(join(repositoryRoot, 'apps/console/dist/sheets'), wanted);
+const wanted = pageList.filter(({ name }) => names.length === 0 || names.includes(name));
+await makeSheets(join(repositoryRoot, 'apps/console/dist/sheets'), wanted, values.view);

@@ -16,6 +16,10 @@ export interface ShownPage {
 
 const billing = '/prod/shop/billing';
 
+const withoutApps: Answer = (path, _, answer) => (path === '/apps' ? [] : answer);
+const loggedOut: Answer = (path, _, answer) =>
+  path === '/session' ? { needsLogin: true, grants: [], isAdministrator: false } : answer;
+
 /** All pages of the console. */
 export const pageList: readonly ShownPage[] = [
   { name: 'overview', path: '/prod' },
@@ -32,7 +36,9 @@ export const pageList: readonly ShownPage[] = [
   { name: 'audit', path: '/prod/-/audit' },
   { name: 'search', path: '/prod', prepare: search },
   { name: 'keys', path: '/prod', prepare: (page) => page.keyboard.press('?') },
-  { name: 'start', path: '/' },
+  { name: 'login', path: '/', answers: loggedOut, isAlone: true },
+  { name: 'start', path: '/', answers: withoutApps, isAlone: true },
+  { name: 'first-instance', path: '/', answers: withoutApps, prepare: releaseFirstValue, isAlone: true },
   { name: 'access', path: '/-/access' },
   { name: 'access-programs', path: '/-/access', answers: withAdministrator },
   { name: 'access-token', path: '/-/access?token=shop@prod', answers: withAdministrator },
@@ -44,4 +50,16 @@ export const pageList: readonly ShownPage[] = [
 async function search(page: Page): Promise<void> {
   await page.keyboard.press('Control+K');
   await page.getByRole('combobox', { expanded: true }).pressSequentially('bill');
+}
+
+/** Accepts the writes without sending them, so that the example store stays the same for the other pages. */
+async function releaseFirstValue(page: Page): Promise<void> {
+  await page.route('**/api/v1/**', (route) =>
+    route.request().method() === 'GET' ? route.fallback() : route.fulfill({ json: {} }),
+  );
+  // The view with errors shows no form.
+  if ((await page.locator('form').count()) === 0) return;
+  await page.locator('input').nth(2).fill('prod');
+  await page.locator('[type=submit]').click();
+  await page.locator('pre code').first().waitFor();
 }

@@ -14,10 +14,11 @@ export const typical: View = { name: 'typical' };
 export const views: readonly View[] = [
   typical,
   { name: 'dark', options: { colorScheme: 'dark' } },
-  { name: 'Chinese', stored: { 'conclave.language': 'zh' } },
-  { name: '1,024 px', options: { viewport: { width: 1_024, height: 768 } } },
+  { name: 'chinese', stored: { 'conclave.language': 'zh' } },
+  { name: 'tablet', options: { viewport: { width: 1_024, height: 768 } } },
+  { name: 'phone', options: { viewport: { width: 390, height: 844 }, hasTouch: true } },
   { name: 'empty', answers: emptied },
-  { name: '5,000 rows', answers: multiplied },
+  { name: 'large', answers: multiplied },
   { name: 'error', answers: 'refused' },
 ];
 
