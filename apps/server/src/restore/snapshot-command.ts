@@ -1,4 +1,5 @@
 import { Command, CommanderError, Option } from 'commander';
+import { addConvertCommand } from '../etcd-snapshot/convert-command.js';
 import { progressBar, type ProgressOutput } from './progress-bar.js';
 import { RestoreUsageError } from './restore-error.js';
 import { restoreMember } from './restore-member.js';
@@ -63,6 +64,7 @@ export function snapshotCommand(environment = ofProcess()): Command {
       const plan = planRestore(flags);
       print(restoreReport(plan, await restoreMember(file, plan, { progress, now })), flags, environment);
     });
+  addConvertCommand(snapshot, environment);
   return snapshot;
 }
 
