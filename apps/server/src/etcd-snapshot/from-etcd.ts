@@ -1,16 +1,15 @@
 import { Buffer } from 'node:buffer';
-import { open, rm, stat } from 'node:fs/promises';
-import { join } from 'node:path';
+import { type Stats } from 'node:fs';
+import { open, rename, rm, stat } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { writeBackupFile } from '../backup/backup-file.js';
-import { type AppliedMark, type Backend } from '../engine/backend/backend.js';
+import { type Backend } from '../engine/backend/backend.js';
 import { LmdbBackend } from '../engine/backend/lmdb-backend.js';
-import { encodeLeaseId, encodeLeaseRow } from '../engine/lease/lease-row.js';
-import { leaseTtlSecondsMax } from '../engine/lease/lessor.js';
 import { loadState } from '../engine/mvcc/state-row.js';
-import { CorruptionError } from '../engine/mvcc/storage-errors.js';
 import { NodeClock } from '../engine/platform/node-clock.js';
 import { NodeDisk } from '../engine/platform/node-disk.js';
 import { silentLogger } from '../restore/restore-target.js';
+import { type Progress } from '../restore/saved-snapshot.js';
 import { damagedSnapshot, digestBytes, EtcdSnapshotError, magic, metaAt } from './bolt-format.js';
 import { BoltReader } from './bolt-reader.js';
 import {
@@ -19,12 +18,7 @@ import {
   digestOf,
   writeAtomically,
 } from './conversion-files.js';
-import { importAccounts } from './etcd-accounts.js';
-import { Bucket, decodeCounter, decodeLease, decodeRevision, InvalidRow, RowName } from './etcd-schema.js';
-import { HistoryImport } from './history-import.js';
-
-const batchRows = 25_000;
-const batchBytes = 16 * 1024 * 1024;
+import { importState } from './state-import.js';
 
 /** True when the file begins like a bbolt database. It does not check the rest. */
 export async function isEtcdSnapshot(path: string): Promise<boolean> {
@@ -33,7 +27,8 @@ export async function isEtcdSnapshot(path: string): Promise<boolean> {
 
 /**
  * Converts a snapshot of etcd 3.4 or 3.5 into one of Conclave, without members and alarms. An existing
- * `output` is replaced, and only on success.
+ * `output` is replaced, and only on success. Two conversions of one file have the same content, but not
+ * necessarily the same bytes.
  *
  * @throws EtcdSnapshotError, and errors of the file system
  */
@@ -42,85 +37,105 @@ export async function convertFromEtcd(
   output: string,
   options: ConversionOptions = {},
 ): Promise<ConversionResult> {
-  const bolt = BoltReader.open(input);
-  try {
-    await verifyDigest(input, options);
-    return await writeAtomically(output, async (result, folder) => {
-      const [directory, sealed] = [join(folder, 'db'), join(folder, 'sealed')];
-      const summary = await buildSnapshot(bolt, directory, sealed, options);
-      await rm(directory, { recursive: true });
-      writeBackupFile(sealed, result);
-      return summary;
-    });
-  } finally {
-    bolt.close();
-  }
-}
-
-/**
- * Writes etcd's data into an empty backend. After each batch it sets the applied mark and yields, so that the
- * caller can wait for a flush.
- *
- * @throws EtcdSnapshotError
- */
-export function* importState(bolt: BoltReader, backend: Backend): Generator<void> {
-  try {
-    if (![Bucket.key, Bucket.meta].every((name) => bolt.bucketNames.includes(name)))
-      bolt.fail('it is the bbolt database of another application');
-    const meta = bolt.namedRows(Bucket.meta);
-    const mark = markOf(meta);
-    importAccounts(bolt, backend);
-    const history = new HistoryImport(backend, importLeases(bolt, backend), compactRevisionOf(meta));
-    let [rows, bytes] = [0, 0];
-    for (const row of bolt.rows(Bucket.key)) {
-      history.add(row);
-      bytes += row.value.length;
-      if (++rows < batchRows && bytes < batchBytes) continue;
-      [rows, bytes] = [0, 0];
-      yield backend.setApplied(mark);
-    }
-    history.finish();
-    yield backend.setApplied(mark);
-  } catch (error) {
-    if (error instanceof InvalidRow || error instanceof CorruptionError) bolt.fail(error.message);
-    throw error;
-  }
-}
-
-async function buildSnapshot(
-  bolt: BoltReader,
-  directory: string,
-  sealed: string,
-  { progress }: ConversionOptions,
-): Promise<ConversionResult> {
-  const disk = new NodeDisk();
-  let backend: LmdbBackend | undefined;
-  try {
-    const mapBytes = 4 * bolt.bytes + 1024 ** 3;
-    backend = await LmdbBackend.start({
+  const snapshot = await EtcdSnapshot.verify(input, options);
+  return writeAtomically(output, async (result, folder) => {
+    const [directory, sealed] = [join(folder, 'db'), join(folder, 'sealed')];
+    const { currentRevision, liveKeys } = await snapshot.load(
       directory,
-      mapBytes,
-      disk,
-      clock: new NodeClock(),
-      logger: silentLogger,
-    });
-    const failure = failureOf(backend, directory);
-    // One batch is flushed while the next is built, which bounds the memory.
-    let flushed = Promise.resolve();
-    for (const batches = importState(bolt, backend); batches.next().done !== true;) {
-      await Promise.race([flushed, failure]);
-      flushed = backend.flush();
-      progress?.('Converting', Math.min(bolt.bytesRead, bolt.bytes - 1), bolt.bytes);
-    }
-    await Promise.race([flushed, failure]);
-    await backend.copyTo(sealed);
-    progress?.('Converting', bolt.bytes, bolt.bytes);
-    const { currentRevision, liveKeys } = loadState(backend);
+      options.progress,
+      async (backend) => {
+        await backend.copyTo(sealed);
+        return loadState(backend);
+      },
+    );
+    await rm(directory, { recursive: true });
+    writeBackupFile(sealed, result);
     return { revision: currentRevision, keys: liveKeys };
-  } finally {
-    await backend?.close();
-    await disk.close();
+  });
+}
+
+/** An etcd snapshot whose checksum is verified. A restore uses it like a SavedSnapshot. */
+export class EtcdSnapshot {
+  private constructor(
+    readonly path: string,
+    private readonly stats: Stats,
+    /** The SHA-256 of etcd's database, in hexadecimal. Restored members derive their ids from it. */
+    readonly digest: string,
+  ) {}
+
+  /** @throws EtcdSnapshotError, and errors of the file system */
+  static async verify(path: string, { progress, skipHashCheck }: ConversionOptions): Promise<EtcdSnapshot> {
+    const stats = await stat(path);
+    // This reports a truncated file as such, and not as one without a checksum.
+    BoltReader.open(path).close();
+    // The database consists of whole pages, so the size shows whether a digest follows.
+    const hasDigest = stats.size % 512 === digestBytes;
+    if (!hasDigest && skipHashCheck !== true) {
+      throw new EtcdSnapshotError(
+        `${path} has no checksum, so it may be incomplete. Save it with \`etcdctl snapshot save\`, or pass ` +
+          '--skip-hash-check if it is the `member/snap/db` file of a stopped member.',
+      );
+    }
+    const contentBytes = stats.size - (hasDigest ? digestBytes : 0);
+    const digest = await digestOf(path, contentBytes, 'Verifying', progress);
+    if (hasDigest && !digest.equals(await readAt(path, contentBytes, digestBytes)))
+      throw damagedSnapshot(path, 'its checksum does not match');
+    return new EtcdSnapshot(path, stats, digest.toString('hex'));
   }
+
+  get bytes(): number {
+    return this.stats.size;
+  }
+
+  get modifiedAt(): number {
+    return Math.floor(this.stats.mtimeMs);
+  }
+
+  /** Writes the state as an LMDB file in an empty directory. The caller syncs the directory. */
+  async extract(to: string, progress: Progress): Promise<void> {
+    await this.load(dirname(to), progress, () => Promise.resolve());
+    await rename(join(dirname(to), 'state.lmdb'), to);
+  }
+
+  /** Builds a backend in an empty directory, and passes it to `use` when everything is flushed. */
+  async load<T>(
+    directory: string,
+    progress: Progress | undefined,
+    use: (backend: Backend) => Promise<T>,
+  ): Promise<T> {
+    const bolt = BoltReader.open(this.path);
+    const platform = { disk: new NodeDisk(), clock: new NodeClock(), logger: silentLogger };
+    let backend: LmdbBackend | undefined;
+    try {
+      backend = await LmdbBackend.start({ ...platform, directory, mapBytes: 4 * bolt.bytes + 1024 ** 3 });
+      await fill(backend, bolt, failureOf(backend, directory), progress);
+      const { size, mtimeMs } = await stat(this.path);
+      if (size !== this.stats.size || mtimeMs !== this.stats.mtimeMs)
+        throw damagedSnapshot(this.path, 'it changed while it was read');
+      return await use(backend);
+    } finally {
+      bolt.close();
+      await backend?.close();
+      await platform.disk.close();
+    }
+  }
+}
+
+/** One batch is flushed while the next is built, which bounds the memory. */
+async function fill(
+  backend: Backend,
+  bolt: BoltReader,
+  failure: Promise<never>,
+  progress?: Progress,
+): Promise<void> {
+  let flushed = Promise.resolve();
+  for (const batches = importState(bolt, backend); batches.next().done !== true;) {
+    await Promise.race([flushed, failure]);
+    flushed = backend.flush();
+    progress?.('Converting', Math.min(bolt.bytesRead, bolt.bytes - 1), bolt.bytes);
+  }
+  await Promise.race([flushed, failure]);
+  progress?.('Converting', bolt.bytes, bolt.bytes);
 }
 
 /** A flush that fails never settles, and one without disk space is retried forever. */
@@ -132,46 +147,6 @@ function failureOf(backend: Backend, directory: string): Promise<never> {
   });
   failure.catch(() => undefined);
   return failure;
-}
-
-function markOf(meta: ReadonlyMap<string, Buffer>): AppliedMark {
-  // Index 0 would mean a member that has never run. etcd 3.4 stores no term.
-  const counter = (name: string): number => Math.max(1, decodeCounter(meta.get(name)));
-  return { index: counter(RowName.index), term: counter(RowName.term) };
-}
-
-/** etcd rejects reads below a compaction as soon as it is scheduled. */
-function compactRevisionOf(meta: ReadonlyMap<string, Buffer>): number {
-  const rows = [RowName.finishedCompaction, RowName.scheduledCompaction].map((name) => meta.get(name));
-  return Math.max(...rows.map((row) => (row === undefined ? -1 : decodeRevision(row).main)));
-}
-
-function importLeases(bolt: BoltReader, backend: Backend): Set<bigint> {
-  const ids = new Set<bigint>();
-  for (const { value } of bolt.rows(Bucket.lease)) {
-    const { id, ...times } = decodeLease(value);
-    if (id === 0n || times.ttlSeconds > leaseTtlSecondsMax) throw new InvalidRow('a lease is malformed');
-    const ttlSeconds = Math.max(1, times.ttlSeconds);
-    const checkpointSeconds = Math.min(Math.max(0, times.checkpointSeconds), ttlSeconds);
-    backend.put('lease', encodeLeaseId(id), encodeLeaseRow({ ttlSeconds, checkpointSeconds, grantedAt: 0 }));
-    ids.add(id);
-  }
-  return ids;
-}
-
-async function verifyDigest(path: string, { progress, skipHashCheck }: ConversionOptions): Promise<void> {
-  const { size } = await stat(path);
-  // The database consists of whole pages, so the size shows whether a digest follows.
-  if (size % 512 !== digestBytes) {
-    if (skipHashCheck === true) return;
-    throw new EtcdSnapshotError(
-      `${path} has no checksum, so it may be incomplete. Save it with \`etcdctl snapshot save\`, or pass ` +
-        '--skip-hash-check if it is the `member/snap/db` file of a stopped member.',
-    );
-  }
-  const digest = await digestOf(path, size - digestBytes, 'Verifying', progress);
-  if (!digest.equals(await readAt(path, size - digestBytes, digestBytes)))
-    throw damagedSnapshot(path, 'its checksum does not match');
 }
 
 /** Bytes beyond the end of the file are zero. */
