@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { makeFolder } from '../engine/platform/make-folder.js';
 import { raisedRevision } from '../engine/replica/restore-completion.js';
+import { type AnySnapshot, verifySnapshot } from '../etcd-snapshot/any-snapshot.js';
 import { writeIdentity } from '../start/identity-file.js';
 import { StorageThreads } from '../start/storage-threads.js';
 import { OnceRecord } from './once-record.js';
@@ -9,7 +10,7 @@ import { type RestorePlan } from './restore-plan.js';
 import { buildMember, contentsOf, requireEmpty } from './restore-target.js';
 import { type RestoredIdentity, restoredIdentity } from './restored-identity.js';
 import { foundOnSnapshot, statePath } from './restored-storage.js';
-import { type Progress, SavedSnapshot } from './saved-snapshot.js';
+import { type Progress } from './saved-snapshot.js';
 import { readContents, type SnapshotContents } from './snapshot-contents.js';
 
 export interface RestoreContext {
@@ -48,7 +49,7 @@ export async function restoreMember(
   // The threads start while the file is verified.
   const threads = new StorageThreads();
   try {
-    const snapshot = await SavedSnapshot.verify(file, context.progress);
+    const snapshot = await verifySnapshot(file, context.progress, plan.skipsHashCheck);
     if (record?.has(snapshot.digest) === true) return { kind: 'already-restored', record: record.path };
     record?.requireWritable();
     const restored = await buildMember(plan, (folder) =>
@@ -63,7 +64,7 @@ export async function restoreMember(
 
 async function fill(
   folder: string,
-  snapshot: SavedSnapshot,
+  snapshot: AnySnapshot,
   plan: RestorePlan,
   { progress, now, threads }: RestoreContext & { readonly threads: StorageThreads },
 ): Promise<RestoredMember> {

@@ -22,6 +22,7 @@ export interface RestoreFlags {
   readonly clusterId?: string;
   readonly newClusterId?: boolean;
   readonly once?: boolean;
+  readonly skipHashCheck?: boolean;
 }
 
 /** A validated restore of one member. */
@@ -35,6 +36,7 @@ export interface RestorePlan {
   readonly revision: 'exact' | 'time' | number;
   readonly clusterId: 'keep' | 'new' | bigint;
   readonly isOnce: boolean;
+  readonly skipsHashCheck: boolean;
 }
 
 /** @throws RestoreUsageError */
@@ -49,6 +51,7 @@ export function planRestore(flags: RestoreFlags): RestorePlan {
     revision: revisionOf(flags),
     clusterId: clusterIdOf(flags),
     isOnce: flags.once === true,
+    skipsHashCheck: flags.skipHashCheck === true,
   };
 }
 

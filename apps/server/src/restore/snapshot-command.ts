@@ -1,11 +1,10 @@
 import { Command, CommanderError, Option } from 'commander';
+import { contentsOfSnapshot, verifySnapshot } from '../etcd-snapshot/any-snapshot.js';
 import { addConvertCommand } from '../etcd-snapshot/convert-command.js';
 import { progressBar, type ProgressOutput } from './progress-bar.js';
 import { RestoreUsageError } from './restore-error.js';
 import { restoreMember } from './restore-member.js';
 import { planRestore, type RestoreFlags } from './restore-plan.js';
-import { SavedSnapshot } from './saved-snapshot.js';
-import { readSnapshotContents } from './snapshot-contents.js';
 import { type Report, restoreReport, statusReport } from './snapshot-report.js';
 
 export interface SnapshotEnvironment {
@@ -54,8 +53,8 @@ export function snapshotCommand(environment = ofProcess()): Command {
     .description('verify a snapshot file and print its time, revision and size')
     .argument('<file>', 'snapshot file')
     .action(async (file: string, flags: OutputFlags) => {
-      const saved = await SavedSnapshot.verify(file, progress);
-      print(statusReport(saved, await readSnapshotContents(file)), flags, environment);
+      const saved = await verifySnapshot(file, progress);
+      print(statusReport(saved, await contentsOfSnapshot(saved, progress)), flags, environment);
     });
   withOutput(withRestoreOptions(snapshot.command('restore')))
     .description("create a member's data directory from a snapshot file; run it once for each member")
@@ -90,7 +89,10 @@ function withRestoreOptions(command: Command): Command {
     .option('--new-cluster-id', 'create a clone with a different cluster ID')
     .option('--once', 'succeed without restoring if the member has data or has already restored this file')
     .option('--mark-compacted', 'accepted for etcdutl compatibility; a raised revision is always compacted')
-    .option('--skip-hash-check', 'accepted for etcdutl compatibility; checksums are always verified')
+    .option(
+      '--skip-hash-check',
+      'accept an etcd database that has no checksum; a checksum is always verified',
+    )
     .option('--initial-memory-map-size <bytes>', 'accepted for etcdutl compatibility; has no effect');
 }
 

@@ -1,7 +1,7 @@
+import { type AnySnapshot } from '../etcd-snapshot/any-snapshot.js';
 import { formatBytes } from './progress-bar.js';
 import { type RestoredMember, type SkippedRestore } from './restore-member.js';
 import { type RestorePlan } from './restore-plan.js';
-import { type SavedSnapshot } from './saved-snapshot.js';
 import { type SnapshotContents } from './snapshot-contents.js';
 
 /** The result of a command, for scripts and for people. */
@@ -13,7 +13,7 @@ export interface Report {
 }
 
 /** `hash`, `revision`, `totalKey` and `totalSize` are the fields of etcdutl's JSON. */
-export function statusReport(snapshot: SavedSnapshot, contents: SnapshotContents): Report {
+export function statusReport(snapshot: AnySnapshot, contents: SnapshotContents): Report {
   const { origin, revision, keys, leases, users, isAuthEnabled } = contents;
   const clusterId = origin?.clusterId.toString(16) ?? null;
   const takenAt = origin === undefined ? null : isoTime(origin.takenAt);
