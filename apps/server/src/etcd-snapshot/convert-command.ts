@@ -18,8 +18,8 @@ interface Outputs {
 }
 
 const clusterIdWarning =
-  'warning: etcd will have a different cluster ID. SQL gates reject its lock holders until you call ' +
-  '`gate.adopt` for each resource, with the old holders stopped.\n';
+  'warning: etcd derives its own cluster ID. If it is different, SQL gates reject lock holders until you ' +
+  'call `gate.adopt` for each resource, with the old holders stopped.\n';
 
 /** Adds `convert` to `conclave snapshot`. */
 export function addConvertCommand(snapshot: Command, { stdout, stderr }: Outputs): void {
@@ -43,7 +43,7 @@ export function addConvertCommand(snapshot: Command, { stdout, stderr }: Outputs
       stdout.write(
         json === true
           ? `${JSON.stringify({ file: output, format: to, revision, keys })}\n`
-          : `Wrote ${output}: revision ${revision}, ${keys} keys. Restore it with ${restore} snapshot restore.\n`,
+          : `Wrote ${output}: revision ${revision}, ${keys} ${keys === 1 ? 'key' : 'keys'}. Restore it with ${restore} snapshot restore.\n`,
       );
       if (to === 'etcd') stderr.write(clusterIdWarning);
     });
