@@ -4,8 +4,6 @@ import { closeSync, fdatasyncSync, fstatSync, openSync, readSync, writeFileSync 
 import { beginDigest, sealBytes } from '../engine/snapshot/snapshot-seal.js';
 
 const partBytes = 256 * 1024;
-/** Frequent syncs keep each one short, so the WAL never waits long for a disk that it shares with backups. */
-const syncBytes = 4 * 1024 * 1024;
 const sectorBytes = 512;
 const digestBytes = 32;
 
@@ -19,12 +17,14 @@ const digestBytes = 32;
 export function writeBackupFile(source: string, target: string): number {
   return withFile(source, 'r', (input) =>
     withFile(target, 'wx', (output) => {
-      const { size } = fstatSync(input);
+      const { size, dev } = fstatSync(input);
+      // On the data disk, one long sync would delay the WAL's. Elsewhere each sync may cost an upload.
+      const syncsEachPart = fstatSync(output).dev === dev;
       const digest = beginDigest();
-      readParts(input, 0, size, (part, at) => {
+      readParts(input, 0, size, (part) => {
         digest.update(part);
         writeFileSync(output, part);
-        if ((at + part.length) % syncBytes === 0) fdatasyncSync(output);
+        if (syncsEachPart) fdatasyncSync(output);
       });
       const padding = Buffer.alloc(padded(size) - size);
       writeFileSync(output, Buffer.concat([padding, digest.update(padding).digest()]));
@@ -61,12 +61,12 @@ function padded(bytes: number): number {
   return Math.ceil(bytes / sectorBytes) * sectorBytes;
 }
 
-function readParts(file: number, from: number, to: number, visit: (part: Buffer, at: number) => void): void {
+function readParts(file: number, from: number, to: number, visit: (part: Buffer) => void): void {
   const buffer = Buffer.allocUnsafe(partBytes);
   for (let at = from; at < to;) {
     const count = readSync(file, buffer, 0, Math.min(partBytes, to - at), at);
     if (count === 0) throw new Error(`the file ends at byte ${at} instead of ${to}`);
-    visit(buffer.subarray(0, count), at);
+    visit(buffer.subarray(0, count));
     at += count;
   }
 }
