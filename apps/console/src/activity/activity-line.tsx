@@ -3,6 +3,7 @@ import { type ReactNode } from 'react';
 import { When, Who } from '../parts/when.js';
 import { Deed } from './deed.js';
 import { ReleaseLine } from './release-line.js';
+import { RestoreNote } from './restore-note.js';
 
 /**
  * A line for one entry of the audit, with author, action, time and reason. Its children, such as a button,
@@ -21,11 +22,15 @@ export function ActivityLine({
   readonly children?: ReactNode;
 }) {
   const { releases = [], by, at, comment, action } = entry;
+  // The comment of a restore repeats its note in English.
+  const isRestore = action === 'restored';
   return (
     <div>
       <Who by={by} />
       <div className="grow">
-        {releases.length === 0 ? (
+        {isRestore ? (
+          <RestoreNote backupAt={entry.backupAt} />
+        ) : releases.length === 0 ? (
           <Deed env={env} entry={entry} />
         ) : (
           releases.map((release) => (
@@ -40,7 +45,7 @@ export function ActivityLine({
         )}
         <div className="small dim cut">
           {by.name} · <When at={at} />
-          {comment !== '' && ` · ${comment}`}
+          {comment !== '' && !isRestore && ` · ${comment}`}
         </div>
       </div>
       {children}

@@ -1,7 +1,8 @@
-import { type NamespaceName, type ReleaseSummary } from '@conclave/center-api';
+import { type NamespaceName, type ReleaseSummary, type StoreRestore } from '@conclave/center-api';
 import { keepPreviousData, useMutation, useQuery } from '@tanstack/react-query';
 import { Link, useNavigate, useSearch } from '@tanstack/react-router';
-import { useDeferredValue } from 'react';
+import { Fragment, useDeferredValue } from 'react';
+import { RestoreTitle } from '../activity/restore-note.js';
 import { center, read } from '../center.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { Diff } from '../parts/values.js';
@@ -38,7 +39,12 @@ export default function HistoryView({ name }: { readonly name: NamespaceName }) 
         <div className="history">
           <nav className="panel list" aria-label={say('history')}>
             {found.map((each) => (
-              <Summary key={each.release} name={name} release={each} isChosen={each === selected} />
+              <Fragment key={each.release}>
+                {each.storeRestores?.map((restore) => (
+                  <RestoreMark key={restore.at} restore={restore} />
+                ))}
+                <Summary name={name} release={each} isChosen={each === selected} />
+              </Fragment>
             ))}
           </nav>
           <Detail name={name} release={selected} against={against} />
@@ -63,6 +69,20 @@ function FindChange({ filter }: { readonly filter: string }) {
         void navigate({ to: '.', search: { view: 'history', filter: target.value }, replace: true })
       }
     />
+  );
+}
+
+function RestoreMark({ restore: { at, backupAt } }: { readonly restore: StoreRestore }) {
+  const { say } = useTexts();
+  return (
+    <div role="note">
+      <div className="grow small">
+        <RestoreTitle backupAt={backupAt} />
+        <div className="dim">
+          {say(backupAt === undefined ? 'recoveryReusesNumbers' : 'restoreReusesNumbers')} <When at={at} />
+        </div>
+      </div>
+    </div>
   );
 }
 
