@@ -20,7 +20,7 @@ export interface ActivityEntry {
   readonly by: Actor;
   /**
    * `released`, `rolled-back`, `draft-discarded`, `app-created`, `env-created`, `namespace-created`,
-   * `namespace-changed`, `trial-started`, `trial-ended`.
+   * `namespace-changed`, `trial-started`, `trial-ended`, `restored`.
    */
   readonly action: string;
   readonly comment: string;
@@ -34,4 +34,6 @@ export interface ActivityEntry {
   readonly drafts?: readonly string[];
   /** The reason why a trial ended: `taken-back`, `replaced`, `released`, `time-over`, `lost`. */
   readonly reason?: string;
+  /** For `restored`: when the backup was taken; absent after recovery from a single member. */
+  readonly backupAt?: number;
 }

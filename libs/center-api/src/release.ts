@@ -79,6 +79,15 @@ export interface ReleaseSummary extends NamespaceName {
    */
   readonly group?: Readonly<Record<string, Int64>>;
   readonly isInForce: boolean;
+  /** In lists: the restores of the store between this release and the next one, newest first. */
+  readonly storeRestores?: readonly StoreRestore[];
+}
+
+/** The store went back to an earlier state. Times are Unix milliseconds. */
+export interface StoreRestore {
+  readonly at: number;
+  /** When the backup was taken; absent after recovery from a single member. */
+  readonly backupAt?: number | undefined;
 }
 
 export interface ReleaseDetail extends ReleaseSummary {

@@ -1,3 +1,4 @@
+import { type StoreRestore } from '@conclave/center-api';
 import { CenterError } from '@conclave/center-api';
 import { tableLines } from '../table.js';
 import { pollIntervalMs, progressLine } from './release-progress.js';
@@ -19,14 +20,33 @@ export async function history(
   session.show(releases, () =>
     tableLines(
       ['RELEASE', 'TIME (UTC)', 'AUTHOR', 'COMMENT'],
-      releases.map(({ release: number, releasedAt, releasedBy, comment, restores, isInForce }) => [
-        `${number}${isInForce ? ' (current)' : ''}`,
-        new Date(releasedAt).toISOString().slice(0, 19).replace('T', ' '),
-        releasedBy.name,
-        restores === undefined ? comment : `rollback to ${restores}${comment === '' ? '' : `: ${comment}`}`,
-      ]),
+      releases.flatMap(
+        ({ release: number, releasedAt, releasedBy, comment, restores, isInForce, storeRestores = [] }) => [
+          ...storeRestores.map(restoreRow),
+          [
+            `${number}${isInForce ? ' (current)' : ''}`,
+            utcTime(releasedAt),
+            releasedBy.name,
+            restores === undefined
+              ? comment
+              : `rollback to ${restores}${comment === '' ? '' : `: ${comment}`}`,
+          ],
+        ],
+      ),
     ),
   );
+}
+
+function restoreRow({ at, backupAt }: StoreRestore): string[] {
+  const note =
+    backupAt === undefined
+      ? 'store recovered from a single member; recent releases may be lost'
+      : `store restored from the backup of ${utcTime(backupAt)}; later releases were undone`;
+  return ['-', utcTime(at), '-', note];
+}
+
+function utcTime(at: number): string {
+  return new Date(at).toISOString().slice(0, 19).replace('T', ' ');
 }
 
 /** `conclave config instances`: lists the instances with the releases that they run. */

@@ -11,6 +11,7 @@ export const auditActions = [
   'env-created',
   'trial-started',
   'trial-ended',
+  'restored',
 ] as const;
 export type AuditAction = (typeof auditActions)[number];
 
@@ -62,6 +63,7 @@ const everywhere: readonly (AuditAction | undefined)[] = [
   'app-created',
   'namespace-created',
   'namespace-changed',
+  'restored',
 ];
 
 export function auditQuery(env: string, { since, until, ...rest }: AuditSearch): AuditQuery {

@@ -3,6 +3,7 @@ import { bringingEn } from './bringing.js';
 import { findingEn } from './finding.js';
 import { importEn } from './import-export.js';
 import { loginEn } from './login.js';
+import { restoreEn } from './restore.js';
 import { trialEn } from './trial.js';
 
 /** All texts of the console. `zh.ts` must have the same keys: a missing one is a compile error. */
@@ -170,6 +171,7 @@ export const en = {
   ...bringingEn,
   ...findingEn,
   ...trialEn,
+  ...restoreEn,
   ...importEn,
   ...loginEn,
 } as const;

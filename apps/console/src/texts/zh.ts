@@ -4,6 +4,7 @@ import { type Texts } from './en.js';
 import { findingZh } from './finding.js';
 import { importZh } from './import-export.js';
 import { loginZh } from './login.js';
+import { restoreZh } from './restore.js';
 import { trialZh } from './trial.js';
 
 export const zh: Texts = {
@@ -156,6 +157,7 @@ export const zh: Texts = {
   ...bringingZh,
   ...findingZh,
   ...trialZh,
+  ...restoreZh,
   ...importZh,
   ...loginZh,
 };

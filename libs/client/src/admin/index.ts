@@ -43,6 +43,7 @@ export {
   type ReleaseOutcome,
   type ReleaseSummary,
   type SaveDraft,
+  type StoreRestore,
   type Trial,
   type TriedDraft,
 } from '@conclave/center-api';

@@ -20,6 +20,8 @@ export interface AuditRow {
   readonly drafts?: readonly string[];
   /** The reason why a trial ended. */
   readonly reason?: string;
+  /** For a restore: when the backup was taken. */
+  readonly backupAt?: number;
 }
 
 /** @throws ConfigModelError `invalid-row`, `newer-format`. */
@@ -33,6 +35,7 @@ export function decodeAudit(text: string): AuditRow {
     by: readActor(row, 'by'),
     action: row.string('action'),
     ...(Object.fromEntries(texts) as Partial<AuditRow>),
+    ...(row.has('backupAt') ? { backupAt: row.integer('backupAt') } : {}),
     ...(row.has('drafts') ? { drafts: row.strings('drafts') } : {}),
     ...(row.has('releases') ? { releases: readReleaseNumbers(row, 'releases') } : {}),
   };

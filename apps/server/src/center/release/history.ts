@@ -1,6 +1,7 @@
 import { CenterError, type ReleaseDetail, type ReleaseSummary } from '@conclave/center-api';
 import { type ConclaveClient } from '@conclave/client';
 import { decodeRelease, type NamespaceId, releaseKey, type ReleaseRow } from '@conclave/config-model';
+import { readRestores } from '../activity/restores.js';
 import { changedValues } from '../namespace/changed-values.js';
 import { readNamespace, readRelease } from '../namespace/stored-namespace.js';
 import { releasesPrefix } from '../publishing/in-force.js';
@@ -32,9 +33,25 @@ export class History {
       limit: changed === undefined ? Math.min(limit, pageMax) : pageMax,
       sort: { by: 'key', order: 'descend' },
     });
-    const releases = entries.filter(({ lease }) => lease === 0n).map(({ text }) => decodeRelease(text));
+    const revisions = new Map(
+      entries
+        .filter(({ lease }) => lease === 0n)
+        .map((entry) => [decodeRelease(entry.text), entry.createRevision]),
+    );
+    const releases = [...revisions.keys()];
     const found = changed === undefined ? releases : thatChanged(releases, changed);
-    return found.slice(0, limit).map((release) => summaryOf(id, release, current?.row.release));
+    const restores = await readRestores(this.client);
+    // The previous page has shown the restores after its last release.
+    let until = before === undefined ? undefined : (await this.client.kv.get(rangeEnd))?.createRevision;
+    return found.slice(0, limit).map((release) => {
+      const from = revisions.get(release) ?? 0n;
+      const storeRestores = restores
+        .filter(({ revision }) => revision > from && (until === undefined || revision < until))
+        .map(({ restore }) => restore);
+      until = from;
+      const summary = summaryOf(id, release, current?.row.release);
+      return storeRestores.length === 0 ? summary : { ...summary, storeRestores };
+    });
   }
 
   /**
