@@ -1,5 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { joined, type ProtocolError } from '@conclave/protocol';
+import { type PendingRestore, RestoreState } from '../../apply/restore-state.js';
 import { quickPasswords } from '../../auth/testing/quick-passwords.js';
 import { MemoryBackend } from '../../backend/memory-backend.js';
 import { createEngine, type Engine } from '../../engine.js';
@@ -98,6 +99,14 @@ export class TestMember {
       return copied;
     };
     return hold;
+  }
+
+  /** Marks the store as a restore does. It takes effect after `kill`, and nothing may be written before. */
+  markRestored(restore: Omit<PendingRestore, 'index'>): Promise<void> {
+    const store = this.store!;
+    RestoreState.prepare(store, { ...restore, index: store.applied.index });
+    store.setApplied(store.applied);
+    return store.flush();
   }
 
   /** Makes what is applied durable. */
