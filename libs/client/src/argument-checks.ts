@@ -166,7 +166,14 @@ export function checkArgumentsOfMethods(): void {
 
 /** Adds the same checks to the methods of one object. */
 export function checkClusterArguments(cluster: ClusterApi): ClusterApi {
-  checkMethods(checked(cluster, { members: promises(options), status: promises(text('endpoint'), options) }));
+  checkMethods(
+    checked(cluster, {
+      members: promises(options),
+      status: promises(text('endpoint'), options),
+      call: promises(text('method'), object('request'), options),
+      snapshot: gives(options),
+    }),
+  );
   return cluster;
 }
 

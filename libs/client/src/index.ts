@@ -138,7 +138,14 @@ export { type Lease, type LeaseState } from './lease/lease.js';
 export { type LeaseInfo, type LeaseOptions, type Leases } from './lease/leases.js';
 export { type Credentials } from './remote/auth/credentials.js';
 export { type ClientNetwork } from './remote/client-network.js';
-export { type ClusterApi, type MemberInfo, type MemberStatus } from './remote/cluster/cluster.js';
+export { type AdminMessages, type AdminMethod } from './remote/cluster/admin-methods.js';
+export {
+  type AdminCallOptions,
+  type ClusterApi,
+  type MemberInfo,
+  type MemberStatus,
+} from './remote/cluster/cluster.js';
+export { type SnapshotChunk } from './remote/cluster/snapshot-stream.js';
 export { grpcTransport, grpcTransportOver } from './remote/grpc-transport.js';
 export { type NetworkOptions } from './remote/remote-network.js';
 export { type TlsFiles } from './remote/tls/tls-options.js';

@@ -98,6 +98,8 @@ export function maybeApplied(what: string, error: TransportError, endpoint?: str
   return new MaybeAppliedError(message, detailsOf(error, endpoint));
 }
 
+const noSpaceRemedy = 'the store is full; an administrator can free space with `conclave alarm recover`';
+
 /** The SDK's error for a status that a server sent or a transport reported. */
 export function toConclaveError(error: TransportError, endpoint?: string): ConclaveError {
   const details = detailsOf(error, endpoint);
@@ -109,6 +111,8 @@ export function toConclaveError(error: TransportError, endpoint?: string): Concl
       return new ConclaveError('future-revision', message, false, details);
     case 'LeaseNotFound':
       return new ConclaveError('lease-not-found', message, false, details);
+    case 'NoSpace':
+      return new ConclaveError('resource-exhausted', `${message}; ${noSpaceRemedy}`, false, details);
     // Another member can serve this, now or soon. The error is retryable, so a watch goes on.
     case 'NotSupportedForLearner':
       return new UnavailableError(message, details);
@@ -142,7 +146,7 @@ function byCode(error: TransportError, details: ErrorDetails): ConclaveError {
     case GrpcStatus.Unauthenticated:
       return new UnauthorizedError(message, details);
     case GrpcStatus.ResourceExhausted:
-      return new ConclaveError('resource-exhausted', message, details.reason !== 'NoSpace', details);
+      return new ConclaveError('resource-exhausted', message, true, details);
     // Without a reason of etcd's, the answer was cut short or did not come from a member.
     case GrpcStatus.Internal:
     case GrpcStatus.Unknown:

@@ -48,6 +48,10 @@ const calls: Readonly<Record<string, Wait>> = {
   'ClusterApi.status': call(({ client, endpoint }) =>
     client.cluster.status(endpoint).catch(expecting('unavailable')),
   ),
+  'ClusterApi.call': call(({ client }) => client.cluster.call('status', {})),
+  'ClusterApi.snapshot': call(async ({ client }) => {
+    for await (const _ of client.cluster.snapshot());
+  }),
   'Kv.get': call((world) => world.client.kv.get(key(world))),
   'Kv.range': call((world) => world.client.kv.range(key(world), { prefix: true })),
   'Kv.put': call((world) => world.client.kv.put(`own/${world.mark}`, 'x')),

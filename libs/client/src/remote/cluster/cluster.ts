@@ -3,14 +3,15 @@ import { type Observable, of } from 'rxjs';
 import { abortable } from '../../base/cancellation.js';
 import { type Revision } from '../../base/entry.js';
 import { asConclaveError, toConclaveError } from '../../base/error-mapping.js';
-import { UnavailableError } from '../../base/errors.js';
+import { InvalidArgumentError, UnavailableError } from '../../base/errors.js';
 import { type CallOptions } from '../../base/kv-store.js';
 import { heldUntil, heldWhileSubscribed, type Holder } from '../../base/process-hold.js';
 import { TransportError } from '../../base/transport.js';
 import { type Caller } from '../connection/caller.js';
 import { type ClusterConnection } from '../connection/connection.js';
 import { parseEndpoint } from '../connection/endpoint.js';
-import { method } from '../connection/method.js';
+import { adminCodec, type AdminMessages, type AdminMethod } from './admin-methods.js';
+import { type SnapshotChunk, snapshotChunks } from './snapshot-stream.js';
 
 export interface MemberInfo {
   readonly id: bigint;
@@ -41,7 +42,12 @@ export interface MemberStatus {
   readonly errors: readonly string[];
 }
 
-/** Information about the members of the cluster: `client.cluster`. */
+export interface AdminCallOptions extends CallOptions {
+  /** Sends the request to this member only. Default: any member. */
+  readonly endpoint?: string;
+}
+
+/** Membership and administration of the cluster: `client.cluster`. */
 export interface ClusterApi {
   /**
    * All members, learners included. With `linearizable` (default true) the leader confirms the list. etcd
@@ -56,16 +62,28 @@ export interface ClusterApi {
    * TimeoutError (rejects).
    */
   status(endpoint: string, options?: CallOptions): Promise<MemberStatus>;
+  /**
+   * Calls a method of etcd's Cluster, Maintenance or Auth service. Most require the role `root`. `status`,
+   * `defragment` and `hashKv` concern the member that receives them, and only the leader accepts
+   * `moveLeader`, so set `endpoint` for these.
+   *
+   * @throws MaybeAppliedError when a change was not acknowledged, or any other ConclaveError (rejects).
+   */
+  call<M extends AdminMethod>(
+    method: M,
+    request: AdminMessages[M][0],
+    options?: AdminCallOptions,
+  ): Promise<AdminMessages[M][1]>;
+  /**
+   * Streams a snapshot from the connected member. `timeoutMs` limits only the wait for a connection. An
+   * interrupted stream cannot be resumed.
+   *
+   * @throws ConclaveError during the iteration.
+   */
+  snapshot(options?: CallOptions): AsyncIterable<SnapshotChunk>;
   /** Emits the endpoints in use now, then after each change. Completes when the client is closed. */
   readonly endpoints$: Observable<readonly string[]>;
 }
-
-const memberList = method(
-  '/etcdserverpb.Cluster/MemberList',
-  'read',
-  pb.MemberListRequest,
-  pb.MemberListResponse,
-);
 
 /** The cluster of remote members. */
 export class RemoteCluster implements ClusterApi {
@@ -83,8 +101,8 @@ export class RemoteCluster implements ClusterApi {
     options: CallOptions & { readonly linearizable?: boolean } = {},
   ): Promise<readonly MemberInfo[]> {
     const request = { linearizable: options.linearizable ?? true };
-    const answer = await this.caller.call(memberList, request, options, 'ignored');
-    return (answer?.members ?? []).map((member) => ({
+    const answer = await this.call('memberList', request, options);
+    return answer.members.map((member) => ({
       id: member.ID,
       name: member.name,
       peerUrls: member.peerURLs,
@@ -105,6 +123,26 @@ export class RemoteCluster implements ClusterApi {
       throw error instanceof TransportError ? toConclaveError(error, endpoint) : asConclaveError(error);
     }
   }
+
+  async call<M extends AdminMethod>(
+    name: M,
+    request: AdminMessages[M][0],
+    options: AdminCallOptions = {},
+  ): Promise<AdminMessages[M][1]> {
+    const codec = adminCodec(name);
+    if (codec === undefined) throw new InvalidArgumentError(`method: unknown method '${name}'`);
+    const { endpoint } = options;
+    if (endpoint !== undefined) return this.caller.callMember(endpoint, codec, request, options);
+    // A response is only withheld when its revision is checked.
+    return (await this.caller.call(codec, request, options, 'ignored'))!;
+  }
+
+  async *snapshot(options: CallOptions = {}): AsyncGenerator<SnapshotChunk, void> {
+    // Unlike a stream, a unary call renews an expired token.
+    await this.call('status', {}, options);
+    const { link, authorization } = await this.caller.prepareStream('snapshot', options);
+    yield* snapshotChunks(link, authorization.metadata, options.signal);
+  }
 }
 
 function statusOf(endpoint: string, status: pb.StatusResponse): MemberStatus {
@@ -124,10 +162,15 @@ function statusOf(endpoint: string, status: pb.StatusResponse): MemberStatus {
   };
 }
 
+const noMembers = (): Promise<never> =>
+  Promise.reject(new UnavailableError('this client has no members to ask'));
+
 /** For a client whose store has no members, such as the store of tests. */
 export const noCluster: ClusterApi = {
-  members: () => Promise.reject(new UnavailableError('this client has no members to ask')),
-  status: () => Promise.reject(new UnavailableError('this client has no members to ask')),
+  members: noMembers,
+  status: noMembers,
+  call: noMembers,
+  snapshot: () => ({ [Symbol.asyncIterator]: () => ({ next: noMembers }) }),
   endpoints$: of([]),
 };
 
@@ -136,6 +179,15 @@ export function heldCluster(cluster: ClusterApi, holder: Holder): ClusterApi {
   return {
     members: (options) => heldUntil(holder, () => cluster.members(options)),
     status: (endpoint, options) => heldUntil(holder, () => cluster.status(endpoint, options)),
+    call: (name, request, options) => heldUntil(holder, () => cluster.call(name, request, options)),
+    async *snapshot(options) {
+      const release = holder.hold?.();
+      try {
+        yield* cluster.snapshot(options);
+      } finally {
+        release?.();
+      }
+    },
     endpoints$: heldWhileSubscribed(holder, cluster.endpoints$),
   };
 }

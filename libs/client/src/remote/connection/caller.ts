@@ -60,6 +60,11 @@ interface Headed {
   readonly header: etcdserverpb.ResponseHeader | undefined;
 }
 
+interface AuthorizedLink {
+  readonly link: Link;
+  readonly authorization: Authorization;
+}
+
 /** One call with all its attempts. */
 interface Attempts {
   /** The time on the monotonic clock at which the call gives up. */
@@ -92,13 +97,8 @@ export class Caller {
     call: CallOptions | undefined,
     older: boolean | 'ignored',
   ): Promise<S | undefined> {
-    const { runtime, retry, requestTimeoutMs, tokens } = this.options;
-    const attempts: Attempts = {
-      deadline: runtime.clock.monotonic() + (call?.timeoutMs ?? requestTimeoutMs),
-      signal: call?.signal,
-      backoff: new Backoff({ ...retry, jitter: 'full' }, runtime.random),
-      renewals: 0,
-    };
+    const { tokens } = this.options;
+    const attempts = this.begin(call);
     for (;;) {
       throwIfCancelled(attempts.signal);
       const link = await this.linkBefore(codec.path, attempts);
@@ -114,6 +114,63 @@ export class Caller {
         await this.afterFailure(codec, link, caught, used, attempts);
       }
     }
+  }
+
+  /**
+   * Calls one member over a separate connection, without failover. Only a rejected token is retried.
+   *
+   * @throws ConclaveError (rejects).
+   */
+  async callMember<Q, S>(
+    endpoint: string,
+    codec: MessageCodec<Q, S>,
+    request: Q,
+    call: CallOptions | undefined,
+  ): Promise<S> {
+    const { tokens } = this.options;
+    const attempts = this.begin(call);
+    for (; ; attempts.renewals += 1) {
+      throwIfCancelled(attempts.signal);
+      // A learner cannot issue a token, so it comes from the client's own connection.
+      const used = tokens.now() ?? (await this.authorized(codec.path, attempts)).authorization;
+      try {
+        const bytes = await this.connection.dialer.withLink(endpoint, (link) =>
+          this.send(codec, request, link, used, attempts),
+        );
+        tokens.accepted(used);
+        return codec.decode(bytes);
+      } catch (caught) {
+        if (!(caught instanceof TransportError)) throw asConclaveError(caught);
+        throwIfCancelled(attempts.signal);
+        if (tokens.judge(used, caught) === 'renewable' && attempts.renewals < renewalsPerCall) continue;
+        const isUnknown = codec.repeat === 'write' && outcomeUnknown(classify(caught));
+        throw isUnknown ? maybeApplied(codec.path, caught, endpoint) : toConclaveError(caught, endpoint);
+      }
+    }
+  }
+
+  /** Waits for a link and a token, for a stream. @throws ConclaveError (rejects). */
+  prepareStream(path: string, call: CallOptions | undefined): Promise<AuthorizedLink> {
+    return this.authorized(path, this.begin(call));
+  }
+
+  private async authorized(path: string, attempts: Attempts): Promise<AuthorizedLink> {
+    const link = await this.linkBefore(path, attempts);
+    try {
+      return { link, authorization: await this.before(path, attempts, () => this.options.tokens.on(link)) };
+    } catch (error) {
+      throw asConclaveError(error);
+    }
+  }
+
+  private begin(call: CallOptions | undefined): Attempts {
+    const { runtime, retry, requestTimeoutMs } = this.options;
+    return {
+      deadline: runtime.clock.monotonic() + (call?.timeoutMs ?? requestTimeoutMs),
+      signal: call?.signal,
+      backoff: new Backoff({ ...retry, jitter: 'full' }, runtime.random),
+      renewals: 0,
+    };
   }
 
   private send<Q, S>(

@@ -70,11 +70,16 @@ export class Dialer {
   }
 
   /** Asks the member for its status, on a connection of its own. @throws as {@link dial} */
-  async ask(endpoint: string, timeoutMs: number): Promise<etcdserverpb.StatusResponse> {
+  ask(endpoint: string, timeoutMs: number): Promise<etcdserverpb.StatusResponse> {
+    return this.withLink(endpoint, (link) => link.probe(timeoutMs, this.options.tokens.metadata));
+  }
+
+  /** Opens a separate connection for the duration of `use`. @throws as {@link dial} */
+  async withLink<T>(endpoint: string, use: (link: Link) => Promise<T>): Promise<T> {
     let link: Link | undefined;
     try {
       link = await this.open(endpoint, () => undefined);
-      return await link.probe(timeoutMs, this.options.tokens.metadata);
+      return await use(link);
     } catch (caught) {
       throw this.explained(caught, endpoint);
     } finally {
