@@ -1,12 +1,14 @@
 import { userInfo } from 'node:os';
+import { createInterface } from 'node:readline';
+import { buffer } from 'node:stream/consumers';
 import { visible } from './table.js';
-import { type Terminal } from './terminal.js';
+import { type InteractiveTerminal } from './terminal.js';
 
 let isOutputClosed = false;
 process.stdout.once('error', () => (isOutputClosed = true));
 
 /** The terminal, the environment and the clock of this process. */
-export const processTerminal: Terminal = {
+export const processTerminal: InteractiveTerminal = {
   print: (line) => void process.stdout.write(`${visible(line)}\n`),
   printDocument(text) {
     const shown = process.stdout.isTTY ? text.replace(/[^\t\r\n]+|\r(?!\n|$)/g, visible) : text;
@@ -28,4 +30,29 @@ export const processTerminal: Terminal = {
   wait: (milliseconds) => new Promise((resolve) => void setTimeout(resolve, milliseconds)),
   interruption: () => new Promise((resolve) => void process.once('SIGINT', () => resolve(true))),
   now: () => performance.now(),
+  isOutputTerminal: process.stdout.isTTY,
+  get isInputTerminal() {
+    return process.stdin.isTTY;
+  },
+  write: (bytes) => void process.stdout.write(bytes),
+  readInput: () => buffer(process.stdin),
+  askSecret,
+  showProgress: process.stderr.isTTY ? (line) => void process.stderr.write(`\r${line}\u001b[K`) : undefined,
 };
+
+function askSecret(prompt: string): Promise<string> {
+  // Without an output stream, readline edits the line but does not echo it.
+  const reader = createInterface({ input: process.stdin, terminal: true });
+  process.stderr.write(visible(prompt));
+  return new Promise((resolve, reject) => {
+    reader.once('line', (line) => {
+      resolve(line);
+      reader.close();
+    });
+    // Ctrl+C and Ctrl+D also close the reader.
+    reader.once('close', () => {
+      process.stderr.write('\n');
+      reject(new Error('no password was entered; nothing was changed'));
+    });
+  });
+}

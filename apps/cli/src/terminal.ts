@@ -16,3 +16,19 @@ export interface Terminal {
   /** A time in milliseconds that never goes back. */
   now(): number;
 }
+
+/** A terminal that also transfers raw bytes and reads input. */
+export interface InteractiveTerminal extends Terminal {
+  /** False when the output goes to a pipe or file. */
+  readonly isOutputTerminal: boolean;
+  /** False when the input comes from a pipe or file. */
+  readonly isInputTerminal: boolean;
+  /** Writes to the output without escaping. */
+  write(bytes: Uint8Array): void;
+  /** Reads the input to its end. */
+  readInput(): Promise<Buffer>;
+  /** Reads one line from the keyboard without echoing it. */
+  askSecret(prompt: string): Promise<string>;
+  /** Replaces the progress line; an empty string clears it. Undefined when stderr is not a terminal. */
+  readonly showProgress: ((line: string) => void) | undefined;
+}

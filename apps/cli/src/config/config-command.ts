@@ -1,10 +1,10 @@
-import { CenterError } from '@conclave/center-api';
 import { Command, Option } from 'commander';
 import { documentFormats } from '@conclave/config-model';
-import { exitCodeOf, UsageError } from '../exit-codes.js';
-import { type Terminal } from '../terminal.js';
+import { addSharedOptions } from '../connection/options.js';
+import { type InteractiveTerminal } from '../terminal.js';
 import { diff, edit, get, set } from './edit-commands.js';
 import { exportArguments, exportFolder } from './export-command.js';
+import { errorLines, exitCodeOf } from './failures.js';
 import { importArguments, importFiles } from './import-command.js';
 import { release, rollback } from './release-commands.js';
 import { type ConfigFlags, ConfigSession } from './session.js';
@@ -30,33 +30,24 @@ type MakeCommand = <Arguments extends readonly unknown[]>(
  *
  * @param done receives the exit code of the command.
  */
-export function configCommand(terminal: Terminal, done: (exitCode: number) => void): Command {
+export function configCommand(terminal: InteractiveTerminal, done: (exitCode: number) => void): Command {
   const config = new Command('config').description('read, change and release configuration');
   const { environment } = terminal;
-  const center = environment['CONCLAVE_CENTER_URL'] ?? 'http://127.0.0.1:2379';
-  const forms = new Option('--output <format>', 'output format');
   const make: MakeCommand = (name, text, run) =>
-    config
-      .command(name)
+    addSharedOptions(config.command(name))
       .description(text)
       .option('--env <env>', 'environment name, or set CONCLAVE_ENV', environment['CONCLAVE_ENV'] ?? 'dev')
-      .option('--center <url>', 'config center URL, or set CONCLAVE_CENTER_URL', center)
-      // The variable is not the option's default, because help prints defaults and it may contain a password.
-      .option(
-        '--user <name[:password]>',
-        'credentials when authentication is enabled, or set CONCLAVE_USER and CONCLAVE_PASSWORD',
-      )
+      .option('--center <url>', 'config center URL, or set CONCLAVE_CENTER_URL (default: 127.0.0.1:2379)')
       .option(
         '--author <name>',
         'author of the change, or set CONCLAVE_AUTHOR; defaults to the system user',
         environment['CONCLAVE_AUTHOR'],
       )
-      .addOption(forms.choices(['table', 'json']).default('table'))
       .action(async (...given: unknown[]) => {
         // Commander appends the command itself to the arguments and options.
         const words = given.slice(0, -1);
-        const session = new ConfigSession(terminal, words.at(-1) as ConfigFlags);
         try {
+          const session = await ConfigSession.open(terminal, words.at(-1) as ConfigFlags);
           const exitCode = await (run as unknown as Run<readonly unknown[]>)(session, ...words);
           done(exitCode ?? 0);
         } catch (error) {
@@ -68,14 +59,6 @@ export function configCommand(terminal: Terminal, done: (exitCode: number) => vo
   addEditing(make);
   addReleasing(make);
   return config;
-}
-
-function errorLines(error: unknown): readonly string[] {
-  if (!(error instanceof Error)) return [String(error)];
-  // Only the CLI's own errors have several lines. Any other newline comes from a name, and is escaped.
-  if (error instanceof UsageError) return error.message.split('\n');
-  const needsLogin = error instanceof CenterError && error.code === 'login-needed';
-  return [needsLogin ? `${error.message}; pass --user NAME:PASSWORD` : error.message];
 }
 
 function addReading(make: MakeCommand): void {

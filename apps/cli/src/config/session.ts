@@ -1,36 +1,42 @@
 import { CenterClient } from '@conclave/center-api';
-import { type Terminal } from '../terminal.js';
+import { readCredentials } from '../connection/credentials.js';
+import { httpsFetch } from '../connection/https-fetch.js';
+import { type SharedFlags, wantsJson } from '../connection/options.js';
+import { readTls } from '../connection/tls.js';
+import { type InteractiveTerminal, type Terminal } from '../terminal.js';
 
 /** The flags of every `conclave config` command. */
-export interface ConfigFlags {
+export interface ConfigFlags extends SharedFlags {
   readonly env: string;
   /** The address of the config center. */
-  readonly center: string;
+  readonly center?: string;
   readonly author?: string;
-  /** `name:password`, or a name whose password is in CONCLAVE_PASSWORD. */
-  readonly user?: string;
-  readonly output: 'table' | 'json';
 }
 
 /** One run of a command, with its center, its author and its output. */
 export class ConfigSession {
-  readonly center: CenterClient;
   readonly env: string;
 
-  constructor(
+  private constructor(
     readonly terminal: Terminal,
     private readonly flags: ConfigFlags,
+    readonly center: CenterClient,
   ) {
-    const name = flags.author ?? terminal.userName;
-    this.center = new CenterClient({
-      url: flags.center,
-      author: { kind: 'person', name },
-      ...userOf(
-        flags.user ?? terminal.environment['CONCLAVE_USER'],
-        terminal.environment['CONCLAVE_PASSWORD'],
-      ),
-    });
     this.env = flags.env;
+  }
+
+  /** @throws UsageError for unusable certificates or credentials. */
+  static async open(terminal: InteractiveTerminal, flags: ConfigFlags): Promise<ConfigSession> {
+    const address = flags.center ?? terminal.environment['CONCLAVE_CENTER_URL'] ?? '127.0.0.1:2379';
+    const tls = await readTls(flags, terminal.environment, [address]);
+    const user = await readCredentials(flags, terminal);
+    const center = new CenterClient({
+      url: address.includes('://') ? address : `${tls === undefined ? 'http' : 'https'}://${address}`,
+      author: { kind: 'person', name: flags.author ?? terminal.userName },
+      ...(user === undefined ? {} : { user }),
+      ...(tls === undefined ? {} : { fetch: httpsFetch(tls) }),
+    });
+    return new ConfigSession(terminal, flags, center);
   }
 
   /** Prints lines for people, or the result as JSON for programs. */
@@ -50,15 +56,6 @@ export class ConfigSession {
   }
 
   private get isJson(): boolean {
-    return this.flags.output === 'json';
+    return wantsJson(this.flags);
   }
-}
-
-function userOf(
-  text: string | undefined,
-  known: string | undefined,
-): { readonly user?: { readonly name: string; readonly password: string } } {
-  if (text === undefined) return {};
-  const [name = '', password = known ?? ''] = text.split(/:(.*)/s);
-  return { user: { name, password } };
 }

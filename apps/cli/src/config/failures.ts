@@ -1,0 +1,26 @@
+import { CenterError, type FailureCode } from '@conclave/center-api';
+import { ConfigModelError } from '@conclave/config-model';
+import { tlsRemedy } from '../connection/tls.js';
+import { exitCodes, UsageError } from '../exit-codes.js';
+
+const ofFailure: Readonly<Partial<Record<FailureCode, number>>> = {
+  invalid: exitCodes.usage,
+  'not-found': exitCodes.usage,
+  'already-exists': exitCodes.usage,
+  conflict: exitCodes.conflict,
+};
+
+export function exitCodeOf(error: unknown): number {
+  if (error instanceof UsageError || error instanceof ConfigModelError) return exitCodes.usage;
+  return error instanceof CenterError ? (ofFailure[error.code] ?? exitCodes.failed) : exitCodes.failed;
+}
+
+export function errorLines(error: unknown): readonly string[] {
+  if (!(error instanceof Error)) return [String(error)];
+  // Only the CLI's own errors have several lines. Any other newline comes from a name, and is escaped.
+  if (error instanceof UsageError) return error.message.split('\n');
+  if (!(error instanceof CenterError)) return [error.message];
+  if (error.code === 'login-needed') return [`${error.message}; pass --user NAME:PASSWORD`];
+  const remedy = tlsRemedy(error);
+  return [remedy === undefined ? error.message : `${error.message}: ${remedy}`];
+}

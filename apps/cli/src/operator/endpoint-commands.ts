@@ -1,0 +1,151 @@
+import { type Command } from 'commander';
+import { exitCodes } from '../exit-codes.js';
+import { tableLines } from '../table.js';
+import { hexId, parseInteger } from './arguments.js';
+import { formatBytes } from './byte-output.js';
+import { type DefineCommand } from './define-command.js';
+import { describeFailure } from './failures.js';
+import { knownMembers, memberAddresses } from './members.js';
+import { type OperatorSession } from './session.js';
+
+interface EndpointFlags {
+  readonly cluster?: boolean;
+}
+
+/** The result for one endpoint, as JSON fields and as table cells. */
+interface Report {
+  readonly fields: object;
+  readonly cells: readonly string[];
+}
+
+export function addEndpointCommands(program: Command, define: DefineCommand): void {
+  const statusHelp = 'print the role, revision and store size of each endpoint';
+  const endpoint = program
+    .command('endpoint')
+    .description('check the status, health or data hash of members');
+  const commands = [
+    define(program, 'status', statusHelp, status),
+    define(endpoint, 'status', statusHelp, status),
+    define(endpoint, 'health', 'check that each endpoint has quorum and no alarm', health),
+    define(endpoint, 'hashkv', 'print a hash of the key history of each endpoint', hashKv).option(
+      '--rev <revision>',
+      'hash up to this revision (default: the current one)',
+      parseInteger,
+    ),
+    define(program, 'defrag', 'finish pending compaction on each endpoint', defragment),
+  ];
+  for (const command of commands) command.option('--cluster', 'include all members, not only --endpoints');
+}
+
+async function status(session: OperatorSession, flags: EndpointFlags): Promise<number> {
+  const header = ['ID', 'ROLE', 'VERSION', 'IN USE', 'QUOTA', 'REVISION', 'TERM', 'INDEX', 'ERRORS'];
+  return report(session, await endpointsOf(session, flags), header, async (endpoint) => {
+    const response = await session.client.cluster.call('status', {}, { endpoint });
+    const { leader, version, raftTerm, raftIndex, dbSizeInUse, dbSizeQuota, errors } = response;
+    const { member_id: id = 0n, cluster_id: clusterId = 0n, revision = 0n } = response.header ?? {};
+    const role = response.isLearner ? 'learner' : leader === id ? 'leader' : 'follower';
+    const fields = {
+      ...{ id: hexId(id), clusterId: hexId(clusterId), leaderId: leader === 0n ? null : hexId(leader) },
+      ...{ role, version, revision, raftTerm, raftIndex, appliedIndex: response.raftAppliedIndex },
+      ...{ fileBytes: Number(response.dbSize), usedBytes: Number(dbSizeInUse) },
+      ...{ quotaBytes: dbSizeQuota > 0n ? Number(dbSizeQuota) : null, errors },
+    };
+    const sizes = [formatBytes(dbSizeInUse), dbSizeQuota > 0n ? formatBytes(dbSizeQuota) : '-'];
+    const counters = [revision, raftTerm, raftIndex].map(String);
+    return { fields, cells: [hexId(id), role, version, ...sizes, ...counters, errors.join('; ')] };
+  });
+}
+
+async function health(session: OperatorSession, flags: EndpointFlags): Promise<number> {
+  const { client, terminal } = session;
+  return report(session, await endpointsOf(session, flags), ['HEALTH', 'LATENCY'], async (endpoint) => {
+    const startedAt = terminal.now();
+    const { errors, isLearner } = await client.cluster.call('status', {}, { endpoint });
+    if (errors.length > 0) throw new Error(`unhealthy: ${errors.join('; ')}`);
+    // A learner rejects linearizable requests.
+    if (!isLearner) await client.cluster.call('memberList', { linearizable: true }, { endpoint });
+    const latencyMs = Math.round(terminal.now() - startedAt);
+    return { fields: { healthy: true, latencyMs }, cells: ['healthy', `${latencyMs} ms`] };
+  });
+}
+
+async function hashKv(
+  session: OperatorSession,
+  flags: EndpointFlags & { readonly rev?: bigint },
+): Promise<number> {
+  const { cluster } = session.client;
+  const endpoints = await endpointsOf(session, flags, 'voters');
+  const revision = flags.rev || (await commonRevision(session, endpoints));
+  return report(session, endpoints, ['HASH', 'REVISION', 'COMPACT REVISION'], async (endpoint) => {
+    const response = await cluster.call('hashKv', { revision }, { endpoint, ...session.maintenance });
+    const { hash, compact_revision: compactRevision } = response;
+    return {
+      fields: { hash, revision, compactRevision },
+      cells: [hash, revision, compactRevision].map(String),
+    };
+  });
+}
+
+/** Hashes are comparable only at one revision, and every member must have reached it. */
+async function commonRevision({ client }: OperatorSession, endpoints: readonly string[]): Promise<bigint> {
+  const statuses = await Promise.allSettled(
+    endpoints.map((endpoint) => client.cluster.call('status', {}, { endpoint })),
+  );
+  const revisions = statuses.flatMap((each) =>
+    each.status === 'fulfilled' ? (each.value.header?.revision ?? []) : [],
+  );
+  return revisions.reduce((lowest, each) => (each < lowest ? each : lowest), revisions[0] ?? 0n);
+}
+
+async function defragment(session: OperatorSession, flags: EndpointFlags): Promise<number> {
+  const { cluster } = session.client;
+  // etcd blocks while it defragments, so only one member at a time does.
+  let previous: Promise<unknown> = Promise.resolve();
+  return report(session, await endpointsOf(session, flags, 'voters'), ['IN USE'], async (endpoint) => {
+    const done = previous.then(() => cluster.call('defragment', {}, { endpoint, ...session.maintenance }));
+    previous = done.catch(() => undefined);
+    await done;
+    const { dbSizeInUse } = await cluster.call('status', {}, { endpoint });
+    return { fields: { usedBytes: Number(dbSizeInUse) }, cells: [formatBytes(dbSizeInUse)] };
+  });
+}
+
+async function endpointsOf(
+  session: OperatorSession,
+  { cluster }: EndpointFlags,
+  only?: 'voters',
+): Promise<readonly string[]> {
+  if (!cluster) return session.endpoints;
+  const members = (await knownMembers(session)).filter(({ isLearner }) => only === undefined || !isLearner);
+  const addressOf = await memberAddresses(session);
+  for (const { id } of members.filter((member) => addressOf(member) === undefined))
+    session.terminal.tell(`warning: member ${hexId(id)} has not started yet`);
+  return members.flatMap((member) => addressOf(member) ?? []);
+}
+
+/** Prints a row for each endpoint. A failure does not hide the other rows, but sets the exit code. */
+async function report(
+  session: OperatorSession,
+  endpoints: readonly string[],
+  header: readonly string[],
+  inspect: (endpoint: string) => Promise<Report>,
+): Promise<number> {
+  const results = await Promise.all(
+    endpoints.map(async (endpoint) => {
+      try {
+        const { fields, cells } = await inspect(endpoint);
+        return { json: { endpoint, ...fields }, row: [endpoint, ...cells] };
+      } catch (caught) {
+        const error = describeFailure(caught);
+        session.terminal.tell(`${endpoint}: ${error}`);
+        return { json: { endpoint, error } };
+      }
+    }),
+  );
+  const rows = results.flatMap(({ row }) => (row === undefined ? [] : [row]));
+  session.show(
+    results.map(({ json }) => json),
+    rows.length === 0 ? [] : tableLines(['ENDPOINT', ...header], rows),
+  );
+  return rows.length === endpoints.length ? exitCodes.done : exitCodes.failed;
+}

@@ -1,0 +1,90 @@
+import { Command, CommanderError } from 'commander';
+import { addSharedOptions } from '../connection/options.js';
+import { exitCodes } from '../exit-codes.js';
+import { type InteractiveTerminal } from '../terminal.js';
+import { addAlarmCommands } from './alarm-commands.js';
+import { parseTimeout } from './arguments.js';
+import { type DefineCommand } from './define-command.js';
+import { addEndpointCommands } from './endpoint-commands.js';
+import { describeFailure, exitCodeOf } from './failures.js';
+import { normalizeFlags } from './flag-syntax.js';
+import { addKeyCommands } from './key-commands.js';
+import { addLeaseCommands } from './lease-commands.js';
+import { addMemberCommands } from './member-commands.js';
+import { addRoleCommands } from './role-commands.js';
+import { type OperatorFlags, OperatorSession } from './session.js';
+import { addSnapshotSave } from './snapshot-save.js';
+import { addAuthCommands, addUserCommands } from './user-commands.js';
+import { addWatchCommand } from './watch-command.js';
+
+/**
+ * Runs a command against a cluster, and returns its exit code.
+ *
+ * @param offlineSnapshotCommands the `snapshot` subcommands that work on files.
+ */
+export async function runOperatorCommand(
+  words: readonly string[],
+  terminal: InteractiveTerminal,
+  offlineSnapshotCommands: readonly Command[] = [],
+): Promise<number> {
+  let exitCode: number = exitCodes.done;
+  const program = operatorProgram(terminal, (code) => (exitCode = code));
+  const snapshot = program.commands.find((command) => command.name() === 'snapshot');
+  for (const command of offlineSnapshotCommands) snapshot?.addCommand(command.copyInheritedSettings(program));
+  try {
+    await program.parseAsync(normalizeFlags(words, program), { from: 'user' });
+    return exitCode;
+  } catch (error) {
+    if (error instanceof CommanderError) return error.exitCode === 0 ? exitCodes.done : exitCodes.usage;
+    terminal.tell(describeFailure(error));
+    return exitCodeOf(error);
+  }
+}
+
+/** Connection flags belong to the root, so they can precede or follow the command, as with etcdctl. */
+export function operatorProgram(terminal: InteractiveTerminal, done: (exitCode: number) => void): Command {
+  const program = new Command('conclave')
+    .option(
+      '--endpoints <list>',
+      'comma-separated member addresses, or set CONCLAVE_ENDPOINTS (default: 127.0.0.1:2379)',
+    )
+    .option(
+      '--command-timeout <duration>',
+      'time limit per request (default: 10s; 10m for maintenance)',
+      parseTimeout,
+    )
+    .option(
+      '--dial-timeout <duration>',
+      'time limit for connecting to one member (default: 2s)',
+      parseTimeout,
+    )
+    .configureHelp({ showGlobalOptions: true })
+    .configureOutput({
+      writeErr: (text) =>
+        text
+          .trimEnd()
+          .split('\n')
+          .forEach((line) => terminal.tell(line)),
+    })
+    .showHelpAfterError('(add --help for usage)')
+    .exitOverride();
+  addSharedOptions(program);
+  const define: DefineCommand = (parent, usage, description, run) =>
+    parent
+      .command(usage)
+      .description(description)
+      .action(async (...given: unknown[]) => {
+        const session = await OperatorSession.open(terminal, program.opts<OperatorFlags>());
+        try {
+          done((await run(session, ...(given as never))) ?? exitCodes.done);
+        } finally {
+          await session.client.close();
+        }
+      });
+  const groups = [
+    ...[addKeyCommands, addWatchCommand, addLeaseCommands, addMemberCommands, addEndpointCommands],
+    ...[addAlarmCommands, addUserCommands, addRoleCommands, addAuthCommands, addSnapshotSave],
+  ];
+  for (const addGroup of groups) addGroup(program, define);
+  return program;
+}
