@@ -1,3 +1,4 @@
+import { defaultRetentionVariable } from './default-retention.js';
 import { etcdOnlyFlag } from './etcd-only.js';
 import { environmentSuffix, flagTable, knownFlags, type OptionName, optionNames } from './flag-table.js';
 import { emptySource, type Given, type Source } from './given.js';
@@ -52,11 +53,17 @@ function addOne(entry: Given, source: Source): void {
 
 const knownVariables: ReadonlySet<string> = new Set(knownFlags.map(environmentSuffix));
 
+/** Variables that are not flags. Those of the CLI are often set in the shell that also starts a member. */
+const otherVariables: ReadonlySet<string> = new Set([
+  defaultRetentionVariable,
+  ...['ENDPOINTS', 'USER', 'PASSWORD', 'TOKEN', 'CACERT', 'CERT', 'KEY'].map((name) => `CONCLAVE_${name}`),
+]);
+
 function noteUnknown(name: string, text: string | undefined, source: Source): void {
   const prefix = prefixes.find((candidate) => name.startsWith(candidate));
   if (prefix === undefined || text === undefined || text === '') return;
   const suffix = name.slice(prefix.length);
-  if (knownVariables.has(suffix)) return;
+  if (knownVariables.has(suffix) || otherVariables.has(name)) return;
   const flag = suffix.toLowerCase().replaceAll('_', '-');
   const etcdOnly = etcdOnlyFlag(flag);
   if (etcdOnly !== undefined) {

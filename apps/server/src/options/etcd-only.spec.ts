@@ -13,8 +13,12 @@ interface Answer {
 
 function read(argv: readonly string[], env: Environment = {}, file?: string): Answer {
   const disk = { readText: () => file, holdsMember: () => false };
+  const withRetention = { CONCLAVE_DEFAULT_AUTO_COMPACTION_RETENTION: '1h', ...env };
   try {
-    return { notices: readOptions({ argv, env, disk }).notices.map(({ text }) => text), mistakes: [] };
+    return {
+      notices: readOptions({ argv, env: withRetention, disk }).notices.map(({ text }) => text),
+      mistakes: [],
+    };
   } catch (error) {
     if (!(error instanceof OptionsError)) throw error;
     return { notices: [], mistakes: error.mistakes.map(({ subject, problem }) => `${subject}: ${problem}`) };

@@ -96,7 +96,7 @@ describe('readOptions', () => {
       { mode: 'off' },
       undefined,
     ]);
-    expect(notices).toEqual([]);
+    expect(notices.map(({ text }) => text)).toEqual([expect.stringMatching(/^auto-compaction is disabled/)]);
   });
 
   it('takes every form of a flag', () => {

@@ -3,8 +3,10 @@ import { CommandKind } from '../apply/command.js';
 import { ownMember } from '../auth/caller.js';
 import { type MvccStore } from '../mvcc/mvcc-store.js';
 import { type Clock, type Timer } from '../platform/clock.js';
+import { type Disk } from '../platform/disk.js';
 import { type Logger } from '../platform/logger.js';
 import { type Replica } from './replica.js';
+import { type RevisionSample, RevisionSampleFile } from './revision-samples.js';
 
 /**
  * `revision` keeps this number of revisions. `periodic` keeps the history of this many milliseconds. 0 keeps
@@ -13,67 +15,112 @@ import { type Replica } from './replica.js';
 export interface AutoCompactionOptions {
   readonly mode: 'periodic' | 'revision';
   readonly retention: number;
+  /** Where periodic mode saves its samples. Without a file, the retention period starts again on a restart. */
+  readonly sampleFile?: string;
 }
 
 const revisionIntervalMs = 5 * 60_000;
 const hourMs = 3_600_000;
+/** A new leader checks this soon, because a member may restart more often than the regular interval. */
+const firstCheckMs = 1_000;
 
 /**
  * Compacts automatically while this member leads (etcd operations guide, "History compaction"). In periodic
- * mode it notes the revision ten times per retention time, or ten times per hour when that is shorter. It
- * then compacts to the revision of one retention time ago.
+ * mode every member samples the revision ten times per retention period, or ten times per hour when that is
+ * more often. The leader compacts to the revision of one retention period ago.
  */
 export class AutoCompaction {
+  private readonly intervalMs: number;
+  private readonly file: RevisionSampleFile | undefined;
   private timer: Timer | undefined;
+  private loading: Promise<void> | undefined;
   private leads = false;
-  private notes: { readonly at: number; readonly revision: number }[] = [];
+  private isStopped = false;
+  /** Oldest first, on the monotonic clock. Wall-clock time only bridges restarts. */
+  private samples: RevisionSample[] = [];
 
   constructor(
     private readonly parts: {
-      readonly replica: Replica;
-      readonly store: MvccStore;
+      readonly replica: Pick<Replica, 'propose'>;
+      readonly store: Pick<MvccStore, 'currentRevision' | 'compactRevision'>;
       readonly clock: Clock;
+      readonly disk: Disk;
       readonly logger: Logger;
     },
     private readonly options: AutoCompactionOptions,
-  ) {}
-
-  start(): void {
-    const { mode, retention } = this.options;
-    if (retention <= 0) return;
-    const interval = mode === 'revision' ? revisionIntervalMs : Math.max(1, Math.min(retention, hourMs) / 10);
-    this.timer = this.parts.clock.after(interval, () => {
-      this.look();
-      this.start();
-    });
+  ) {
+    const { mode, retention, sampleFile } = options;
+    this.intervalMs =
+      mode === 'revision' ? revisionIntervalMs : Math.max(1, Math.min(retention, hourMs) / 10);
+    if (mode === 'periodic' && sampleFile !== undefined)
+      this.file = new RevisionSampleFile(parts.disk, sampleFile, parts.logger);
   }
 
-  stop(): void {
+  start(): void {
+    if (this.options.retention <= 0) return;
+    if (this.file === undefined) this.schedule(this.intervalMs);
+    else this.loading = this.file.read().then((saved) => this.resume(saved));
+  }
+
+  /** Resolves when the sample file is no longer in use. */
+  async stop(): Promise<void> {
+    this.isStopped = true;
     this.timer?.cancel();
+    await this.loading;
+    await this.file?.idle();
   }
 
   leadershipChanged(term: number | undefined): void {
     this.leads = term !== undefined;
+    if (this.leads && this.timer !== undefined && this.intervalMs > firstCheckMs) this.schedule(firstCheckMs);
   }
 
-  private look(): void {
+  private resume(saved: readonly RevisionSample[]): void {
+    const { clock } = this.parts;
+    // A sample from the future means that the wall clock went back. It counts as taken now.
+    this.samples = saved.map(({ at, revision }) => ({
+      at: clock.now() - Math.max(0, clock.wall() - at),
+      revision,
+    }));
+    this.schedule(Math.min(this.intervalMs, firstCheckMs));
+  }
+
+  private schedule(delayMs: number): void {
+    this.timer?.cancel();
+    if (this.isStopped) return;
+    this.timer = this.parts.clock.after(delayMs, () => {
+      this.check();
+      this.schedule(this.intervalMs);
+    });
+  }
+
+  private check(): void {
     const { store } = this.parts;
     const revision =
       this.options.mode === 'revision'
         ? store.currentRevision - this.options.retention
-        : this.revisionBefore();
+        : this.expiredRevision();
     if (!this.leads || revision === undefined || revision <= Math.max(0, store.compactRevision)) return;
-    this.compact(revision);
+    // After a restart the store may still be replaying its log.
+    if (revision <= store.currentRevision) this.compact(revision);
   }
 
-  /** The revision of one retention time ago. Undefined while it is unknown. */
-  private revisionBefore(): number | undefined {
-    const now = this.parts.clock.now();
-    this.notes.push({ at: now, revision: this.parts.store.currentRevision });
-    let known: number | undefined;
-    while (this.notes.length > 0 && this.notes[0].at <= now - this.options.retention)
-      known = this.notes.shift()!.revision;
-    return known;
+  /** Takes a sample, and returns the revision of one retention period ago if that is known. */
+  private expiredRevision(): number | undefined {
+    const { clock, store } = this.parts;
+    const now = clock.now();
+    const last = this.samples.at(-1);
+    // Frequent restarts and elections must not multiply the samples.
+    if (last === undefined || now - last.at >= this.intervalMs / 2)
+      this.samples.push({ at: now, revision: store.currentRevision });
+    const expired = this.samples.filter(({ at }) => at <= now - this.options.retention);
+    this.samples.splice(0, expired.length);
+    // The newest expired sample is saved too, in case the member restarts before it is compacted.
+    const kept = [...expired.slice(-1), ...this.samples];
+    this.file?.write(
+      kept.map(({ at, revision }) => ({ at: Math.round(clock.wall() - (now - at)), revision })),
+    );
+    return expired.at(-1)?.revision;
   }
 
   private compact(revision: number): void {
@@ -85,10 +132,7 @@ export class AutoCompaction {
     replica.propose(ownMember, CommandKind.Compact, request, (error) => {
       if (error === undefined) logger.info('compacted automatically', { revision });
       else
-        logger.warn('automatic compaction failed, it is tried again later', {
-          revision,
-          reason: error.message,
-        });
+        logger.warn('automatic compaction failed and will be retried', { revision, reason: error.message });
     });
   }
 }

@@ -8,6 +8,7 @@ import {
 import { CommandKind } from '../apply/command.js';
 import { ownMember } from '../auth/caller.js';
 import { type MemberComponents } from './member-components.js';
+import { QuotaWarning } from './quota-warning.js';
 
 /**
  * The overhead that etcd adds to key and value when it estimates the cost of a put, and the cost of a lease.
@@ -24,6 +25,7 @@ const retryMs = 1_000;
  */
 export class SpaceQuota {
   private raising = false;
+  private readonly warning: QuotaWarning;
 
   constructor(
     private readonly parts: MemberComponents,
@@ -32,7 +34,15 @@ export class SpaceQuota {
      * disk space.
      */
     private readonly isDiskFull: () => boolean,
-  ) {}
+  ) {
+    this.warning = new QuotaWarning(parts.logger, parts.limits.quotaBackendBytes);
+  }
+
+  /** Runs on every member, including those that receive no client writes. */
+  tick(now: number): void {
+    const { backend, machine } = this.parts;
+    this.warning.check(now, backend.spaceInUse, machine.cluster.isRaised(etcdserverpb.AlarmType.NOSPACE));
+  }
 
   /** @throws ProtocolError NoSpace */
   admitPut(keyAndValueBytes: number): void {
