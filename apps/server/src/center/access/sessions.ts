@@ -1,8 +1,9 @@
 import { createHash, randomBytes } from 'node:crypto';
-import { type ConclaveClient } from '@conclave/client';
+import { type ConclaveClient, isConclaveError } from '@conclave/client';
+import { LocalSessions } from './local-sessions.js';
 
 /** A session ends after this time, however often it is used. */
-const lifetime = '12h';
+const lifetimeMs = 12 * 3_600_000;
 const prefix = '/conclave/sessions/';
 
 /** Somebody who has logged in. */
@@ -23,19 +24,29 @@ interface SessionRow {
  * key of a row is a hash of the session's id, so nobody who reads the row can use the session.
  */
 export class Sessions {
+  private readonly local = new LocalSessions<LoggedIn>(lifetimeMs);
+
   constructor(private readonly client: Pick<ConclaveClient, 'kv' | 'leases'>) {}
 
   /** Returns the id of a new session. */
   async begin({ user, authRevision }: LoggedIn): Promise<string> {
     const id = randomBytes(32).toString('base64url');
     const row: SessionRow = { version: 1, user, authRevision: authRevision.toString() };
-    const lease = await this.client.leases.grantOnce(lifetime);
-    await this.client.kv.put(keyOf(id), JSON.stringify(row), { lease });
+    try {
+      const lease = await this.client.leases.grantOnce(lifetimeMs);
+      await this.client.kv.put(keyOf(id), JSON.stringify(row), { lease });
+    } catch (error) {
+      // Users must be able to log in to see that the store is full.
+      if (!isConclaveError(error) || error.reason !== 'NoSpace') throw error;
+      this.local.add(keyOf(id), { user, authRevision });
+    }
     return id;
   }
 
   /** @param isLatest False: as far as the member knows that answers. */
   async find(id: string, isLatest: boolean): Promise<LoggedIn | undefined> {
+    const local = this.local.find(keyOf(id));
+    if (local !== undefined) return local;
     const entry = await this.client.kv.get(keyOf(id), { serializable: !isLatest });
     if (entry === null) return undefined;
     const { user, authRevision } = JSON.parse(entry.text) as SessionRow;
@@ -43,6 +54,7 @@ export class Sessions {
   }
 
   async end(id: string): Promise<void> {
+    this.local.delete(keyOf(id));
     await this.client.kv.delete(keyOf(id));
   }
 }

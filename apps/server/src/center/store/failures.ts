@@ -5,7 +5,7 @@ import { ReleaseConflictError, ReleaseRefusedError } from '../publishing/release
 
 /** This message also covers members that answer, but are too few for a majority. */
 export const storeAway =
-  'the store does not answer; nothing was changed; try again when a majority of its members runs';
+  'the store is unavailable; nothing was changed; try again when a majority of its members is running';
 
 /** Converts any error into one for callers of the API. Unknown errors are reported as defects. */
 export function failureOf(error: unknown): CenterError {
@@ -17,16 +17,19 @@ export function failureOf(error: unknown): CenterError {
     return told('invalid', `${error.message}; nothing was changed`);
   }
   if (!isConclaveError(error)) {
-    return told('defect', 'the config center failed; its log says why. Look whether your change is there.');
+    return told(
+      'defect',
+      'internal error in the config center; see its log, and check whether your change was applied',
+    );
   }
   switch (error.code) {
     case 'unauthorized':
       return told(
         'forbidden',
-        `the store refuses it to the config center: ${error.message}${remedyOf(error)}`,
+        `the store denied the config center access: ${error.message}${remedyOf(error)}`,
       );
     case 'maybe-applied':
-      return told('unknown-outcome', 'the answer of the store was lost: look whether your change is there');
+      return told('unknown-outcome', "the store's response was lost; check whether your change was applied");
     case 'invalid-argument':
     case 'resource-exhausted':
       return told('invalid', `${error.message}; nothing was changed`);
@@ -36,13 +39,13 @@ export function failureOf(error: unknown): CenterError {
     default:
       return told(
         'unavailable',
-        `the store cannot do it now (${error.message}); nothing was changed; try again`,
+        `the store request failed (${error.message}); nothing was changed; try again`,
       );
   }
 }
 
 /** The remedy for a missing permission. Wrong credentials need another one. */
 function remedyOf({ reason }: ConclaveError): string {
-  const right = 'etcdctl role grant-permission ROLE readwrite --prefix /conclave/';
-  return reason === 'PermissionDenied' ? `; give the role of its user the right: ${right}` : '';
+  const right = 'conclave role grant-permission ROLE readwrite --prefix /conclave/';
+  return reason === 'PermissionDenied' ? `; grant its user's role the permission: ${right}` : '';
 }
