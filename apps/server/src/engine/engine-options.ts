@@ -11,8 +11,8 @@ export interface FoundingMember {
 /** The options of a member's engine. The caller has validated them. */
 export interface EngineOptions {
   /**
-   * The directory for this member's log (`wal`), snapshots (`snap`) and store (`db`). It must hold nothing
-   * else.
+   * The directory for this member's log (`wal`), snapshots (`snap`), store (`db`) and compaction
+   * schedule. It must hold nothing else.
    */
   readonly directory: string;
   /** Another directory for the log, for example on a disk of its own. */

@@ -109,14 +109,14 @@ class RunningEngine implements Engine {
     this.failed = new Promise((resolve) => (this.markFailed = resolve));
     const parts = assemble(options, platform, transport, storage, this.listener());
     this.parts = parts;
-    const { clock, meter, logger } = platform;
+    const { clock, disk, meter, logger } = platform;
     const { lessor, machine, renewal, store } = parts;
     this.replica = parts.replica;
     this.machine = machine;
     const { replica } = this;
     const timing = { clock, extendMs: options.electionMs };
     this.expiry = new LeaseExpiry({ replica, lessor, machine, meter, renewal, ...timing });
-    this.autoCompaction = new AutoCompaction({ replica, store, clock, logger }, options.autoCompaction);
+    this.autoCompaction = new AutoCompaction({ replica, store, clock, disk, logger }, options.autoCompaction);
     this.promotion = options.promotesLearners === true ? new AutoPromotion(parts) : undefined;
     const { wal, backend } = storage;
     this.quota = new SpaceQuota(parts, () => wal.stats.noSpace || backend.stats.noSpace !== undefined);
@@ -195,6 +195,7 @@ class RunningEngine implements Engine {
     leaderless.tick(replica.leader, clock.now());
     clients.tick(clock.now());
     keyNotes.tick(clock.now());
+    this.quota.tick(clock.now());
     if (!roster.hasPeers || !replica.leads) return;
     health.observe(replica.status.progress, clock.now());
     this.promotion?.tick();
@@ -265,11 +266,12 @@ class RunningEngine implements Engine {
   private async shutDown(): Promise<void> {
     this.parts.early.failAll(ProtocolError.of('Stopped'));
     this.expiry.stop();
-    this.autoCompaction.stop();
+    const compactionStopped = this.autoCompaction.stop();
     this.parts.compactor.stop();
     this.parts.hub.close();
     this.replica.stop();
     await this.transport.close();
+    await compactionStopped;
     await this.storage.close();
     this.platform.logger.info('member closed');
   }

@@ -1,6 +1,7 @@
 import { readArguments } from './arguments.js';
 import { type AutoCompactionSetting, parseAutoCompaction } from './auto-compaction.js';
 import { readConfigFile } from './config-file.js';
+import { applyDefaultRetention, defaultRetentionVariable } from './default-retention.js';
 import { ownCertificateFiles } from './own-certificate-files.js';
 import { judgeEtcdOnly } from './etcd-only.js';
 import { type Environment, readEnvironment } from './environment.js';
@@ -82,6 +83,7 @@ const defaultQuotaBytes = 2 * 1024 ** 3;
 export function readOptions(input: OptionsInput): ParsedOptions {
   const source = mergeSources(input);
   movePorts(source.given);
+  const retentionNotices = applyDefaultRetention(source, input.env[defaultRetentionVariable]);
   const values = parseGiven(source.given, source.mistakes);
   const options = deriveOptions(values, source);
   const etcdOnly = judgeEtcdOnly(source.givenToEtcd.values());
@@ -97,6 +99,7 @@ export function readOptions(input: OptionsInput): ParsedOptions {
       ...withoutEffect(source.given),
       ...etcdOnly.notices,
       ...exposureNotices(options),
+      ...retentionNotices,
     ],
   };
 }

@@ -35,7 +35,10 @@ export function engineOptionsOf(
     },
     promotesLearners: options.promoteLearners,
     requiresAuth: options.requireAuth,
-    autoCompaction: compactionOf(options.autoCompaction),
+    autoCompaction: {
+      ...compactionOf(options.autoCompaction),
+      sampleFile: `${memberDirectory(options.dataDir)}/compaction.json`,
+    },
     watchProgressIntervalMs: options.watchProgressNotifyInterval,
     authTokenTtlSeconds: options.authTokenTtl,
     walSegmentBytes,

@@ -68,6 +68,7 @@ export const clusteringFlags = {
     'auto-compaction-retention',
     '0',
     'History to retain: a duration (a plain number means hours) or, in revision mode, ' +
-      'a number of revisions. 0 disables auto-compaction.',
+      'a number of revisions. 0 disables auto-compaction. ' +
+      'CONCLAVE_DEFAULT_AUTO_COMPACTION_RETENTION changes the default.',
   ),
 } as const;
