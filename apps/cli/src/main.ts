@@ -1,4 +1,7 @@
 import { Command } from 'commander';
+import { readCredentials } from './connection/credentials.js';
+import { type SharedFlags } from './connection/options.js';
+import { tlsFiles } from './connection/tls.js';
 import { exitCodes } from './exit-codes.js';
 import { processTerminal } from './process-terminal.js';
 
@@ -6,16 +9,25 @@ import { processTerminal } from './process-terminal.js';
  * Runs a command that connects to a config center or a cluster. Each kind loads only its own libraries.
  *
  * @param words the command line after `conclave`.
- * @param offlineSnapshotCommands the `snapshot` subcommands that work on files.
  */
-export async function runClientCommand(
-  words: readonly string[],
-  offlineSnapshotCommands: readonly Command[] = [],
-): Promise<void> {
+export async function runClientCommand(words: readonly string[]): Promise<void> {
   if (words[0] === 'config') return runConfigCommand(words);
   const { runOperatorCommand } = await import('./operator/program.js');
-  const exitCode = await runOperatorCommand(words, processTerminal, offlineSnapshotCommands);
-  if (exitCode !== exitCodes.done) process.exitCode = exitCode;
+  process.exitCode = await runOperatorCommand(words, processTerminal);
+}
+
+/** Completes the flags of `conclave center` from the variables that the other commands read. */
+export async function withConnectionVariables(
+  flags: SharedFlags & { readonly endpoints: string },
+): Promise<SharedFlags> {
+  try {
+    const files = tlsFiles(flags, process.env, flags.endpoints.split(','));
+    const user = await readCredentials(flags, processTerminal);
+    return { ...flags, ...files, ...(user === undefined ? {} : { user: `${user.name}:${user.password}` }) };
+  } catch (error) {
+    processTerminal.tell(error instanceof Error ? error.message : String(error));
+    process.exit(exitCodes.usage);
+  }
 }
 
 async function runConfigCommand(words: readonly string[]): Promise<void> {

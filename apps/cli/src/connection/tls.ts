@@ -17,25 +17,40 @@ const sources = [
   { field: 'key', flag: 'key', variable: 'CONCLAVE_KEY' },
 ] as const;
 
+type TlsFiles = Pick<SharedFlags, 'cacert' | 'cert' | 'key'>;
+
 /**
- * Reads the files that flags or variables name. Returns undefined when there are none. The variables do not
- * apply to `http://` addresses, so that one shell can reach both kinds of server.
+ * Returns the paths that flags or variables name. The variables do not apply to `http://` addresses, so that
+ * one shell can reach both kinds of server.
  *
  * @throws UsageError
  */
+export function tlsFiles(
+  flags: TlsFiles,
+  environment: Terminal['environment'],
+  addresses: readonly string[],
+): TlsFiles {
+  const isPlain = addresses.every((address) => /^\s*http:\/\//i.test(address));
+  const files: { -readonly [Flag in keyof TlsFiles]: string } = {};
+  for (const { flag, variable } of sources) {
+    if (isPlain && flags[flag])
+      throw new UsageError(`--${flag} cannot be used with an http:// address; use https://`);
+    const path = flags[flag] ?? environment[variable];
+    if (path && !isPlain) files[flag] = path;
+  }
+  return files;
+}
+
+/** Reads and validates the files of {@link tlsFiles}. Returns undefined when there are none. @throws UsageError */
 export async function readTls(
-  flags: SharedFlags,
+  flags: TlsFiles,
   environment: Terminal['environment'],
   addresses: readonly string[],
 ): Promise<TlsMaterial | undefined> {
-  if (addresses.every((address) => /^http:\/\//i.test(address))) {
-    const unused = sources.find(({ flag }) => flags[flag]);
-    if (unused === undefined) return undefined;
-    throw new UsageError(`--${unused.flag} cannot be used with an http:// address; use https://`);
-  }
+  const files = tlsFiles(flags, environment, addresses);
   const material: { -readonly [Field in keyof TlsMaterial]: Buffer } = {};
   for (const { field, flag, variable } of sources) {
-    const path = flags[flag] ?? environment[variable];
+    const path = files[flag];
     if (path) material[field] = await readPem(flags[flag] === undefined ? variable : `--${flag}`, path);
   }
   if (Object.keys(material).length === 0) return undefined;

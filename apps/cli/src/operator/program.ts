@@ -17,20 +17,13 @@ import { addSnapshotSave } from './snapshot-save.js';
 import { addAuthCommands, addUserCommands } from './user-commands.js';
 import { addWatchCommand } from './watch-command.js';
 
-/**
- * Runs a command against a cluster, and returns its exit code.
- *
- * @param offlineSnapshotCommands the `snapshot` subcommands that work on files.
- */
+/** Runs a command against a cluster, and returns its exit code. */
 export async function runOperatorCommand(
   words: readonly string[],
   terminal: InteractiveTerminal,
-  offlineSnapshotCommands: readonly Command[] = [],
 ): Promise<number> {
   let exitCode: number = exitCodes.done;
   const program = operatorProgram(terminal, (code) => (exitCode = code));
-  const snapshot = program.commands.find((command) => command.name() === 'snapshot');
-  for (const command of offlineSnapshotCommands) snapshot?.addCommand(command.copyInheritedSettings(program));
   try {
     await program.parseAsync(normalizeFlags(words, program), { from: 'user' });
     return exitCode;

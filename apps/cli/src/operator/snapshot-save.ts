@@ -7,7 +7,7 @@ import { writeSnapshotFile } from './snapshot-file.js';
 import { transferProgress } from './transfer-progress.js';
 
 export function addSnapshotSave(program: Command, define: DefineCommand): void {
-  const snapshot = program.command('snapshot').description('save, inspect and restore snapshots');
+  const snapshot = program.command('snapshot');
   define(snapshot, 'save <file>', 'save a verified snapshot of a running cluster', save);
 }
 
