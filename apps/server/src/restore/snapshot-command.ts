@@ -16,6 +16,7 @@ export interface SnapshotEnvironment {
 
 interface OutputFlags {
   readonly json?: boolean;
+  readonly output?: string;
   readonly writeOut: string;
 }
 
@@ -49,6 +50,8 @@ export function snapshotCommand(environment = ofProcess()): Command {
     .configureOutput({ writeOut: (text) => stdout.write(text), writeErr: (text) => stderr.write(text) })
     .showHelpAfterError('(see `conclave snapshot help`)')
     .exitOverride();
+  // Listed for the help only: the executable passes `save` to apps/cli.
+  snapshot.command('save <file>').description('save a verified snapshot of a running cluster');
   withOutput(snapshot.command('status'))
     .description('verify a snapshot file and print its time, revision and size')
     .argument('<file>', 'snapshot file')
@@ -94,11 +97,14 @@ function withRestoreOptions(command: Command): Command {
 
 function withOutput(command: Command): Command {
   const format = new Option('-w, --write-out <format>', 'output format').choices(['simple', 'table', 'json']);
-  return command.addOption(format.default('simple')).option('--json', 'same as --write-out=json');
+  return command
+    .addOption(format.default('simple'))
+    .addOption(new Option('--output <format>', 'same as --write-out').choices(['table', 'json']))
+    .option('--json', 'same as --write-out=json');
 }
 
 function print(report: Report, flags: OutputFlags, { stdout, stderr }: SnapshotEnvironment): void {
-  const isJson = flags.json === true || flags.writeOut === 'json';
+  const isJson = flags.json === true || (flags.output ?? flags.writeOut) === 'json';
   stdout.write(`${isJson ? JSON.stringify(report.json) : report.lines.join('\n')}\n`);
   for (const warning of report.warnings ?? []) stderr.write(`warning: ${warning}\n`);
 }
