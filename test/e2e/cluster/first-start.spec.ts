@@ -92,7 +92,7 @@ describe('a member that starts for the first time', () => {
     const fixture = await start(1);
     const stranger = await fixture.cluster.prepareJoining('stranger');
     expect(await refusal(stranger)).toMatch(
-      /has no member with the peer URLs .*etcdctl member add stranger --peer-urls=/,
+      /has no member with the peer URLs .*conclave member add stranger --peer-urls=/,
     );
     expect(readdirSync(stranger.directory)).toEqual([]);
   });

@@ -96,7 +96,7 @@ A member that speaks TLS only, with clients and with other members, and knows bo
 
 A client:
 
-  etcdctl --endpoints https://${address}:2379 --cacert ${file('ca.pem')} \\
+  conclave --endpoints https://${address}:2379 --cacert ${file('ca.pem')} \\
     --cert ${file('client.pem')} --key ${file('client-key.pem')} endpoint health`;
 }
 

@@ -68,7 +68,7 @@ function findOwn(view: ClusterView, options: ServerOptions): etcdserverpb.Member
     return new MembershipError(
       `member ${similar.ID.toString(16)} of the cluster has the peer URLs ${similar.peerURLs.join(',')}, but this member ` +
         `advertises ${advertised.join(',')}. Give --initial-advertise-peer-urls as the cluster has them, or change them ` +
-        'there (etcdctl member update).',
+        'there (conclave member update).',
     );
   }
   const members = view.members.map(
@@ -76,7 +76,7 @@ function findOwn(view: ClusterView, options: ServerOptions): etcdserverpb.Member
   );
   return new MembershipError(
     `cluster ${view.clusterId.toString(16)} has no member with the peer URLs ${advertised.join(',')}; its members are ` +
-      `${members.join(', ')}. Add this one first: etcdctl member add ${options.name} --peer-urls=${advertised.join(',')}`,
+      `${members.join(', ')}. Add this one first: conclave member add ${options.name} --peer-urls=${advertised.join(',')}`,
   );
 }
 
@@ -89,8 +89,8 @@ function membershipIn(
   if (own.name !== '' || own.clientURLs.length > 0) {
     throw new MembershipError(
       `member ${id} has run before, but --data-dir ${options.dataDir} is empty: what it had promised is lost, so it ` +
-        `must not come back under its id. Restore the directory; or remove the member (etcdctl member remove ${id}) and ` +
-        `add it anew (etcdctl member add ${options.name} --peer-urls=${own.peerURLs.join(',')}).`,
+        `must not come back under its id. Restore the directory; or remove the member (conclave member remove ${id}) and ` +
+        `add it anew (conclave member add ${options.name} --peer-urls=${own.peerURLs.join(',')}).`,
     );
   }
   const others = view.members.filter(({ ID }) => ID !== own.ID);

@@ -131,7 +131,7 @@ describe('the membership of a joining member', () => {
     const join = (...members: etcdserverpb.Member[]): Promise<unknown> =>
       joinCluster(options('c', existing), () => Promise.resolve(view(...members)), pause);
     await expect(join(...others)).rejects.toThrow(
-      /has no member with the peer URLs .*etcdctl member add c --peer-urls=/,
+      /has no member with the peer URLs .*conclave member add c --peer-urls=/,
     );
     await expect(join(member({ ID: 3n, peerURLs: [urls.c, 'http://10.9.9.9:1'] }))).rejects.toThrow(
       /member 3 of the cluster has the peer URLs .*10\.9\.9\.9.*but this member advertises/,

@@ -81,7 +81,7 @@ function tellOfOverruledCluster(options: ServerOptions, stored: StoredIdentity, 
   };
   // A member that joined later may keep the flags of its first start, so this is not worth a warning.
   logger[founders.length === 0 ? 'info' : 'warn'](
-    `--initial-cluster is overruled by ${dataDir}, which holds a member of a cluster that exists; \`etcdctl member list\` ` +
+    `--initial-cluster is overruled by ${dataDir}, which holds a member of a cluster that exists; \`conclave member list\` ` +
       'shows who is in it. To found or join another cluster, give another --data-dir.',
     { ...ids, given: initialCluster },
   );
@@ -137,14 +137,14 @@ async function refuseKnownMember(
   }
   const known = view.members.find(({ ID }) => ID === memberId);
   const id = memberId.toString(16);
-  const again = `add it anew (etcdctl member add ${options.name} --peer-urls=…) and start it with --initial-cluster-state=existing.`;
+  const again = `add it anew (conclave member add ${options.name} --peer-urls=…) and start it with --initial-cluster-state=existing.`;
   if (known === undefined) {
     throw new MembershipError(`member ${id} was removed from the cluster. To bring it back, ${again}`);
   }
   if (known.clientURLs.length === 0) return;
   throw new MembershipError(
     `member ${id} has run before, but --data-dir ${options.dataDir} is empty: what it had promised is lost, so it must ` +
-      `not come back under its id. Restore the directory; or remove the member (etcdctl member remove ${id}), then ${again}`,
+      `not come back under its id. Restore the directory; or remove the member (conclave member remove ${id}), then ${again}`,
   );
 }
 

@@ -9,13 +9,13 @@ export type UserRights = { readonly prefix: string } | 'everything';
 /**
  * The commands that make a user for an etcd client.
  *
- * @param isEnabled true while the store asks for logins, so that `etcdctl` needs one, too.
+ * @param isEnabled true while the store asks for logins, so that `conclave` needs one, too.
  */
 export function userCommands(name: string, rights: UserRights, isEnabled: boolean): string {
   const command = (verb: string, ...words: readonly string[]): string => {
-    // `etcdctl` takes a word that begins with `-` for an option.
+    // `conclave` takes a word that begins with `-` for an option.
     const isOption = words.some((word) => word.startsWith('-'));
-    const start = isEnabled ? 'etcdctl --user root' : 'etcdctl';
+    const start = isEnabled ? 'conclave --user root' : 'conclave';
     return [start, verb, ...(isOption ? ['--'] : []), ...words.map(shellWord)].join(' ');
   };
   const add = command('user add', name);
@@ -34,4 +34,4 @@ export function userNameOf(program: string): string {
   return name.replace(/[^\w.-]/g, '') || 'client';
 }
 
-export const wayBack = 'etcdctl --user root auth disable';
+export const wayBack = 'conclave --user root auth disable';
