@@ -9,8 +9,9 @@ import { type RestorePlan } from './restore-plan.js';
 import { buildMember, contentsOf, requireEmpty } from './restore-target.js';
 import { type RestoredIdentity, restoredIdentity } from './restored-identity.js';
 import { foundOnSnapshot, statePath } from './restored-storage.js';
-import { type Progress, SavedSnapshot } from './saved-snapshot.js';
+import { type Progress } from './saved-snapshot.js';
 import { readContents, type SnapshotContents } from './snapshot-contents.js';
+import { openSnapshot, type SnapshotSource } from './snapshot-source.js';
 
 export interface RestoreContext {
   readonly progress: Progress;
@@ -48,11 +49,11 @@ export async function restoreMember(
   // The threads start while the file is verified.
   const threads = new StorageThreads();
   try {
-    const snapshot = await SavedSnapshot.verify(file, context.progress);
+    const snapshot = await openSnapshot(file, context.progress, plan.skipHashCheck);
     if (record?.has(snapshot.digest) === true) return { kind: 'already-restored', record: record.path };
     record?.requireWritable();
-    const restored = await buildMember(plan, (folder) =>
-      fill(folder, snapshot, plan, { ...context, threads }),
+    const restored = await buildMember(plan, (folder, scratch) =>
+      fill({ folder, scratch }, snapshot, plan, { ...context, threads }),
     );
     await record?.add(snapshot.digest);
     return restored;
@@ -62,14 +63,14 @@ export async function restoreMember(
 }
 
 async function fill(
-  folder: string,
-  snapshot: SavedSnapshot,
+  { folder, scratch }: { readonly folder: string; readonly scratch: string },
+  snapshot: SnapshotSource,
   plan: RestorePlan,
   { progress, now, threads }: RestoreContext & { readonly threads: StorageThreads },
 ): Promise<RestoredMember> {
   const state = statePath(folder);
   makeFolder(dirname(state), 0o700);
-  await snapshot.extract(state, progress);
+  await (await snapshot.load(scratch)).extract(state, progress);
   const contents = await readContents(state);
   const backupAt = contents.origin?.takenAt ?? snapshot.modifiedAt;
   const bump = typeof plan.revision === 'number' ? plan.revision : undefined;

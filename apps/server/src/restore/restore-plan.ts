@@ -22,6 +22,7 @@ export interface RestoreFlags {
   readonly clusterId?: string;
   readonly newClusterId?: boolean;
   readonly once?: boolean;
+  readonly skipHashCheck?: boolean;
 }
 
 /** A validated restore of one member. */
@@ -35,6 +36,8 @@ export interface RestorePlan {
   readonly revision: 'exact' | 'time' | number;
   readonly clusterId: 'keep' | 'new' | bigint;
   readonly isOnce: boolean;
+  /** Accept an etcd database without a checksum. */
+  readonly skipHashCheck: boolean;
 }
 
 /** @throws RestoreUsageError */
@@ -49,6 +52,7 @@ export function planRestore(flags: RestoreFlags): RestorePlan {
     revision: revisionOf(flags),
     clusterId: clusterIdOf(flags),
     isOnce: flags.once === true,
+    skipHashCheck: flags.skipHashCheck === true,
   };
 }
 

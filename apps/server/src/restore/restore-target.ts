@@ -34,10 +34,13 @@ export function requireEmpty({ dataDir, walDir }: Directories): void {
 }
 
 /**
- * Lets `build` fill a folder, and makes it the member's directory in one step. After a failure the target is
+ * Lets `build` fill a folder, with a scratch folder for temporary files, and makes it the member's directory in one step. After a failure the target is
  * empty again. After a crash the next restore starts over.
  */
-export async function buildMember<T>(target: Directories, build: (folder: string) => Promise<T>): Promise<T> {
+export async function buildMember<T>(
+  target: Directories,
+  build: (folder: string, scratch: string) => Promise<T>,
+): Promise<T> {
   const { dataDir, walDir } = target;
   const created = makeFolder(dataDir, 0o700);
   const staging = join(dataDir, stagingName);
@@ -47,9 +50,12 @@ export async function buildMember<T>(target: Directories, build: (folder: string
     // Another restore may have finished since the first check.
     requireEmpty(target);
     try {
-      rmSync(folder, { recursive: true, force: true });
-      makeFolder(folder, 0o700);
-      const result = await build(folder);
+      const scratch = join(staging, 'scratch');
+      for (const each of [folder, scratch]) {
+        rmSync(each, { recursive: true, force: true });
+        makeFolder(each, 0o700);
+      }
+      const result = await build(folder, scratch);
       renameSync(folder, memberDirectory(dataDir));
       await syncDirectory(dataDir);
       if (created !== undefined) await syncDirectory(dirname(resolve(dataDir)));

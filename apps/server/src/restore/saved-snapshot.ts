@@ -57,10 +57,6 @@ export class SavedSnapshot {
     return this.stats.size;
   }
 
-  get modifiedAt(): number {
-    return Math.floor(this.stats.mtimeMs);
-  }
-
   /** Writes the LMDB file, durably. @throws RestoreError when the snapshot has changed since it was verified */
   async extract(to: string, progress: Progress): Promise<void> {
     const source = await open(this.path, 'r');

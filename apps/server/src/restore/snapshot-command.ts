@@ -4,9 +4,9 @@ import { progressBar, type ProgressOutput } from './progress-bar.js';
 import { RestoreUsageError } from './restore-error.js';
 import { restoreMember } from './restore-member.js';
 import { planRestore, type RestoreFlags } from './restore-plan.js';
-import { SavedSnapshot } from './saved-snapshot.js';
 import { readSnapshotContents } from './snapshot-contents.js';
 import { type Report, restoreReport, statusReport } from './snapshot-report.js';
+import { openSnapshot } from './snapshot-source.js';
 
 export interface SnapshotEnvironment {
   readonly stdout: ProgressOutput;
@@ -55,14 +55,14 @@ export function snapshotCommand(environment = ofProcess()): Command {
   snapshot.command('save <file>').description('save a verified snapshot of a running cluster');
   withOutput(snapshot.command('status'))
     .description('verify a snapshot file and print its time, revision and size')
-    .argument('<file>', 'snapshot file')
+    .argument('<file>', 'Conclave or etcd snapshot file')
     .action(async (file: string, flags: OutputFlags) => {
-      const saved = await SavedSnapshot.verify(file, progress);
-      print(statusReport(saved, await readSnapshotContents(file)), flags, environment);
+      const source = await openSnapshot(file, progress);
+      print(statusReport(source, await readSnapshotContents(source)), flags, environment);
     });
   withOutput(withRestoreOptions(snapshot.command('restore')))
     .description("create a member's data directory from a snapshot file; run it once for each member")
-    .argument('<file>', 'snapshot file')
+    .argument('<file>', 'Conclave or etcd snapshot file')
     .action(async (file: string, flags: RestoreFlags & OutputFlags) => {
       const plan = planRestore(flags);
       print(restoreReport(plan, await restoreMember(file, plan, { progress, now })), flags, environment);
@@ -93,7 +93,7 @@ function withRestoreOptions(command: Command): Command {
     .option('--new-cluster-id', 'create a clone with a different cluster ID')
     .option('--once', 'succeed without restoring if the member has data or has already restored this file')
     .option('--mark-compacted', 'accepted for etcdutl compatibility; a raised revision is always compacted')
-    .option('--skip-hash-check', 'accepted for etcdutl compatibility; checksums are always verified')
+    .option('--skip-hash-check', 'accept an etcd database that has no checksum')
     .option('--initial-memory-map-size <bytes>', 'accepted for etcdutl compatibility; has no effect');
 }
 

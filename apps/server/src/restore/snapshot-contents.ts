@@ -8,6 +8,7 @@ import { type AppliedMark, type Backend } from '../engine/backend/backend.js';
 import { inspectLmdb } from '../engine/backend/lmdb-inspection.js';
 import { type SnapshotOrigin } from '../engine/backend/snapshot-origin.js';
 import { loadState } from '../engine/mvcc/state-row.js';
+import { type SnapshotSource } from './snapshot-source.js';
 
 export interface SnapshotContents {
   readonly mark: AppliedMark;
@@ -22,11 +23,12 @@ export interface SnapshotContents {
   readonly hasRemovedMembers: boolean;
 }
 
-/** Reads a verified snapshot, which may be on a read-only volume. */
-export async function readSnapshotContents(path: string): Promise<SnapshotContents> {
-  // LMDB creates its lock file next to the link.
+/** Reads a snapshot, which may be on a read-only volume. */
+export async function readSnapshotContents(source: SnapshotSource): Promise<SnapshotContents> {
   const folder = await mkdtemp(join(tmpdir(), 'conclave-snapshot-'));
   try {
+    const { path } = await source.load(folder);
+    // LMDB creates its lock file next to the link.
     await symlink(resolve(path), join(folder, 'state'));
     return await readContents(join(folder, 'state'));
   } finally {

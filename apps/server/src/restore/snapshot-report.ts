@@ -1,8 +1,8 @@
 import { formatBytes } from './progress-bar.js';
 import { type RestoredMember, type SkippedRestore } from './restore-member.js';
 import { type RestorePlan } from './restore-plan.js';
-import { type SavedSnapshot } from './saved-snapshot.js';
 import { type SnapshotContents } from './snapshot-contents.js';
+import { type SnapshotSource } from './snapshot-source.js';
 
 /** The result of a command, for scripts and for people. */
 export interface Report {
@@ -13,11 +13,12 @@ export interface Report {
 }
 
 /** `hash`, `revision`, `totalKey` and `totalSize` are the fields of etcdutl's JSON. */
-export function statusReport(snapshot: SavedSnapshot, contents: SnapshotContents): Report {
+export function statusReport(snapshot: SnapshotSource, contents: SnapshotContents): Report {
   const { origin, revision, keys, leases, users, isAuthEnabled } = contents;
   const clusterId = origin?.clusterId.toString(16) ?? null;
   const takenAt = origin === undefined ? null : isoTime(origin.takenAt);
   const rows: readonly (readonly [string, string | number])[] = [
+    ['Format', snapshot.format],
     ['Taken at', takenAt ?? `not recorded (file modified at ${isoTime(snapshot.modifiedAt)})`],
     ['Cluster ID', clusterId ?? 'not recorded'],
     ['Revision', revision],
@@ -25,13 +26,13 @@ export function statusReport(snapshot: SavedSnapshot, contents: SnapshotContents
     ['Leases', leases],
     ['Users', `${users} (authentication ${isAuthEnabled ? 'enabled' : 'disabled'})`],
     ['Size', formatBytes(snapshot.bytes)],
-    ['Checksum', `${snapshot.digest} (verified)`],
+    ['Checksum', snapshot.digest],
   ];
   return {
     json: {
       ...{ hash: Number.parseInt(snapshot.digest.slice(0, 8), 16), revision },
       ...{ totalKey: keys, totalSize: snapshot.bytes, checksum: snapshot.digest },
-      ...{ takenAt, clusterId, leases, users, authEnabled: isAuthEnabled },
+      ...{ format: snapshot.format, takenAt, clusterId, leases, users, authEnabled: isAuthEnabled },
     },
     lines: rows.map(([name, value]) => `${name.padEnd(12)}${value}`),
   };
