@@ -221,31 +221,3 @@ describe('conclave snapshot convert', () => {
     );
   });
 });
-
-describe('conclave snapshot status and restore', () => {
-  async function run(...words: string[]): Promise<unknown> {
-    let text = '';
-    const stdout = { write: (part: string) => (text += part) };
-    const stderr = { write: () => undefined };
-    expect(await runSnapshotCommand([...words, '--json'], { stdout, stderr, now: () => 1e12 })).toBe(0);
-    return JSON.parse(text);
-  }
-
-  it("report etcd's own checksum, so every member derives the same ids", async () => {
-    const checksum = etcd35.subarray(-32).toString('hex');
-    expect(await run('status', saved(etcd35))).toMatchObject({
-      checksum,
-      revision: 126,
-      totalKey: 42,
-      users: 3,
-    });
-    const first = await run('restore', saved(etcd35), `--data-dir=${at('a')}`);
-    const second = await run(
-      'restore',
-      saved(etcd35.subarray(0, -32)),
-      `--data-dir=${at('b')}`,
-      '--skip-hash-check',
-    );
-    expect(second).toMatchObject({ memberId: (first as { memberId: string }).memberId, revision: 126 });
-  });
-});

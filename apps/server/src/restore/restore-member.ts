@@ -2,7 +2,6 @@ import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { makeFolder } from '../engine/platform/make-folder.js';
 import { raisedRevision } from '../engine/replica/restore-completion.js';
-import { type AnySnapshot, verifySnapshot } from '../etcd-snapshot/any-snapshot.js';
 import { writeIdentity } from '../start/identity-file.js';
 import { StorageThreads } from '../start/storage-threads.js';
 import { OnceRecord } from './once-record.js';
@@ -12,6 +11,7 @@ import { type RestoredIdentity, restoredIdentity } from './restored-identity.js'
 import { foundOnSnapshot, statePath } from './restored-storage.js';
 import { type Progress } from './saved-snapshot.js';
 import { readContents, type SnapshotContents } from './snapshot-contents.js';
+import { openSnapshot, type SnapshotSource } from './snapshot-source.js';
 
 export interface RestoreContext {
   readonly progress: Progress;
@@ -49,11 +49,11 @@ export async function restoreMember(
   // The threads start while the file is verified.
   const threads = new StorageThreads();
   try {
-    const snapshot = await verifySnapshot(file, context.progress, plan.skipsHashCheck);
+    const snapshot = await openSnapshot(file, context.progress, plan.skipHashCheck);
     if (record?.has(snapshot.digest) === true) return { kind: 'already-restored', record: record.path };
     record?.requireWritable();
-    const restored = await buildMember(plan, (folder) =>
-      fill(folder, snapshot, plan, { ...context, threads }),
+    const restored = await buildMember(plan, (folder, scratch) =>
+      fill({ folder, scratch }, snapshot, plan, { ...context, threads }),
     );
     await record?.add(snapshot.digest);
     return restored;
@@ -63,14 +63,14 @@ export async function restoreMember(
 }
 
 async function fill(
-  folder: string,
-  snapshot: AnySnapshot,
+  { folder, scratch }: { readonly folder: string; readonly scratch: string },
+  snapshot: SnapshotSource,
   plan: RestorePlan,
   { progress, now, threads }: RestoreContext & { readonly threads: StorageThreads },
 ): Promise<RestoredMember> {
   const state = statePath(folder);
   makeFolder(dirname(state), 0o700);
-  await snapshot.extract(state, progress);
+  await (await snapshot.load(scratch)).extract(state, progress);
   const contents = await readContents(state);
   const backupAt = contents.origin?.takenAt ?? snapshot.modifiedAt;
   const bump = typeof plan.revision === 'number' ? plan.revision : undefined;

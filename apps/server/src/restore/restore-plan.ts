@@ -36,7 +36,8 @@ export interface RestorePlan {
   readonly revision: 'exact' | 'time' | number;
   readonly clusterId: 'keep' | 'new' | bigint;
   readonly isOnce: boolean;
-  readonly skipsHashCheck: boolean;
+  /** Accept an etcd database without a checksum. */
+  readonly skipHashCheck: boolean;
 }
 
 /** @throws RestoreUsageError */
@@ -51,7 +52,7 @@ export function planRestore(flags: RestoreFlags): RestorePlan {
     revision: revisionOf(flags),
     clusterId: clusterIdOf(flags),
     isOnce: flags.once === true,
-    skipsHashCheck: flags.skipHashCheck === true,
+    skipHashCheck: flags.skipHashCheck === true,
   };
 }
 

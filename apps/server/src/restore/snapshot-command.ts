@@ -1,11 +1,12 @@
 import { Command, CommanderError, Option } from 'commander';
-import { contentsOfSnapshot, verifySnapshot } from '../etcd-snapshot/any-snapshot.js';
 import { addConvertCommand } from '../etcd-snapshot/convert-command.js';
 import { progressBar, type ProgressOutput } from './progress-bar.js';
 import { RestoreUsageError } from './restore-error.js';
 import { restoreMember } from './restore-member.js';
 import { planRestore, type RestoreFlags } from './restore-plan.js';
+import { readSnapshotContents } from './snapshot-contents.js';
 import { type Report, restoreReport, statusReport } from './snapshot-report.js';
+import { openSnapshot } from './snapshot-source.js';
 
 export interface SnapshotEnvironment {
   readonly stdout: ProgressOutput;
@@ -16,6 +17,7 @@ export interface SnapshotEnvironment {
 
 interface OutputFlags {
   readonly json?: boolean;
+  readonly output?: string;
   readonly writeOut: string;
 }
 
@@ -49,16 +51,18 @@ export function snapshotCommand(environment = ofProcess()): Command {
     .configureOutput({ writeOut: (text) => stdout.write(text), writeErr: (text) => stderr.write(text) })
     .showHelpAfterError('(see `conclave snapshot help`)')
     .exitOverride();
+  // Listed for the help only: the executable passes `save` to apps/cli.
+  snapshot.command('save <file>').description('save a verified snapshot of a running cluster');
   withOutput(snapshot.command('status'))
     .description('verify a snapshot file and print its time, revision and size')
-    .argument('<file>', 'snapshot file')
+    .argument('<file>', 'Conclave or etcd snapshot file')
     .action(async (file: string, flags: OutputFlags) => {
-      const saved = await verifySnapshot(file, progress);
-      print(statusReport(saved, await contentsOfSnapshot(saved, progress)), flags, environment);
+      const source = await openSnapshot(file, progress);
+      print(statusReport(source, await readSnapshotContents(source)), flags, environment);
     });
   withOutput(withRestoreOptions(snapshot.command('restore')))
     .description("create a member's data directory from a snapshot file; run it once for each member")
-    .argument('<file>', 'snapshot file')
+    .argument('<file>', 'Conclave or etcd snapshot file')
     .action(async (file: string, flags: RestoreFlags & OutputFlags) => {
       const plan = planRestore(flags);
       print(restoreReport(plan, await restoreMember(file, plan, { progress, now })), flags, environment);
@@ -89,20 +93,20 @@ function withRestoreOptions(command: Command): Command {
     .option('--new-cluster-id', 'create a clone with a different cluster ID')
     .option('--once', 'succeed without restoring if the member has data or has already restored this file')
     .option('--mark-compacted', 'accepted for etcdutl compatibility; a raised revision is always compacted')
-    .option(
-      '--skip-hash-check',
-      'accept an etcd database that has no checksum; a checksum is always verified',
-    )
+    .option('--skip-hash-check', 'accept an etcd database that has no checksum')
     .option('--initial-memory-map-size <bytes>', 'accepted for etcdutl compatibility; has no effect');
 }
 
 function withOutput(command: Command): Command {
   const format = new Option('-w, --write-out <format>', 'output format').choices(['simple', 'table', 'json']);
-  return command.addOption(format.default('simple')).option('--json', 'same as --write-out=json');
+  return command
+    .addOption(format.default('simple'))
+    .addOption(new Option('--output <format>', 'same as --write-out').choices(['table', 'json']))
+    .option('--json', 'same as --write-out=json');
 }
 
 function print(report: Report, flags: OutputFlags, { stdout, stderr }: SnapshotEnvironment): void {
-  const isJson = flags.json === true || flags.writeOut === 'json';
+  const isJson = flags.json === true || (flags.output ?? flags.writeOut) === 'json';
   stdout.write(`${isJson ? JSON.stringify(report.json) : report.lines.join('\n')}\n`);
   for (const warning of report.warnings ?? []) stderr.write(`warning: ${warning}\n`);
 }
