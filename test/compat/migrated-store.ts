@@ -50,7 +50,7 @@ export class MigratedStore {
     await this.logIn();
   }
 
-  /** Each transaction changes several keys, so the history needs a tree of three levels. */
+  /** Each transaction changes several keys, so the history needs a tree of several levels. */
   async writeHistory(seed: number, transactions: number): Promise<void> {
     const chance = new Chance(seed);
     for (let done = 0; done < transactions; done++) {

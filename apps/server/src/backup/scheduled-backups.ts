@@ -31,8 +31,13 @@ export function startScheduledBackups(
   engine: Engine,
   { clock, logger, meter }: Platform,
 ): ScheduledBackups {
-  if (options.backupDir === '') {
-    warnAboutUnusedFlags(options, logger);
+  const isInMemory = !(engine.snapshotSource.disk instanceof NodeDisk);
+  if (options.backupDir === '' || isInMemory) {
+    if (options.backupDir === '') warnAboutUnusedFlags(options, logger);
+    else
+      logger.warn(
+        '--backup-dir has no effect: an in-memory member cannot be backed up; set a data directory',
+      );
     registerMetrics(meter, undefined);
     return { stop: () => Promise.resolve() };
   }
