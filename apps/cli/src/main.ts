@@ -1,14 +1,37 @@
 import { Command } from 'commander';
-import { configCommand } from './config/config-command.js';
+import { readCredentials } from './connection/credentials.js';
+import { type SharedFlags } from './connection/options.js';
+import { tlsFiles } from './connection/tls.js';
 import { exitCodes } from './exit-codes.js';
 import { processTerminal } from './process-terminal.js';
 
 /**
- * Runs a command that talks to a running config center.
+ * Runs a command that connects to a config center or a cluster. Each kind loads only its own libraries.
  *
- * @param words the words of the command line, beginning with the name of the command.
+ * @param words the command line after `conclave`.
  */
 export async function runClientCommand(words: readonly string[]): Promise<void> {
+  if (words[0] === 'config') return runConfigCommand(words);
+  const { runOperatorCommand } = await import('./operator/program.js');
+  process.exitCode = await runOperatorCommand(words, processTerminal);
+}
+
+/** Completes the flags of `conclave center` from the variables that the other commands read. */
+export async function withConnectionVariables(
+  flags: SharedFlags & { readonly endpoints: string },
+): Promise<SharedFlags> {
+  try {
+    const files = tlsFiles(flags, process.env, flags.endpoints.split(','));
+    const user = await readCredentials(flags, processTerminal);
+    return { ...flags, ...files, ...(user === undefined ? {} : { user: `${user.name}:${user.password}` }) };
+  } catch (error) {
+    processTerminal.tell(error instanceof Error ? error.message : String(error));
+    process.exit(exitCodes.usage);
+  }
+}
+
+async function runConfigCommand(words: readonly string[]): Promise<void> {
+  const { configCommand } = await import('./config/config-command.js');
   const program = new Command('conclave')
     .showHelpAfterError('(see `conclave config help`)')
     .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? exitCodes.done : exitCodes.usage));

@@ -3,6 +3,7 @@ import { bringingEn } from './bringing.js';
 import { findingEn } from './finding.js';
 import { importEn } from './import-export.js';
 import { loginEn } from './login.js';
+import { restoreEn } from './restore.js';
 import { trialEn } from './trial.js';
 
 /** All texts of the console. `zh.ts` must have the same keys: a missing one is a compile error. */
@@ -28,6 +29,7 @@ export const en = {
   // Punctuation between parts that components join
   colon: ': ',
   comma: ', ',
+  sentenceGap: ' ',
   listSeparator: ', ',
   // User name
   whoTitle: 'Enter your name',
@@ -155,8 +157,11 @@ export const en = {
   namespace: 'Namespace',
   firstCreate: 'Release this value',
   waitTitle: 'Connect your service',
-  waitText: 'Released {{value}} to {{app}} in {{env}}.',
-  inNest: 'In your Nest service',
+  waitText: 'Released {{value}} to {{app}} / {{namespace}} in {{env}}.',
+  stepInstall: 'Install the SDK in your NestJS project',
+  stepCreate: 'Create {{file}}',
+  stepImport: 'Import the module in {{file}}, and start your service',
+  firstRejected: '{{instance}} rejected the release',
   waiting: 'Waiting for {{app}} to connect…',
   waitingText: 'Complete the steps below. This status updates automatically.',
   running: '{{instance}} applied the release',
@@ -166,6 +171,7 @@ export const en = {
   ...bringingEn,
   ...findingEn,
   ...trialEn,
+  ...restoreEn,
   ...importEn,
   ...loginEn,
 } as const;

@@ -4,6 +4,7 @@ import { type Texts } from './en.js';
 import { findingZh } from './finding.js';
 import { importZh } from './import-export.js';
 import { loginZh } from './login.js';
+import { restoreZh } from './restore.js';
 import { trialZh } from './trial.js';
 
 export const zh: Texts = {
@@ -27,6 +28,7 @@ export const zh: Texts = {
   unverified: '{{name}}（姓名未经验证）',
   colon: '：',
   comma: '，',
+  sentenceGap: '',
   listSeparator: '、',
   whoTitle: '填写姓名',
   whoText: '姓名会随你的修改记入发布历史和审计日志，系统不做验证。',
@@ -141,8 +143,11 @@ export const zh: Texts = {
   namespace: '命名空间',
   firstCreate: '发布配置',
   waitTitle: '接入服务',
-  waitText: '已将 {{value}} 发布到 {{env}} 环境的 {{app}}。',
-  inNest: '在你的 Nest 服务中',
+  waitText: '已将 {{value}} 发布到 {{env}} 环境的 {{app}} / {{namespace}}。',
+  stepInstall: '在 NestJS 项目中安装 SDK',
+  stepCreate: '创建 {{file}}',
+  stepImport: '在 {{file}} 中导入该模块，然后启动服务',
+  firstRejected: '{{instance}} 拒绝了本次发布',
   waiting: '等待 {{app}} 接入…',
   waitingText: '请完成以下步骤，状态会自动更新。',
   running: '配置已在 {{instance}} 生效',
@@ -152,6 +157,7 @@ export const zh: Texts = {
   ...bringingZh,
   ...findingZh,
   ...trialZh,
+  ...restoreZh,
   ...importZh,
   ...loginZh,
 };

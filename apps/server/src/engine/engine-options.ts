@@ -1,4 +1,5 @@
 import { type AutoCompactionOptions } from './replica/auto-compaction.js';
+import { type RestoreOptions } from './replica/restore-completion.js';
 import { type RequestLimits } from './requests/member-components.js';
 
 /** A member of a cluster that is being founded. */
@@ -11,8 +12,8 @@ export interface FoundingMember {
 /** The options of a member's engine. The caller has validated them. */
 export interface EngineOptions {
   /**
-   * The directory for this member's log (`wal`), snapshots (`snap`) and store (`db`). It must hold nothing
-   * else.
+   * The directory for this member's log (`wal`), snapshots (`snap`), store (`db`) and compaction
+   * schedule. It must hold nothing else.
    */
   readonly directory: string;
   /** Another directory for the log, for example on a disk of its own. */
@@ -31,6 +32,10 @@ export interface EngineOptions {
    * data.
    */
   readonly forcesNewCluster?: boolean | undefined;
+  /** Makes a forced new cluster raise its revision, as after a restore: by an amount, or to the time. */
+  readonly forcedBump?: number | 'time' | undefined;
+  /** Default: no grace period and no changes. */
+  readonly restore?: RestoreOptions | undefined;
   readonly peerUrls: readonly string[];
   readonly clientUrls: readonly string[];
   /** The length of a Raft tick, and the interval of a leader's heartbeats. */
