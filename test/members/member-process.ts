@@ -231,17 +231,25 @@ export class MemberProcess {
     });
   }
 
-  private flags(): string[] {
-    const { peerUrl, advertisedPeerUrl, name } = this;
-    const { place } = this.options;
+  /** The flags that the server shares with a snapshot restore. */
+  get identityFlags(): string[] {
+    const { advertisedPeerUrl, name } = this;
     return [
       `--name=${name}`,
       `--data-dir=${this.dataDirectory}`,
+      `--initial-advertise-peer-urls=${advertisedPeerUrl}`,
+      `--initial-cluster=${this.options.place?.initialCluster ?? `${name}=${advertisedPeerUrl}`}`,
+    ];
+  }
+
+  private flags(): string[] {
+    const { peerUrl } = this;
+    const { place } = this.options;
+    return [
+      ...this.identityFlags,
       `--listen-client-urls=${this.ownUrl}`,
       `--advertise-client-urls=${this.url}`,
       `--listen-peer-urls=${peerUrl}`,
-      `--initial-advertise-peer-urls=${advertisedPeerUrl}`,
-      `--initial-cluster=${place?.initialCluster ?? `${name}=${advertisedPeerUrl}`}`,
       `--initial-cluster-state=${place?.state ?? 'new'}`,
     ];
   }

@@ -1,0 +1,29 @@
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+import { conclaveProgram, type MemberProcess } from './member-process.js';
+
+export interface SnapshotStatus {
+  readonly revision: number;
+  readonly totalKey: number;
+  readonly takenAt: string | null;
+  readonly clusterId: string | null;
+}
+
+async function snapshot(...args: string[]): Promise<unknown> {
+  const { stdout } = await promisify(execFile)(process.execPath, [
+    conclaveProgram,
+    'snapshot',
+    ...args,
+    '--json',
+  ]);
+  return JSON.parse(stdout);
+}
+
+export async function snapshotStatus(file: string): Promise<SnapshotStatus> {
+  return (await snapshot('status', file)) as SnapshotStatus;
+}
+
+/** Runs `conclave snapshot restore` for a stopped member. */
+export async function restoreMember(member: MemberProcess, file: string, ...flags: string[]): Promise<void> {
+  await snapshot('restore', file, ...member.identityFlags, ...flags);
+}
