@@ -32,7 +32,11 @@ export const overrides = {
     'test/robustness/storage-faults/',
   ],
   mutants: ['test/simulator/mutants/'],
-  upgrade: ['test/e2e/cluster/upgrade.spec.ts'],
+  upgrade: [
+    'test/e2e/cluster/upgrade.spec.ts',
+    'test/e2e/cluster/disaster-drill.spec.ts',
+    'test/e2e/cluster/restore-rollback.spec.ts',
+  ],
 };
 
 /**

@@ -25,6 +25,7 @@ import { type Comparison } from './rounds.js';
 import { measureCrowd, measureSdk, type SdkFigures } from './sdk/sdk.js';
 import { sizeTable } from './sizes/size-table.js';
 import { measureSizes } from './sizes/sizes.js';
+import { measureRestore } from './restore.js';
 import { measureStart } from './start.js';
 import { Target, type TargetName } from './target.js';
 import { measureUsers } from './users.js';
@@ -37,7 +38,8 @@ const usage = `npm run bench -- [options]
                                users, requests of a user with 20 permissions; engine, the CPU time of the mix
                                in the engine alone, and where it goes; start, the time until a member answers;
                                sizes, jobs at their usual size and at ten times that; ceiling, what this
-                               machine allows a server without a store; backup, put latency during a scheduled backup
+                               machine allows a server without a store; backup, put latency during a scheduled backup;
+                               restore, the time from a snapshot to the first read
   --against=FOLDER             instead of all parts: requests, watch and keys beside another checkout, which is built
   --shape=TEXT                 only rows whose name contains this
   --members=3                  three members get the mix, by default one
@@ -203,6 +205,7 @@ async function main(): Promise<void> {
   if (parts.includes('engine')) await engineFigures();
   if (parts.includes('start')) await startFigures();
   if (parts.includes('backup')) process.stdout.write(`${await measureBackup(keys, values.quick)}\n\n`);
+  if (parts.includes('restore')) process.stdout.write(`${await measureRestore(keys, effort.rounds)}\n\n`);
   if (parts.includes('sizes')) process.stdout.write(`${sizeTable(await measureSizes(values))}\n\n`);
   const profiles = parts.includes('profile') ? await profileMix(setting, effort, values.shape) : [];
   for (const profile of profiles) process.stdout.write(`${profileTable(profile)}\n\n`);
