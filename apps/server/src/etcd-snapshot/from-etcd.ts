@@ -2,12 +2,9 @@ import { Buffer } from 'node:buffer';
 import { open, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { writeBackupFile } from '../backup/backup-file.js';
-import { type AppliedMark, type Backend } from '../engine/backend/backend.js';
+import { type Backend } from '../engine/backend/backend.js';
 import { LmdbBackend } from '../engine/backend/lmdb-backend.js';
-import { encodeLeaseId, encodeLeaseRow } from '../engine/lease/lease-row.js';
-import { leaseTtlSecondsMax } from '../engine/lease/lessor.js';
 import { loadState } from '../engine/mvcc/state-row.js';
-import { CorruptionError } from '../engine/mvcc/storage-errors.js';
 import { NodeClock } from '../engine/platform/node-clock.js';
 import { NodeDisk } from '../engine/platform/node-disk.js';
 import { silentLogger } from '../restore/restore-target.js';
@@ -19,12 +16,7 @@ import {
   digestOf,
   writeAtomically,
 } from './conversion-files.js';
-import { importAccounts } from './etcd-accounts.js';
-import { Bucket, decodeCounter, decodeLease, decodeRevision, InvalidRow, RowName } from './etcd-schema.js';
-import { HistoryImport } from './history-import.js';
-
-const batchRows = 25_000;
-const batchBytes = 16 * 1024 * 1024;
+import { importState } from './state-import.js';
 
 /** True when the file begins like a bbolt database. It does not check the rest. */
 export async function isEtcdSnapshot(path: string): Promise<boolean> {
@@ -33,7 +25,8 @@ export async function isEtcdSnapshot(path: string): Promise<boolean> {
 
 /**
  * Converts a snapshot of etcd 3.4 or 3.5 into one of Conclave, without members and alarms. An existing
- * `output` is replaced, and only on success.
+ * `output` is replaced, and only on success. Two conversions of one file have the same content, but not
+ * necessarily the same bytes.
  *
  * @throws EtcdSnapshotError, and errors of the file system
  */
@@ -54,36 +47,6 @@ export async function convertFromEtcd(
     });
   } finally {
     bolt.close();
-  }
-}
-
-/**
- * Writes etcd's data into an empty backend. After each batch it sets the applied mark and yields, so that the
- * caller can wait for a flush.
- *
- * @throws EtcdSnapshotError
- */
-export function* importState(bolt: BoltReader, backend: Backend): Generator<void> {
-  try {
-    if (![Bucket.key, Bucket.meta].every((name) => bolt.bucketNames.includes(name)))
-      bolt.fail('it is the bbolt database of another application');
-    const meta = bolt.namedRows(Bucket.meta);
-    const mark = markOf(meta);
-    importAccounts(bolt, backend);
-    const history = new HistoryImport(backend, importLeases(bolt, backend), compactRevisionOf(meta));
-    let [rows, bytes] = [0, 0];
-    for (const row of bolt.rows(Bucket.key)) {
-      history.add(row);
-      bytes += row.value.length;
-      if (++rows < batchRows && bytes < batchBytes) continue;
-      [rows, bytes] = [0, 0];
-      yield backend.setApplied(mark);
-    }
-    history.finish();
-    yield backend.setApplied(mark);
-  } catch (error) {
-    if (error instanceof InvalidRow || error instanceof CorruptionError) bolt.fail(error.message);
-    throw error;
   }
 }
 
@@ -132,31 +95,6 @@ function failureOf(backend: Backend, directory: string): Promise<never> {
   });
   failure.catch(() => undefined);
   return failure;
-}
-
-function markOf(meta: ReadonlyMap<string, Buffer>): AppliedMark {
-  // Index 0 would mean a member that has never run. etcd 3.4 stores no term.
-  const counter = (name: string): number => Math.max(1, decodeCounter(meta.get(name)));
-  return { index: counter(RowName.index), term: counter(RowName.term) };
-}
-
-/** etcd rejects reads below a compaction as soon as it is scheduled. */
-function compactRevisionOf(meta: ReadonlyMap<string, Buffer>): number {
-  const rows = [RowName.finishedCompaction, RowName.scheduledCompaction].map((name) => meta.get(name));
-  return Math.max(...rows.map((row) => (row === undefined ? -1 : decodeRevision(row).main)));
-}
-
-function importLeases(bolt: BoltReader, backend: Backend): Set<bigint> {
-  const ids = new Set<bigint>();
-  for (const { value } of bolt.rows(Bucket.lease)) {
-    const { id, ...times } = decodeLease(value);
-    if (id === 0n || times.ttlSeconds > leaseTtlSecondsMax) throw new InvalidRow('a lease is malformed');
-    const ttlSeconds = Math.max(1, times.ttlSeconds);
-    const checkpointSeconds = Math.min(Math.max(0, times.checkpointSeconds), ttlSeconds);
-    backend.put('lease', encodeLeaseId(id), encodeLeaseRow({ ttlSeconds, checkpointSeconds, grantedAt: 0 }));
-    ids.add(id);
-  }
-  return ids;
 }
 
 async function verifyDigest(path: string, { progress, skipHashCheck }: ConversionOptions): Promise<void> {
