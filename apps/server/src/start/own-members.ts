@@ -11,7 +11,8 @@ const memberList = '/etcdserverpb.Cluster/MemberList';
 export function listMembers(engine: Pick<Engine, 'methods'>): Promise<Uint8Array | undefined> {
   const method = engine.methods.get(memberList);
   if (method?.kind !== 'unary') return Promise.resolve(undefined);
-  const context = { token: undefined, requireLeader: false, onCancel: undefined };
+  // A joining member has no user. The peer port is protected by peer certificates instead.
+  const context = { token: undefined, isOwn: true, requireLeader: false, onCancel: undefined };
   return new Promise((resolve) => {
     method.call(new Uint8Array(0), context, (error, pieces) => {
       const response = pieces && joined(pieces);
