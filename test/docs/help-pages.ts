@@ -10,8 +10,10 @@ function helpOf(command: readonly string[]): string {
 
 /** Renders the help of a command and, recursively, of the subcommands that it lists. */
 export function commandSections(command: readonly string[] = []): string {
-  const help = helpOf(command);
-  const [, listing = ''] = /^Commands:\n((?: .*\n?)+)/m.exec(help) ?? [];
+  // The connection flags are the same for every cluster command, so only `get` shows them.
+  const whole = helpOf(command);
+  const help = command[0] === 'get' ? whole : whole.replace(/\n\nGlobal Options:(\n .*)+/, '');
+  const listing = help.match(/^(?:Cluster c|C)ommands:\n(?: .*\n?)+/gm)?.join('') ?? '';
   const subcommands = (listing.match(/(?<=^ {2})[\w-]+/gm) ?? []).filter(
     (name) => name !== 'help' && name !== 'server',
   );
