@@ -95,3 +95,11 @@ it('adds, promotes, updates and removes a member', async () => {
   await expect.poll(() => cli.text(`member remove ${id}`)).toBe(`member ${id} removed\n`);
   expect(await cli.json('member list')).toHaveLength(2);
 });
+
+it('confirms the removal of the leader, even when it is the only endpoint', async () => {
+  await cli.run('move-leader m1');
+  await expect.poll(() => cli.text('member remove m1')).toContain('removed');
+  expect(await new Operator(cluster.members[1].address, root).json('member list')).toMatchObject([
+    { name: 'm2' },
+  ]);
+});

@@ -9,7 +9,6 @@ const remedies: Readonly<Partial<Record<Reason, string>>> = {
   FutureRev: '`conclave status` shows the current revision',
   LeaseNotFound: 'it may have expired; see `conclave lease list`',
   LearnerNotReady: 'start the learner, wait until it has caught up, and retry',
-  Unhealthy: 'nothing was changed; check `conclave endpoint health --cluster` and retry in a few seconds',
   NoLeader: 'nothing was changed; start a majority of the members',
   NotSupportedForLearner: 'use the endpoint of a voting member',
   PermissionDenied: 'pass --user with a user that has the permission, such as root',
@@ -21,8 +20,10 @@ const remedies: Readonly<Partial<Record<Reason, string>>> = {
   PermissionNotGranted: 'the key range must match one that `conclave role get` lists',
 };
 
-/** The SDK's messages for these errors name its own options instead of flags. */
+/** The SDK's messages for these errors name its own options, or treat a rejection as an unknown outcome. */
 const replacements: Readonly<Partial<Record<Reason, string>>> = {
+  Unhealthy:
+    'etcdserver: unhealthy cluster; check `conclave endpoint health --cluster`, and retry in a few seconds',
   UserEmpty: 'authentication required; pass --user NAME, or set CONCLAVE_USER and CONCLAVE_PASSWORD',
   AuthFailed: 'invalid username or password; check --user and CONCLAVE_PASSWORD',
 };
@@ -38,7 +39,8 @@ export function describeFailure(error: unknown): string {
   const { code, message, reason, endpoint = 'the cluster' } = error;
   const tls = tlsRemedy(error);
   if (tls !== undefined) return `cannot connect to ${endpoint}: ${tls}`;
-  if (code === 'maybe-applied') return `${message}; check the result before you retry`;
+  if (code === 'maybe-applied' && reason !== 'Unhealthy')
+    return `${message}; check the result before you retry`;
   if (reason !== undefined)
     return replacements[reason] ?? [message, remedies[reason] ?? []].flat().join('; ');
   if (code !== 'timeout' && code !== 'unavailable') return message;

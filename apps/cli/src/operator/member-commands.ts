@@ -3,7 +3,7 @@ import { UsageError } from '../exit-codes.js';
 import { tableLines } from '../table.js';
 import { type ConsistencyFlags, consistencyOption, hexId, parseList } from './arguments.js';
 import { type DefineCommand } from './define-command.js';
-import { findMember, memberAddresses } from './members.js';
+import { findMember, memberAddresses, viaOtherVoter } from './members.js';
 import { type OperatorSession } from './session.js';
 
 interface PeerFlags {
@@ -80,7 +80,7 @@ async function update(session: OperatorSession, idOrName: string, { peerUrls }: 
 
 async function remove(session: OperatorSession, idOrName: string): Promise<void> {
   const { id } = await findMember(session, idOrName);
-  await session.client.cluster.call('memberRemove', { ID: id });
+  await session.client.cluster.call('memberRemove', { ID: id }, await viaOtherVoter(session, id));
   session.show({ id: hexId(id) }, [`member ${hexId(id)} removed`]);
 }
 

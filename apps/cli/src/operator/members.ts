@@ -1,4 +1,4 @@
-import type { MemberInfo } from '@conclave/client';
+import type { AdminCallOptions, MemberInfo } from '@conclave/client';
 import { UsageError } from '../exit-codes.js';
 import { hexId } from './arguments.js';
 import { type OperatorSession } from './session.js';
@@ -38,4 +38,19 @@ export async function memberAddresses(
     }),
   );
   return ({ id, clientUrls }) => given.get(id) ?? clientUrls[0];
+}
+
+/** A member may exit before it confirms its own removal, so another one gets the request if it is reachable. */
+export async function viaOtherVoter(session: OperatorSession, excluded: bigint): Promise<AdminCallOptions> {
+  const { cluster } = session.client;
+  if ((await cluster.call('status', {})).header?.member_id !== excluded) return {};
+  const addressOf = await memberAddresses(session);
+  const others = (await knownMembers(session)).filter(({ id, isLearner }) => id !== excluded && !isLearner);
+  const probes = others
+    .flatMap((member) => addressOf(member) ?? [])
+    .map(async (endpoint) => {
+      await cluster.call('status', {}, { endpoint });
+      return { endpoint };
+    });
+  return Promise.any(probes).catch(() => ({}));
 }

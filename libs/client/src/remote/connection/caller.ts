@@ -280,6 +280,11 @@ export class Caller {
   }
 
   private neverSent(path: string): ConclaveError {
+    const connected = this.connection.current()?.endpoint;
+    if (connected !== undefined) {
+      const problem = `authentication at ${connected} timed out; the cluster may have no quorum`;
+      return new TimeoutError(`${path} was not sent: ${problem}`, { endpoint: connected });
+    }
     const cause = this.connection.failure;
     const endpoint = isConclaveError(cause) ? cause.endpoint : undefined;
     const details = { cause, ...(endpoint === undefined ? {} : { endpoint }) };
