@@ -49,7 +49,7 @@ describe('a member that is started with flags that contradict its data', () => {
   it('is refused when they name another cluster', async () => {
     const renamed = await restarted({}, ['--initial-cluster-token=another']);
     expect(await refusal(renamed)).toMatch(
-      /holds data of cluster [0-9a-f]+ .*--initial-cluster-token is .*another.*Give that cluster's token/,
+      /holds data of cluster [0-9a-f]+ .*--initial-cluster-token is .*another.*Use that cluster's token/,
     );
     await expectWhole();
   });
@@ -63,7 +63,7 @@ describe('a member that is started with flags that contradict its data', () => {
     async (state, initialCluster) => {
       const misled = await restarted({ initialCluster, state });
       await misled.start();
-      expect(misled.output).toMatch(/--initial-cluster is overruled by .*, which holds a member/);
+      expect(misled.output).toMatch(/--initial-cluster is ignored because .* belongs to an existing cluster/);
       expect((await fixture.client([misled]).kv.get('kept'))?.text).toBe('before');
       const members = (await (await fetch(`${misled.peerUrl}/members`)).json()) as { name: string }[];
       expect(members.map(({ name }) => name).sort()).toEqual(['m1', 'm2', 'm3']);

@@ -101,7 +101,7 @@ describe('a member that starts for the first time', () => {
     const fixture = await start(1);
     const joining = await fixture.cluster.prepareJoining('late');
     await fixture.members[0]!.stop('SIGKILL');
-    expect(await refusal(joining)).toMatch(/cannot join: no member of the cluster answered at http:\/\/127/);
+    expect(await refusal(joining)).toMatch(/cannot join: no member of the cluster responded at http:\/\/127/);
   });
 });
 

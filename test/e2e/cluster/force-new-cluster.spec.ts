@@ -112,5 +112,5 @@ it('a member without data is told what the flag is for', async () => {
   const member = await MemberProcess.create('conclave', { flags: ['--force-new-cluster'] });
   open.push(() => member.remove());
   expect(await member.startExpectingEnd()).toBe(1);
-  expect(member.output).toMatch(/--force-new-cluster goes on with the data of a member .* is empty/);
+  expect(member.output).toMatch(/--force-new-cluster needs the data of a surviving member.* is empty/);
 });

@@ -141,7 +141,7 @@ describe('conclave server', () => {
       await etcd.stop('SIGTERM');
       const before = digests(etcd.dataDirectory);
       const ours = await create({ directory: etcd.directory });
-      expect(await refusal(ours)).toMatch(/is a data directory of etcd; it was left as it is/);
+      expect(await refusal(ours)).toMatch(/is a data directory of etcd; it was not changed/);
       expect([...digests(etcd.dataDirectory)]).toEqual([...before]);
       await etcd.start();
       expect(await keys(clientOf(etcd))).toEqual(new Set(['theirs']));

@@ -43,7 +43,7 @@ describe.runIf(process.env['CONCLAVE_FULL'] === '1')('a snapshot that a member n
     const starting = loaded.cluster.start(behind);
     await untilWarned(
       leader,
-      /the snapshot could not be sent to a member; it is tried again: .*(DATA_LOSS|checksum)/i,
+      /the snapshot could not be sent to a member; retrying: .*(DATA_LOSS|checksum)/i,
     );
     expect(behind.output).not.toContain('installing a snapshot from the leader');
     loaded.cluster.network.heal();

@@ -97,7 +97,7 @@ describe('a new cluster by force', () => {
 
   it('is refused to a member outside of the configuration, and changes nothing for a single one', async () => {
     await expect(force(survivor({ ...emptyConfState, voters: [2n, 3n] }), [2n, 3n])).rejects.toThrow(
-      /no member of its cluster.*another survivor/,
+      /not in its cluster.*another survivor/,
     );
     const before = survivor(alone);
     expect(await force(before, [own])).toBe(before);

@@ -49,15 +49,17 @@ export async function forceNewCluster(
   const last = entries.at(-1) ?? { index: snapshotIndex, term: snapshotTerm };
   if (new Chains(backend).integrity !== 'sound') {
     throw new StorageMismatchError(
-      'what this member holds differs from what the majority of its cluster held, so it cannot be the one that goes on: ' +
-        'give --force-new-cluster to another survivor, or restore a backup.',
+      'the data of this member diverged from the majority, so it cannot start a new cluster: ' +
+        'use --force-new-cluster on another survivor, or restore a backup.',
     );
   }
   const term = Math.max(hardState.term, last.term) + 1;
   const changes = changesTo(memberId, configurationAtEnd(recovered), memberIds(backend));
   const { logger } = platform;
   if (changes.length === 0) {
-    logger.warn('--force-new-cluster: this member is the only one already; leave the flag out from now on');
+    logger.warn(
+      '--force-new-cluster: this is already the only member; remove the flag before the next start',
+    );
     return recovered;
   }
   const encode = commandEncoder(memberId, platform, formatAtEnd(backend, recovered));
@@ -67,7 +69,7 @@ export async function forceNewCluster(
   const begun = { term, vote: memberId, commit: last.index + forced.length };
   await appendDurably(wal, begun, forced);
   const { commit } = hardState;
-  logger.warn('--force-new-cluster: this member goes on alone; leave the flag out from now on', {
+  logger.warn('--force-new-cluster: removed all other members; remove the flag before the next start', {
     kept: last.index - Math.max(commit, recovered.applied),
     index: begun.commit,
   });
@@ -97,8 +99,8 @@ function changesTo(own: MemberId, configuration: ConfState, known: readonly Memb
   const { voters, learners, outgoing, learnersNext } = configuration;
   if (![...voters, ...learners, ...learnersNext].includes(own)) {
     throw new StorageMismatchError(
-      `member ${own.toString(16)} is no member of its cluster: it was removed, or never got the state of the cluster. Give ` +
-        '--force-new-cluster to another survivor.',
+      `member ${own.toString(16)} is not in its cluster: it was removed, or never received a snapshot. Use ` +
+        '--force-new-cluster on another survivor.',
     );
   }
   const others = new Set([...voters, ...learners, ...learnersNext, ...known]);

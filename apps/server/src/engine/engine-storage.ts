@@ -145,8 +145,8 @@ async function recover(
     (log === undefined || !hasStarted(log))
   ) {
     throw new StorageMismatchError(
-      `${options.directory} holds no data that a new cluster could be made of. Give --force-new-cluster with the data ` +
-        'directory of a member of the old cluster; a new cluster of its own needs no such flag.',
+      `${options.directory} holds no data to recover. Use --force-new-cluster with the data ` +
+        'directory of a member of the old cluster; to bootstrap an empty cluster, remove the flag.',
     );
   }
   if (log === undefined) return found(wal, backend, options);
@@ -170,7 +170,7 @@ async function finishInstall(
   if (restart === undefined) return undefined;
   await restartLog(wal, restart);
   const { index, term } = restart.mark;
-  platform.logger.info('finished installing a state that a crash interrupted', { index, term });
+  platform.logger.info('finished a snapshot installation that a crash interrupted', { index, term });
   return {
     hardState: restart.hardState,
     confState,

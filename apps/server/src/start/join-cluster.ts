@@ -49,7 +49,7 @@ export async function joinCluster(
   }
   if (refusal !== undefined) throw refusal;
   throw new MembershipError(
-    `cannot join: no member of the cluster answered at ${urls.join(', ')}. Check that they run and that ` +
+    `cannot join: no member of the cluster responded at ${urls.join(', ')}. Check that they are running and that ` +
       '--initial-cluster has their peer URLs.',
     { cause: lastError },
   );
@@ -67,7 +67,7 @@ function findOwn(view: ClusterView, options: ServerOptions): etcdserverpb.Member
   if (similar !== undefined) {
     return new MembershipError(
       `member ${similar.ID.toString(16)} of the cluster has the peer URLs ${similar.peerURLs.join(',')}, but this member ` +
-        `advertises ${advertised.join(',')}. Give --initial-advertise-peer-urls as the cluster has them, or change them ` +
+        `advertises ${advertised.join(',')}. Set --initial-advertise-peer-urls to match the cluster, or change them ` +
         'there (conclave member update).',
     );
   }
@@ -88,9 +88,9 @@ function membershipIn(
   const id = own.ID.toString(16);
   if (own.name !== '' || own.clientURLs.length > 0) {
     throw new MembershipError(
-      `member ${id} has run before, but --data-dir ${options.dataDir} is empty: what it had promised is lost, so it ` +
-        `must not come back under its id. Restore the directory; or remove the member (conclave member remove ${id}) and ` +
-        `add it anew (conclave member add ${options.name} --peer-urls=${own.peerURLs.join(',')}).`,
+      `member ${id} has run before, but --data-dir ${options.dataDir} is empty: its votes and log are lost, so it ` +
+        `must not rejoin with the same id. Restore the directory; or remove the member (conclave member remove ${id}) and ` +
+        `add it again (conclave member add ${options.name} --peer-urls=${own.peerURLs.join(',')}).`,
     );
   }
   const others = view.members.filter(({ ID }) => ID !== own.ID);

@@ -65,7 +65,7 @@ describe('the membership of a founding member', () => {
     expect(again.identity).toMatchObject({ memberId: founding.memberId });
     expect(again.foundingMembers).toEqual(first.foundingMembers);
     expect(lines).toContainEqual(
-      expect.stringMatching(/--initial-cluster is overruled by .* give another --data-dir/),
+      expect.stringMatching(/--initial-cluster is ignored because .* use another --data-dir/),
     );
   });
 
@@ -138,7 +138,7 @@ describe('the membership of a joining member', () => {
     );
     await expect(join(member({ ...added, name: 'c' }))).rejects.toThrow(/has run before, but --data-dir/);
     await expect(joinCluster(options('c', existing), nobody, pause)).rejects.toThrow(
-      /no member of the cluster answered/,
+      /no member of the cluster responded/,
     );
   });
 });

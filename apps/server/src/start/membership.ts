@@ -81,16 +81,16 @@ function tellOfOverruledCluster(options: ServerOptions, stored: StoredIdentity, 
   };
   // A member that joined later may keep the flags of its first start, so this is not worth a warning.
   logger[founders.length === 0 ? 'info' : 'warn'](
-    `--initial-cluster is overruled by ${dataDir}, which holds a member of a cluster that exists; \`conclave member list\` ` +
-      'shows who is in it. To found or join another cluster, give another --data-dir.',
+    `--initial-cluster is ignored because ${dataDir} belongs to an existing cluster; \`conclave member list\` ` +
+      'shows its members. To bootstrap or join another cluster, use another --data-dir.',
     { ...ids, given: initialCluster },
   );
 }
 
 function nothingToForce(dataDir: string): MembershipError {
   return new MembershipError(
-    `--force-new-cluster goes on with the data of a member whose cluster is lost, but --data-dir ${dataDir} is empty. Give ` +
-      'the data directory of a survivor; to found a cluster or to join one, leave the flag out.',
+    `--force-new-cluster needs the data of a surviving member, but --data-dir ${dataDir} is empty. Use ` +
+      'the data directory of a survivor; to bootstrap or join a cluster, remove the flag.',
   );
 }
 
@@ -131,20 +131,22 @@ async function refuseKnownMember(
   if (view.clusterId !== clusterId) {
     throw new MembershipError(
       `the member at ${url} belongs to cluster ${view.clusterId.toString(16)}, but --initial-cluster and ` +
-        `--initial-cluster-token found cluster ${clusterId.toString(16)}. Give all founding members the same flags, or ` +
-        'join the running cluster: add this member there and give --initial-cluster-state=existing.',
+        `--initial-cluster-token define cluster ${clusterId.toString(16)}. Use the same flags on all initial members, or ` +
+        'join the running cluster: add this member there and set --initial-cluster-state=existing.',
     );
   }
   const known = view.members.find(({ ID }) => ID === memberId);
   const id = memberId.toString(16);
-  const again = `add it anew (conclave member add ${options.name} --peer-urls=…) and start it with --initial-cluster-state=existing.`;
+  const again = `add it again (conclave member add ${options.name} --peer-urls=…) and start it with --initial-cluster-state=existing.`;
   if (known === undefined) {
-    throw new MembershipError(`member ${id} was removed from the cluster. To bring it back, ${again}`);
+    throw new MembershipError(
+      `member ${id} was removed from the cluster, or the cluster was restored without it. Restore the same snapshot here, or ${again}`,
+    );
   }
   if (known.clientURLs.length === 0) return;
   throw new MembershipError(
-    `member ${id} has run before, but --data-dir ${options.dataDir} is empty: what it had promised is lost, so it must ` +
-      `not come back under its id. Restore the directory; or remove the member (conclave member remove ${id}), then ${again}`,
+    `member ${id} has run before, but --data-dir ${options.dataDir} is empty: its votes and log are lost, so it must ` +
+      `not rejoin with the same id. Restore the directory; or remove the member (conclave member remove ${id}), then ${again}`,
   );
 }
 
@@ -156,7 +158,7 @@ function refuseOtherCluster(dataDir: string, stored: StoredIdentity, token: stri
   if (token === stored.clusterToken || token === defaultClusterToken || token === '') return;
   throw new IdentityFileError(
     `${dataDir} holds data of cluster ${stored.clusterId.toString(16)} (token "${stored.clusterToken}"), but ` +
-      `--initial-cluster-token is "${token}". Give that cluster's token, or another --data-dir.`,
+      `--initial-cluster-token is "${token}". Use that cluster's token, or another --data-dir.`,
   );
 }
 
@@ -164,8 +166,8 @@ function refuseOtherCluster(dataDir: string, stored: StoredIdentity, token: stri
 function refuseEtcd(dataDir: string): void {
   if (!existsSync(join(memberDirectory(dataDir), 'snap', 'db'))) return;
   throw new IdentityFileError(
-    `${dataDir} is a data directory of etcd; it was left as it is. Give another --data-dir, and copy the keys over ` +
-      'with `etcdctl make-mirror` from the running etcd.',
+    `${dataDir} is a data directory of etcd; it was not changed. To migrate, save a snapshot of etcd and restore it ` +
+      'into another --data-dir with `conclave snapshot restore`.',
   );
 }
 

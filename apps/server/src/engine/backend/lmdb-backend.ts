@@ -378,7 +378,7 @@ export class LmdbBackend implements Backend, LmdbOwner {
     this.flushedMark = flushing.mark;
     this.lastFlushMs = milliseconds;
     if (this.noSpace !== undefined)
-      this.options.logger.info('flushing works again', { index: flushing.mark.index });
+      this.options.logger.info('flushing resumed', { index: flushing.mark.index });
     this.noSpace = undefined;
     const waiters = this.waiting.get(flushing) ?? [];
     this.waiting.delete(flushing);
@@ -392,7 +392,7 @@ export class LmdbBackend implements Backend, LmdbOwner {
     if (this.isClosed || this.hasFailed) return;
     if (error.code !== 'no-space' || this.layers.flushing === undefined) return this.fail(error);
     if (this.noSpace === undefined) {
-      this.options.logger.warn('flushing is put off for lack of space', { reason: error.message });
+      this.options.logger.warn('flush postponed: the disk is full', { reason: error.message });
     }
     this.noSpace = error.message;
     this.onNoSpace?.();

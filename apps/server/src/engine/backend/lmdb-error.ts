@@ -43,7 +43,7 @@ export function noSpace(path: string, cause: Error): BackendError {
 export function foreignFile(path: string, cause?: Error): BackendError {
   return new BackendError(
     'foreign-file',
-    `${path} is not a state file of this program. Check the data directory; move the file away if it is not needed.`,
+    `${path} is not a Conclave state file. Check the data directory; move the file away if it is not needed.`,
     { cause },
   );
 }
@@ -51,8 +51,8 @@ export function foreignFile(path: string, cause?: Error): BackendError {
 export function damagedFile(path: string, what: string, cause?: Error): BackendError {
   return new BackendError(
     'damaged-file',
-    `The state file ${path} is damaged: ${what}. Restore the member from a snapshot, ` +
-      'or remove it from the cluster and add it again with an empty data directory.',
+    `The state file ${path} is damaged: ${what}. Restore the cluster from a snapshot, ` +
+      'or remove this member and add it again with an empty data directory.',
     { cause },
   );
 }

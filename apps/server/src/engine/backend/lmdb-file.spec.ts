@@ -134,7 +134,7 @@ describe('opening', () => {
     await file.close();
     const error = await errorOf(startLmdb(path));
     expect(error.code).toBe('damaged-file');
-    expect(error.message).toMatch(/applied index.*Restore the member/);
+    expect(error.message).toMatch(/applied index.*Restore the cluster/);
   });
 });
 

@@ -92,7 +92,7 @@ export class SnapshotInstalls<Opened> {
       opened = await target.openSnapshot(staged);
       await snapshots.preparePointer(staged);
       this.checkWanted(path, staged.mark);
-      if (isWanted?.() === false) throw unexpectedSnapshot(path, 'it is not wanted any more');
+      if (isWanted?.() === false) throw unexpectedSnapshot(path, 'it is no longer needed');
       return opened;
     } catch (error) {
       if (opened !== undefined) await target.discardSnapshot(opened);

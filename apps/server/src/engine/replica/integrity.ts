@@ -73,7 +73,7 @@ export class IntegrityCheck {
   /** Starts the check. An earlier result is still valid after a restart. */
   start(): void {
     if (this.integrity === 'sound') return;
-    this.host.logger.error('the state of this member is in doubt since before it started', {
+    this.host.logger.error('this member was marked as diverged before it started', {
       integrity: this.integrity,
     });
     this.host.doubted();
@@ -193,7 +193,7 @@ export class IntegrityCheck {
   private doubt(integrity: Integrity, index: number): void {
     const { raft, machine, logger, doubted } = this.host;
     logger.error(
-      'what this member holds differs from what a majority holds: it serves nobody until it got a state of the leader',
+      'this member diverged from the majority; it rejects requests until it has a snapshot from the leader',
       { integrity, index },
     );
     machine.judge(integrity);
@@ -211,9 +211,7 @@ export class IntegrityCheck {
     const { machine, logger, proposeAsLeader } = this.host;
     this.undecidedSince = undefined;
     if (machine.cluster.isRaised(etcdserverpb.AlarmType.CORRUPT)) return;
-    logger.error(
-      'members hold different states and no majority says which is right: raising the CORRUPT alarm',
-    );
+    logger.error('members diverged and no state has a majority: raising the CORRUPT alarm');
     const alarm = etcdserverpb.AlarmRequest.fromPartial({
       action: etcdserverpb.AlarmRequest_AlarmAction.ACTIVATE,
       alarm: etcdserverpb.AlarmType.CORRUPT,

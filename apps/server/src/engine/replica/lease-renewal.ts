@@ -75,11 +75,11 @@ export class LeaseRenewal {
 
   private renewNow(id: bigint, done: RenewalDone): void {
     const { replica, lessor, clock, machine } = this.parts;
-    const { leadingTerm } = replica;
-    if (leadingTerm === undefined) return done(ProtocolError.of('NotLeader'), 0);
-    // The lease may hold keys that its client deleted after the backup. They must expire.
+    // A restored lease may hold keys that its client deleted after the backup. They must expire.
     const { restoredIndex } = machine.restore;
     if (restoredIndex !== undefined && lessor.existedAt(id, restoredIndex)) return done(undefined, 0);
+    const { leadingTerm } = replica;
+    if (leadingTerm === undefined) return done(ProtocolError.of('NotLeader'), 0);
     const ttlSeconds = lessor.renew(id, clock.now());
     if (ttlSeconds === undefined) return done(undefined, 0);
     // The caller is told that the lease is gone when it is revoked.

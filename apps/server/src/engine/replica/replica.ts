@@ -251,7 +251,7 @@ export class Replica {
   /** Stops the member because it cannot or must not continue. */
   fail(error: Error): void {
     if (this.stopped) return;
-    this.parts.logger.error('member stops: it cannot go on safely', { reason: error.message });
+    this.parts.logger.error('stopping the member: it cannot continue safely', { reason: error.message });
     this.stop();
     this.listener.failed(error);
   }

@@ -103,9 +103,7 @@ export class RestoreCompletion {
     const changes = this.options.changes?.({ at, backupAt }) ?? new Uint8Array(0);
     replica.proposeAsLeader(CommandKind.Restore, encodeRestore({ index, revision, changes }), (error) => {
       this.isProposing = false;
-      if (error !== undefined) return;
-      const backup = backupAt === undefined ? undefined : new Date(backupAt).toISOString();
-      logger.info('restore completed', { revision, 'backup-time': backup });
+      if (error === undefined) logger.info('restore completed', { revision });
     });
   }
 }

@@ -17,8 +17,8 @@ export class MemberRemovedError extends Error {
 
   constructor(member: MemberId) {
     super(
-      `member ${member.toString(16)} was removed from the cluster. Its data directory is of no use any more: ` +
-        'to bring the machine back, remove the directory, add it as a new member and start it with that.',
+      `member ${member.toString(16)} was removed from the cluster. Its data directory can no longer be used: ` +
+        'to rejoin, delete the directory, run `conclave member add`, and start with --initial-cluster-state=existing.',
     );
   }
 }

@@ -146,7 +146,7 @@ export class SnapshotInstallation {
     const { backend, logCut, logger, integrity, replaced, resumed, raft } = this.parts;
     const { index, term, confState, path } = state;
     const was = integrity();
-    logger.info('replacing a snapshot in doubt by one of the leader', { index, term });
+    logger.info('replacing diverged state with a snapshot from the leader', { index, term });
     const isTaken = (): boolean => this.skipTo(state);
     await backend.install(path, { index, term }, () => replaced({ index, term, confState }), isTaken);
     raft.applied(index);
@@ -170,7 +170,7 @@ export class SnapshotInstallation {
     const isHarmless = isLackOfSpace(error) || error instanceof SnapshotError;
     if (this.isBegun || !isHarmless) return fail(error instanceof Error ? error : new Error(String(error)));
     const { message: reason } = error;
-    logger.warn('a snapshot from the leader was not installed; it is to send another', {
+    logger.warn('a snapshot from the leader was not installed; waiting for another', {
       index,
       term,
       reason,

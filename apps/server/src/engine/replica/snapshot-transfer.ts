@@ -125,7 +125,7 @@ export class SnapshotTransfer {
     } catch (error) {
       if (error instanceof AssertionError) this.parts.fail(error);
       const reason = error instanceof Error ? error.message : String(error);
-      logger.warn('the snapshot could not be sent to a member; it is tried again', {
+      logger.warn('the snapshot could not be sent to a member; retrying', {
         to: to.toString(16),
         reason,
       });

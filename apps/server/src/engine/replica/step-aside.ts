@@ -64,7 +64,7 @@ export class StepAside {
     }
     if (this.begun === undefined) {
       const heir = heirOf(raft.status());
-      logger.warn('this leader cannot work in time and steps aside', { stalled: reason });
+      logger.warn('this leader is stalled and transfers leadership', { stalled: reason });
       if (heir === undefined || !raft.transferLeadership(heir)) return raft.stepDown();
       this.begun = { at: nowMs, term };
       return;

@@ -30,7 +30,7 @@ export function corruptSnapshot(path: string, reason: string): SnapshotError {
   return new SnapshotError(
     'corrupt',
     path,
-    `the snapshot ${path} is damaged: ${reason}. It was not put into use; remove it, and let the leader send another.`,
+    `the snapshot ${path} is damaged: ${reason}. It was not installed; remove it, and let the leader send another.`,
   );
 }
 
@@ -39,11 +39,11 @@ export function foreignSnapshot(path: string, reason: string): SnapshotError {
   return new SnapshotError(
     'foreign',
     path,
-    `${path} is not a snapshot that this member can use: ${reason}. Take one that a member of this cluster wrote.`,
+    `${path} is not a snapshot that this member can use: ${reason}. Use a snapshot from this cluster.`,
   );
 }
 
 /** The error for an intact snapshot that is not the expected one. */
 export function unexpectedSnapshot(path: string, reason: string): SnapshotError {
-  return new SnapshotError('other snapshot', path, `the snapshot ${path} was not put into use: ${reason}.`);
+  return new SnapshotError('other snapshot', path, `the snapshot ${path} was not installed: ${reason}.`);
 }

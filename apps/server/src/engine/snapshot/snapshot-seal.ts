@@ -70,7 +70,7 @@ export function decodeSeal(seal: Uint8Array, path: string, fileBytes: number): S
   if (seal.length !== sealBytes) throw corruptSnapshot(path, `it has ${fileBytes} bytes, less than a seal`);
   const view = new DataView(seal.buffer, seal.byteOffset, seal.byteLength);
   if (view.getUint32(0, true) !== magic) {
-    throw corruptSnapshot(path, 'it does not end with a seal: it is incomplete, or no state file');
+    throw corruptSnapshot(path, 'it does not end with a seal: it is incomplete, or not a snapshot');
   }
   const format = view.getUint8(4);
   if (format > snapshotFormat) {
@@ -82,7 +82,7 @@ export function decodeSeal(seal: Uint8Array, path: string, fileBytes: number): S
     );
   }
   const kind = view.getUint8(5);
-  if (format < 1 || view.getUint16(6, true) !== 0) throw corruptSnapshot(path, 'its seal makes no sense');
+  if (format < 1 || view.getUint16(6, true) !== 0) throw corruptSnapshot(path, 'its seal is invalid');
   if (kind !== SnapshotKind.lmdb && kind !== SnapshotKind.rows)
     throw foreignSnapshot(path, `kind ${kind} is unknown`);
   return { kind, ...readCounters(seal, path, fileBytes) };

@@ -7,7 +7,7 @@ const bumpRevision: Flag<number | 'time' | undefined> = {
   description:
     'With --force-new-cluster, raise the revision as a restore does, so that fencing tokens keep increasing: ' +
     'to the current time in microseconds (time), or by a number.',
-  expects: `time, or ${bumpAmount.expects}`,
+  expects: `${bumpAmount.expects}, or the word time`,
   defaultText: '',
   parse: (given) => (given === '' ? undefined : given === 'time' ? given : bumpAmount.parse(given)),
 };
