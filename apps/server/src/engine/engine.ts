@@ -106,6 +106,7 @@ class RunningEngine implements Engine {
   private markFailed!: (error: Error) => void;
   private closing: Promise<void> | undefined;
   private isPublished = false;
+  private awaitsRestore = false;
 
   constructor(
     private readonly options: EngineOptions,
@@ -178,7 +179,7 @@ class RunningEngine implements Engine {
       restored: () => {
         this.parts.hub.restored();
         this.parts.compactor.wake();
-        clock.defer(() => this.serve());
+        if (this.awaitsRestore) clock.defer(() => this.serve());
       },
       failed: (error) => this.markFailed(error),
       answer: (question, reply) => this.answer(question, reply),
@@ -186,9 +187,10 @@ class RunningEngine implements Engine {
     };
   }
 
-  /** Begins to serve clients once a leader was known and no restore is pending. Idempotent. */
+  /** A leader is known. Begins to serve clients, unless a restore is pending. Idempotent. */
   private serve(): void {
-    if (this.replica.leaderChanges === 0 || this.state.isRestoring()) return;
+    this.awaitsRestore = this.state.isRestoring();
+    if (this.awaitsRestore) return;
     this.publish();
     this.platform.clock.defer(() => this.parts.early.beginAll());
   }
