@@ -79,8 +79,11 @@ function RestoreMark({ restore: { at, backupAt } }: { readonly restore: StoreRes
       <div className="grow small">
         <RestoreTitle backupAt={backupAt} />
         <div className="dim">
-          {say(backupAt === undefined ? 'recoveryReusesNumbers' : 'restoreReusesNumbers')}</div>
-<div className="dim"><When at={at} /></div>
+          {say(backupAt === undefined ? 'recoveryReusesNumbers' : 'restoreReusesNumbers')}
+        </div>
+        <div className="dim">
+          <When at={at} />
+        </div>
       </div>
     </div>
   );

@@ -1,6 +1,6 @@
 import { accessSync, appendFileSync, constants, existsSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { RestoreError } from './restore-error.js';
+import { RestoreError, UnrecordedRestoreError } from './restore-error.js';
 import { syncDirectory } from './restore-target.js';
 
 /**
@@ -34,8 +34,17 @@ export class OnceRecord {
     }
   }
 
+  /** @throws UnrecordedRestoreError */
   async add(digest: string): Promise<void> {
-    appendFileSync(this.path, `${digest}\n`, { mode: 0o600, flush: true });
-    await syncDirectory(dirname(this.path));
+    try {
+      appendFileSync(this.path, `${digest}\n`, { mode: 0o600, flush: true });
+      await syncDirectory(dirname(this.path));
+    } catch (cause) {
+      throw new UnrecordedRestoreError(
+        `the member was restored, but ${this.path} cannot be written (${String(cause)}). ` +
+          'Remove the restore setting, so that it does not run again.',
+        { cause },
+      );
+    }
   }
 }

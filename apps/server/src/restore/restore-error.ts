@@ -7,3 +7,8 @@ export class RestoreError extends Error {
 export class RestoreUsageError extends RestoreError {
   override readonly name = 'RestoreUsageError';
 }
+
+/** The only failure after which the data directory has changed. */
+export class UnrecordedRestoreError extends RestoreError {
+  override readonly name = 'UnrecordedRestoreError';
+}

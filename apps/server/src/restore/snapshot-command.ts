@@ -1,7 +1,7 @@
 import { Command, CommanderError, Option } from 'commander';
 import { addConvertCommand } from '../etcd-snapshot/convert-command.js';
 import { progressBar, type ProgressOutput } from './progress-bar.js';
-import { RestoreUsageError } from './restore-error.js';
+import { RestoreUsageError, UnrecordedRestoreError } from './restore-error.js';
 import { restoreMember } from './restore-member.js';
 import { planRestore, type RestoreFlags } from './restore-plan.js';
 import { readSnapshotContents } from './snapshot-contents.js';
@@ -56,8 +56,9 @@ export function snapshotCommand(environment = ofProcess()): Command {
   withOutput(snapshot.command('status'))
     .description('verify a snapshot file and print its time, revision and size')
     .argument('<file>', 'Conclave or etcd snapshot file')
-    .action(async (file: string, flags: OutputFlags) => {
-      const source = await openSnapshot(file, progress);
+    .option('--skip-hash-check', 'accept an etcd database that has no checksum')
+    .action(async (file: string, flags: OutputFlags & Pick<RestoreFlags, 'skipHashCheck'>) => {
+      const source = await openSnapshot(file, progress, flags.skipHashCheck);
       print(statusReport(source, await readSnapshotContents(source)), flags, environment);
     });
   withOutput(withRestoreOptions(snapshot.command('restore')))
@@ -124,5 +125,7 @@ function explain(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   const remedy = remedies[(error as NodeJS.ErrnoException).code ?? ''];
   const message = remedy === undefined ? error.message : `${error.message}. ${remedy}`;
-  return error instanceof RestoreUsageError ? message : `${message} Nothing was changed.`;
+  return error instanceof RestoreUsageError || error instanceof UnrecordedRestoreError
+    ? message
+    : `${message} Nothing was changed.`;
 }
