@@ -1,4 +1,4 @@
-import type { ConclaveError } from '@conclave/client';
+import { type ConclaveError } from '@conclave/client';
 import { tlsRemedy } from '../connection/tls.js';
 import { exitCodes, UsageError } from '../exit-codes.js';
 

@@ -1,4 +1,4 @@
-import type { Entry, RangeOptions } from '@conclave/client';
+import { type Entry, type RangeOptions } from '@conclave/client';
 import { type Command, Option } from 'commander';
 import { UsageError } from '../exit-codes.js';
 import {

@@ -1,4 +1,4 @@
-import type { AdminCallOptions, MemberInfo } from '@conclave/client';
+import { type AdminCallOptions, type MemberInfo } from '@conclave/client';
 import { UsageError } from '../exit-codes.js';
 import { hexId } from './arguments.js';
 import { type OperatorSession } from './session.js';

@@ -1,4 +1,4 @@
-import type { CallOptions, ClientWarning, ConclaveClient } from '@conclave/client';
+import { type CallOptions, type ClientWarning, type ConclaveClient } from '@conclave/client';
 import { readCredentials } from '../connection/credentials.js';
 import { type SharedFlags, wantsJson } from '../connection/options.js';
 import { readTls } from '../connection/tls.js';

@@ -1,7 +1,7 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { type FileHandle, open, rename, rm, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import type { SnapshotChunk } from '@conclave/client';
+import { type SnapshotChunk } from '@conclave/client';
 
 const checksumBytes = 32;
 /** Chunks are 32 KiB. Larger writes save round trips to the thread pool. */

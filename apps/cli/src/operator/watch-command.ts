@@ -1,4 +1,4 @@
-import type { KeyChange, RevisionBatch } from '@conclave/client';
+import { type KeyChange, type RevisionBatch } from '@conclave/client';
 import { type Command } from 'commander';
 import { addRangeOptions, hexId, parseInteger, type RangeFlags, selectionOf } from './arguments.js';
 import { BytePrinter, jsonField } from './byte-output.js';

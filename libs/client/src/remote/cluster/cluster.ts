@@ -1,4 +1,4 @@
-import { etcdserverpb as pb } from '@conclave/protocol';
+import { type etcdserverpb as pb } from '@conclave/protocol';
 import { type Observable, of } from 'rxjs';
 import { abortable } from '../../base/cancellation.js';
 import { type Revision } from '../../base/entry.js';
