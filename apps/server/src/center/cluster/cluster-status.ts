@@ -1,0 +1,94 @@
+import {
+  type ClusterBackup,
+  type ClusterMember,
+  type ClusterProblem,
+  type ClusterStatus,
+  type Quorum,
+} from '@conclave/center-api';
+import { type ObservedAlarm, type ObservedCluster } from './cluster-source.js';
+
+const quotaWarningPercent = 80;
+
+/** Derives roles, lag, quorum and problems from an observation. */
+export function clusterStatusOf(observed: ObservedCluster): ClusterStatus {
+  const { connectedId, leaderId, alarms } = observed;
+  const members = membersOf(observed);
+  const voters = members.filter(({ role }) => role !== 'learner');
+  const quorum: Quorum = {
+    voters: voters.length,
+    reachable: voters.filter(({ isReachable }) => isReachable).length,
+    required: Math.floor(voters.length / 2) + 1,
+    hasLeader: leaderId !== undefined,
+  };
+  return {
+    ...(connectedId === undefined ? {} : { connectedId }),
+    members,
+    quorum,
+    backup: backupOf(members),
+    problems: problemsOf(members, quorum, alarms),
+  };
+}
+
+function membersOf({ members, leaderId }: ObservedCluster): ClusterMember[] {
+  const committed = Math.max(...members.map(({ report }) => report?.commitIndex ?? 0));
+  return members
+    .map(({ isLearner, ...member }): ClusterMember => ({
+      ...member,
+      name: member.name === '' ? member.id : member.name,
+      role: isLearner ? 'learner' : member.id === leaderId ? 'leader' : 'follower',
+      ...(member.report === undefined ? {} : { lag: Math.max(0, committed - member.report.appliedIndex) }),
+    }))
+    .sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
+}
+
+function backupOf(members: readonly ClusterMember[]): ClusterBackup {
+  const [newest] = members
+    .flatMap(({ name, report }) => {
+      const at = report?.backup?.lastSuccessAt;
+      return at === undefined ? [] : [{ at, member: name }];
+    })
+    .sort((a, b) => b.at - a.at);
+  if (newest !== undefined) return { state: 'completed', ...newest };
+  // A member that did not report may have a backup.
+  if (members.some(({ report }) => report?.backup === undefined)) return { state: 'unknown' };
+  return {
+    state: members.some(({ report }) => report?.backup?.isEnabled === true) ? 'never' : 'not-configured',
+  };
+}
+
+function problemsOf(
+  members: readonly ClusterMember[],
+  { hasLeader }: Quorum,
+  alarms: readonly ObservedAlarm[],
+): ClusterProblem[] {
+  const alarmed = (kind: string): string[] =>
+    alarms
+      .filter((alarm) => alarm.kind === kind)
+      .map(({ memberId }) => members.find(({ id }) => id === memberId)?.name ?? memberId);
+  const named = (
+    kind: 'unreachable' | 'backup-overdue',
+    test: (member: ClusterMember) => boolean,
+  ): ClusterProblem[] => members.filter(test).map(({ name }) => ({ kind, member: name }));
+  // All members store the same data and one remedy covers them, so space is reported once.
+  const [full] = alarmed('NOSPACE');
+  return [
+    ...(hasLeader ? [] : [{ kind: 'no-leader' } as const]),
+    ...alarmed('CORRUPT').map((member) => ({ kind: 'corrupt', member }) as const),
+    ...(full === undefined ? [] : [{ kind: 'no-space', member: full } as const]),
+    ...named('unreachable', ({ isReachable }) => !isReachable),
+    ...(full === undefined ? quotaProblems(members) : []),
+    ...named('backup-overdue', ({ report }) => report?.backup?.isOverdue === true),
+  ];
+}
+
+/** Reports the fullest member, if it has reached the threshold. */
+function quotaProblems(members: readonly ClusterMember[]): ClusterProblem[] {
+  return members
+    .flatMap(({ name, report }) => {
+      const { databaseBytes = 0, quotaBytes = 0 } = report ?? {};
+      const percent = quotaBytes > 0 ? Math.floor((100 * databaseBytes) / quotaBytes) : 0;
+      return percent < quotaWarningPercent ? [] : [{ kind: 'quota', member: name, percent } as const];
+    })
+    .sort((a, b) => b.percent - a.percent)
+    .slice(0, 1);
+}

@@ -1,0 +1,163 @@
+import { type ClusterMetrics, type MemberBackup, type MemberReport } from '@conclave/center-api';
+import { GrpcError, type GrpcServer } from '@conclave/grpc';
+import { type etcdserverpb, GrpcStatus } from '@conclave/protocol';
+import {
+  type ClusterSource,
+  clusterSourcePaths,
+  memberTimeoutMs,
+  type ObservedCluster,
+  type ObservedMember,
+} from '../center/cluster/cluster-source.js';
+import { type Clock, type Timer } from '../engine/platform/clock.js';
+import { type MetricRegistry } from '../metrics/registry.js';
+import { databaseBytes, MetricsHistory, sampleIntervalMs } from './metrics-history.js';
+
+/** Leaves time for a backup to finish, which matters with short intervals. */
+const backupGraceMs = 60_000;
+
+export interface MemberMonitorOptions {
+  readonly registry: MetricRegistry;
+  readonly clock: Clock;
+  readonly version: string;
+  readonly backupIntervalMs: number;
+  readonly state: {
+    readonly memberId: bigint;
+    leader(): bigint;
+    isLearner(): boolean;
+    raisedAlarms(): readonly { readonly memberId: bigint; readonly kind: string }[];
+  };
+  readonly members: () => Promise<readonly etcdserverpb.Member[]>;
+  /** Requests another member's {@link MemberMonitor.encodedReport}. */
+  readonly requestReport: (member: bigint, timeoutMs: number) => Promise<Uint8Array>;
+}
+
+/**
+ * Reports this member's state, and collects the reports of the others for the console. It uses the peer
+ * connections, because a member has no credentials for other members' client ports.
+ */
+export class MemberMonitor implements ClusterSource {
+  readonly history: MetricsHistory;
+  /** The time of the first sample without a connection, by member id. */
+  private readonly disconnectedAt = new Map<string, number>();
+  private readonly startedAt: number;
+  private timer: Timer | undefined;
+
+  constructor(private readonly options: MemberMonitorOptions) {
+    this.history = new MetricsHistory(options.registry, options.clock);
+    this.startedAt = options.clock.wall();
+  }
+
+  /** Takes a sample now, and at every interval until {@link stop}. */
+  start(): void {
+    this.history.sample();
+    this.trackConnections();
+    this.timer = this.options.clock.after(sampleIntervalMs, () => this.start());
+  }
+
+  stop(): void {
+    this.timer?.cancel();
+  }
+
+  /** @param server The server on the config center's private socket. These methods check no permissions. */
+  serve(server: GrpcServer): void {
+    for (const method of ['observe', 'metrics'] as const) {
+      server.register(clusterSourcePaths[method], {
+        kind: 'unary',
+        handle: (_, call) => {
+          this[method]().then(
+            (response) => call.respond(encode(response)),
+            (error: unknown) => call.fail(GrpcStatus.Unavailable, String(error)),
+          );
+        },
+      });
+    }
+  }
+
+  encodedReport(): Uint8Array {
+    return encode(this.report());
+  }
+
+  async observe(): Promise<ObservedCluster> {
+    const { state } = this.options;
+    const members = await Promise.all((await this.options.members()).map((each) => this.observeMember(each)));
+    const leader = state.leader();
+    return {
+      connectedId: state.memberId.toString(16),
+      ...(leader === 0n ? {} : { leaderId: leader.toString(16) }),
+      members,
+      alarms: state.raisedAlarms().map(({ memberId, kind }) => ({ memberId: memberId.toString(16), kind })),
+    };
+  }
+
+  metrics(): Promise<ClusterMetrics> {
+    return Promise.resolve(this.history.read());
+  }
+
+  private async observeMember({
+    ID,
+    name,
+    clientURLs,
+    isLearner,
+  }: etcdserverpb.Member): Promise<ObservedMember> {
+    const member = { id: ID.toString(16), name, clientUrls: clientURLs, isLearner };
+    if (ID === this.options.state.memberId) return { ...member, isReachable: true, report: this.report() };
+    try {
+      const response = await this.options.requestReport(ID, memberTimeoutMs);
+      return {
+        ...member,
+        isReachable: true,
+        report: JSON.parse(new TextDecoder().decode(response)) as MemberReport,
+      };
+    } catch (error) {
+      // During a rolling upgrade, older members are running but do not have the method.
+      if (error instanceof GrpcError && error.code === GrpcStatus.Unimplemented)
+        return { ...member, isReachable: true };
+      const unreachableSince = this.disconnectedAt.get(member.id);
+      return {
+        ...member,
+        isReachable: false,
+        ...(unreachableSince === undefined ? {} : { unreachableSince }),
+      };
+    }
+  }
+
+  private report(): MemberReport {
+    const { registry, version } = this.options;
+    const syncP99Ms = this.history.syncP99Ms();
+    return {
+      version,
+      commitIndex: registry.total('etcd_server_proposals_committed_total'),
+      appliedIndex: registry.total('etcd_server_proposals_applied_total'),
+      databaseBytes: databaseBytes(registry),
+      quotaBytes: Math.max(0, registry.total('etcd_server_quota_backend_bytes')),
+      ...(syncP99Ms === undefined ? {} : { syncP99Ms }),
+      backup: this.backup(),
+    };
+  }
+
+  private backup(): MemberBackup {
+    const { registry, clock, state, backupIntervalMs } = this.options;
+    const isEnabled = registry.total('conclave_backup_enabled') > 0;
+    const lastSuccessAt = Math.round(
+      1_000 * registry.total('conclave_backup_last_success_timestamp_seconds'),
+    );
+    const ageMs = clock.wall() - (lastSuccessAt > 0 ? lastSuccessAt : this.startedAt);
+    // Learners take no backups.
+    const isOverdue = isEnabled && !state.isLearner() && ageMs > 2 * backupIntervalMs + backupGraceMs;
+    return { isEnabled, ...(lastSuccessAt > 0 ? { lastSuccessAt } : {}), isOverdue };
+  }
+
+  private trackConnections(): void {
+    const family = this.options.registry.families.get('etcd_network_active_peers');
+    if (family?.kind !== 'gauge') return;
+    for (const { labels, value } of [...family.sources.values()].flatMap((source) => [...source()])) {
+      const id = labels['Remote'] ?? '';
+      if (value > 0) this.disconnectedAt.delete(id);
+      else if (!this.disconnectedAt.has(id)) this.disconnectedAt.set(id, this.options.clock.wall());
+    }
+  }
+}
+
+function encode(value: object): Uint8Array {
+  return new TextEncoder().encode(JSON.stringify(value));
+}

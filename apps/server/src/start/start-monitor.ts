@@ -1,0 +1,41 @@
+import { type Engine } from '../engine/engine.js';
+import { type Clock } from '../engine/platform/clock.js';
+import { type PeerTransport } from '../engine/replica/peer-transport.js';
+import { type MetricRegistry } from '../metrics/registry.js';
+import { MemberMonitor } from '../monitoring/member-monitor.js';
+import { type ServerOptions } from '../options/server-options.js';
+import { GrpcPeerTransport } from '../peer/grpc-peer-transport.js';
+import { viewMembers } from './own-members.js';
+import { productVersion } from './product-version.js';
+
+interface MonitoredMember {
+  readonly engine: Engine;
+  readonly transport: PeerTransport;
+  readonly registry: MetricRegistry;
+  readonly clock: Clock;
+}
+
+/** The monitor also runs with `--center=off`, because other members' consoles show this member's report. */
+export function startMonitor(
+  options: ServerOptions,
+  { engine, transport, registry, clock }: MonitoredMember,
+): MemberMonitor {
+  const peers = transport instanceof GrpcPeerTransport ? transport : undefined;
+  const monitor = new MemberMonitor({
+    registry,
+    clock,
+    version: productVersion,
+    backupIntervalMs: options.backupInterval,
+    state: engine.state,
+    members: async () => {
+      const view = await viewMembers(engine);
+      if (view === undefined) throw new Error('this member does not know its cluster yet');
+      return view.members;
+    },
+    requestReport: (member, timeoutMs) =>
+      peers?.requestReport(member, timeoutMs) ?? Promise.reject(new Error('this member has no peer port')),
+  });
+  if (peers !== undefined) peers.report = () => monitor.encodedReport();
+  monitor.start();
+  return monitor;
+}

@@ -1,0 +1,92 @@
+// Times are milliseconds since the Unix epoch. An absent value is unknown; nothing is estimated.
+
+/** A member's scheduled backups. */
+export interface MemberBackup {
+  readonly isEnabled: boolean;
+  /** Absent if the member has no backup. */
+  readonly lastSuccessAt?: number;
+  /** True if the member has missed two backups in a row. */
+  readonly isOverdue: boolean;
+}
+
+/** What a member reports about itself. Members exchange this as JSON, so new fields must be optional. */
+export interface MemberReport {
+  /** The Conclave version. A standalone config center sees only the etcd API version. */
+  readonly version: string;
+  readonly commitIndex: number;
+  readonly appliedIndex: number;
+  /** The bytes that count against the quota. A standalone config center sees the size of the file. */
+  readonly databaseBytes: number;
+  /** 0 if the quota is disabled. */
+  readonly quotaBytes?: number;
+  /** The 99th percentile of WAL sync latency. Absent if there was no sync in the last five minutes. */
+  readonly syncP99Ms?: number;
+  readonly backup?: MemberBackup;
+}
+
+export interface ClusterMember {
+  /** Hexadecimal. */
+  readonly id: string;
+  /** The id, if the member has never started. */
+  readonly name: string;
+  readonly clientUrls: readonly string[];
+  readonly role: 'leader' | 'follower' | 'learner';
+  readonly isReachable: boolean;
+  /** The member has been unreachable at least since this time. */
+  readonly unreachableSince?: number;
+  /** Absent if the member is unreachable, runs an older release, or denies access to its status. */
+  readonly report?: MemberReport;
+  /** The number of committed entries that the member has not applied. */
+  readonly lag?: number;
+}
+
+/** Learners do not vote, so they are not counted. */
+export interface Quorum {
+  readonly voters: number;
+  readonly reachable: number;
+  readonly required: number;
+  readonly hasLeader: boolean;
+}
+
+/** The newest scheduled backup of any member that reported one. */
+export type ClusterBackup =
+  | { readonly state: 'completed'; readonly at: number; readonly member: string }
+  | { readonly state: 'never' | 'not-configured' | 'unknown' };
+
+/** A condition that needs an operator. `member` is a member's name. */
+export type ClusterProblem =
+  | { readonly kind: 'no-leader' }
+  | { readonly kind: 'corrupt' | 'no-space' | 'unreachable' | 'backup-overdue'; readonly member: string }
+  | { readonly kind: 'quota'; readonly member: string; readonly percent: number };
+
+export interface ClusterStatus {
+  /** The id of the member that serves this config center. Absent for a standalone config center. */
+  readonly connectedId?: string;
+  readonly members: readonly ClusterMember[];
+  readonly quorum: Quorum;
+  readonly backup: ClusterBackup;
+  /** The most severe problem comes first. */
+  readonly problems: readonly ClusterProblem[];
+}
+
+/** Rates and percentiles cover the time since the previous sample. */
+export interface MetricsSample {
+  readonly at: number;
+  /** Key-value and lease requests of gRPC clients. */
+  readonly requestsPerSecond?: number;
+  /** Absent if there was no request. */
+  readonly latencyP50Ms?: number;
+  readonly latencyP99Ms?: number;
+  readonly watchers: number;
+  readonly leases: number;
+  readonly databaseBytes: number;
+  /** Absent if the quota is disabled. */
+  readonly quotaBytes?: number;
+}
+
+/** The connected member's metrics over the last hour. A standalone config center has no samples. */
+export interface ClusterMetrics {
+  readonly from: number;
+  readonly to: number;
+  readonly samples: readonly MetricsSample[];
+}
