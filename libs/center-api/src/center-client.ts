@@ -13,6 +13,7 @@ import {
   type Env,
   type NamespaceSummary,
 } from './catalogue.js';
+import { type ClusterMetrics, type ClusterStatus } from './cluster.js';
 import { CenterError, type Failure } from './failure.js';
 import { type Instance, type Progress } from './instance.js';
 import {
@@ -182,6 +183,15 @@ export class CenterClient {
   /** The audit of all environments and apps, unless the query names one. */
   audit(query: AuditQuery = {}): Promise<AuditPage> {
     return this.get('/audit', { ...query });
+  }
+
+  /** Returns the members, quorum, last backup and current problems. It needs no quorum. */
+  cluster(): Promise<ClusterStatus> {
+    return this.get('/cluster');
+  }
+  /** Returns the connected member's metrics for the last hour. */
+  clusterMetrics(): Promise<ClusterMetrics> {
+    return this.get('/cluster/metrics');
   }
 
   /** Tells who may use the store, and who uses it without a login. */

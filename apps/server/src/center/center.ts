@@ -4,6 +4,9 @@ import { Activity } from './activity/activity.js';
 import { Audit } from './audit/audit.js';
 import { NewestAudit } from './audit/newest-audit.js';
 import { Catalogue } from './catalogue/catalogue.js';
+import { Cluster } from './cluster/cluster.js';
+import { EndpointSource } from './cluster/endpoint-source.js';
+import { MemberSource } from './cluster/member-source.js';
 import { documentBytesMax, Drafts } from './draft/drafts.js';
 import { CenterIndex } from './index/center-index.js';
 import { MemberAccounts } from './access/accounts.js';
@@ -72,11 +75,12 @@ export class Center {
   readonly index: CenterIndex;
   readonly search: Search;
   readonly audit: Audit;
+  readonly cluster: Cluster;
   /** Undefined for a center of its own. */
   readonly security: StoreSecurity | undefined;
 
   constructor(
-    private readonly client: Pick<ConclaveClient, 'kv' | 'leases' | 'watch'>,
+    private readonly client: Pick<ConclaveClient, 'kv' | 'leases' | 'watch' | 'cluster'>,
     private readonly options: CenterOptions,
   ) {
     const {
@@ -107,6 +111,10 @@ export class Center {
     this.index = new CenterIndex(client, { ...(place === undefined ? {} : { place }), clock, onTrouble });
     this.search = new Search({ catalogue, instances, index: this.index, newest });
     this.audit = new Audit(this.activity, this.index, newest);
+    const { member } = options;
+    this.cluster = new Cluster(
+      member === undefined ? new EndpointSource(client.cluster, wall) : new MemberSource(member),
+    );
   }
 
   /** Describes this center and its store. */

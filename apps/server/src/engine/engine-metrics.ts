@@ -15,6 +15,7 @@ export function observeEngine(parts: MemberComponents, meter: Meter): void {
   observeStore(parts, meter);
   observeWatches(parts, meter);
   observeOperations(parts, meter);
+  meter.observed('conclave_leases_active', 'The number of active leases.', () => parts.lessor.size);
 }
 
 function observeServer({ replica, backend, limits, machine }: MemberComponents, meter: Meter): void {

@@ -12,7 +12,7 @@ import { type Random } from '../engine/platform/random.js';
 import { type MemberId } from '../engine/raft/message.js';
 import { type PeerMessage } from '../engine/replica/peer-message.js';
 import { type PeerTransport, type SnapshotFile } from '../engine/replica/peer-transport.js';
-import { type Introduction } from './introduction.js';
+import { type Introduction, peerPaths } from './introduction.js';
 import { type WireMessage } from './message-kinds.js';
 import { defaultLimits, idText, type PeerDependencies, type PeerLimits } from './peer-dependencies.js';
 import { PeerMetrics } from './peer-metrics.js';
@@ -67,6 +67,7 @@ export class GrpcPeerTransport implements PeerTransport, PeerReceiver {
   onSendFailed: PeerTransport['onSendFailed'];
   onRemoved: PeerTransport['onRemoved'];
   onAskedForClients: PeerTransport['onAskedForClients'];
+  report: PeerReceiver['report'];
   /** Set by the replica. Returns true when the replicated state knows the id of a removed member. */
   isRemoved: ((member: MemberId) => boolean) | undefined;
   /** Set by the replica. Returns the command format of the cluster. */
@@ -166,10 +167,24 @@ export class GrpcPeerTransport implements PeerTransport, PeerReceiver {
     return this.reach(member)?.commandFormat ?? 1;
   }
 
-  async askForClients(member: MemberId, request: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
+  askForClients(member: MemberId, request: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
+    return this.call(member, peerPaths.clients, request, timeoutMs);
+  }
+
+  /** Requests another member's {@link report}. An older release rejects with the gRPC status Unimplemented. */
+  requestReport(member: MemberId, timeoutMs: number): Promise<Uint8Array> {
+    return this.call(member, peerPaths.report, new Uint8Array(0), timeoutMs);
+  }
+
+  private async call(
+    member: MemberId,
+    path: string,
+    request: Uint8Array,
+    timeoutMs: number,
+  ): Promise<Uint8Array> {
     const peer = this.peers.get(member);
     if (peer === undefined) throw new Error(`there is no member ${idText(member)}`);
-    return peer.askForClients(request, timeoutMs);
+    return peer.call(path, request, timeoutMs);
   }
 
   async sendSnapshot(to: MemberId, senderTerm: number, state: SnapshotFile): Promise<void> {

@@ -14,6 +14,7 @@ export const peerPaths = {
   probe: '/conclave.Peer/Probe',
   members: '/conclave.Peer/Members',
   clients: '/conclave.Peer/Clients',
+  report: '/conclave.Peer/Report',
 } as const;
 
 /** The sender, and the member that it wants to reach. Every stream begins with this. */

@@ -44,6 +44,8 @@ export interface PeerReceiver {
   openSnapshot(call: StreamCall, introduction: Introduction): StreamHandler;
   /** Answers a member that asks for this one's clients. Undefined while this member is starting. */
   answerAboutClients(request: Uint8Array): Uint8Array | undefined;
+  /** Returns this member's report for the Cluster page. Unset while this member is starting. */
+  readonly report?: (() => Uint8Array) | undefined;
 }
 
 /**
@@ -98,7 +100,11 @@ export class PeerService {
     });
     this.server.register(peerPaths.clients, {
       kind: 'unary',
-      handle: (request, call) => this.answerAboutClients(request, call),
+      handle: (request, call) => this.respondToMember(call, () => host.answerAboutClients(request)),
+    });
+    this.server.register(peerPaths.report, {
+      kind: 'unary',
+      handle: (_, call) => this.respondToMember(call, () => host.report?.()),
     });
     this.server.register(peerPaths.members, {
       kind: 'unary',
@@ -163,12 +169,12 @@ export class PeerService {
     return introduction === undefined ? ignoring : this.host.openSnapshot(call, introduction);
   }
 
-  private answerAboutClients(request: Uint8Array, call: UnaryCall): void {
+  private respondToMember(call: UnaryCall, respond: () => Uint8Array | undefined): void {
     const introduction = introductionOf(call.metadata);
     const problem = isRefusal(introduction) ? introduction : this.addressProblemOf(introduction);
     if (problem !== undefined) return failRefused(call, problem);
     try {
-      const answer = this.host.answerAboutClients(request);
+      const answer = respond();
       if (answer !== undefined) call.respond(answer);
       else call.fail(GrpcStatus.Unavailable, 'this member is still starting');
     } catch (error) {

@@ -74,12 +74,12 @@ export class RemotePeer implements LinkOwner {
   }
 
   /** Asks over the connection for large messages. @throws Error (rejects) when there is no answer in time. */
-  async askForClients(request: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
+  async call(path: string, request: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
     const { channel } = this.bulk;
     if (channel === undefined) throw new Error(`member ${idText(this.id)} is not connected`);
     const { clusterId, memberId: from, peerUrls } = this.context;
     const metadata = metadataOf({ clusterId, from, to: this.id, peerUrls, lane: 'bulk' });
-    return (await channel.unary(peerPaths.clients, request, { metadata, timeoutMs })).message;
+    return (await channel.unary(path, request, { metadata, timeoutMs })).message;
   }
 
   close(): void {

@@ -26,6 +26,7 @@ import { registerEventLoopDelay, registerProcessMetrics } from '../metrics/proce
 import { registerQuantiles } from '../metrics/quantiles.js';
 import { type MetricRegistry } from '../metrics/registry.js';
 import { registerServerMetrics } from '../metrics/server-metrics.js';
+import { type MemberMonitor } from '../monitoring/member-monitor.js';
 import { exposedUrls, openPeerUrls } from '../options/exposure.js';
 import { isLoopback } from '../options/listen-url.js';
 import { type ServerOptions } from '../options/server-options.js';
@@ -44,6 +45,7 @@ import { type NodePlatform } from './node-platform.js';
 import { listMembers, viewMembers } from './own-members.js';
 import { PeerPorts } from './peer-ports.js';
 import { productVersion } from './product-version.js';
+import { startMonitor } from './start-monitor.js';
 import { type StorageThreads } from './storage-threads.js';
 
 /** The dependencies of a server besides its options. */
@@ -117,7 +119,17 @@ export async function startServer(options: ServerOptions, parts: ServerDependenc
     // The clients of the last run will log in again.
     if (engine.state.isAuthEnabled()) platform.passwords.prepare();
     if (transport instanceof GrpcPeerTransport) servePeers(peerPorts, transport, engine);
-    return new RunningServer(options, parts, front, { client: ports, peer: peerPorts }, platform, engine);
+    const monitor = startMonitor(options, { engine, transport, registry, clock: platform.clock });
+    opened.push({ close: () => Promise.resolve(monitor.stop()) });
+    return new RunningServer(
+      options,
+      parts,
+      front,
+      { client: ports, peer: peerPorts },
+      platform,
+      engine,
+      monitor,
+    );
   } catch (error) {
     for (const each of opened.reverse()) await each.close();
     throw explainDirectoryError(error, options);
@@ -189,17 +201,22 @@ class RunningServer implements Server {
     private readonly ports: { readonly client: ClientPorts; readonly peer: PeerPorts },
     private readonly platform: NodePlatform,
     private readonly engine: Engine,
+    private readonly monitor: MemberMonitor,
   ) {
     const grpcOptions = this.grpcOptions();
     // The durations are those of clients. The config center asks over a server of its own.
-    const measured =
-      options.metrics === 'extensive' ? { onHandled: observeGrpcDurations(parts.registry) } : {};
+    const extensive = options.metrics === 'extensive' ? observeGrpcDurations(parts.registry) : undefined;
+    const onHandled: GrpcServerOptions['onHandled'] = (method, code, durationMs) => {
+      monitor.history.observeCall(method, durationMs);
+      extensive?.(method, code, durationMs);
+    };
     this.memory = new ClientMemory(options.clientMemoryBytes, nodeRuntime);
     const admission = { memory: this.memory, connectionsMax: connectionLimits().grpc, takesTurns: true };
-    this.grpc = new GrpcServer({ ...grpcOptions, ...measured, ...admission });
+    this.grpc = new GrpcServer({ ...grpcOptions, onHandled, ...admission });
     bindMethods(this.grpc, engine.methods);
     this.ownGrpc = new GrpcServer(grpcOptions);
     bindMethods(this.ownGrpc, engine.methods, true);
+    monitor.serve(this.ownGrpc);
     this.stopMeasuring = this.registerMetrics();
     this.backups = startScheduledBackups(options, engine, platform);
     ports.client.serve((pipe, head) => this.grpc.serve(pipe, head));
@@ -267,6 +284,7 @@ class RunningServer implements Server {
     const portsClosed = this.ports.client.close();
     this.front.drain();
     this.administratorLink?.stop();
+    this.monitor.stop();
     const backupsStopped = this.backups.stop();
     await this.center?.stop();
     const drained = this.grpc.drain(drainGraceMs + 1_000);

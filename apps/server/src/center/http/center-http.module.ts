@@ -1,6 +1,7 @@
 import { type DynamicModule, Module } from '@nestjs/common';
 import { Access } from '../access/access.js';
 import { Center } from '../center.js';
+import { ClusterController } from '../cluster/cluster.controller.js';
 import { CatalogueController } from './catalogue.controller.js';
 import { NamespaceController } from './namespace.controller.js';
 import { ReleaseController } from './release.controller.js';
@@ -17,6 +18,7 @@ export class CenterHttpModule {
       module: CenterHttpModule,
       controllers: [
         CatalogueController,
+        ClusterController,
         NamespaceController,
         ReleaseController,
         SearchController,
