@@ -45,6 +45,11 @@ const access = createRoute({
   validateSearch: accessSearch,
   component: lazyRouteComponent(() => import('./access/access-page.js'), 'AccessPage'),
 });
+const cluster = createRoute({
+  getParentRoute: () => frame,
+  path: '/-/cluster',
+  component: lazyRouteComponent(() => import('./cluster/cluster-page.js'), 'ClusterPage'),
+});
 const env = createRoute({ getParentRoute: () => frame, path: '/$env' });
 const overview = createRoute({ getParentRoute: () => env, path: '/', component: OverviewPage });
 const catalogue = createRoute({
@@ -106,6 +111,7 @@ export const router = createRouter({
       start,
       frame.addChildren([
         access,
+        cluster,
         env.addChildren([overview, catalogue, instances, audit, app, release, released, namespace]),
       ]),
     ]),

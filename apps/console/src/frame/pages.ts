@@ -6,5 +6,8 @@ export const pages = [
   { name: 'audit', to: '/$env/-/audit', letter: 'a' },
 ] as const;
 
-/** The page of the whole store. */
-export const storePage = { name: 'access', to: '/-/access', letter: 's' } as const;
+/** The pages that belong to no environment. */
+export const storePages = [
+  { name: 'cluster', to: '/-/cluster', letter: 'm' },
+  { name: 'access', to: '/-/access', letter: 's' },
+] as const;

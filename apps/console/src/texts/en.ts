@@ -1,5 +1,6 @@
 import { accessEn } from './access.js';
 import { bringingEn } from './bringing.js';
+import { clusterEn } from './cluster.js';
 import { findingEn } from './finding.js';
 import { importEn } from './import-export.js';
 import { loginEn } from './login.js';
@@ -168,6 +169,7 @@ export const en = {
   openConfig: 'Open configuration',
   ...accessEn,
   ...bringingEn,
+  ...clusterEn,
   ...findingEn,
   ...trialEn,
   ...importEn,

@@ -1,5 +1,6 @@
 import { accessZh } from './access.js';
 import { bringingZh } from './bringing.js';
+import { clusterZh } from './cluster.js';
 import { type Texts } from './en.js';
 import { findingZh } from './finding.js';
 import { importZh } from './import-export.js';
@@ -154,6 +155,7 @@ export const zh: Texts = {
   openConfig: '查看配置',
   ...accessZh,
   ...bringingZh,
+  ...clusterZh,
   ...findingZh,
   ...trialZh,
   ...importZh,
