@@ -15,7 +15,7 @@ export interface MemberReport {
   readonly version: string;
   readonly commitIndex: number;
   readonly appliedIndex: number;
-  /** The bytes that count against the quota. A standalone config center sees the size of the file. */
+  /** The bytes that count against the quota. */
   readonly databaseBytes: number;
   /** 0 if the quota is disabled. */
   readonly quotaBytes?: number;

@@ -76,6 +76,17 @@ describe.skipIf(!hasProgram('etcdctl'))('the config center of a store with users
     await as('root').release({ env, documents });
   });
 
+  it('shows the cluster to users with any config role, and to no one else', async () => {
+    const codes = (client: CenterClient): Promise<unknown[]> =>
+      Promise.all([client.cluster(), client.clusterMetrics()].map(codeOf));
+    expect(await codes(new CenterClient({ url: fixture.url }))).toEqual(['login-needed', 'login-needed']);
+    expect(await codes(as('new'))).toEqual(['forbidden', 'forbidden']);
+    expect(await as('ann').cluster()).toMatchObject({
+      members: [{ role: 'leader', isReachable: true }],
+      backup: { state: 'not-configured' },
+    });
+  });
+
   it('shows users only what they may see, wherever it stands', async () => {
     const [ann, root] = [as('ann'), as('root')];
     const seen = async (client: CenterClient): Promise<readonly unknown[]> => [

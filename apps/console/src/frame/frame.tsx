@@ -1,5 +1,5 @@
 import { useQuery } from '@tanstack/react-query';
-import { Link, Outlet, useParams } from '@tanstack/react-router';
+import { Link, Outlet, useLocation, useParams } from '@tanstack/react-router';
 import { useEffect, useState } from 'react';
 import { authorName, follow, read } from '../center.js';
 import { KeysDialog } from '../keys/keys-dialog.js';
@@ -15,6 +15,7 @@ import { Icon } from './icons.js';
 import { useEnv } from './last-env.js';
 import { Menu } from './menu.js';
 import { NameDialog } from './name-dialog.js';
+import { storePages } from './pages.js';
 import { switchTheme } from './theme.js';
 import { useKeptFocus } from './use-kept-focus.js';
 import { UserDialog } from './user-dialog.js';
@@ -28,7 +29,9 @@ export function Frame() {
   const env = useEnv();
   const { data: envs } = useQuery(read.envs());
   const isProduction = envs?.find(({ name }) => name === shown)?.isProduction ?? false;
-  const place = shown?.toUpperCase() ?? say('access');
+  const { pathname } = useLocation();
+  const storePage = storePages.find(({ to }) => pathname.endsWith(to));
+  const place = storePage === undefined ? shown?.toUpperCase() : say(storePage.name);
   useEffect(() => (env === undefined ? undefined : follow(env)), [env]);
   useEffect(() => {
     document.documentElement.dataset['production'] = String(isProduction);

@@ -3,7 +3,7 @@ import { Link } from '@tanstack/react-router';
 import { read } from '../center.js';
 import { useTexts } from '../texts/texts.js';
 import { Icon } from './icons.js';
-import { pages, storePage } from './pages.js';
+import { pages, storePages } from './pages.js';
 
 /** The pages of the environment. The pages of the whole store stand at the foot. */
 export function Menu({
@@ -28,7 +28,7 @@ export function Menu({
         <EnvPages env={env} isInApp={isInApp} />
       )}
       <div className="foot">
-        <StorePage />
+        <StorePages />
         <button type="button" className="button quiet help" title={say('keys')} onClick={help}>
           <kbd>?</kbd>
           <span>{say('keys')}</span>
@@ -58,16 +58,18 @@ function EnvPages({ env, isInApp }: { readonly env: string; readonly isInApp: bo
   ));
 }
 
-/** Says that the store is open, as long as it is. */
-function StorePage() {
+/** The link to the Access page warns while authentication is disabled. */
+function StorePages() {
   const { say } = useTexts();
   const { data: session } = useQuery(read.session());
-  const isOpen = session?.needsLogin === false;
-  return (
-    <Link to={storePage.to} title={say(isOpen ? 'storeIsOpen' : 'access')}>
-      <Icon shape="access" />
-      <span>{say('access')}</span>
-      {isOpen && <span className="chip count">{say('open')}</span>}
-    </Link>
-  );
+  return storePages.map(({ name, to }) => {
+    const isOpen = name === 'access' && session?.needsLogin === false;
+    return (
+      <Link key={name} to={to} title={say(isOpen ? 'storeIsOpen' : name)}>
+        <Icon shape={name} />
+        <span>{say(name)}</span>
+        {isOpen && <span className="chip count">{say('open')}</span>}
+      </Link>
+    );
+  });
 }

@@ -1,6 +1,6 @@
 import './keys.css';
 import { Fragment, useState } from 'react';
-import { pages, storePage } from '../frame/pages.js';
+import { pages, storePages } from '../frame/pages.js';
 import { Ask } from '../parts/ask.js';
 import { searchKey } from '../search/search-field.js';
 import { useTexts } from '../texts/texts.js';
@@ -21,7 +21,7 @@ export function KeysDialog({ onClose }: { readonly onClose: () => void }) {
     [['Enter'], '', say('keysOpen')],
     [['E'], '', say('keysEdit')],
     [['R'], '', say('keysRelease')],
-    ...[...pages, storePage].map(
+    ...[...pages, ...storePages].map(
       ({ name, letter }) =>
         [['G', letter.toUpperCase()], ` ${say('keysThen')} `, say('keysPage', { page: say(name) })] as const,
     ),

@@ -1,6 +1,6 @@
 import { useNavigate } from '@tanstack/react-router';
 import { useEffect, useRef } from 'react';
-import { pages, storePage } from '../frame/pages.js';
+import { pages, storePages } from '../frame/pages.js';
 import { isMac } from '../search/search-field.js';
 import { editHere, filterPage, isOnLine, stepLine } from './lines.js';
 import { areSingleKeysOn } from './single-keys.js';
@@ -39,7 +39,8 @@ export function useKeys(env: string | undefined, app: string | undefined, { sear
       ArrowUp: () => stepLine(-1),
     };
     const pageDeed = (key: string): (() => void) | undefined => {
-      if (key === storePage.letter) return () => void navigate({ to: storePage.to });
+      const storePage = storePages.find(({ letter }) => letter === key);
+      if (storePage !== undefined) return () => void navigate({ to: storePage.to });
       const page = pages.find(({ letter }) => letter === key);
       if (env === undefined || page === undefined) return undefined;
       return () => void navigate({ to: page.to, params: { env } });

@@ -2,6 +2,8 @@ import { type Progress } from '@conclave/center-api';
 import { useQuery, type UseQueryResult } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
 import { read } from '../center.js';
+import { clusterQuery } from '../cluster/cluster-queries.js';
+import { isOutage, Problem, problemKey } from '../cluster/problem.js';
 import { useTexts } from '../texts/texts.js';
 import { ago } from '../texts/time.js';
 
@@ -14,7 +16,7 @@ interface Need {
   readonly isBad: boolean;
 }
 
-/** Lists everything that needs attention: refused releases, instances that lag behind, and old drafts. */
+/** Lists everything that needs attention: cluster problems, rejected releases, outdated instances and old drafts. */
 export function NeedsSomebody({
   env,
   progress,
@@ -24,6 +26,9 @@ export function NeedsSomebody({
 }) {
   const { say, language } = useTexts();
   const namespaces = useQuery(read.namespaces(env));
+  const cluster = useQuery(clusterQuery(10_000));
+  const problems = cluster.data?.problems ?? [];
+  const isClusterHealthy = cluster.isSuccess && problems.length === 0;
   const isKnown = progress.data !== undefined && namespaces.data !== undefined;
   const hasFailed = progress.error !== null || namespaces.error !== null;
   const needs: Need[] = [];
@@ -48,9 +53,16 @@ export function NeedsSomebody({
     <div className="panel">
       <h2>{say('needsSomebody')}</h2>
       <div className="list">
-        {needs.length === 0 && (isKnown || hasFailed) && (
+        {needs.length === 0 && (isKnown ? isClusterHealthy : hasFailed) && (
           <div className="dim">{say(isKnown ? 'allGood' : 'notKnown')}</div>
         )}
+        {cluster.isError && isKnown && <div className="dim">{say('clusterNotKnown')}</div>}
+        {problems.map((problem) => (
+          <Link key={problemKey(problem)} to="/-/cluster">
+            <span className={`dot ${isOutage(problem) ? 'bad' : 'warn'}`} />
+            <Problem problem={problem} />
+          </Link>
+        ))}
         {needs.map(({ app, namespace, text, isBad }) => (
           <Link key={text} to="/$env/$app/$namespace/released" params={{ env, app, namespace }}>
             <span className={`dot ${isBad ? 'bad' : 'warn'}`} />

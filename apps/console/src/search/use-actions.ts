@@ -1,7 +1,7 @@
 import { useQuery } from '@tanstack/react-query';
 import { useRouter } from '@tanstack/react-router';
 import { read } from '../center.js';
-import { pages, storePage } from '../frame/pages.js';
+import { pages, storePages } from '../frame/pages.js';
 import { switchTheme } from '../frame/theme.js';
 import { useTexts } from '../texts/texts.js';
 import { type Hit } from './hit.js';
@@ -26,7 +26,7 @@ export function useActions(env: string, words: readonly string[], showKeys: () =
     router.buildLocation({ to: '/$env/-/config', params: { env }, search: { open } }).publicHref;
   const elsewhere = [
     ...pages.map(({ name, to }) => page(name, say(name), router.buildLocation({ to, params: { env } }))),
-    page(storePage.name, say('accessHit'), router.buildLocation({ to: storePage.to })),
+    ...storePages.map(({ name, to }) => page(name, say(`${name}Hit`), router.buildLocation({ to }))),
   ];
   const always = [
     action(say('newApp'), catalogue('new')),

@@ -76,7 +76,7 @@ export class MetricsHistory {
   syncP99Ms(): number | undefined {
     const total = this.syncHistogram();
     if (total === undefined) return undefined;
-    const [before] = this.syncCounts;
+    const before = this.syncCounts.length < syncWindowSamples ? undefined : this.syncCounts[0];
     const recent = new BucketHistogram([...total.bounds]);
     recent.counts.set(total.counts.map((count, bucket) => count - (before?.[bucket] ?? 0)));
     recent.count = recent.counts.reduce((sum, count) => sum + count, 0);

@@ -1,5 +1,6 @@
 import { type Page } from 'playwright-core';
 import { type Answer } from './answers.js';
+import { degradedCluster, healthyCluster } from './cluster-answers.js';
 import { withAdministrator, withLogins } from './securing-answers.js';
 
 export interface ShownPage {
@@ -23,6 +24,7 @@ const loggedOut: Answer = (path, _, answer) =>
 /** All pages of the console. */
 export const pageList: readonly ShownPage[] = [
   { name: 'overview', path: '/prod' },
+  { name: 'overview-degraded', path: '/prod', answers: degradedCluster },
   { name: 'config', path: '/prod/-/config' },
   { name: 'namespace-table', path: billing },
   { name: 'namespace-text', path: `${billing}?view=text` },
@@ -39,6 +41,9 @@ export const pageList: readonly ShownPage[] = [
   { name: 'login', path: '/', answers: loggedOut, isAlone: true },
   { name: 'start', path: '/', answers: withoutApps, isAlone: true },
   { name: 'first-instance', path: '/', answers: withoutApps, prepare: releaseFirstValue, isAlone: true },
+  { name: 'cluster', path: '/-/cluster', answers: healthyCluster },
+  { name: 'cluster-degraded', path: '/-/cluster', answers: degradedCluster },
+  { name: 'cluster-single', path: '/-/cluster' },
   { name: 'access', path: '/-/access' },
   { name: 'access-programs', path: '/-/access', answers: withAdministrator },
   { name: 'access-token', path: '/-/access?token=shop@prod', answers: withAdministrator },

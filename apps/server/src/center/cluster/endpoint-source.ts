@@ -1,5 +1,6 @@
 import { CenterError, type ClusterMetrics } from '@conclave/center-api';
-import { type ClusterApi, isConclaveError, type MemberInfo, type MemberStatus } from '@conclave/client';
+import { type ClusterApi, isConclaveError, type MemberInfo } from '@conclave/client';
+import { type etcdserverpb } from '@conclave/protocol';
 import { firstValueFrom } from 'rxjs';
 import {
   type ClusterSource,
@@ -9,6 +10,7 @@ import {
   type ObservedMember,
 } from './cluster-source.js';
 
+type MemberStatus = etcdserverpb.StatusResponse;
 /** A member that denies its status to the center's user is still running. */
 type Probe = MemberStatus | 'denied' | 'unreachable';
 
@@ -29,13 +31,13 @@ export class EndpointSource implements ClusterSource {
     );
     const statuses = [...probes.values()]
       .filter((probe) => typeof probe !== 'string')
-      .filter(({ memberId }) => members.some(({ id }) => id === memberId));
+      .filter(({ header }) => members.some(({ id }) => id === header?.member_id));
     if (statuses.length === 0) throw noStatus([...probes.values()]);
     const [newest] = statuses
-      .filter(({ leaderId }) => leaderId !== 0n)
+      .filter(({ leader }) => leader !== 0n)
       .sort((a, b) => Number(b.raftTerm - a.raftTerm));
     return {
-      ...(newest === undefined ? {} : { leaderId: newest.leaderId.toString(16) }),
+      ...(newest === undefined ? {} : { leaderId: newest.leader.toString(16) }),
       members: members.map((member) => observedMember(member, statuses, probes)),
       alarms: [...new Set(statuses.flatMap(({ errors }) => errors))].flatMap(alarmsIn),
     };
@@ -48,7 +50,7 @@ export class EndpointSource implements ClusterSource {
 
   private probe(url: string): Promise<Probe> {
     return this.cluster
-      .status(url, { timeoutMs: memberTimeoutMs })
+      .call('status', {}, { endpoint: url, timeoutMs: memberTimeoutMs })
       .catch((error: unknown) =>
         isConclaveError(error) && error.code === 'unauthorized' ? 'denied' : 'unreachable',
       );
@@ -76,14 +78,17 @@ function observedMember(
   probes: ReadonlyMap<string, Probe>,
 ): ObservedMember {
   const member = { id: id.toString(16), name, clientUrls, isLearner };
-  const status = statuses.find(({ memberId }) => memberId === id);
+  const status = statuses.find(({ header }) => header?.member_id === id);
   if (status === undefined)
     return { ...member, isReachable: clientUrls.some((url) => probes.get(url) === 'denied') };
   const report = {
     version: status.version,
     commitIndex: Number(status.raftIndex),
-    appliedIndex: Number(status.appliedIndex),
-    databaseBytes: Number(status.databaseBytes),
+    appliedIndex: Number(status.raftAppliedIndex),
+    // etcd 3.4 and 3.5 do not report their quota, and count the whole file against it.
+    ...(status.dbSizeQuota > 0n
+      ? { databaseBytes: Number(status.dbSizeInUse), quotaBytes: Number(status.dbSizeQuota) }
+      : { databaseBytes: Number(status.dbSize) }),
   };
   return { ...member, isReachable: true, report };
 }

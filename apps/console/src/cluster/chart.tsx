@@ -1,0 +1,71 @@
+import { type ClusterMetrics, type MetricsSample } from '@conclave/center-api';
+import { type PointerEvent, useState } from 'react';
+import { useTexts } from '../texts/texts.js';
+import { ago, clock } from '../texts/time.js';
+import { linePath, positionOf, roundAxis, type Scale } from './chart-geometry.js';
+
+const minSpanMs = 300_000;
+
+export interface Series {
+  readonly field: Exclude<keyof MetricsSample, 'at'>;
+  readonly label: string;
+}
+
+interface ChartProps {
+  readonly title: string;
+  readonly metrics: ClusterMetrics;
+  /** One or two series. The second is dashed, so that color is not their only difference. */
+  readonly series: readonly Series[];
+  readonly format: (value: number, language: string) => string;
+  readonly axis?: (highest: number) => number;
+}
+
+/** A line chart. Its legend shows the latest values, or those under the pointer. */
+export function Chart({ title, metrics, series, format, axis = roundAxis }: ChartProps) {
+  const { say, language } = useTexts();
+  const { to, samples } = metrics;
+  // After a restart there is less than an hour of samples. They fill the width instead of its right edge.
+  const from = Math.max(metrics.from, Math.min(samples[0]?.at ?? to, to - minSpanMs));
+  const [pointed, setPointed] = useState<MetricsSample>();
+  const values = samples.flatMap((sample) => series.map(({ field }) => sample[field] ?? 0));
+  const scale: Scale = { from, to, max: axis(Math.max(0, ...values)) };
+  const point = ({ clientX, currentTarget }: PointerEvent<SVGSVGElement>): void => {
+    const { left, width } = currentTarget.getBoundingClientRect();
+    const at = from + ((to - from) * (clientX - left)) / width;
+    setPointed(samples.find((sample) => sample.at >= at) ?? samples.at(-1));
+  };
+  return (
+    <section className="panel chart" aria-label={title}>
+      <div className="row">
+        <h2 className="grow">{title}</h2>
+        {series.map(({ field, label }, index) => {
+          const value = (pointed ?? samples.at(-1))?.[field];
+          return (
+            <span key={field} className={`legend small series-${index}`}>
+              {label} <strong>{value === undefined ? '–' : format(value, language)}</strong>
+            </span>
+          );
+        })}
+      </div>
+      <div className="small faint">{format(scale.max, language)}</div>
+      <svg
+        viewBox="0 0 100 100"
+        preserveAspectRatio="none"
+        aria-hidden="true"
+        onPointerMove={point}
+        onPointerLeave={() => setPointed(undefined)}
+      >
+        <path className="grid" d="M0 0H100M0 50H100M0 100H100" />
+        {pointed !== undefined && <path className="cursor" d={`M${positionOf(pointed.at, scale)} 0V100`} />}
+        {series.map(({ field }, index) => {
+          const points = samples.map((sample) => ({ at: sample.at, value: sample[field] }));
+          return <path key={field} className={`series-${index}`} d={linePath(points, scale)} />;
+        })}
+      </svg>
+      <div className="row small faint">
+        <span className="grow">{ago(from, language, to)}</span>
+        <span>{pointed === undefined ? say('chartNow') : clock(pointed.at, language)}</span>
+      </div>
+    </section>
+  );
+}

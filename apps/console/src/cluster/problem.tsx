@@ -1,0 +1,31 @@
+import { type ClusterProblem } from '@conclave/center-api';
+import { useTexts } from '../texts/texts.js';
+
+/** These stop writes. The others are warnings. */
+export function isOutage({ kind }: ClusterProblem): boolean {
+  return kind === 'no-leader' || kind === 'corrupt' || kind === 'no-space';
+}
+
+export function problemKey(problem: ClusterProblem): string {
+  return `${problem.kind} ${'member' in problem ? problem.member : ''}`;
+}
+
+/** A problem and its remedy. */
+export function Problem({ problem }: { readonly problem: ClusterProblem }) {
+  const { say } = useTexts();
+  return (
+    <span className="grow problem">
+      <strong>{say(`problem_${problem.kind}`, { ...problem })}</strong>
+      <WithCode text={say(`remedy_${problem.kind}`)} />
+    </span>
+  );
+}
+
+/** Displays the parts between backticks as code. Pass only fixed texts, because a name can contain a backtick. */
+export function WithCode({ text }: { readonly text: string }) {
+  return (
+    <span className="dim">
+      {text.split('`').map((part, index) => (index % 2 === 0 ? part : <code key={index}>{part}</code>))}
+    </span>
+  );
+}

@@ -1,0 +1,30 @@
+import { type Quorum } from '@conclave/center-api';
+import { type Say } from '../texts/texts.js';
+
+/** Quorum in words, and whether it is safe to stop a member. */
+export function quorumText(
+  { voters, reachable, required, hasLeader }: Quorum,
+  say: Say,
+): { readonly tone: 'good' | 'warn' | 'bad'; readonly headline: string; readonly advice: string } {
+  const members = say('membersReachable', { reachable, count: voters });
+  const describe = (state: string): string => members + say('comma') + state;
+  if (!hasLeader) {
+    const state = say(reachable < required ? 'noQuorum' : 'noLeader');
+    return { tone: 'bad', headline: describe(state), advice: say('quorumNeeds', { required }) };
+  }
+  // Either the leader has just lost quorum, or it reaches members that this center does not.
+  if (reachable < required)
+    return { tone: 'warn', headline: describe(say('quorumUnknown')), advice: say('doNotRestart') };
+  const spare = reachable - required;
+  if (spare > 0)
+    return {
+      tone: reachable < voters ? 'warn' : 'good',
+      headline: describe(say('mayFail', { spare })),
+      advice: say('safeToRestart'),
+    };
+  return {
+    tone: 'warn',
+    headline: describe(say('noneMayFail')),
+    advice: say(voters < 3 ? 'addMembers' : 'doNotRestart'),
+  };
+}
