@@ -3,7 +3,7 @@ import { Copyable } from '../parts/copyable.js';
 import { WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
 import { useAccessSearch } from './access-search.js';
-import { wayBack } from './commands.js';
+import { wayBack } from './etcdctl.js';
 import { Programs } from './programs.js';
 import { Tokens } from './tokens.js';
 import { WithDetails } from './with-details.js';

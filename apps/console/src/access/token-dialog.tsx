@@ -4,7 +4,7 @@ import { center, queries } from '../center.js';
 import { Ask } from '../parts/ask.js';
 import { Copyable } from '../parts/copyable.js';
 import { useTexts } from '../texts/texts.js';
-import { shellWord } from './commands.js';
+import { shellWord } from './etcdctl.js';
 import { type AppInEnv } from './program-groups.js';
 import { TokenForm } from './token-form.js';
 

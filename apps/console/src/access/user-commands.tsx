@@ -2,7 +2,7 @@ import { useState } from 'react';
 import { Ask } from '../parts/ask.js';
 import { Copyable } from '../parts/copyable.js';
 import { useTexts } from '../texts/texts.js';
-import { userCommands, userNameOf } from './commands.js';
+import { userCommands, userNameOf } from './etcdctl.js';
 
 /** Shows the commands that make a user for a program that is no app of the config center. */
 export function UserCommands({
@@ -18,7 +18,7 @@ export function UserCommands({
   const [name, setName] = useState(() => userNameOf(program));
   const [prefix, setPrefix] = useState('');
   const [mayEverything, setMayEverything] = useState(false);
-  // A colon would end the name: the CLI reads what follows as the password.
+  // A colon would end the name: etcdctl reads what follows as the password.
   const isPossible = name !== '' && !name.includes(':');
   return (
     <Ask title={say('userTitle', { program })} onClose={onClose}>

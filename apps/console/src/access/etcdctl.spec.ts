@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { shellWord, userCommands, userNameOf } from './commands.js';
+import { shellWord, userCommands, userNameOf } from './etcdctl.js';
 
 it('quotes what a shell would change, and nothing else', () => {
   const plain = ['plain', 'shop@prod/k3:secret', '1,2=3+4%'];
@@ -19,15 +19,15 @@ it('quotes what a shell would change, and nothing else', () => {
 
 it('makes a user for some keys, for all, or for everything', () => {
   expect(userCommands('jobs', { prefix: 'jobs for ann/' }, false).split('\n')).toEqual([
-    'conclave role add jobs',
-    "conclave role grant-permission --prefix jobs readwrite 'jobs for ann/'",
-    'conclave user add jobs',
-    'conclave user grant-role jobs jobs',
+    'etcdctl role add jobs',
+    "etcdctl role grant-permission --prefix=true jobs readwrite 'jobs for ann/'",
+    'etcdctl user add jobs',
+    'etcdctl user grant-role jobs jobs',
   ]);
-  expect(userCommands('jobs', { prefix: '-x' }, false)).toContain('--prefix -- jobs readwrite -x');
+  expect(userCommands('jobs', { prefix: '-x' }, false)).toContain('--prefix=true -- jobs readwrite -x');
   expect(userCommands('ops', 'everything', true).split('\n')).toEqual([
-    'conclave --user root user add ops',
-    'conclave --user root user grant-role ops root',
+    'etcdctl --user root user add ops',
+    'etcdctl --user root user grant-role ops root',
   ]);
 });
 

@@ -9,20 +9,20 @@ export type UserRights = { readonly prefix: string } | 'everything';
 /**
  * The commands that make a user for an etcd client.
  *
- * @param isEnabled true while the store asks for logins, so that `conclave` needs one, too.
+ * @param isEnabled true while the store asks for logins, so that `etcdctl` needs one, too.
  */
 export function userCommands(name: string, rights: UserRights, isEnabled: boolean): string {
   const command = (verb: string, ...words: readonly string[]): string => {
-    // `conclave` takes a word that begins with `-` for an option.
+    // `etcdctl` takes a word that begins with `-` for an option.
     const isOption = words.some((word) => word.startsWith('-'));
-    const start = isEnabled ? 'conclave --user root' : 'conclave';
+    const start = isEnabled ? 'etcdctl --user root' : 'etcdctl';
     return [start, verb, ...(isOption ? ['--'] : []), ...words.map(shellWord)].join(' ');
   };
   const add = command('user add', name);
   if (rights === 'everything') return [add, command('user grant-role', name, 'root')].join('\n');
   return [
     command('role add', name),
-    command('role grant-permission --prefix', name, 'readwrite', rights.prefix),
+    command('role grant-permission --prefix=true', name, 'readwrite', rights.prefix),
     add,
     command('user grant-role', name, name),
   ].join('\n');
@@ -34,4 +34,4 @@ export function userNameOf(program: string): string {
   return name.replace(/[^\w.-]/g, '') || 'client';
 }
 
-export const wayBack = 'conclave --user root auth disable';
+export const wayBack = 'etcdctl --user root auth disable';
