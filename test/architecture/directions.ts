@@ -188,7 +188,10 @@ export const directions: readonly Direction[] = [
   { folder: 'libs/center-api/src', mayImport: [], packages: ['@conclave/config-model', 'fflate'] },
   {
     folder: 'apps/server/src/center',
-    mayImport: ['apps/server/src/start/product-version.ts'],
+    mayImport: [
+      'apps/server/src/start/product-version.ts',
+      'apps/server/src/engine/platform/directory-lock.ts',
+    ],
     packages: [
       '@conclave/center-api',
       '@conclave/client',

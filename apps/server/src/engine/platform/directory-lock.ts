@@ -136,12 +136,12 @@ function notWritable(directory: string, cause: unknown): DirectoryLockError {
 }
 
 /** A path to the directory that is short enough for a socket in it. */
-interface Reach {
+export interface Reach {
   readonly path: string;
   leave(): void;
 }
 
-function reachDirectory(directory: string): Reach {
+export function reachDirectory(directory: string): Reach {
   if (Buffer.byteLength(join(directory, 'lock-0123456789abcdef.sock')) <= socketPathMax) {
     return { path: directory, leave: () => {} };
   }
