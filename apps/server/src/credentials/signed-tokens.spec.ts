@@ -1,4 +1,4 @@
-import { createHmac, createSecretKey, generateKeyPairSync, randomBytes } from 'node:crypto';
+import { createHmac, createPrivateKey, createSecretKey, generateKeyPairSync, randomBytes } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -15,6 +15,9 @@ beforeAll(() => {
   const pairs = {
     rsa: generateKeyPairSync('rsa', { modulusLength: 2_048 }),
     ec: generateKeyPairSync('ec', { namedCurve: 'P-256' }),
+    ed: generateKeyPairSync('ed25519'),
+    otherEd: generateKeyPairSync('ed25519'),
+    weak: generateKeyPairSync('rsa', { modulusLength: 1_024 }),
   };
   for (const [name, { publicKey, privateKey }] of Object.entries(pairs)) {
     writeFileSync(file(`${name}.pub`), publicKey.export({ type: 'spki', format: 'pem' }));
@@ -38,6 +41,7 @@ describe('signed tokens', () => {
     ['RS256', 'rsa.key'],
     ['PS512', 'rsa.key'],
     ['ES256', 'ec.key'],
+    ['EdDSA', 'ed.key'],
     ['HS384', 'secret'],
   ])('of %s name their user until they expire', async (method, key) => {
     const tokens = opened(method, key);
@@ -141,8 +145,32 @@ describe('signed tokens', () => {
     writeFileSync(file('empty'), '');
     expect(() => opened('HS256', 'empty')).toThrow('the file is empty');
     expect(() => opened('RS256', 'ec.key')).toThrow(
-      'RS256 needs a key of the kind rsa, and this one is ec prime256v1',
+      'RS256 requires a key of type rsa, but this key is ec prime256v1',
     );
     expect(() => opened('ES384', 'ec.key')).toThrow('ec secp384r1');
+    expect(() => opened('EdDSA', 'rsa.key')).toThrow('ed25519');
+  });
+
+  it('accept a key file with a byte order mark and CRLF line endings', async () => {
+    writeFileSync(
+      file('windows.key'),
+      `\uFEFF${readFileSync(file('ed.key'), 'utf8').replaceAll('\n', '\r\n')}`,
+    );
+    const token = await opened('EdDSA', 'windows.key', 'ed.pub').sign!('ann', 7);
+    expect(await opened('EdDSA', '', 'ed.pub').verify(token)).toMatchObject({ user: 'ann' });
+  });
+
+  it('reject at startup the keys with which every login would fail', () => {
+    const encrypted = { type: 'pkcs8', format: 'pem', cipher: 'aes-256-cbc', passphrase: 'x' } as const;
+    writeFileSync(file('encrypted.key'), createPrivateKey(readFileSync(file('ed.key'))).export(encrypted));
+    writeFileSync(file('ssh.key'), '-----BEGIN OPENSSH PRIVATE KEY-----\n');
+    writeFileSync(file('newline'), '\n');
+    expect(() => opened('RS256', 'weak.key')).toThrow('at least 2048 bits, but this key has 1024');
+    expect(() => opened('PS256', '', 'weak.pub')).toThrow('at least 2048 bits');
+    expect(() => opened('EdDSA', 'ed.key', 'otherEd.pub')).toThrow('does not match the private key');
+    expect(() => opened('EdDSA', 'ed.pub')).toThrow('no private key in PEM format');
+    expect(() => opened('EdDSA', 'encrypted.key')).toThrow('remove the passphrase');
+    expect(() => opened('EdDSA', 'ssh.key')).toThrow('OpenSSH format');
+    expect(() => opened('HS256', 'newline')).toThrow('the file is empty');
   });
 });

@@ -3,7 +3,7 @@ import { parseDuration } from './duration.js';
 /** The algorithms of signed tokens that etcd knows, too. */
 export const signMethods = [
   ...['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512'],
-  ...['ES256', 'ES384', 'ES512', 'HS256', 'HS384', 'HS512'],
+  ...['ES256', 'ES384', 'ES512', 'HS256', 'HS384', 'HS512', 'EdDSA'],
 ] as const;
 
 /** How tokens are signed. Undefined paths were not given. */

@@ -22,6 +22,14 @@ describe('the credentials of a client', () => {
     expect(credentialsOf('none')).toBeUndefined();
   });
 
+  it.each(['shop:a b \n', 'shop:a b \r\n', '\uFEFFshop:a b \n\n'])(
+    'ignore what a file adds to CONCLAVE_TOKEN=%j, and keep spaces',
+    (token) => {
+      vi.stubEnv('CONCLAVE_TOKEN', token);
+      expect(credentialsOf(undefined)).toEqual({ username: 'shop', password: 'a b ' });
+    },
+  );
+
   it.each([
     ['secret', 'colon'],
     [':secret', 'user'],

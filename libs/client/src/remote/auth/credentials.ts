@@ -21,7 +21,8 @@ export interface LoginSecret {
 
 /** Returns the secret for a login. Rejects with whatever the application's function throws. */
 export async function secretOf(credentials: Credentials): Promise<LoginSecret> {
-  if ('token' in credentials) return { username: undefined, text: await credentials.token() };
+  if ('token' in credentials)
+    return { username: undefined, text: withoutLineEnding(await credentials.token()) };
   const { username, password } = credentials;
   return { username, text: typeof password === 'string' ? password : await password() };
 }
@@ -34,8 +35,14 @@ export async function secretOf(credentials: Credentials): Promise<LoginSecret> {
 export function credentialsOf(given: Credentials | 'none' | undefined): Credentials | undefined {
   if (given === 'none') return undefined;
   if (given !== undefined) return checkCredentials(given);
-  const token = environment()[tokenVariable];
-  return token === undefined || token === '' ? undefined : credentialsIn(token);
+  // Some editors and PowerShell start a file with a byte order mark.
+  const token = withoutLineEnding(environment()[tokenVariable] ?? '').replace(/^\uFEFF/, '');
+  return token === '' ? undefined : credentialsIn(token);
+}
+
+/** A secret that comes from a file usually ends with a newline. Spaces may be part of a password, so they stay. */
+export function withoutLineEnding(secret: string): string {
+  return secret.replace(/(?<![\r\n])[\r\n]+$/, '');
 }
 
 const tokenVariable = 'CONCLAVE_TOKEN';

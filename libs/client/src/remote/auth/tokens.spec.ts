@@ -85,6 +85,23 @@ describe('tokens', () => {
     expect(login?.metadata).not.toHaveProperty('token');
   });
 
+  it.each([
+    ['one', ['one']],
+    ['one\n', ['one', 'one\n']],
+  ])('logs in with a password from a file when the stored password is %j', async (stored, logins) => {
+    const { door, client } = world({ auth: { username: 'app', password: 'one\n' } });
+    door.passwords.set('app', stored);
+    await client.kv.put('a', '1');
+    expect(door.logins).toEqual(logins);
+  });
+
+  it('sends a token from a file without its line ending', async () => {
+    const { door, client, puts } = world({ auth: { token: () => Promise.resolve('given\r\n') } });
+    door.valid.add('given');
+    await client.kv.put('a', '1');
+    expect(puts()[0]?.metadata).toMatchObject({ token: 'given' });
+  });
+
   it('renews an expired token once for all calls together, and sends refused writes again', async () => {
     const { door, client } = world();
     await client.kv.put('a', '1');

@@ -5,7 +5,7 @@ import { type ClientWarning } from '../../base/host.js';
 import { type Clock } from '../../base/runtime.js';
 import { type Metadata, TransportError } from '../../base/transport.js';
 import { type Link } from '../connection/link.js';
-import { type Credentials, type LoginSecret, secretOf } from './credentials.js';
+import { type Credentials, type LoginSecret, secretOf, withoutLineEnding } from './credentials.js';
 
 const authenticatePath = '/etcdserverpb.Auth/Authenticate';
 const firstHoldMs = 1_000;
@@ -177,15 +177,22 @@ export class Tokens {
     );
   }
 
-  private async authenticate(secret: LoginSecret, link: Link): Promise<string> {
+  /** Tries the password without its trailing newline first, then exactly as given, in case the newline is part of it. */
+  private async authenticate(
+    secret: LoginSecret,
+    link: Link,
+    password = withoutLineEnding(secret.text),
+  ): Promise<string> {
     const name = secret.username ?? '';
-    const request = pb.AuthenticateRequest.encode({ name, password: secret.text }).finish();
+    const request = pb.AuthenticateRequest.encode({ name, password }).finish();
     const { metadata, timeoutMs } = this.options;
     try {
       const bytes = await link.unary(authenticatePath, request, { metadata, timeoutMs });
       return pb.AuthenticateResponse.decode(bytes).token;
     } catch (error) {
       if (!(error instanceof TransportError)) throw error;
+      if (password !== secret.text && protocolErrorNamed(error.message) === 'AuthFailed')
+        return this.authenticate(secret, link, secret.text);
       return this.notAuthenticated(secret, error, link);
     }
   }
