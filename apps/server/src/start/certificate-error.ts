@@ -19,6 +19,9 @@ const certificateLabel = /-----BEGIN (X509 |TRUSTED )?CERTIFICATE-----/;
 export function checkKeyPair(cert: NamedFile, key: NamedFile): void {
   try {
     createSecureContext({ cert: cert.content, key: key.content });
+    // OpenSSL accepts a key of another type than the certificate's, and then fails every handshake.
+    if (!new X509Certificate(cert.content).checkPrivateKey(createPrivateKey(key.content)))
+      throw new Error('the key types differ');
   } catch (error) {
     throw new CertificateError(problemOf(cert, key), { cause: error });
   }

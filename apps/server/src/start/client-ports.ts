@@ -5,6 +5,7 @@ import { bridgeHttp2 } from '../http-api/http2-bridge.js';
 import { PipeDuplex } from '../http-api/pipe-duplex.js';
 import { bindAddress, byAddress, type HostUrl, type SharedAddress } from '../options/listen-url.js';
 import { type ServerOptions } from '../options/server-options.js';
+import { type CertificateExpiry } from './certificate-expiry.js';
 import { explainListenError, type ListenFlag } from './listen-error.js';
 import { connectionLimits } from './connection-limits.js';
 import { removeLeftSocket } from './left-socket.js';
@@ -109,12 +110,17 @@ export class ClientPorts {
     }
   }
 
+  get certificateExpiries(): readonly CertificateExpiry[] {
+    return this.tls.expiries;
+  }
+
   /** Reads the certificate files again; see {@link TlsContext.reload}. */
   reloadTls(): Promise<void> {
     return this.tls.reload();
   }
 
   async close(): Promise<void> {
+    this.tls.close();
     for (const { pipe } of this.waiting ?? []) pipe.destroy();
     this.waiting = undefined;
     const closing = this.ports.splice(0).map(({ port }) => port.close());
@@ -137,7 +143,7 @@ export class ClientPorts {
           http2: (pipe, head) => this.http2(pipe, head, use),
           ...(use === 'grpc' ? {} : { http1: (pipe: Pipe, head: Uint8Array) => this.http1(pipe, head, use) }),
           failed: (error) =>
-            this.logger.warn('a listener is in trouble', { url: url.text, error: error.message }),
+            this.logger.warn('a listener reported an error', { url: url.text, error: error.message }),
         },
       )
       .catch((error: unknown) => {

@@ -6,6 +6,7 @@ import { PipeDuplex } from '../http-api/pipe-duplex.js';
 import { bindAddress, type HostUrl } from '../options/listen-url.js';
 import { type ServerOptions } from '../options/server-options.js';
 import { type ClusterView, membersAsJson } from '../peer/member-list.js';
+import { type CertificateExpiry } from './certificate-expiry.js';
 import { explainListenError } from './listen-error.js';
 import { TlsContext } from './tls-context.js';
 
@@ -71,12 +72,17 @@ export class PeerPorts {
   /** The TLS options for a new connection to another member; see {@link TlsContext.connect}. */
   readonly clientTls = (): ClientTlsOptions => this.tls.connect();
 
+  get certificateExpiries(): readonly CertificateExpiry[] {
+    return this.tls.expiries;
+  }
+
   /** Reads the certificate files again; see {@link TlsContext.reload}. */
   reloadTls(): Promise<void> {
     return this.tls.reload();
   }
 
   async close(): Promise<void> {
+    this.tls.close();
     this.owner = undefined;
     this.http.closeAllConnections();
     this.http.close(() => undefined);
@@ -85,7 +91,7 @@ export class PeerPorts {
 
   private async listen(url: HostUrl): Promise<void> {
     const warn = (error: Error): void =>
-      this.logger.warn('a listener is in trouble', { url: url.text, error: error.message });
+      this.logger.warn('a listener reported an error', { url: url.text, error: error.message });
     try {
       const target = {
         host: bindAddress(url),

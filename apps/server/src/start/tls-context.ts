@@ -13,8 +13,11 @@ import { type Logger } from '../engine/platform/logger.js';
 import { allCipherSuites } from '../options/flags/cipher-suites.js';
 import { type ServerOptions, type TlsOptions } from '../options/server-options.js';
 import { nameCheck } from './allowed-names.js';
+import { CertificateError } from './certificate-error.js';
+import { type CertificateExpiry } from './certificate-expiry.js';
+import { FileWatcher } from './file-watcher.js';
 import { RevocationLists } from './revocation-lists.js';
-import { readTlsFiles } from './tls-files.js';
+import { readTlsFiles, type TlsFiles } from './tls-files.js';
 
 const tlsVersions = { 'TLS1.2': 'TLSv1.2', 'TLS1.3': 'TLSv1.3' } as const;
 
@@ -26,15 +29,20 @@ export interface ListenOptions extends Omit<PortOptions, 'tls'> {
 /**
  * The TLS of one side of a member: of its ports for clients, or of its ports for other members and its connections
  * to them. All of them are opened here, so that each has the same certificates, trusted authorities, revocation
- * lists, allowed names, versions and cipher suites. `reload` reads the files anew for all of them.
+ * lists, allowed names, versions and cipher suites. They are reloaded together when a file changes.
  */
 export class TlsContext {
   private readonly ports: Port[] = [];
   /** Check the certificates of the open connections to other members again. */
   private readonly rechecks = new Set<() => void>();
   private revoked: RevocationLists | undefined;
+  /** The files in use. They stay in memory, so a renewal in progress cannot break new connections. */
+  private files = new Map<TlsOptions, TlsFiles>();
+  private watcher: FileWatcher | undefined;
+  private reloading: Promise<unknown> = Promise.resolve();
 
   private constructor(
+    private readonly side: 'client' | 'peer',
     private readonly listening: TlsOptions | undefined,
     private readonly connecting: TlsOptions | undefined,
     private readonly protocol: TlsProtocolOptions,
@@ -43,34 +51,60 @@ export class TlsContext {
 
   /** For the ports of clients. @throws as `reload` does. */
   static forClients(options: ServerOptions, logger: Logger): Promise<TlsContext> {
-    return TlsContext.begin(new TlsContext(options.tls, undefined, protocolOf(options), logger));
+    return TlsContext.begin(new TlsContext('client', options.tls, undefined, protocolOf(options), logger));
   }
 
   /** For the ports of other members, and for connections to them. @throws as `reload` does. */
   static forPeers(options: ServerOptions, logger: Logger): Promise<TlsContext> {
     const { peerTls, peerClientTls } = options;
-    return TlsContext.begin(new TlsContext(peerTls, peerClientTls, protocolOf(options), logger));
+    return TlsContext.begin(new TlsContext('peer', peerTls, peerClientTls, protocolOf(options), logger));
   }
 
   /** The certificates of ports are read when these open, because ports without TLS need none. */
   private static async begin(context: TlsContext): Promise<TlsContext> {
+    const { listening, connecting } = context;
+    const paths = [listening, connecting].flatMap((tls) =>
+      tls === undefined ? [] : [tls.certFile, tls.keyFile, tls.trustedCaFile, tls.crlFile],
+    );
+    context.watcher = await FileWatcher.open(
+      [...new Set(paths)].filter((path) => path !== ''),
+      nodeRuntime,
+    );
     context.revoked = await context.readLists();
-    context.checkConnecting();
+    // Finds an error in the files for outgoing connections before the first one is made.
+    if (connecting !== listening) context.connect();
+    context.watcher.start(() => context.reloadChanged());
     return context;
+  }
+
+  /** The expiry of the certificates in use, which may be older than the files. */
+  get expiries(): CertificateExpiry[] {
+    const prefix = this.side === 'peer' ? 'peer-' : '';
+    const byFlag = new Map<string, number | undefined>();
+    for (const [tls, { certExpiry, caExpiry }] of this.files) {
+      byFlag.set(tls === this.listening ? `${prefix}cert-file` : 'peer-client-cert-file', certExpiry);
+      byFlag.set(`${prefix}trusted-ca-file`, caExpiry);
+    }
+    return [...byFlag].flatMap(([flag, seconds]) => (seconds === undefined ? [] : [{ flag, seconds }]));
+  }
+
+  /** Stops watching the files. */
+  close(): void {
+    this.watcher?.stop();
   }
 
   /** Opens a port. @throws as `openPort` does. */
   async listen({ isSecure, ...options }: ListenOptions, takers: PortTakers): Promise<Port> {
     if (!isSecure) return openPort(nodeRuntime, options, takers);
     if (this.listening === undefined) throw new Error('a port with TLS needs a certificate');
-    const tls = this.optionsOf(this.listening, this.revoked);
+    const tls = this.optionsOf(this.listening);
     const port = await openPort(nodeRuntime, { ...options, tls }, takers);
     this.ports.push(port);
     return port;
   }
 
   /**
-   * Reads the options for a new connection to another member from the files. Without files, the authorities of the
+   * The options for a new connection to another member. Without files, the authorities of the
    * system are trusted. @throws CertificateError, or the system's error.
    */
   connect(): ClientTlsOptions {
@@ -78,7 +112,7 @@ export class TlsContext {
     if (connecting === undefined) return this.protocol;
     return {
       ...this.protocol,
-      ...readTlsFiles(connecting),
+      ...this.filesOf(connecting).pem,
       // By the lists of that moment, when the connection is made and whenever it is checked again.
       admits: (certificate, serialNumbers) =>
         admissionOf(connecting, this.revoked)?.(certificate, serialNumbers) ?? true,
@@ -95,15 +129,41 @@ export class TlsContext {
    * @throws CertificateError when the files cannot be used together; the system's error when one cannot be read.
    * Everything stays as it was then.
    */
-  async reload(): Promise<void> {
-    const { listening } = this;
-    if (listening === undefined) return;
+  reload(): Promise<void> {
+    // A signal and a changed file may both start a reload. The older contents must not be applied last.
+    const done = this.reloading.then(() => this.replaceFiles());
+    this.reloading = done.catch(() => undefined);
+    return done;
+  }
+
+  private async replaceFiles(): Promise<void> {
     const revoked = await this.readLists();
-    const fresh = this.optionsOf(listening, revoked);
-    this.checkConnecting();
+    const files = new Map([...this.files.keys()].map((tls) => [tls, readTlsFiles(tls)]));
+    for (const [tls, { isCaComplete }] of files) {
+      // OpenSSL would trust only the certificates before the damage, and lock out the clients of the others.
+      if (!isCaComplete && this.files.get(tls)?.isCaComplete === true)
+        throw new CertificateError(`${tls.trustedCaFile} contains a truncated or damaged certificate`);
+    }
+    this.files = files;
     this.revoked = revoked;
-    for (const port of this.ports) port.replaceTls(fresh);
+    const { listening } = this;
+    if (listening !== undefined) for (const port of this.ports) port.replaceTls(this.optionsOf(listening));
     for (const recheck of [...this.rechecks]) recheck();
+  }
+
+  private async reloadChanged(): Promise<boolean> {
+    const { side } = this;
+    try {
+      await this.reload();
+      this.logger.info('reloaded changed certificate files', { side });
+      return true;
+    } catch (error) {
+      this.logger.error('cannot load the changed certificate files; the previous ones stay in use', {
+        side,
+        error: error instanceof Error ? error.message : String(error),
+      });
+      return false;
+    }
   }
 
   private async readLists(): Promise<RevocationLists | undefined> {
@@ -111,16 +171,17 @@ export class TlsContext {
     return crlFile === '' ? undefined : RevocationLists.read(crlFile, this.logger);
   }
 
-  /** Finds a mistake in the files for connections before the first one is made. @throws as `connect` does. */
-  private checkConnecting(): void {
-    if (this.connecting !== this.listening) this.connect();
+  private filesOf(tls: TlsOptions): TlsFiles {
+    const files = this.files.get(tls) ?? readTlsFiles(tls);
+    this.files.set(tls, files);
+    return files;
   }
 
-  private optionsOf(tls: TlsOptions, revoked: RevocationLists | undefined): ServerTlsOptions {
-    const admits = admissionOf(tls, revoked);
+  private optionsOf(tls: TlsOptions): ServerTlsOptions {
+    const admits = admissionOf(tls, this.revoked);
     return {
       ...this.protocol,
-      ...readTlsFiles(tls),
+      ...this.filesOf(tls).pem,
       requireClientCertificate: tls.clientCertAuth,
       ...(admits === undefined ? {} : { admits }),
     };
