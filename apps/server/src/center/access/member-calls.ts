@@ -1,8 +1,10 @@
+import { Buffer } from 'node:buffer';
 import { CenterError } from '@conclave/center-api';
 import { GrpcStatus } from '@conclave/protocol';
 import { GrpcChannel, GrpcError, type Runtime } from '@conclave/grpc';
 import { storeAway } from '../store/failures.js';
-import { clientAddressHeader } from './client-address.js';
+import { clientAddressHeader, consoleUserHeader } from './client-address.js';
+import { requestClient } from './request-client.js';
 
 const timeoutMs = 8_000;
 /** The errors with which the member refuses a request for good. */
@@ -29,14 +31,21 @@ export class MemberCalls {
    * @throws RefusedCallError when the member refuses the request; CenterError `unavailable`.
    */
   async call(path: string, request: Uint8Array, address?: string): Promise<Uint8Array> {
-    const metadata = address === undefined ? {} : { metadata: { [clientAddressHeader]: address } };
+    const client = requestClient.getStore();
+    const from = address ?? client?.address;
+    const metadata = {
+      ...(from === undefined ? {} : { [clientAddressHeader]: from }),
+      ...(client?.user === undefined
+        ? {}
+        : { [consoleUserHeader]: Buffer.from(client.user).toString('base64') }),
+    };
     try {
-      return (await this.channel.unary(path, request, { timeoutMs, ...metadata })).message;
+      return (await this.channel.unary(path, request, { timeoutMs, metadata })).message;
     } catch (error) {
       if (!(error instanceof GrpcError)) throw error;
       if (refusals.has(error.code)) throw new RefusedCallError(error);
       const isBusy = error.code === GrpcStatus.ResourceExhausted;
-      const message = isBusy ? 'too many people log in now; try again in some seconds' : storeAway;
+      const message = isBusy ? 'too many concurrent logins; retry in a few seconds' : storeAway;
       throw new CenterError({ code: 'unavailable', message }, { cause: error });
     }
   }
@@ -52,7 +61,7 @@ export class RefusedCallError extends CenterError {
 
   constructor(error: GrpcError) {
     const text = error.message.replace(/^(?:etcdserver|conclave): /, '');
-    super({ code: 'invalid', message: `the store refuses it: ${text}` }, { cause: error });
+    super({ code: 'invalid', message: `the store rejected the request: ${text}` }, { cause: error });
     this.status = error.code;
   }
 }

@@ -1,6 +1,7 @@
 import { GrpcStatus, ProtocolError, type ProtocolErrorName } from '@conclave/protocol';
 import { CommandKind } from '../apply/command.js';
 import { nameBytesMax } from '../auth/caller.js';
+import { withAccountLog } from './account-log.js';
 import { asProtocolError } from './decode.js';
 import { checkPasswordLength } from './logins.js';
 import { type Reply, type RequestCaller } from './method.js';
@@ -21,8 +22,9 @@ export function changeAccounts(
   payload: Uint8Array,
   reply: Reply,
 ): void {
-  const { replica, machine, header, store } = parts;
-  const propose = (): void => proposeAndReply(parts, context, kind, payload, reply);
+  const { replica, machine, header, store, logger } = parts;
+  const loggedReply = withAccountLog(logger, context, kind, payload, reply);
+  const propose = (): void => proposeAndReply(parts, context, kind, payload, loggedReply);
   if (machine.chains.format > 1) return propose();
   replica.linearizable((error) => {
     if (error !== undefined) return reply(error, undefined);

@@ -20,6 +20,8 @@ export interface RequestCaller {
   readonly isCertificateIgnored?: boolean;
   /** True when the member itself makes the request, or its own config center. */
   readonly isOwn?: boolean;
+  /** The user for whom the member's config center makes the request. It is only logged, and grants nothing. */
+  readonly consoleUser?: string | undefined;
   /** The address of the client. */
   readonly address?: string | undefined;
   /** The client's program as it names itself: the header `User-Agent`. */
