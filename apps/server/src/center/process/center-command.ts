@@ -33,14 +33,14 @@ export async function runCenter(options: CenterCommandOptions, environment = pro
   const [, host = '', port = ''] = /^(.+):(\d{1,5})$/.exec(options.listen) ?? [];
   const numbers = [options.releases, options.auditDays].map(Number);
   if (host === '' || !numbers.every((number) => Number.isInteger(number) && number > 0)) {
-    tell('write --listen host:port, and --releases and --audit-days as whole numbers from 1 on');
+    tell('--listen must be host:port, and --releases and --audit-days must be positive integers');
     process.exitCode = exitUsage;
     return;
   }
   try {
+    const index = options.database ?? temporaryIndex();
     const client = createClient(clientOptionsOf(options, environment, tell));
     const [releases = 1, auditDays = 1] = numbers;
-    const index = options.database ?? join(mkdtempSync(join(tmpdir(), 'conclave-center-')), 'index.sqlite');
     const center = await serveCenter({
       client,
       listen: { host: host.replace(/^\[(.*)\]$/, '$1'), port: Number(port) },
@@ -60,6 +60,15 @@ export async function runCenter(options: CenterCommandOptions, environment = pro
   } catch (error) {
     tell(error instanceof Error ? error.message : String(error));
     process.exitCode = exitFailed;
+  }
+}
+
+function temporaryIndex(): string {
+  try {
+    return join(mkdtempSync(join(tmpdir(), 'conclave-center-')), 'index.sqlite');
+  } catch (error) {
+    const message = `cannot create the search index in ${tmpdir()}; set --database to a file in a writable directory`;
+    throw new Error(message, { cause: error });
   }
 }
 

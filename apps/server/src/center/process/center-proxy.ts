@@ -31,7 +31,7 @@ export class CenterProxy {
       if (response.headersSent) return void response.destroy();
       const failure: Failure = {
         code: 'unavailable',
-        message: 'the config center does not answer; it is started again: try again in a moment',
+        message: "the config center is unavailable and is restarting; retry shortly, or see the member's log",
       };
       response.writeHead(503, { 'content-type': 'application/json' }).end(JSON.stringify(failure));
     };

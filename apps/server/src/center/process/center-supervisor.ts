@@ -1,18 +1,23 @@
 import { type ChildProcess, fork } from 'node:child_process';
-import { chmod, mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { nodeRuntime, openPort, type Pipe, type Port } from '@conclave/grpc';
 import { type KeptHistory } from '../publishing/kept-history.js';
+import { type CenterSockets, createCenterFolder, openCenterSockets } from './center-folder.js';
 import { placeVariable, type RunningCenter, type CenterReport } from './running-center.js';
 
 export interface CenterSupervisorOptions {
   readonly version: string;
   readonly history: KeptHistory;
+  /** The center's part of the data directory. Undefined for an in-memory member, which uses a temporary folder. */
+  readonly directory?: string | undefined;
   /** The database for search and audit; undefined: a temporary file of the host. */
   readonly index: string | undefined;
   /** See {@link RunningCenter}. */
   readonly administratorLink?: string | undefined;
+  /** See {@link RunningCenter}. */
+  readonly publicHosts?: readonly string[];
   readonly logger: {
     info(message: string, fields?: object): void;
     warn(message: string, fields?: object): void;
@@ -34,17 +39,19 @@ const stopGraceMs = 2_000;
 
 /**
  * Runs the config center of a member in a process of its own, so that parsers and diffs never delay
- * heartbeats. The process starts with the first request for it, and is restarted when it ends.
+ * heartbeats. The process starts with the first request for it. Every failure, before or after it serves, is
+ * logged and followed by another attempt.
  *
  * Invariant: `socket` is the path of a center that serves or is starting; undefined before the first request.
  */
 export class CenterSupervisor {
   private socket: Promise<string> | undefined;
   private folder: string | undefined;
+  private sockets: CenterSockets | undefined;
   private port: Port | undefined;
   private child: ChildProcess | undefined;
   private restartMs = firstRestartMs;
-  private isStopped = false;
+  private readonly stopping = new AbortController();
 
   constructor(private readonly options: CenterSupervisorOptions) {}
 
@@ -53,89 +60,98 @@ export class CenterSupervisor {
    * started.
    */
   ready(): Promise<string> {
-    if (this.isStopped) return Promise.reject(new Error('the member is stopping'));
+    if (this.stopping.signal.aborted) return Promise.reject(new Error('the member is stopping'));
     this.socket ??= this.start();
     return this.socket;
   }
 
   async stop(): Promise<void> {
-    this.isStopped = true;
-    await this.socket?.catch(() => undefined);
+    this.stopping.abort();
     await this.endChild();
+    await this.socket?.catch(() => undefined);
     await this.port?.close();
-    if (this.folder !== undefined) await rm(this.folder, { recursive: true, force: true });
+    this.sockets?.release();
+    this.sockets = undefined;
+    // The member must still shut down cleanly if its disk has become read-only. The next start removes the folder.
+    if (this.folder !== undefined)
+      await rm(this.folder, { recursive: true, force: true }).catch(() => undefined);
   }
 
   private async start(): Promise<string> {
-    this.folder ??= await privateFolder();
-    const http = join(this.folder, 'center.sock');
-    const store = join(this.folder, 'store.sock');
-    this.port ??= await openPort(nodeRuntime, { path: store }, { http2: this.options.takeHttp2 });
-    await rm(http, { force: true });
-    const { version, history, index = join(this.folder, 'index.sqlite'), administratorLink } = this.options;
-    const link = administratorLink === undefined ? {} : { administratorLink };
-    await this.run({ http, store, version, history, index, ...link });
-    return http;
+    try {
+      const folder = (this.folder ??= await createCenterFolder(this.options.directory));
+      const { http, store } = (this.sockets ??= openCenterSockets(folder));
+      this.port ??= await openPort(nodeRuntime, { path: store }, { http2: this.options.takeHttp2 });
+      await rm(http, { force: true });
+      this.stopping.signal.throwIfAborted();
+      await this.run(folder);
+      return http;
+    } catch (error) {
+      this.retry(
+        'the config center failed to start; retrying',
+        error instanceof Error ? error.message : String(error),
+      );
+      throw error;
+    }
   }
 
   /** Resolves when the center serves. */
-  private run(place: RunningCenter): Promise<void> {
-    const { program = centerProgram, logger } = this.options;
+  private run(folder: string): Promise<void> {
     const startedAt = performance.now();
-    const child = fork(program, [], {
-      stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
-      execArgv: [],
-      // Everybody on the machine can read a command line, and the URL of a database has a password.
-      env: { ...process.env, [placeVariable]: JSON.stringify(place) },
-    });
+    const child = this.fork(folder);
     this.child = child;
-    let complaint = '';
-    child.stderr?.on('data', (text: Buffer) => (complaint = (complaint + text.toString()).slice(-2_000)));
+    let isReady = false;
+    let stderr = '';
+    child.stderr?.on('data', (text: Buffer) => (stderr = (stderr + text.toString()).slice(-2_000)));
     return new Promise((resolve, reject) => {
       child.on('message', (report: CenterReport) => {
-        if (report.kind === 'ready') resolve();
-        else logger.warn('the config center met a defect and goes on', { error: report.error });
+        if (report.kind === 'ready') {
+          isReady = true;
+          resolve();
+        } else this.options.logger.warn('internal error in the config center', { error: report.error });
       });
-      child.once('error', reject);
-      child.once('exit', (code, signal) => {
-        reject(new Error(`the config center ended at its start: ${complaint.trim() || (signal ?? code)}`));
-        this.ended(performance.now() - startedAt, complaint.trim());
+      child.on('error', reject);
+      // Unlike `exit`, this event follows the last output, and is also emitted if the process could not be created.
+      child.once('close', (code, signal) => {
+        if (this.child === child) this.child = undefined;
+        const error = [signal ?? `exit code ${code}`, stderr.trim()].filter(Boolean).join(': ');
+        if (!isReady) return reject(new Error(error));
+        if (performance.now() - startedAt > soundAfterMs) this.restartMs = firstRestartMs;
+        this.retry('the config center exited; restarting it', error);
       });
     });
   }
 
-  private ended(afterMs: number, complaint: string): void {
-    this.child = undefined;
-    if (this.isStopped) return;
-    if (afterMs > soundAfterMs) this.restartMs = firstRestartMs;
-    this.options.logger.warn('the config center ended and is started again', {
-      'after-ms': Math.round(afterMs),
-      'in-ms': this.restartMs,
-      ...(complaint === '' ? {} : { error: complaint }),
+  private fork(folder: string): ChildProcess {
+    const { program = centerProgram, version, history, administratorLink, publicHosts = [] } = this.options;
+    const index = this.options.index ?? join(folder, 'index.sqlite');
+    const link = administratorLink === undefined ? {} : { administratorLink };
+    const place: RunningCenter = { folder, version, history, index, publicHosts, ...link };
+    return fork(program, [], {
+      stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
+      execArgv: [],
+      // Everybody on the machine can read a command line, and the URL of a database has a password.
+      // SQLite writes large sorts and statement journals to temporary files.
+      env: { SQLITE_TMPDIR: folder, ...process.env, [placeVariable]: JSON.stringify(place) },
     });
-    const next = new Promise<void>((resolve) => void setTimeout(resolve, this.restartMs).unref());
-    this.restartMs = Math.min(lastRestartMs, this.restartMs * 2);
-    this.socket = next.then(() => {
-      if (this.isStopped) throw new Error('the member is stopping');
-      return this.start();
-    });
+  }
+
+  private retry(message: string, error: string): void {
+    const { signal } = this.stopping;
+    if (signal.aborted) return;
+    this.options.logger.warn(message, { 'in-ms': this.restartMs, error });
+    this.socket = delay(this.restartMs, undefined, { signal, ref: false }).then(() => this.start());
     this.socket.catch(() => undefined);
+    this.restartMs = Math.min(lastRestartMs, this.restartMs * 2);
   }
 
   private async endChild(): Promise<void> {
     const { child } = this;
     if (child === undefined) return;
-    const ended = new Promise((resolve) => child.once('exit', resolve));
+    const ended = new Promise((resolve) => child.once('close', resolve));
     child.kill('SIGTERM');
     const timer = setTimeout(() => child.kill('SIGKILL'), stopGraceMs);
     await ended;
     clearTimeout(timer);
   }
-}
-
-/** A folder that only this user can access. */
-async function privateFolder(): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), 'conclave-center-'));
-  await chmod(folder, 0o700);
-  return folder;
 }

@@ -3,15 +3,20 @@ import { constants, setPriority } from 'node:os';
 import { createClient, grpcTransportOver } from '@conclave/client';
 import { nodeRuntime } from '@conclave/grpc';
 import { MemberCalls } from '../access/member-calls.js';
+import { openCenterSockets } from './center-folder.js';
 import { placeVariable, type RunningCenter, type CenterReport } from './running-center.js';
 import { serveCenter } from './serve-center.js';
 
-const { http, store, version, history, index, administratorLink } = JSON.parse(
+const { folder, publicHosts, version, history, index, administratorLink } = JSON.parse(
   process.env[placeVariable] ?? '',
 ) as RunningCenter;
 
 // The member takes precedence over this process, because making a new index keeps a core busy for a while.
-setPriority(constants.priority.PRIORITY_BELOW_NORMAL);
+try {
+  setPriority(constants.priority.PRIORITY_BELOW_NORMAL);
+} catch {
+  // The inherited priority is already lower, or a sandbox forbids the change. The center works without it.
+}
 
 function report(message: CenterReport): void {
   if (process.connected) process.send?.(message);
@@ -23,9 +28,11 @@ process.on('disconnect', () => process.exit(0));
 // The member may have ended while this program was loaded. Then there is no such event any more.
 if (!process.connected) process.exit(0);
 
+const sockets = openCenterSockets(folder);
+process.on('exit', () => sockets.release());
 const runtime = {
   ...nodeRuntime,
-  connect: () => nodeRuntime.connect({ path: store }),
+  connect: () => nodeRuntime.connect({ path: sockets.store }),
 };
 const client = createClient({
   endpoints: ['member:2379'],
@@ -39,7 +46,8 @@ const center = await serveCenter({
   client,
   member: new MemberCalls(runtime),
   ...(administratorLink === undefined ? {} : { administratorLink }),
-  listen: { path: http },
+  listen: { path: sockets.http },
+  publicHosts,
   version,
   history,
   index,

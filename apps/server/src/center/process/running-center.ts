@@ -3,15 +3,12 @@ import { type KeptHistory } from '../publishing/kept-history.js';
 /** The environment variable with these parameters, as JSON. */
 export const placeVariable = 'CONCLAVE_MEMBER_CENTER';
 
-/**
- * The parameters that a member passes to the process of its config center. `http` and `store` are Unix
- * sockets.
- */
+/** The parameters that a member passes to the process of its config center. */
 export interface RunningCenter {
-  /** The socket on which the center answers HTTP. */
-  readonly http: string;
-  /** The socket on which the member accepts gRPC. */
-  readonly store: string;
+  /** The private folder with the Unix sockets of both processes. */
+  readonly folder: string;
+  /** The host names under which users open the console, from `--host-whitelist`. */
+  readonly publicHosts: readonly string[];
   readonly version: string;
   readonly history: KeptHistory;
   /** The database for search and audit. */

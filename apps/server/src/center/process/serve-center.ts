@@ -18,6 +18,8 @@ export interface CenterServing {
   readonly member?: MemberCalls;
   /** See {@link CenterOptions}. */
   readonly administratorLink?: string;
+  /** Host names under which users open the console through a proxy. */
+  readonly publicHosts?: readonly string[];
   readonly history?: KeptHistory;
   /** The database for search and audit: the path of an SQLite file, or `postgres://…`. */
   readonly index: string;
@@ -43,14 +45,14 @@ export async function serveCenter(serving: CenterServing): Promise<RunningCenter
     wall: () => Date.now(),
     version,
     index,
-    onIndexTrouble: (reason) => onDefect(`search and audit are not there: ${reason}`),
+    onIndexTrouble: (reason) => onDefect(`search and the audit log are unavailable: ${reason}`),
     ...optional,
   });
   center.rows.start();
   center.trialLeases.start();
   const accounts = member === undefined ? undefined : new MemberAccounts(member);
   const access = new Access(accounts, new Sessions(client), administratorLink);
-  const { app } = await createCenterApplication(center, access, onDefect);
+  const { app } = await createCenterApplication(center, access, onDefect, serving.publicHosts);
   await serveConsole(app.getHttpAdapter().getInstance(), version);
   const live = new LiveSocket(app.getHttpServer(), center.rows, access);
   await app.listen(listen);

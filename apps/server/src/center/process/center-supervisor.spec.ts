@@ -1,0 +1,76 @@
+import { existsSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { expect, it, onTestFinished } from 'vitest';
+import { CenterSupervisor } from './center-supervisor.js';
+
+const serving = "process.on('disconnect', () => process.exit()); process.send({ kind: 'ready' });";
+const patience = { timeout: 30_000 };
+
+function supervised(source: string) {
+  const folder = mkdtempSync(join(tmpdir(), 'conclave-supervisor-'));
+  const [program, directory] = [join(folder, 'center.mjs'), join(folder, 'center')];
+  writeFileSync(program, source);
+  const warnings: string[] = [];
+  const center = new CenterSupervisor({
+    version: '1',
+    history: { releases: 1, auditDays: 1 },
+    directory,
+    index: undefined,
+    logger: { info: () => undefined, warn: (...entry) => void warnings.push(JSON.stringify(entry)) },
+    takeHttp2: (pipe) => pipe.destroy(),
+    program: pathToFileURL(program),
+  });
+  onTestFinished(async () => {
+    await center.stop();
+    rmSync(folder, { recursive: true });
+  });
+  const isServing = (): Promise<boolean> => center.ready().then(Boolean, () => false);
+  return { center, program, directory, warnings, isServing };
+}
+
+it('logs a folder that cannot be created, and starts once the cause is gone', async () => {
+  const { center, directory, warnings, isServing } = supervised(serving);
+  writeFileSync(directory, 'a file');
+  await expect(center.ready()).rejects.toThrow('ENOTDIR');
+  expect(warnings).toEqual([expect.stringMatching(/failed to start; retrying.*ENOTDIR/)]);
+  rmSync(directory);
+  await expect.poll(isServing, patience).toBe(true);
+});
+
+it('logs the output of a center that fails to start, and retries', async () => {
+  const { center, program, warnings, isServing } = supervised("console.error('broken'); process.exit(3);");
+  await expect(center.ready()).rejects.toThrow('exit code 3: broken');
+  expect(warnings).toEqual([expect.stringMatching(/failed to start; retrying.*broken/)]);
+  writeFileSync(program, serving);
+  await expect.poll(isServing, patience).toBe(true);
+});
+
+it('restarts a center that exits while serving, without waiting for a request', async () => {
+  const { center, warnings } = supervised("process.send({ kind: 'ready' }, () => process.exit(4));");
+  await center.ready();
+  await expect.poll(() => warnings.length, patience).toBeGreaterThan(1);
+  expect(warnings[1]).toMatch(/"in-ms":400.*exit code 4/);
+});
+
+it('stops a center that never becomes ready', async () => {
+  const { center, program, warnings } = supervised(
+    "import { writeFileSync } from 'node:fs'; writeFileSync(process.argv[1] + '.runs', ''); process.on('disconnect', () => process.exit());",
+  );
+  const ready = center.ready().catch(() => 'rejected');
+  await expect.poll(() => existsSync(`${program}.runs`), patience).toBe(true);
+  await center.stop();
+  expect([await ready, warnings]).toEqual(['rejected', []]);
+});
+
+it('replaces the folder of a killed member with a private one, and removes it on shutdown', async () => {
+  const { center, directory } = supervised(serving);
+  const run = join(directory, 'run');
+  mkdirSync(run, { recursive: true, mode: 0o755 });
+  writeFileSync(join(run, 'store.sock'), '');
+  await center.ready();
+  expect(statSync(run).mode & 0o777).toBe(0o700);
+  await center.stop();
+  expect(existsSync(run)).toBe(false);
+});
