@@ -14,10 +14,10 @@ const compressedCopies: Plugin = {
   },
 };
 
-// Members serve the result at /console/.
+// Members serve the result at /console/, and a proxy may add a prefix. So all URLs are relative.
 export default defineConfig({
   root: import.meta.dirname,
-  base: '/console/',
+  base: './',
   plugins: [compressedCopies],
   resolve: { conditions: ['conclave-source', 'module', 'browser', 'production', 'import', 'default'] },
   build: {

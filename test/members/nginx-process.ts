@@ -29,9 +29,14 @@ export class NginxProcess {
   /** Resolves when it listens. */
   static async start(options: NginxOptions): Promise<NginxProcess> {
     const [port = 0] = options.port === undefined ? await freePorts(1) : [options.port];
+    return NginxProcess.startWith(port, grpcProxy(port, options));
+  }
+
+  /** Runs any configuration that listens on this port. @param http the contents of the `http` block. */
+  static async startWith(port: number, http: string): Promise<NginxProcess> {
     const folder = mkdtempSync(join(tmpdir(), 'nginx-'));
     const nginx = new NginxProcess(port, folder);
-    writeFileSync(join(folder, 'nginx.conf'), configuration(folder, port, options));
+    writeFileSync(join(folder, 'nginx.conf'), configuration(folder, http));
     await nginx.run();
     return nginx;
   }
@@ -72,8 +77,19 @@ export class NginxProcess {
   }
 }
 
-function configuration(folder: string, port: number, { members, directives = '' }: NginxOptions): string {
+function grpcProxy(port: number, { members, directives = '' }: NginxOptions): string {
   const servers = members.map((member) => `server ${member};`).join(' ');
+  return `
+  upstream members { ${servers} }
+  server {
+    listen 127.0.0.1:${port} http2;
+    client_max_body_size 0;
+    ${directives}
+    location / { grpc_pass grpc://members; }
+  }`;
+}
+
+function configuration(folder: string, http: string): string {
   const folders = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi']
     .map((name) => `${name}_temp_path ${folder}/${name};`)
     .join(' ');
@@ -86,13 +102,7 @@ events { worker_connections 8192; }
 http {
   access_log off;
   ${folders}
-  upstream members { ${servers} }
-  server {
-    listen 127.0.0.1:${port} http2;
-    client_max_body_size 0;
-    ${directives}
-    location / { grpc_pass grpc://members; }
-  }
+  ${http}
 }
 `;
 }

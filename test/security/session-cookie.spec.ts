@@ -77,7 +77,7 @@ async function traits(scheme: 'http' | 'https', headers: Record<string, string> 
     request.on('upgrade', (response, socket) => resolve((socket.destroy(), response.headers)));
     request.on('error', reject).end();
   });
-  return String(answer['set-cookie']).split('; ').slice(2);
+  return String(answer['set-cookie']).split('; ').slice(1);
 }
 
 const always = ['HttpOnly', 'SameSite=Strict'];

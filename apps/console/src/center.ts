@@ -6,6 +6,7 @@ import {
   type NamespaceName,
 } from '@conclave/center-api';
 import { infiniteQueryOptions, QueryCache, QueryClient, queryOptions } from '@tanstack/react-query';
+import { basePath } from './base-path.js';
 
 const authorKey = 'conclave.author';
 
@@ -19,7 +20,7 @@ export function rememberAuthor(name: string): void {
 
 /** The client for the config center that served this page. The author is the name of the user. */
 export function center(): CenterClient {
-  return new CenterClient({ url: '', author: { kind: 'person', name: authorName() } });
+  return new CenterClient({ url: basePath, author: { kind: 'person', name: authorName() } });
 }
 
 export const queries = new QueryClient({
@@ -138,6 +139,9 @@ const touched: Readonly<Record<LiveEvent['kind'], readonly string[]>> = {
 
 /** Events within this time lead to a single update. */
 const gatherMs = 50;
+/** Without an open WebSocket, for example behind a proxy that does not forward it, a visible page polls. */
+const pollMs = 5_000;
+const reconnectMsMax = 30_000;
 
 /** Keeps the displayed data up to date. Returns a function that ends it. */
 export function follow(env: string): () => void {
@@ -146,6 +150,7 @@ export function follow(env: string): () => void {
   let isReading = false;
   let socket: WebSocket | undefined;
   let isOver = false;
+  let retryMs = reconnectMs;
   const renew = (kinds: readonly string[]): void => {
     for (const kind of kinds) old.add(kind);
     if (isReading || old.size === 0) return;
@@ -164,22 +169,31 @@ export function follow(env: string): () => void {
     isReading = false;
     renew([]);
   };
+  const everything = Object.values(touched).flat();
   const connect = (isFirst: boolean): void => {
-    const address = new URL(`/api/v1/live?env=${encodeURIComponent(env)}`, location.href);
+    const address = new URL(`${basePath}/api/v1/live?env=${encodeURIComponent(env)}`, location.href);
     address.protocol = address.protocol.replace('http', 'ws');
     socket = new WebSocket(address);
-    // After a lost connection everything is read again, because events were missed.
-    socket.onopen = () => isFirst || renew(Object.values(touched).flat());
+    socket.onopen = () => {
+      retryMs = reconnectMs;
+      // After a lost connection everything is read again, because events were missed.
+      if (!isFirst) renew(everything);
+    };
     socket.onmessage = ({ data }) => renew(touched[(JSON.parse(String(data)) as LiveEvent).kind]);
     socket.onclose = () => {
       if (isOver) return;
       renew(['names']);
-      window.setTimeout(() => isOver || connect(false), reconnectMs);
+      window.setTimeout(() => isOver || connect(false), retryMs);
+      retryMs = Math.min(2 * retryMs, reconnectMsMax);
     };
   };
   connect(true);
+  const polling = window.setInterval(() => {
+    if (socket?.readyState !== WebSocket.OPEN && !document.hidden) renew(everything);
+  }, pollMs);
   return () => {
     isOver = true;
+    window.clearInterval(polling);
     socket?.close();
   };
 }

@@ -18,7 +18,8 @@ const quiet = [
 ];
 
 export function openBrowser(options: LaunchOptions = {}): Promise<Browser> {
-  return chromium.launch({ executablePath: browserPath ?? '', args: quiet, ...options });
+  const args = [...quiet, ...(options.args ?? [])];
+  return chromium.launch({ executablePath: browserPath ?? '', ...options, args });
 }
 
 /** Opens a page for a user who has used the console before. Every error on the page is a failure. */

@@ -123,7 +123,7 @@ describe.skipIf(!hasProgram('etcdctl'))('the config center of a store with users
       });
       expect(response.status).toBe(201);
       const cookie = response.headers.get('set-cookie') ?? '';
-      expect(cookie).toMatch(/^conclave-session=[\w-]{43}; Path=\/api; HttpOnly; SameSite=Strict$/);
+      expect(cookie).toMatch(/^conclave-session-\d+=[\w-]{43}; HttpOnly; SameSite=Strict$/);
       return cookie.split(';', 1)[0]!;
     };
     const userOf = async (cookie: string): Promise<string | undefined> => {
@@ -168,7 +168,7 @@ describe.skipIf(browserPath === undefined || !hasProgram('etcdctl'))('the login 
     await page.getByLabel('Username').fill('root');
     await page.getByLabel('Password').fill('wrong');
     await page.keyboard.press('Enter');
-    await page.getByText('do not belong together').waitFor();
+    await page.getByText('invalid username or password').waitFor();
     await page.getByLabel('Password').fill(password);
     await page.keyboard.press('Enter');
     await page.getByText('Recent changes').waitFor();

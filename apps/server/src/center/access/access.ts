@@ -2,11 +2,11 @@ import { Buffer } from 'node:buffer';
 import { type IncomingHttpHeaders } from 'node:http';
 import { CenterError, fullGrant, type Grant, type Login, parseGrant } from '@conclave/center-api';
 import { type Account, type Accounts } from './accounts.js';
-import { clientAddressHeader, clientEncryptedHeader } from './client-address.js';
+import { clientAddressHeader } from './client-address.js';
+import { sessionCookie, sessionIdsOf } from './session-cookie.js';
 import { type LoggedIn, type Sessions } from './sessions.js';
 import { Viewer } from './viewer.js';
 
-const cookieName = 'conclave-session';
 const rootRole = 'root';
 
 /**
@@ -29,22 +29,41 @@ export class Access {
    */
   async viewerOf(headers: IncomingHttpHeaders, changes: boolean): Promise<Viewer> {
     if (this.accounts === undefined) return Viewer.anybody;
-    // A password is checked by the latest users in any case, and takes long enough to be checked only once.
-    const isLatest = changes || basicOf(headers) !== undefined;
+    const { accounts } = this;
+    // A session takes precedence: the Authorization header of a browser is usually meant for a proxy.
     const viewer =
-      (isLatest ? undefined : await this.find(this.accounts, headers, false)) ??
-      (await this.find(this.accounts, headers, true));
+      (changes ? undefined : await this.bySession(accounts, headers, false)) ??
+      (await this.bySession(accounts, headers, true)) ??
+      (await this.byPassword(accounts, headers));
     if (viewer === undefined) throw loginNeeded();
     return viewer;
   }
 
-  private async find(
+  /** With authentication disabled, this finds a viewer without a session. */
+  private async bySession(
     accounts: Accounts,
     headers: IncomingHttpHeaders,
     isLatest: boolean,
   ): Promise<Viewer | undefined> {
-    const login = await this.loginOf(accounts, headers, isLatest);
-    const account = await accounts.describe(login?.user ?? '', isLatest);
+    const found = await this.sessionsOf(headers, isLatest);
+    if (found.length === 0) return this.viewerFor(await accounts.describe('', isLatest), undefined);
+    for (const { login } of found) {
+      const viewer = this.viewerFor(await accounts.describe(login.user, isLatest), login);
+      if (viewer !== undefined) return viewer;
+    }
+    return undefined;
+  }
+
+  private async byPassword(accounts: Accounts, headers: IncomingHttpHeaders): Promise<Viewer | undefined> {
+    const basic = basicOf(headers);
+    if (basic === undefined) return undefined;
+    const { name: user, password } = basic;
+    const { isEnabled, authRevision } = await accounts.describe(user, true);
+    const isValid = isEnabled && (await accounts.isRightPassword(user, password, addressOf(headers)));
+    return this.viewerFor(await accounts.describe(user, true), isValid ? { user, authRevision } : undefined);
+  }
+
+  private viewerFor(account: Account, login: LoggedIn | undefined): Viewer | undefined {
     if (!account.isEnabled) {
       if (this.administratorLink !== undefined) throw noUsersYet(this.administratorLink);
       return Viewer.anybody;
@@ -59,48 +78,38 @@ export class Access {
     const before = await accounts?.describe(name, true);
     if (accounts === undefined || before === undefined || !before.isEnabled) {
       if (this.administratorLink !== undefined) throw noUsersYet(this.administratorLink);
-      const message = 'the store has no authentication, so there is nothing to log in to';
+      const message = 'authentication is disabled, so no login is needed';
       throw new CenterError({ code: 'invalid', message });
     }
     if (!(await accounts.isRightPassword(name, password, addressOf(headers)))) {
-      const message = 'this name and this password do not belong together; try again';
+      const message = 'invalid username or password';
       throw new CenterError({ code: 'login-needed', message, field: 'password' });
     }
+    // A session from another port of this cluster would otherwise compete with the new one.
+    await this.endSessions(headers);
     const id = await this.sessions.begin({ user: name, authRevision: before.authRevision });
-    return `${cookieName}=${id}; ${cookieTraits(headers)}`;
+    return sessionCookie(id, headers);
   }
 
   /** Ends the session of a request. Returns the cookie that makes the browser forget it. */
   async logOut(headers: IncomingHttpHeaders): Promise<string> {
-    const id = sessionIdOf(headers);
-    if (id !== undefined) await this.sessions.end(id);
-    return `${cookieName}=; Max-Age=0; ${cookieTraits(headers)}`;
+    await this.endSessions(headers);
+    return sessionCookie(undefined, headers);
   }
 
-  private async loginOf(
-    accounts: Accounts,
+  private async endSessions(headers: IncomingHttpHeaders): Promise<void> {
+    for (const { id } of await this.sessionsOf(headers, true)) await this.sessions.end(id);
+  }
+
+  /** The sessions of a request that belong to this cluster. */
+  private async sessionsOf(
     headers: IncomingHttpHeaders,
     isLatest: boolean,
-  ): Promise<LoggedIn | undefined> {
-    const basic = basicOf(headers);
-    if (basic === undefined) {
-      const id = sessionIdOf(headers);
-      return id === undefined ? undefined : this.sessions.find(id, isLatest);
-    }
-    const { isEnabled, authRevision } = await accounts.describe(basic.name, isLatest);
-    if (!isEnabled || !(await accounts.isRightPassword(basic.name, basic.password, addressOf(headers))))
-      return undefined;
-    return { user: basic.name, authRevision };
+  ): Promise<{ readonly id: string; readonly login: LoggedIn }[]> {
+    const ids = sessionIdsOf(headers);
+    const logins = await Promise.all(ids.map((id) => this.sessions.find(id, isLatest)));
+    return ids.flatMap((id, at) => (logins[at] === undefined ? [] : [{ id, login: logins[at] }]));
   }
-}
-
-/**
- * Pages cannot read the cookie, and other sites cannot make the browser send it. If the page came over TLS, the
- * browser never sends it without. Behind a proxy only the browser itself knows that, and says it in `Origin`.
- */
-function cookieTraits(headers: IncomingHttpHeaders): string {
-  const isSecure = headers[clientEncryptedHeader] === 'true' || /^https:/i.test(headers.origin ?? '');
-  return `Path=/api; HttpOnly; SameSite=Strict${isSecure ? '; Secure' : ''}`;
 }
 
 function grantsOf({ roles }: Account): readonly Grant[] {
@@ -109,23 +118,17 @@ function grantsOf({ roles }: Account): readonly Grant[] {
 }
 
 function loginNeeded(): CenterError {
-  const message = 'the store has users, and this request names none with the right password';
+  const message = 'authentication required: credentials are missing or invalid';
   return new CenterError({ code: 'login-needed', message });
 }
 
 function noUsersYet(file: string): CenterError {
-  const message = `nobody can log in yet; open the link in the file ${file} of this member to make the first administrator`;
+  const message = `no users exist yet; open the link in this member's file ${file} to create the first administrator`;
   return new CenterError({ code: 'login-needed', message });
 }
 
 function addressOf(headers: IncomingHttpHeaders): string {
   return String(headers[clientAddressHeader] ?? '');
-}
-
-function sessionIdOf({ cookie = '' }: IncomingHttpHeaders): string | undefined {
-  const found = cookie.split(/; */).find((each) => each.startsWith(`${cookieName}=`));
-  const id = found?.slice(cookieName.length + 1);
-  return id === '' ? undefined : id;
 }
 
 function basicOf({ authorization = '' }: IncomingHttpHeaders): Login | undefined {

@@ -16,7 +16,10 @@ export class AccessGuard implements CanActivate {
     request.viewer = viewer;
     if (viewer.user === undefined) return true;
     if (needed === undefined) {
-      throw new CenterError({ code: 'forbidden', message: 'nobody may do this while the store has users' });
+      throw new CenterError({
+        code: 'forbidden',
+        message: 'this operation is not available while authentication is enabled',
+      });
     }
     if (needed === 'administrator') viewer.checkAdministrator();
     else viewer.check(needed.role, needed.scopesOf(request));

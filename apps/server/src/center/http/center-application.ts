@@ -9,6 +9,7 @@ import { bodyBytesMax } from './body-limit.js';
 import { CenterHttpModule } from './center-http.module.js';
 import { FailureFilter, type OnDefect } from './failure.filter.js';
 import { OwnPagesGuard } from './own-pages.guard.js';
+import { RequestClientInterceptor } from './request-client.interceptor.js';
 import { RequestValidationPipe } from './request-validation.pipe.js';
 import { VisibleInterceptor } from './visible.interceptor.js';
 
@@ -27,10 +28,12 @@ export async function createCenterApplication(
   center: Center,
   access: Access,
   onDefect: OnDefect,
+  publicHosts: readonly string[] = [],
 ): Promise<CenterApplication> {
   const adapter = new FastifyAdapter({
     bodyLimit: bodyBytesMax,
     forceCloseConnections: true,
+    rewriteUrl: ({ url = '/' }) => withEncodedTokenName(url),
     routerOptions: { maxParamLength: encodedNameMax },
   });
   const module = CenterHttpModule.forRunning(center, access);
@@ -39,12 +42,17 @@ export async function createCenterApplication(
     abortOnError: false,
   });
   app.useGlobalFilters(new FailureFilter(onDefect));
-  app.useGlobalGuards(new OwnPagesGuard(), new AccessGuard(access));
-  app.useGlobalInterceptors(new VisibleInterceptor());
+  app.useGlobalGuards(new OwnPagesGuard(publicHosts), new AccessGuard(access));
+  app.useGlobalInterceptors(new RequestClientInterceptor(), new VisibleInterceptor());
   app.useGlobalPipes(new RequestValidationPipe());
   const openApi = SwaggerModule.createDocument(app, description);
   SwaggerModule.setup('api/docs', app, openApi, { jsonDocumentUrl: 'api/docs/openapi.json' });
   return { app, openApi };
+}
+
+/** The name of an app token contains a slash, which nginx decodes when it removes a path prefix. */
+function withEncodedTokenName(url: string): string {
+  return url.replace(/^(\/api\/v1\/tokens\/[^/?]+)\/(?=[^/?]+$)/, '$1%2F');
 }
 
 const description = new DocumentBuilder()

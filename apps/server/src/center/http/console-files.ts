@@ -1,8 +1,8 @@
-import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
+import { type Failure } from '@conclave/center-api';
 import fastifyStatic from '@fastify/static';
 import { type FastifyInstance } from 'fastify';
 
@@ -14,6 +14,13 @@ const repository = fileURLToPath(new URL('../../../../../', import.meta.url));
 const site = isPacked ? packed : join(repository, 'apps/console/dist/site');
 const packages = join(repository, 'dist/packages');
 const yearSeconds = 31_536_000;
+/** No page is this deep. The limit keeps a URL of thousands of slashes from inflating the response. */
+const depthMax = 32;
+
+const sdkMissing: Failure = {
+  code: 'not-found',
+  message: 'the SDK package has not been built; run `npm run pack` in the Conclave repository and retry',
+};
 
 /**
  * Serves the console at /console/, and the SDK that fits this member as an installable package. File names
@@ -36,30 +43,24 @@ export async function serveConsole(server: FastifyInstance, version: string): Pr
     'x-content-type-options': 'nosniff',
     'referrer-policy': 'no-referrer',
   };
-  const sdk = new SdkPackage(version);
-  server.get('/console/sdk/client.tgz', async (_request, reply) => {
-    reply.type('application/gzip');
-    return isPacked ? reply.sendFile('client.tgz', packed) : reply.sendFile(await sdk.file(), packages);
-  });
-  server.get('/console', (_request, reply) => reply.redirect('/console/'));
+  const [folder, file] = isPacked ? [packed, 'client.tgz'] : [packages, `conclave-client-${version}.tgz`];
+  server.get('/console/sdk/client.tgz', (_request, reply) =>
+    existsSync(join(folder, file))
+      ? reply.type('application/gzip').sendFile(file, folder, { immutable: false, maxAge: 0 })
+      : reply.code(404).send(sdkMissing),
+  );
+  // URLs are relative, so that the console works under any path prefix that a proxy removes.
+  server.get('/console', (_request, reply) => reply.redirect('console/'));
   // Every other address is a page within the console, so it gets the same HTML file.
-  server.get('/console/*', (_request, reply) => reply.headers(headers).sendFile('index.html', site));
+  server.get('/console/*', async ({ url }, reply) => {
+    const page = await readFile(join(site, 'index.html'), 'utf8');
+    return reply.headers(headers).type('text/html; charset=utf-8').send(withAssetsFrom(url, page));
+  });
 }
 
-/** The package of the SDK. It is made when it is first requested, which takes some seconds. */
-class SdkPackage {
-  private making: Promise<unknown> | undefined;
-
-  constructor(private readonly version: string) {}
-
-  async file(): Promise<string> {
-    const file = `conclave-client-${this.version}.tgz`;
-    if (!existsSync(join(packages, file))) {
-      this.making ??= promisify(execFile)(process.execPath, [join(repository, 'scripts/pack.mjs')], {
-        cwd: repository,
-      });
-      await this.making.finally(() => (this.making = undefined));
-    }
-    return file;
-  }
+/** Makes the page's asset URLs relative to the URL at which it is served. */
+function withAssetsFrom(url: string, page: string): string {
+  const [path = ''] = url.split('?', 1);
+  const depth = path.split('/').length - '/console/'.split('/').length;
+  return page.replaceAll('"./assets/', `"./${'../'.repeat(Math.min(depth, depthMax))}assets/`);
 }

@@ -4,7 +4,7 @@ import { type LiveEvent } from '@conclave/center-api';
 import { WebSocket, WebSocketServer } from 'ws';
 import { type Access } from '../access/access.js';
 import { type Viewer } from '../access/viewer.js';
-import { isSameHost } from '../http/own-pages.guard.js';
+import { isCrossOrigin } from '../http/own-pages.guard.js';
 import { type LiveRows } from '../store/live-rows.js';
 import { liveEvents } from './live-events.js';
 
@@ -48,8 +48,8 @@ export class LiveSocket {
   private join(request: IncomingMessage, socket: Duplex, head: Buffer): void {
     const { pathname, searchParams } = new URL(request.url ?? '/', 'http://center');
     const env = searchParams.get('env');
-    const { origin, host } = request.headers;
-    const isForeign = origin !== undefined && !isSameHost(origin, host);
+    // WebSocket has no preflight, so a matching host name is not enough. A rejected console polls instead.
+    const isForeign = isCrossOrigin(request.headers);
     if (pathname !== path || env === null || isForeign) {
       socket.end(`HTTP/1.1 ${isForeign ? '403 Forbidden' : '404 Not Found'}\r\nconnection: close\r\n\r\n`);
       return;
