@@ -1,4 +1,5 @@
 import { createRootRoute, createRoute, createRouter, lazyRouteComponent } from '@tanstack/react-router';
+import { basePath } from './base-path.js';
 import { accessSearch } from './access/access-search.js';
 import { auditSearch } from './audit/audit-search.js';
 import { catalogueSearch } from './config/catalogue-search.js';
@@ -110,7 +111,7 @@ export const router = createRouter({
       ]),
     ]),
   ]),
-  basepath: '/console',
+  basepath: `${basePath}/console`,
   defaultPreload: 'intent',
 });
 

@@ -118,6 +118,7 @@ const elsewhere: Readonly<Record<string, readonly string[]>> = {
     ...['etcd_server_health_failures', 'etcd_server_health_success'],
     ...['etcd_server_healthcheck', 'etcd_server_healthchecks_total'],
   ],
+  'test/security/certificate-renewal.spec.ts': ['conclave_certificate_expiry_timestamp_seconds'],
   'test/e2e/server/metrics.spec.ts': [
     ...['etcd_server_quota_backend_bytes', 'etcd_disk_backend_snapshot_duration_seconds'],
   ],

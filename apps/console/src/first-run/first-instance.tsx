@@ -1,6 +1,7 @@
 import { useQuery } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
 import { useEffect } from 'react';
+import { basePath } from '../base-path.js';
 import { follow, read } from '../center.js';
 import { Copyable } from '../parts/copyable.js';
 import { useTexts } from '../texts/texts.js';
@@ -24,7 +25,7 @@ export function FirstInstance({ first }: { readonly first: First }) {
         </div>
       </div>
       <h2>{say('inNest')}</h2>
-      <Copyable text={installCommand(location.origin)} />
+      <Copyable text={installCommand(location.origin + basePath)} />
       <p className="small dim" style={{ margin: '12px 0 0' }}>
         <span className="mono">{file}</span>
       </p>

@@ -34,6 +34,7 @@ export function bindMethods(server: GrpcServer, methods: MethodTable, isOwn = fa
 
 /** Metadata of requests that a member's own process makes for somebody else. */
 const clientAddress = 'conclave-client-address';
+const consoleUser = 'conclave-console-user';
 
 /** The caller of a method, for the engine. Metadata is only read when it is needed. */
 class GrpcContext {
@@ -50,6 +51,11 @@ class GrpcContext {
     const { tls } = this.call;
     const name = tls?.authorized === true ? tls.certificate?.commonName : undefined;
     return name === '' ? undefined : name;
+  }
+
+  get consoleUser(): string | undefined {
+    const encoded = this.isOwn ? this.call.metadata.get(consoleUser) : undefined;
+    return encoded === undefined ? undefined : Buffer.from(encoded, 'base64').toString('utf8');
   }
 
   /** The config center names the address of its own client. */

@@ -32,6 +32,7 @@ import { defaultLimits } from '../peer/peer-dependencies.js';
 import { GrpcPeerTransport } from '../peer/grpc-peer-transport.js';
 import { ensureOwnCertificate } from '../certificates/own-certificate.js';
 import { AdministratorLinkFile, administratorLinkOf } from './administrator-link.js';
+import { registerCertificateMetrics } from './certificate-expiry.js';
 import { ClientPorts } from './client-ports.js';
 import { connectionLimits } from './connection-limits.js';
 import { engineOptionsOf } from './engine-settings.js';
@@ -236,10 +237,13 @@ class RunningServer implements Server {
   private openCenter(): CenterSupervisor {
     const { centerReleases: releases, centerAuditDays: auditDays, centerDatabase, dataDir } = this.options;
     const isInMemory = this.parts.openHome !== undefined;
-    const own = isInMemory ? undefined : join(dataDir, 'center', 'index.sqlite');
+    const directory = isInMemory ? undefined : join(dataDir, 'center');
+    const own = directory === undefined ? undefined : join(directory, 'index.sqlite');
     const center = new CenterSupervisor({
       version: productVersion,
       history: { releases, auditDays },
+      directory,
+      publicHosts: this.options.hostWhitelist,
       index: centerDatabase === '' ? own : centerDatabase,
       administratorLink: this.options.requireAuth ? administratorLinkOf(dataDir) : undefined,
       logger: this.parts.logger,
@@ -318,6 +322,8 @@ class RunningServer implements Server {
       grpc: () => this.grpc.stats,
       ports: () => this.ports.client.stats,
     });
+    const { client, peer } = this.ports;
+    registerCertificateMetrics(registry, () => [...client.certificateExpiries, ...peer.certificateExpiries]);
     registerQuantiles(registry);
     registerServerMetrics(registry, {
       memberId: state.memberId,
