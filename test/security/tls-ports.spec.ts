@@ -138,7 +138,7 @@ it('a mistake in the files for clients keeps no revoked member in, and is told',
   const certificate = join(folder, 'member-in-use.pem');
   const good = authority.issued('member').cert;
   writeFileSync(certificate, 'damaged');
-  await expect(member.reloadTls()).rejects.toThrow(/member-in-use\.pem holds no certificate in PEM/);
+  await expect(member.reloadTls()).rejects.toThrow(/member-in-use\.pem contains no certificate in PEM/);
   await gone;
   expect(client.destroyed).toBe(false);
   writeFileSync(certificate, good);

@@ -91,7 +91,7 @@ describe.skipIf(!hasProgram('systemd-notify') || !hasProgram('socat'))('systemd'
       process.kill(member.pid, 'SIGHUP');
       await systemd.says('RELOADING=1');
       await vi.waitFor(() => expect(systemd.output.match(/READY=1/g)).toHaveLength(2), { timeout: 10_000 });
-      expect(member.output).toContain('certificates were read again');
+      expect(member.output).toContain('reloaded certificates');
       await member.stop('SIGTERM');
       await systemd.says('STOPPING=1');
     } finally {

@@ -46,10 +46,13 @@ describe('conclave certs', () => {
   it('replaces nothing that is there', async () => {
     await make('kept');
     const before = readFileSync(join(home, 'kept/ca.pem'), 'utf8');
-    expect(await make('kept')).toEqual([1, expect.stringMatching(/ca\.pem is there already and was left/)]);
+    expect(await make('kept')).toEqual([
+      1,
+      expect.stringMatching(/ca\.pem already exists; nothing was written/),
+    ]);
     expect(readFileSync(join(home, 'kept/ca.pem'), 'utf8')).toBe(before);
     rmSync(join(home, 'kept/ca.pem'));
-    expect(await make('kept')).toEqual([1, expect.stringMatching(/server\.pem is there already/)]);
+    expect(await make('kept')).toEqual([1, expect.stringMatching(/server\.pem already exists/)]);
     expect(readdirSync(join(home, 'kept'))).not.toContain('ca.pem');
   });
 

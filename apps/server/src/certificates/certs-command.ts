@@ -25,7 +25,7 @@ export async function makeCertificates(
 ): Promise<number> {
   const days = Number(text);
   if (!Number.isInteger(days) || days < 1 || days > daysMax) {
-    print(`--days=${text}: give a whole number between 1 and ${daysMax}`);
+    print(`--days=${text}: must be an integer between 1 and ${daysMax}`);
     return 2;
   }
   const hosts = given
@@ -34,7 +34,7 @@ export async function makeCertificates(
     .filter((host) => host !== '');
   const strange = hosts.find((host) => isIP(host) === 0 && !hostName.test(host));
   if (hosts.length === 0 || strange !== undefined) {
-    print(`--hosts=${given}: give names or addresses without scheme and port, separated by commas`);
+    print(`--hosts=${given}: must be comma-separated host names or IP addresses, without scheme or port`);
     return 2;
   }
   const authority = await CertificateAuthority.create('conclave trial authority', { from: new Date(), days });
@@ -73,8 +73,8 @@ async function writeAll(
 
 function explained(error: unknown): string {
   const { code, path = '', message } = error as NodeJS.ErrnoException;
-  if (code === 'EEXIST') return `${path} is there already and was left as it is; give another folder`;
-  return `the certificates cannot be written: ${message}`;
+  if (code === 'EEXIST') return `${path} already exists; nothing was written; choose another folder`;
+  return `cannot write the certificates: ${message}`;
 }
 
 function instructions(folder: string, hosts: readonly string[], days: number): string {
@@ -82,9 +82,9 @@ function instructions(folder: string, hosts: readonly string[], days: number): s
   // A listener needs an address. Names are only for clients.
   const host = hosts.find((each) => isIP(each) !== 0) ?? hosts[0]!;
   const address = host.includes(':') ? `[${host}]` : host;
-  return `Certificates for ${hosts.join(', ')}, valid for ${days} days, lie in ${folder}. The authority's key was not kept.
+  return `Certificates for ${hosts.join(', ')}, valid for ${days} days, are in ${folder}. The CA's private key was discarded.
 
-A member that speaks TLS only, with clients and with other members, and knows both by their certificates:
+Start a member that requires mutual TLS from clients and peers:
 
   conclave server \\
     --listen-client-urls https://${address}:2379 --advertise-client-urls https://${address}:2379 \\
@@ -94,7 +94,7 @@ A member that speaks TLS only, with clients and with other members, and knows bo
     --peer-cert-file ${file('peer.pem')} --peer-key-file ${file('peer-key.pem')} \\
     --peer-trusted-ca-file ${file('ca.pem')}
 
-A client:
+Connect a client:
 
   etcdctl --endpoints https://${address}:2379 --cacert ${file('ca.pem')} \\
     --cert ${file('client.pem')} --key ${file('client-key.pem')} endpoint health`;

@@ -28,7 +28,7 @@ export async function ensureOwnCertificate(options: ServerOptions, logger: Logge
   mkdirSync(dirname(tls.certFile), { recursive: true, mode: 0o700 });
   writeFileSync(tls.keyFile, key, { mode: 0o600 });
   writeFileSync(tls.certFile, cert);
-  logger.info('made a certificate for the client port, which clients have to be told to trust', {
+  logger.info('created a self-signed certificate for the client port; configure clients to trust it', {
     path: tls.certFile,
     hosts: hosts.join(', '),
   });

@@ -40,7 +40,7 @@ describe('the client port', () => {
       let answer = '';
       for await (const chunk of socket.setEncoding('utf8')) answer += String(chunk);
       expect(answer).toMatch(
-        /^HTTP\/1.1 501 .*WebSocket is not served: send the request as the body of a POST/s,
+        /^HTTP\/1.1 501 .*WebSocket is not supported: send the request as the body of a POST/s,
       );
     }));
 

@@ -17,7 +17,7 @@ interface Target {
 const webSocketRefusal = {
   code: GrpcStatus.Unimplemented,
   message:
-    'WebSocket is not served: send the request as the body of a POST and read the answer line by line, or use gRPC',
+    'WebSocket is not supported: send the request as the body of a POST and read the response line by line, or use gRPC',
 };
 
 /** etcd's JSON API. Translates between JSON over HTTP and the methods that gRPC serves. */

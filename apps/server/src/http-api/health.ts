@@ -83,7 +83,7 @@ export class HealthChecker {
   private warning(): string | undefined {
     const { openPeerUrls, state } = this.services;
     if (openPeerUrls.length === 0 || !state.isAuthEnabled()) return undefined;
-    return `users must log in, but whoever reaches ${openPeerUrls.join(', ')} can pass for a member`;
+    return `authentication is enabled, but any host that reaches ${openPeerUrls.join(', ')} can impersonate a member`;
   }
 
   private async reason(excluded: ReadonlySet<string>, serializable: boolean): Promise<string | undefined> {
@@ -173,9 +173,9 @@ function doubtOf(state: MemberState): string | undefined {
     case 'sound':
       return undefined;
     case 'results-differ':
-      return 'what this member applied differs from the majority; it waits for a state of the leader';
+      return 'the applied state of this member differs from the majority; waiting for a snapshot from the leader';
     case 'log-differs':
-      return 'the log of this member differs from the majority; it waits for a state of the leader';
+      return 'the log of this member differs from the majority; waiting for a snapshot from the leader';
   }
 }
 

@@ -268,7 +268,7 @@ describe('health', () => {
     const [status, warned] = await get('/health?serializable=true');
     expect([status, warned]).toEqual([
       200,
-      expect.stringContaining('reaches http://10.0.0.1:2380 can pass for'),
+      expect.stringContaining('reaches http://10.0.0.1:2380 can impersonate'),
     ]);
     harness.state.isAuthEnabledNow = false;
     expect((await post('/health', '')).status).toBe(405);
@@ -280,10 +280,13 @@ describe('health', () => {
   it('says why a member with doubtful data serves no requests', async () => {
     harness.state.integrityNow = 'results-differ';
     const [status, text] = await get('/health');
-    expect([status, text]).toEqual([503, expect.stringMatching(/IN DOUBT:what this member applied differs/)]);
+    expect([status, text]).toEqual([
+      503,
+      expect.stringMatching(/IN DOUBT:the applied state of this member differs/),
+    ]);
     expect((await get('/health?serializable=true'))[0]).toBe(503);
     expect((await get('/readyz'))[1]).toMatch(
-      /\[-\]data_corruption failed: what this member applied differs/,
+      /\[-\]data_corruption failed: the applied state of this member differs/,
     );
     harness.methods.rangeError = ProtocolError.of('Unhealthy');
     expect((await get('/livez'))[0]).toBe(200);

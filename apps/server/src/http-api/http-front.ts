@@ -245,7 +245,7 @@ function namesFor(
 function refusal(kind: 'wrong-host' | 'wrong-origin', host = '', origin = ''): HttpFailure {
   const code = GrpcStatus.PermissionDenied;
   if (kind === 'wrong-origin')
-    return { code, message: `pages of ${origin} may not call this member; see --cors` };
+    return { code, message: `cross-origin request from ${origin} denied; allow the origin with --cors` };
   return {
     code,
     message: `host "${host}" is not one of this member's names; see --host-whitelist`,

@@ -37,7 +37,7 @@ describe('bytes in JSON', () => {
 
   it('tell the field and what to write instead', () => {
     expect(() => put('hello world')).toThrow(
-      'invalid value for field PutRequest.value: bytes are written in base64; for the text "hello world" that is "aGVsbG8gd29ybGQ="',
+      'invalid value for field PutRequest.value: bytes must be base64-encoded; the string "hello world" encodes as "aGVsbG8gd29ybGQ="',
     );
   });
 

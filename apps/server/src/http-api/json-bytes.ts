@@ -45,7 +45,7 @@ function isBase64(text: string): boolean {
 
 function refusal(field: DescField, text: string): string {
   const name = `${field.parent.name}.${field.name}`;
-  const rule = `invalid value for field ${name}: bytes are written in base64`;
+  const rule = `invalid value for field ${name}: bytes must be base64-encoded`;
   if (text.length > quotedCharactersMax) return rule;
-  return `${rule}; for the text ${JSON.stringify(text)} that is "${Buffer.from(text).toString('base64')}"`;
+  return `${rule}; the string ${JSON.stringify(text)} encodes as "${Buffer.from(text).toString('base64')}"`;
 }

@@ -85,7 +85,7 @@ export class UnaryExchange implements BodyHandler {
     if (error !== undefined || message === undefined) {
       sendFailure(
         this.response,
-        error ?? { code: GrpcStatus.Internal, message: 'the method gave no answer' },
+        error ?? { code: GrpcStatus.Internal, message: 'the method returned no response' },
       );
     } else if (message.length < slicedFromBytes) {
       const body = this.codec.responses.write(message);

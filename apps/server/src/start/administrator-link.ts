@@ -48,7 +48,7 @@ export class AdministratorLinkFile {
       if (this.isAuthEnabled()) await this.remove();
       else if (clock.wall() >= this.validUntil) await this.write();
     } catch (error) {
-      logger.warn('the link for the first administrator cannot be written', {
+      logger.warn('cannot write the link for the first administrator', {
         file: this.file,
         error: error instanceof Error ? error.message : String(error),
       });
@@ -67,9 +67,12 @@ export class AdministratorLinkFile {
     await writeFile(draft, text, { mode: 0o600, flag: 'wx' });
     await rename(draft, this.file);
     if (this.validUntil <= 0)
-      logger.info('the store has no users yet; open the link in this file to make the first administrator', {
-        file: this.file,
-      });
+      logger.info(
+        'the store has no users yet; open the link in this file to create the first administrator',
+        {
+          file: this.file,
+        },
+      );
     this.validUntil = validUntil;
   }
 

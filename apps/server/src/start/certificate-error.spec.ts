@@ -29,8 +29,8 @@ const key = (passphrase?: string): string =>
 
 describe('files of which no TLS can be made', () => {
   it.each([
-    [file('a.crt', 'x'), file('a.key', key()), /^a\.crt holds no certificate in PEM$/],
-    [certificate, file('a.key', 'x'), /^a\.key holds no private key in PEM$/],
+    [file('a.crt', 'x'), file('a.key', key()), /^a\.crt contains no certificate in PEM format$/],
+    [certificate, file('a.key', 'x'), /^a\.key contains no private key in PEM format$/],
     [certificate, file('a.key', key('secret')), /^the key a\.key is encrypted; `openssl pkey -in a\.key/],
     [certificate, file('b.key', key()), /^the key b\.key does not belong to the certificate a\.crt$/],
   ])('are named: certificate and key %#', (cert, keyFile, expected) => {
@@ -38,9 +38,7 @@ describe('files of which no TLS can be made', () => {
   });
 
   it('are named: authorities', () => {
-    expect(() => checkAuthorities(file('ca.pem', key()))).toThrow(
-      /^ca\.pem holds no certificate of an authority/,
-    );
+    expect(() => checkAuthorities(file('ca.pem', key()))).toThrow(/^ca\.pem contains no CA certificate/);
     checkAuthorities(certificate);
   });
 });

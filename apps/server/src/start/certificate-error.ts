@@ -1,6 +1,7 @@
 import { type Buffer } from 'node:buffer';
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
+import { expiryTimesIn } from './certificate-expiry.js';
 
 /** The certificate files of a port cannot be used for TLS. The message names the faulty file. */
 export class CertificateError extends Error {
@@ -33,15 +34,19 @@ export function checkKeyPair(cert: NamedFile, key: NamedFile): void {
  */
 export function checkAuthorities({ path, content }: NamedFile): void {
   if (!certificateLabel.test(content.toString('latin1')))
-    throw new CertificateError(`${path} holds no certificate of an authority in PEM`);
+    throw new CertificateError(`${path} contains no CA certificate in PEM format`);
 }
 
 function problemOf(cert: NamedFile, key: NamedFile): string {
-  if (!isReadable(() => new X509Certificate(cert.content))) return `${cert.path} holds no certificate in PEM`;
+  if (!isReadable(() => new X509Certificate(cert.content)))
+    return `${cert.path} contains no certificate in PEM format`;
+  if (expiryTimesIn(cert.content).includes(undefined))
+    return `${cert.path} contains a truncated or damaged certificate`;
   if (key.content.includes('ENCRYPTED')) {
     return `the key ${key.path} is encrypted; \`openssl pkey -in ${key.path} -out FILE\` writes it without a passphrase`;
   }
-  if (!isReadable(() => createPrivateKey(key.content))) return `${key.path} holds no private key in PEM`;
+  if (!isReadable(() => createPrivateKey(key.content)))
+    return `${key.path} contains no private key in PEM format`;
   return `the key ${key.path} does not belong to the certificate ${cert.path}`;
 }
 

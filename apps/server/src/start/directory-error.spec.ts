@@ -12,16 +12,19 @@ describe('a directory that cannot be used', () => {
   it.each([
     [
       systemError('EACCES', '/data/a/member'),
-      /^--data-dir: .+ may not use \/data\/a\/member\. .*chown -R .+ \/data\/a/,
+      /^--data-dir: .+ has no permission to use \/data\/a\/member\. .*chown -R .+ \/data\/a/,
     ],
-    [new DiskError('make directory', '/log/a', 'EACCES'), /^--wal-dir: .+ may not use \/log\/a\. /],
+    [
+      new DiskError('make directory', '/log/a', 'EACCES'),
+      /^--wal-dir: .+ has no permission to use \/log\/a\. /,
+    ],
     [
       new Error('cannot open', { cause: systemError('EROFS', '/data/a/member') }),
-      /cannot be written\. Give a directory/,
+      /read-only file system\. Choose a writable directory/,
     ],
     [systemError('ENOTDIR', '/data/a/member'), /^--data-dir: \/data\/a, or a part of its path, is a file/],
     [systemError('EEXIST', '/data/a'), /is a file/],
-    [systemError('ENOENT', '/data/a/member'), /^--data-dir: the file system of \/data\/a lets nobody/],
+    [systemError('ENOENT', '/data/a/member'), /^--data-dir: the file system of \/data\/a does not allow/],
   ])('is named with its flag and a remedy (%s)', (error, expected) => {
     const explained = explainDirectoryError(error, options);
     expect(explained).toBeInstanceOf(DirectoryError);

@@ -50,18 +50,18 @@ function problemOf({ code, path }: SystemError, directory: string): string | und
     case 'EACCES':
     case 'EPERM':
       return (
-        `${userName()}, as whom this process runs, may not use ${path}. Make ${directory} that user's, with all that is ` +
-        `in it (\`sudo install -d ${directory} && sudo chown -R ${userName()} ${directory}\`), or give another directory.`
+        `the user ${userName()} has no permission to use ${path}. Change the owner of ${directory} and its ` +
+        `contents (\`sudo install -d ${directory} && sudo chown -R ${userName()} ${directory}\`), or choose another directory.`
       );
     case 'EROFS':
-      return `${path} is on a file system that cannot be written. Give a directory on another one.`;
+      return `${path} is on a read-only file system. Choose a writable directory.`;
     case 'ENOTDIR':
     case 'EEXIST':
       if (code === 'EEXIST' && !isWhole) return undefined;
-      return `${directory}, or a part of its path, is a file. Give the path of a directory, or of one that can be made.`;
+      return `${directory}, or a part of its path, is a file. Choose a directory that exists or can be created.`;
     case 'ENOENT':
       if (!isWhole) return undefined;
-      return `the file system of ${directory} lets nobody make directories there. Give a directory on another one.`;
+      return `the file system of ${directory} does not allow creating directories there. Choose another location.`;
     default:
       return undefined;
   }

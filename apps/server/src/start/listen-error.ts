@@ -40,22 +40,22 @@ function problemOf(
   const advertised = flags[flag];
   const given = advertised === undefined ? `--${flag}` : `--${flag} and --${advertised}`;
   if (socket !== undefined)
-    return `cannot listen on the unix socket ${socket} (${String(code)}). Give a path that is free, in a directory that this user may write.`;
+    return `cannot listen on the unix socket ${socket} (${String(code)}). Choose an unused path in a writable directory.`;
   switch (code) {
     case 'EADDRINUSE':
       return (
-        `${text} is in use, maybe by another member on this machine (\`ss -ltnp 'sport = :${port}'\` says by whom). ` +
-        `Stop that process, or give ${given} with another port.`
+        `${text} is in use, maybe by another member on this machine (\`ss -ltnp 'sport = :${port}'\` shows the process). ` +
+        `Stop that process, or set ${given} to another port.`
       );
     case 'EACCES':
       return (
-        `this process may not listen on ${text}; ports below 1024 are usually the administrator's. ` +
-        `Give ${given} with a higher port, or grant the process CAP_NET_BIND_SERVICE.`
+        `this process may not listen on ${text}; ports below 1024 usually require root. ` +
+        `Set ${given} to a higher port, or grant the process CAP_NET_BIND_SERVICE.`
       );
     case 'EADDRNOTAVAIL':
       return (
-        `${host} is not an address of this machine (\`ip address\` lists them). Give --${flag} one of them, or ` +
-        `0.0.0.0 for all${advertised === undefined ? '' : `; where others reach this one, --${advertised} says`}.`
+        `${host} is not an address of this machine (\`ip address\` lists them). Set --${flag} to one of them, or to ` +
+        `0.0.0.0 for all${advertised === undefined ? '' : `; set the public address with --${advertised}`}.`
       );
     default:
       return undefined;

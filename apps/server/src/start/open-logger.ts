@@ -21,8 +21,7 @@ export function openLogger(
   options: Pick<ServerOptions, 'logLevel' | 'logFormat' | 'logOutputs'>,
   registry: MetricRegistry,
 ): OpenLogger {
-  const help =
-    'Log lines that were dropped because nobody took them in time, or because they could not be written.';
+  const help = 'Log lines dropped because the output was blocked or could not be written.';
   const dropped = registry.counter('conclave_log_lines_dropped_total', help);
   const sink = joinLogSinks(options.logOutputs.map((output) => openLogSink(output, dropped)));
   return { logger: createLogger(options, sink), sink };

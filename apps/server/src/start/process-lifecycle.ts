@@ -53,7 +53,7 @@ export class ProcessLifecycle {
     this.server = server;
     void server.failed.then((cause) => {
       if (cause instanceof MemberRemovedError) this.removed(cause);
-      else this.fail('the member cannot go on', cause);
+      else this.fail('the member cannot continue', cause);
     });
   }
 
@@ -70,7 +70,7 @@ export class ProcessLifecycle {
   private removed(cause: MemberRemovedError): void {
     if (this.isEnding) return;
     this.isEnding = true;
-    this.logger.warn('this member was removed from the cluster; the process ends', { reason: cause.message });
+    this.logger.warn('this member was removed from the cluster; exiting', { reason: cause.message });
     void this.stop();
   }
 
@@ -119,9 +119,11 @@ export class ProcessLifecycle {
     this.manager.reloading();
     try {
       await this.server?.reloadTls();
-      this.logger.info('certificates were read again');
+      this.logger.info('reloaded certificates');
     } catch (error) {
-      this.logger.error('certificates cannot be read; the old ones stay in use', { error: messageOf(error) });
+      this.logger.error('cannot reload certificates; the previous ones stay in use', {
+        error: messageOf(error),
+      });
     }
     this.manager.reloaded();
   }

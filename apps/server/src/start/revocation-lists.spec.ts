@@ -75,9 +75,9 @@ it('goes on with a list that has expired, and says so', async () => {
 });
 
 it('names a file that holds no list, or one that is damaged', async () => {
-  await expect(RevocationLists.read(file('x', 'x'), logger)).rejects.toThrow(/x holds no revocation list/);
+  await expect(RevocationLists.read(file('x', 'x'), logger)).rejects.toThrow(/x contains no revocation list/);
   const half = (await list('one', ['0a'], later)).subarray(0, 60);
   await expect(RevocationLists.read(file('half.pem', pemOf(half)), logger)).rejects.toThrow(
-    /half\.pem holds a revocation list that cannot be read/,
+    /half\.pem contains a malformed revocation list/,
   );
 });

@@ -25,7 +25,7 @@ export class RevocationLists {
     const lists = inPem.map((text) => Buffer.from(text, 'base64'));
     if (lists.length === 0 && content[0] === sequenceTag) lists.push(content);
     if (lists.length === 0)
-      throw new CertificateError(`${path} holds no revocation list, neither in PEM nor in DER`);
+      throw new CertificateError(`${path} contains no revocation list in PEM or DER format`);
     // The library takes long to load, and few members have such a file.
     await import('reflect-metadata');
     const { X509Crl } = await import('@peculiar/x509');
@@ -35,7 +35,11 @@ export class RevocationLists {
       for (const { serialNumber } of entries) serialNumbers.add(normalised(serialNumber));
       if (nextUpdate !== undefined && nextUpdate < now) {
         const expired = nextUpdate.toISOString();
-        logger.warn('a revocation list has expired; it still counts, replace it', { path, issuer, expired });
+        logger.warn('a revocation list has expired; it still applies, but should be replaced', {
+          path,
+          issuer,
+          expired,
+        });
       }
     }
     return new RevocationLists(serialNumbers);
@@ -50,7 +54,7 @@ function parsed<T>(parse: () => T, path: string): T {
   try {
     return parse();
   } catch (error) {
-    throw new CertificateError(`${path} holds a revocation list that cannot be read`, { cause: error });
+    throw new CertificateError(`${path} contains a malformed revocation list`, { cause: error });
   }
 }
 

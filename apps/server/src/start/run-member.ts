@@ -54,8 +54,8 @@ function openLoggerOrExit(options: ServerOptions, registry: MetricRegistry): Ope
   } catch (error) {
     if (!(error instanceof Error) || !('code' in error)) throw error;
     process.stderr.write(
-      `--log-outputs: ${error.message}. Name files in directories that exist and that this user may write, or leave the ` +
-        'flag out: the log then goes to stderr.\n',
+      `--log-outputs: ${error.message}. Use files in existing, writable directories, or omit the ` +
+        'flag to log to stderr.\n',
     );
     process.exitCode = exitFailed;
     return undefined;

@@ -27,12 +27,9 @@ export class ServiceManager {
     if (this.socket === undefined) return;
     this.tell('READY=1');
     if (process.getuid?.() === 0) return;
-    this.logger.info(
-      'systemd was told that the member is ready; as a user other than root it listens only with',
-      {
-        'in the unit': 'NotifyAccess=all',
-      },
-    );
+    this.logger.info('notified systemd of readiness; a non-root member needs this setting', {
+      'in the unit': 'NotifyAccess=all',
+    });
   }
 
   /**
@@ -72,7 +69,7 @@ export class ServiceManager {
   }
 
   private failed(error: Error): void {
-    this.logger.warn('systemd cannot be told how the member is; give its unit Type=exec', {
+    this.logger.warn('cannot notify systemd; set Type=exec in the unit', {
       error: error.message,
     });
   }

@@ -39,7 +39,7 @@ export class Viewer {
     if (this.isAdministrator) return;
     const message =
       `${this.user ?? 'nobody'} needs the role root for this; nothing was changed; ` +
-      `an administrator gives it: etcdctl user grant-role ${this.user ?? 'USER'} root`;
+      `an administrator can grant it: etcdctl user grant-role ${this.user ?? 'USER'} root`;
     throw new CenterError({ code: 'forbidden', message });
   }
 
@@ -52,7 +52,7 @@ export class Viewer {
     const name = `config:${role}:${place}`;
     const message =
       `${this.user ?? 'nobody'} needs the role ${role} for ${place}; nothing was changed; ` +
-      `an administrator gives it: etcdctl role add '${name}', if there is none, and ` +
+      `an administrator can grant it: etcdctl role add '${name}', if it does not exist, and ` +
       `etcdctl user grant-role ${this.user ?? 'USER'} '${name}'`;
     throw new CenterError({ code: 'forbidden', message });
   }

@@ -69,7 +69,7 @@ function tryOut(
   trials.isRight(name, password, address).then(
     (isRight) => (isRight ? connection.provedToBe(name, revision) : connection.failedToBe(name)),
     // The client is in the list without a login, as if it had shown no password.
-    (error: unknown) => logger.debug('a password was not tried out', { user: name, reason: String(error) }),
+    (error: unknown) => logger.debug('skipped a password check', { user: name, reason: String(error) }),
   );
 }
 
@@ -90,7 +90,7 @@ async function logIn(
   if (jsonWebTokens?.sign !== undefined) return jsonWebTokens.sign(name, machine.auth.revision);
   throw ProtocolError.unnamed(
     GrpcStatus.Unimplemented,
-    'conclave: this member can check tokens but not issue them: --auth-token names no priv-key',
+    'conclave: this member can verify tokens but not issue them: --auth-token has no priv-key',
   );
 }
 

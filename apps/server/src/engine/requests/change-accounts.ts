@@ -85,6 +85,6 @@ export function checkName(name: string, whenEmpty: ProtocolErrorName): void {
   if (bytes <= nameBytesMax) return;
   throw ProtocolError.unnamed(
     GrpcStatus.InvalidArgument,
-    `conclave: this name has ${bytes} bytes in UTF-8, and at most ${nameBytesMax} are possible`,
+    `conclave: this name has ${bytes} bytes in UTF-8, and the limit is ${nameBytesMax}`,
   );
 }

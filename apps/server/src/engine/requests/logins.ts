@@ -99,7 +99,7 @@ export function checkPasswordLength(password: string): void {
   if (bytes <= passwordBytesMax) return;
   throw ProtocolError.unnamed(
     GrpcStatus.InvalidArgument,
-    `conclave: this password has ${bytes} bytes in UTF-8, and at most ${passwordBytesMax} are possible`,
+    `conclave: this password has ${bytes} bytes in UTF-8, and the limit is ${passwordBytesMax}`,
   );
 }
 

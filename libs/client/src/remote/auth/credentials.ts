@@ -60,7 +60,7 @@ function credentialsIn(token: string): Credentials {
   if (colon > 0 && password !== '') return { username, password };
   throw new InvalidArgumentError(
     `${tokenVariable}: must be <user>:<password>, and has no ${colon < 0 ? 'colon' : colon === 0 ? 'user' : 'password'}; ` +
-      "correct it, remove it, or give the client its own option auth ('none' for no login)",
+      "correct it, remove it, or set the client's auth option ('none' to connect anonymously)",
   );
 }
 
@@ -70,7 +70,7 @@ function checkCredentials(credentials: Credentials): Credentials {
   const wrong: string[] = [];
   if ('token' in credentials) {
     if (typeof given.token !== 'function')
-      wrong.push('token: must be a function that gives a promise of a token');
+      wrong.push('token: must be a function that returns a promise of a token');
     if (given.username !== undefined || given.password !== undefined) {
       wrong.push('token: excludes username and password');
     }
@@ -78,7 +78,7 @@ function checkCredentials(credentials: Credentials): Credentials {
     if (typeof given.username !== 'string' || given.username === '')
       wrong.push('username: must not be empty');
     const isPassword = typeof given.password === 'string' || typeof given.password === 'function';
-    if (!isPassword) wrong.push('password: must be text, or a function that gives a promise of it');
+    if (!isPassword) wrong.push('password: must be a string, or a function that returns a promise of one');
   }
   if (wrong.length > 0) throw new InvalidArgumentError(`auth: ${wrong.join('; ')}`);
   return credentials;

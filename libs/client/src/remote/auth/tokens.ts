@@ -171,9 +171,12 @@ export class Tokens {
     if (secret.text !== this.lastRefusedToken) return secret.text;
     throw this.refuse(
       secret,
-      new UnauthorizedError('auth.token gave the token that the server has refused; give a valid one', {
-        reason: 'InvalidAuthToken',
-      }),
+      new UnauthorizedError(
+        'auth.token returned a token that the server has already rejected; return a valid one',
+        {
+          reason: 'InvalidAuthToken',
+        },
+      ),
     );
   }
 
@@ -208,7 +211,7 @@ export class Tokens {
       return '';
     }
     if (reason === 'AuthFailed' || reason === 'UserEmpty' || reason === 'PermissionDenied') {
-      const message = `${endpoint} refused the user '${secret.username}': ${error.message}; check auth.username and auth.password`;
+      const message = `${endpoint} rejected the user '${secret.username}': ${error.message}; check auth.username and auth.password`;
       throw this.refuse(secret, new UnauthorizedError(message, { cause: error, endpoint, reason }));
     }
     this.options.unanswered(link, error);
@@ -229,7 +232,7 @@ export class Tokens {
     this.hasWarned = true;
     this.options.warn({
       code: 'auth-not-enabled',
-      message: `auth: credentials were given, but ${endpoint} lets everybody in; enable authentication there`,
+      message: `auth: credentials are configured, but authentication is disabled at ${endpoint}; enable it to restrict access`,
     });
   }
 }
