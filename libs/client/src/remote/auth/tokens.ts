@@ -171,12 +171,9 @@ export class Tokens {
     if (secret.text !== this.lastRefusedToken) return secret.text;
     throw this.refuse(
       secret,
-      new UnauthorizedError(
-        'auth.token returned a token that the server has already rejected; return a valid one',
-        {
-          reason: 'InvalidAuthToken',
-        },
-      ),
+      new UnauthorizedError('auth.token returned the token that the server rejected; return a valid one', {
+        reason: 'InvalidAuthToken',
+      }),
     );
   }
 
@@ -232,7 +229,7 @@ export class Tokens {
     this.hasWarned = true;
     this.options.warn({
       code: 'auth-not-enabled',
-      message: `auth: credentials are configured, but authentication is disabled at ${endpoint}; enable it to restrict access`,
+      message: `auth: credentials were given, but authentication is disabled on ${endpoint}; enable authentication there`,
     });
   }
 }
