@@ -1,15 +1,21 @@
-import { useRef, useState } from 'react';
+import { type ReactNode, useRef, useState } from 'react';
 import { useTexts } from '../texts/texts.js';
 
 /** A text with a button that copies it. */
-export function Copyable({ text }: { readonly text: string }) {
+export function Copyable({
+  text,
+  children = text,
+}: {
+  readonly text: string;
+  readonly children?: ReactNode;
+}) {
   const { say } = useTexts();
   const [isCopied, setIsCopied] = useState(false);
   const snippet = useRef<HTMLPreElement>(null);
   return (
     <div style={{ position: 'relative', marginTop: 8 }}>
       <pre ref={snippet} className="snippet">
-        {text}
+        {children}
       </pre>
       <button
         type="button"
