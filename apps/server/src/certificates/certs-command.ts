@@ -96,7 +96,7 @@ Start a member that requires mutual TLS from clients and peers:
 
 Connect a client:
 
-  etcdctl --endpoints https://${address}:2379 --cacert ${file('ca.pem')} \\
+  conclave --endpoints https://${address}:2379 --cacert ${file('ca.pem')} \\
     --cert ${file('client.pem')} --key ${file('client-key.pem')} endpoint health`;
 }
 
