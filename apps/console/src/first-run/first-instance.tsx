@@ -2,6 +2,7 @@ import './first-run.css';
 import { useQuery } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
 import { lazy, Suspense, useEffect } from 'react';
+import { basePath } from '../base-path.js';
 import { follow, read } from '../center.js';
 import { takenBy } from '../instances/taking.js';
 import { Copyable } from '../parts/copyable.js';
@@ -27,7 +28,7 @@ export function FirstInstance({ first }: { readonly first: First }) {
       <ol>
         <li>
           <h2>{say('stepInstall')}</h2>
-          <Copyable text={installCommand(location.origin)} />
+          <Copyable text={installCommand(location.origin + basePath)} />
         </li>
         <li>
           <h2>{say('stepCreate', { file: modulePath(first) })}</h2>
