@@ -62,6 +62,14 @@ async function arrives(from: TestMember, to: TestMember): Promise<void> {
 }
 
 describe('messages between members', () => {
+  it('count no active connection to a member that has stopped', async () => {
+    const [a, b] = await pair();
+    await vi.waitFor(() => expect(a.metric('etcd_network_active_peers')).toBe(2), waiting);
+    await b.transport.close();
+    await vi.waitFor(() => expect(a.metric('etcd_network_disconnected_peers_total')).toBe(2), waiting);
+    expect(a.metric('etcd_network_active_peers')).toBe(0);
+  });
+
   it('arrive as they were sent, whatever their kind, with the id of their sender', async () => {
     const [a, b] = await pair();
     const sent: PeerMessage[] = [

@@ -99,7 +99,7 @@ export class RemotePeer implements LinkOwner {
   }
 
   linkLost(link: MessageLink, reason: string): void {
-    this.countActive();
+    this.countActive(link);
     this.instruments.disconnected.add(1);
     if (link === this.urgent) {
       this.probeTimer?.cancel();
@@ -147,8 +147,10 @@ export class RemotePeer implements LinkOwner {
     });
   }
 
-  private countActive(): void {
-    this.instruments.active.set(Number(this.urgent.isReady) + Number(this.bulk.isReady));
+  /** @param lost A link that is reporting its loss. Its state changes only afterward. */
+  private countActive(lost?: MessageLink): void {
+    const active = [this.urgent, this.bulk].filter((link) => link !== lost && link.isReady);
+    this.instruments.active.set(active.length);
   }
 
   private probe(): void {
