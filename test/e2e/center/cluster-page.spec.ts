@@ -119,6 +119,7 @@ describe.skipIf(browserPath === undefined)('the Cluster page', () => {
       await cluster.members[1]!.stop('SIGKILL');
       await open('/-/cluster');
       await textOf('Quorum').toContain('1 of 3 members, no quorum');
+      await textOf('m3').toContain('Unreachable at least since');
       await page.getByText('No leader: writes and locks are unavailable').waitFor();
       expect(await obstacles(page)).toEqual([]);
     });

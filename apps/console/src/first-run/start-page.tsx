@@ -1,8 +1,9 @@
 import { useQuery } from '@tanstack/react-query';
-import { Navigate } from '@tanstack/react-router';
+import { Link, Navigate } from '@tanstack/react-router';
 import { useState } from 'react';
 import { read } from '../center.js';
 import { Failure, Skeleton } from '../parts/failure.js';
+import { useTexts } from '../texts/texts.js';
 import { FirstValue } from './first-value.js';
 
 /**
@@ -10,6 +11,7 @@ import { FirstValue } from './first-value.js';
  * no environment yet.
  */
 export function StartPage() {
+  const { say } = useTexts();
   const envs = useQuery(read.envs());
   const apps = useQuery(read.apps());
   // The first run creates an environment and an app. It must stay open until the user leaves it.
@@ -18,7 +20,15 @@ export function StartPage() {
   if (envs.data === undefined || apps.data === undefined) {
     const error = envs.error ?? apps.error;
     return (
-      <main>{error === null ? <Skeleton /> : <Failure error={error} retry={() => location.reload()} />}</main>
+      <main>
+        {error === null ? <Skeleton /> : <Failure error={error} retry={() => location.reload()} />}
+        {/* Without quorum this page cannot load, and that one shows why. */}
+        {(error !== null || apps.failureCount > 0) && (
+          <Link to="/-/cluster" className="link">
+            {say('openCluster')}
+          </Link>
+        )}
+      </main>
     );
   }
   const [first] = envs.data;

@@ -63,7 +63,7 @@ function noStatus(probes: readonly Probe[]): CenterError {
     ? new CenterError({
         code: 'forbidden',
         message:
-          'the cluster denies its status to the config center; start the center with a --user that has the root role',
+          'this cluster reports its status only to the role root, which the config center does not have; run `conclave status --cluster --user root` instead',
       })
     : new CenterError({
         code: 'unavailable',
