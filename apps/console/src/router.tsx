@@ -1,4 +1,5 @@
 import { createRootRoute, createRoute, createRouter, lazyRouteComponent } from '@tanstack/react-router';
+import { basePath } from './base-path.js';
 import { accessSearch } from './access/access-search.js';
 import { auditSearch } from './audit/audit-search.js';
 import { catalogueSearch } from './config/catalogue-search.js';
@@ -44,6 +45,11 @@ const access = createRoute({
   path: '/-/access',
   validateSearch: accessSearch,
   component: lazyRouteComponent(() => import('./access/access-page.js'), 'AccessPage'),
+});
+const cluster = createRoute({
+  getParentRoute: () => frame,
+  path: '/-/cluster',
+  component: lazyRouteComponent(() => import('./cluster/cluster-page.js'), 'ClusterPage'),
 });
 const env = createRoute({ getParentRoute: () => frame, path: '/$env' });
 const overview = createRoute({ getParentRoute: () => env, path: '/', component: OverviewPage });
@@ -106,11 +112,12 @@ export const router = createRouter({
       start,
       frame.addChildren([
         access,
+        cluster,
         env.addChildren([overview, catalogue, instances, audit, app, release, released, namespace]),
       ]),
     ]),
   ]),
-  basepath: '/console',
+  basepath: `${basePath}/console`,
   defaultPreload: 'intent',
 });
 

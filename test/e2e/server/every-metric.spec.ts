@@ -118,6 +118,7 @@ const elsewhere: Readonly<Record<string, readonly string[]>> = {
     ...['etcd_server_health_failures', 'etcd_server_health_success'],
     ...['etcd_server_healthcheck', 'etcd_server_healthchecks_total'],
   ],
+  'test/security/certificate-renewal.spec.ts': ['conclave_certificate_expiry_timestamp_seconds'],
   'test/e2e/server/scheduled-backups.spec.ts': [
     ...['conclave_backup_enabled', 'conclave_backup_failures_total'],
     ...['conclave_backup_last_success_timestamp_seconds'],

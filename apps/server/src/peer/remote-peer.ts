@@ -74,12 +74,12 @@ export class RemotePeer implements LinkOwner {
   }
 
   /** Asks over the connection for large messages. @throws Error (rejects) when there is no answer in time. */
-  async askForClients(request: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
+  async call(path: string, request: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
     const { channel } = this.bulk;
     if (channel === undefined) throw new Error(`member ${idText(this.id)} is not connected`);
     const { clusterId, memberId: from, peerUrls } = this.context;
     const metadata = metadataOf({ clusterId, from, to: this.id, peerUrls, lane: 'bulk' });
-    return (await channel.unary(peerPaths.clients, request, { metadata, timeoutMs })).message;
+    return (await channel.unary(path, request, { metadata, timeoutMs })).message;
   }
 
   close(): void {
@@ -99,7 +99,7 @@ export class RemotePeer implements LinkOwner {
   }
 
   linkLost(link: MessageLink, reason: string): void {
-    this.countActive();
+    this.countActive(link);
     this.instruments.disconnected.add(1);
     if (link === this.urgent) {
       this.probeTimer?.cancel();
@@ -147,8 +147,10 @@ export class RemotePeer implements LinkOwner {
     });
   }
 
-  private countActive(): void {
-    this.instruments.active.set(Number(this.urgent.isReady) + Number(this.bulk.isReady));
+  /** @param lost A link that is reporting its loss. Its state changes only afterward. */
+  private countActive(lost?: MessageLink): void {
+    const active = [this.urgent, this.bulk].filter((link) => link !== lost && link.isReady);
+    this.instruments.active.set(active.length);
   }
 
   private probe(): void {

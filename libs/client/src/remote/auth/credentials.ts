@@ -21,7 +21,8 @@ export interface LoginSecret {
 
 /** Returns the secret for a login. Rejects with whatever the application's function throws. */
 export async function secretOf(credentials: Credentials): Promise<LoginSecret> {
-  if ('token' in credentials) return { username: undefined, text: await credentials.token() };
+  if ('token' in credentials)
+    return { username: undefined, text: withoutLineEnding(await credentials.token()) };
   const { username, password } = credentials;
   return { username, text: typeof password === 'string' ? password : await password() };
 }
@@ -34,8 +35,14 @@ export async function secretOf(credentials: Credentials): Promise<LoginSecret> {
 export function credentialsOf(given: Credentials | 'none' | undefined): Credentials | undefined {
   if (given === 'none') return undefined;
   if (given !== undefined) return checkCredentials(given);
-  const token = environment()[tokenVariable];
-  return token === undefined || token === '' ? undefined : credentialsIn(token);
+  // Some editors and PowerShell start a file with a byte order mark.
+  const token = withoutLineEnding(environment()[tokenVariable] ?? '').replace(/^\uFEFF/, '');
+  return token === '' ? undefined : credentialsIn(token);
+}
+
+/** A secret that comes from a file usually ends with a newline. Spaces may be part of a password, so they stay. */
+export function withoutLineEnding(secret: string): string {
+  return secret.replace(/(?<![\r\n])[\r\n]+$/, '');
 }
 
 const tokenVariable = 'CONCLAVE_TOKEN';
@@ -53,7 +60,7 @@ function credentialsIn(token: string): Credentials {
   if (colon > 0 && password !== '') return { username, password };
   throw new InvalidArgumentError(
     `${tokenVariable}: must be <user>:<password>, and has no ${colon < 0 ? 'colon' : colon === 0 ? 'user' : 'password'}; ` +
-      "correct it, remove it, or give the client its own option auth ('none' for no login)",
+      "correct it, remove it, or set the client's auth option ('none' to connect anonymously)",
   );
 }
 
@@ -63,7 +70,7 @@ function checkCredentials(credentials: Credentials): Credentials {
   const wrong: string[] = [];
   if ('token' in credentials) {
     if (typeof given.token !== 'function')
-      wrong.push('token: must be a function that gives a promise of a token');
+      wrong.push('token: must be a function that returns a promise of a token');
     if (given.username !== undefined || given.password !== undefined) {
       wrong.push('token: excludes username and password');
     }
@@ -71,7 +78,7 @@ function checkCredentials(credentials: Credentials): Credentials {
     if (typeof given.username !== 'string' || given.username === '')
       wrong.push('username: must not be empty');
     const isPassword = typeof given.password === 'string' || typeof given.password === 'function';
-    if (!isPassword) wrong.push('password: must be text, or a function that gives a promise of it');
+    if (!isPassword) wrong.push('password: must be a string, or a function that returns a promise of one');
   }
   if (wrong.length > 0) throw new InvalidArgumentError(`auth: ${wrong.join('; ')}`);
   return credentials;
