@@ -76,6 +76,17 @@ describe.skipIf(!hasProgram('etcdctl'))('the config center of a store with users
     await as('root').release({ env, documents });
   });
 
+  it('shows the cluster to users with any config role, and to no one else', async () => {
+    const codes = (client: CenterClient): Promise<unknown[]> =>
+      Promise.all([client.cluster(), client.clusterMetrics()].map(codeOf));
+    expect(await codes(new CenterClient({ url: fixture.url }))).toEqual(['login-needed', 'login-needed']);
+    expect(await codes(as('new'))).toEqual(['forbidden', 'forbidden']);
+    expect(await as('ann').cluster()).toMatchObject({
+      members: [{ role: 'leader', isReachable: true }],
+      backup: { state: 'not-configured' },
+    });
+  });
+
   it('shows users only what they may see, wherever it stands', async () => {
     const [ann, root] = [as('ann'), as('root')];
     const seen = async (client: CenterClient): Promise<readonly unknown[]> => [
@@ -123,7 +134,7 @@ describe.skipIf(!hasProgram('etcdctl'))('the config center of a store with users
       });
       expect(response.status).toBe(201);
       const cookie = response.headers.get('set-cookie') ?? '';
-      expect(cookie).toMatch(/^conclave-session=[\w-]{43}; Path=\/api; HttpOnly; SameSite=Strict$/);
+      expect(cookie).toMatch(/^conclave-session-\d+=[\w-]{43}; HttpOnly; SameSite=Strict$/);
       return cookie.split(';', 1)[0]!;
     };
     const userOf = async (cookie: string): Promise<string | undefined> => {
@@ -168,7 +179,7 @@ describe.skipIf(browserPath === undefined || !hasProgram('etcdctl'))('the login 
     await page.getByLabel('Username').fill('root');
     await page.getByLabel('Password').fill('wrong');
     await page.keyboard.press('Enter');
-    await page.getByText('do not belong together').waitFor();
+    await page.getByText('invalid username or password').waitFor();
     await page.getByLabel('Password').fill(password);
     await page.keyboard.press('Enter');
     await page.getByText('Recent changes').waitFor();

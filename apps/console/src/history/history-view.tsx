@@ -79,7 +79,10 @@ function RestoreMark({ restore: { at, backupAt } }: { readonly restore: StoreRes
       <div className="grow small">
         <RestoreTitle backupAt={backupAt} />
         <div className="dim">
-          {say(backupAt === undefined ? 'recoveryReusesNumbers' : 'restoreReusesNumbers')} <When at={at} />
+          {say(backupAt === undefined ? 'recoveryReusesNumbers' : 'restoreReusesNumbers')}
+        </div>
+        <div className="dim">
+          <When at={at} />
         </div>
       </div>
     </div>
