@@ -58,6 +58,8 @@ it('grants and revokes permissions that the store enforces', async () => {
     await expect(shop.run(line)).rejects.toThrow(/^exit 1: .*permission denied; pass --user/s);
   await admin.run('role revoke-permission shop shop/ --prefix');
   await expect(shop.run('put shop/k v')).rejects.toThrow('permission denied');
+  await admin.run(['role', 'grant-permission', '--prefix=true', 'shop', 'readwrite', '']);
+  await shop.run('put shop0 v');
   await admin.run('user revoke-role shop shop');
   expect(await admin.json('user get shop')).toEqual({ user: 'shop', roles: [] });
   for (const line of ['role delete shop', 'user delete shop']) await admin.run(line);

@@ -39,13 +39,15 @@ export class OperatorSession {
     const tls = await readTls(flags, environment, endpoints);
     const user = await readCredentials(flags, terminal);
     // Help and usage errors do not wait for the SDK to load.
-    const { createClient } = await import('@conclave/client');
+    const { createClient, grpcTransport } = await import('@conclave/client');
     const client = createClient({
       endpoints,
       requestTimeout: flags.commandTimeout ?? requestTimeoutMs,
       auth: user === undefined ? 'none' : { username: user.name, password: user.password },
       ...(flags.dialTimeout === undefined ? {} : { dialTimeout: flags.dialTimeout }),
       ...(tls === undefined ? {} : { tls }),
+      // The SDK's own User-Agent has a random ID, which would add a row to the client list for every command.
+      transport: (endpoint, options) => grpcTransport(endpoint, { ...options, userAgent: 'conclave-cli' }),
       onWarning: (warning) => reportWarning(terminal, warning),
     });
     return new OperatorSession(terminal, client, endpoints, flags);
