@@ -64,8 +64,8 @@ describe('conclave certs', () => {
   });
 
   it.each([
-    [{ hosts: 'https://a.example' }, /without scheme and port/],
-    [{ hosts: 'a.example:2379' }, /without scheme and port/],
+    [{ hosts: 'https://a.example' }, /without scheme or port/],
+    [{ hosts: 'a.example:2379' }, /without scheme or port/],
     [{ hosts: ' , ' }, /--hosts/],
     [{ days: '0' }, /between 1 and/],
     [{ days: 'a year' }, /between 1 and/],

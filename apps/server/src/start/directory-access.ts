@@ -23,7 +23,7 @@ export function openDirectories({ dataDir, walDir }: Pick<ServerOptions, 'dataDi
     if (mode === 0) return [];
     const verb = (mode & writing) === 0 ? 'read' : 'change';
     return [
-      `other users of this machine can ${verb} the data in ${directory}; restrict access with \`chmod 700 ${directory}\``,
+      `other users of this machine can ${verb} the data in ${directory}; \`chmod 700 ${directory}\` restricts access`,
     ];
   });
 }

@@ -40,10 +40,10 @@ async function answer(urls: Partial<Record<ListenFlag, string>>): Promise<unknow
 
 describe('an address that cannot be listened on', () => {
   it.each([
-    ['listen-client-urls', / --listen-client-urls and --advertise-client-urls with another port/],
-    ['listen-client-http-urls', / --listen-client-http-urls with another port/],
-    ['listen-metrics-urls', / --listen-metrics-urls with another port/],
-    ['listen-peer-urls', / --listen-peer-urls and --initial-advertise-peer-urls with another port/],
+    ['listen-client-urls', / --listen-client-urls and --advertise-client-urls to another port/],
+    ['listen-client-http-urls', / --listen-client-http-urls to another port/],
+    ['listen-metrics-urls', / --listen-metrics-urls to another port/],
+    ['listen-peer-urls', / --listen-peer-urls and --initial-advertise-peer-urls to another port/],
   ] as const)('because it is in use is named with its flag and a remedy (%s)', async (flag, remedy) => {
     const url = `http://127.0.0.1:${await takenPort()}`;
     const error = await answer({ [flag]: url });
