@@ -1,5 +1,7 @@
 import { spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { CenterClient } from '@conclave/center-api';
@@ -52,4 +54,18 @@ it('a standalone center without a temporary folder exits and names --database', 
   const words = [conclaveProgram, 'center', '--endpoints=127.0.0.1:0', '--listen=127.0.0.1:0'];
   const { code, stderr } = await runCommand(process.execPath, words, { environment: noTemporaryFolder });
   expect([code, stderr]).toEqual([1, expect.stringContaining('set --database')]);
+});
+
+it('a standalone center exits when its port is in use', async () => {
+  const taken = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
+  await once(taken, 'listening');
+  const folder = mkdtempSync(join(tmpdir(), 'conclave-port-'));
+  onTestFinished(() => {
+    taken.close();
+    rmSync(folder, { recursive: true });
+  });
+  const address = `127.0.0.1:${(taken.address() as AddressInfo).port}`;
+  const words = ['center', `--endpoints=${address}`, `--listen=${address}`, `--database=${folder}/index`];
+  const { code, stderr } = await runCommand(process.execPath, [conclaveProgram, ...words]);
+  expect([code, stderr]).toEqual([1, expect.stringContaining('EADDRINUSE')]);
 });

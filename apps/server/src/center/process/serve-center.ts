@@ -55,18 +55,22 @@ export async function serveCenter(serving: CenterServing): Promise<RunningCenter
   const { app } = await createCenterApplication(center, access, onDefect, serving.publicHosts);
   await serveConsole(app.getHttpAdapter().getInstance(), version);
   const live = new LiveSocket(app.getHttpServer(), center.rows, access);
-  await app.listen(listen);
-  center.index.start();
-  return {
-    url: 'path' in listen ? undefined : await app.getUrl(),
-    async close() {
-      live.close();
-      await app.close();
-      await center.index.stop();
-      center.trialLeases.stop();
-      center.rows.stop();
-      await member?.close();
-      await client.close();
-    },
+  const close = async (): Promise<void> => {
+    live.close();
+    await app.close();
+    await center.index.stop();
+    center.trialLeases.stop();
+    center.rows.stop();
+    await member?.close();
+    await client.close();
   };
+  try {
+    await app.listen(listen);
+  } catch (error) {
+    // Otherwise the timers and watches keep a process alive that serves nothing.
+    await close();
+    throw error;
+  }
+  center.index.start();
+  return { url: 'path' in listen ? undefined : await app.getUrl(), close };
 }
