@@ -4,3 +4,13 @@
  */
 export const basePath: string =
   /^(.*)\/console\/assets\/[^/]+$/.exec(new URL(import.meta.url).pathname)?.[1] ?? '';
+
+/**
+ * The page links its icon and styles relative to the URL at which it was loaded. This keeps those links valid after
+ * the router changes the URL.
+ */
+export function pinBaseUrl(): void {
+  const base = document.createElement('base');
+  base.href = location.origin + location.pathname;
+  document.head.prepend(base);
+}

@@ -3,10 +3,12 @@ import './phone.css';
 import { QueryClientProvider } from '@tanstack/react-query';
 import { RouterProvider } from '@tanstack/react-router';
 import { createRoot } from 'react-dom/client';
+import { pinBaseUrl } from './base-path.js';
 import { queries } from './center.js';
 import { router } from './router.js';
 import { showTheme } from './frame/theme.js';
 
+pinBaseUrl();
 showTheme();
 // Edits that wait for the store are lost when the tab closes. So the browser asks first.
 window.addEventListener('beforeunload', (event) => {

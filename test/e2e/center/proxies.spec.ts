@@ -144,6 +144,10 @@ describe.skipIf(browserPath === undefined || !hasProgram('nginx'))('the console 
     await page.getByRole('dialog').getByRole('combobox').fill('billing');
     await page.getByRole('option', { name: 'billing' }).first().click();
     await page.waitForURL(`${base}/console/dev/shop/billing*`);
+    const links = await page.evaluate<string[]>(
+      `[...document.querySelectorAll('link')].map(({ href }) => href)`,
+    );
+    expect(links.filter((url) => !url.startsWith(`${base}/console/assets/`))).toEqual([]);
     await page.reload();
     await page.getByText('prefixed-value').first().waitFor();
     expect(await page.context().cookies()).toMatchObject([{ path: '/conclave/api/v1' }]);
