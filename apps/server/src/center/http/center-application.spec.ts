@@ -117,6 +117,8 @@ describe('the HTTP API', () => {
       spied.logIn({ name: '', password: '' }),
       spied.logOut(),
       spied.securing(),
+      spied.cluster(),
+      spied.clusterMetrics(),
       spied.createAdministrator({ password: '' }),
       spied.enableAuthentication(),
       spied.appRights('~env', '~app'),
