@@ -1,9 +1,9 @@
-// The system tools that tests use. Run as a script, it prints the Debian packages that are missing.
+// The system tools that tests use. Run as a script, it prints the packages that are missing.
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, symlinkSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
 
-/** The Debian package of each executable or absolute path pattern. */
+/** The Debian package of each executable or absolute path pattern. Helm's package is on conda-forge. */
 export const systemTools = {
   caddy: 'caddy',
   cc: 'gcc',
@@ -13,6 +13,7 @@ export const systemTools = {
   etcdctl: 'etcd-client',
   git: 'git',
   h2load: 'nghttp2-client',
+  helm: 'kubernetes-helm',
   ip: 'iproute2',
   mariadb: 'mariadb-client',
   'mkfs.ext4': 'e2fsprogs',
@@ -21,11 +22,13 @@ export const systemTools = {
   nsenter: 'util-linux',
   openssl: 'openssl',
   prlimit: 'util-linux',
+  promtool: 'prometheus',
   psql: 'postgresql-client',
   script: 'bsdutils',
   socat: 'socat',
   sqlite3: 'sqlite3',
   strace: 'strace',
+  'systemd-analyze': 'systemd',
   'systemd-notify': 'systemd',
   unshare: 'util-linux',
   '/usr/include/dlfcn.h': 'libc6-dev',
