@@ -1,7 +1,7 @@
 // Stages @conclave/server for publication: the program `conclave` and the member that runs inside another process. The
 // entry point `./embed` is there as CommonJS too, since test runners that know only CommonJS start members as well.
-// Everything is inside but LMDB's library, of which a package for each platform has a built one: what is installed is what was
-// tested, for every Node that we name, and no install script runs.
+// Everything is inside except the native libraries of LMDB and SQLite, which npm selects for the platform: what is installed is
+// what was tested, for every Node that we name, and no install script runs.
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { latePackages, placedAt, writeMember } from './member-layout.mjs';
@@ -45,8 +45,10 @@ export async function stageServer(folder) {
   copyConsole(join(dir, 'console'), join(folder, '..', `conclave-client-${manifest.version}.tgz`));
   writeFileSync(join(folder, 'package.json'), `${JSON.stringify(publishedManifest(manifest), null, 2)}\n`);
   const moved = program
-    .replace(builtModule, (_, app, path) => `'../dist/${fileOf(`apps/${app}/src/${path}.ts`)}.js'`)
+    .replace(builtModule, (_, app, path) => `'../dist/${commandEntry(app, path)}.js'`)
     .replace(importedPackage, (_, name) => `import('../dist/${name}.js')`);
+  const [unpacked] = /\.\.\/(?:apps|libs)\/[^'"`]*/.exec(moved) ?? [];
+  if (unpacked !== undefined) throw new Error(`${executable} loads ${unpacked}, which cannot be packed`);
   writeFileSync(join(folder, executable), moved, { mode: 0o755 });
   cpSync('LICENSE', join(folder, 'LICENSE'));
   cpSync(join(source, 'README.md'), join(folder, 'README.md'));
@@ -56,11 +58,14 @@ export async function stageServer(folder) {
 
 /** Bundles the embedded member, all commands but `server`, and the packages that a member loads late. */
 async function bundleCommands(program, dir) {
-  const modules = [...program.matchAll(builtModule)].map(([, app, path]) => `apps/${app}/src/${path}.ts`);
+  const commands = [...program.matchAll(builtModule)].map(([, app, path]) => [
+    commandEntry(app, path),
+    `apps/${app}/src/${path}.ts`,
+  ]);
   const named = [...program.matchAll(importedPackage)].map(([, name]) => name);
   const packages = [...named, ...latePackages].map((name) => [entryOf(name), name]);
   const started = [...threadModules(), ...processModules()].map(sourceOf);
-  const input = { ...flat([embedded, ...modules, ...started]), ...Object.fromEntries(packages) };
+  const input = { ...flat([embedded, ...started]), ...Object.fromEntries([...commands, ...packages]) };
   const options = {
     external: [/^node:/],
     plugins: [absentPackages, lmdbLibrary, swaggerPages, yamlParser('.')],
@@ -88,6 +93,8 @@ function bundleMember(dir) {
 }
 
 const sourceOf = (module) => `${source}/src/${module}.ts`;
+/** Named after the whole path, so that commands in different folders can have the same file name. */
+const commandEntry = (app, path) => `${app}-${path.replaceAll('/', '-')}`;
 const entryOf = (name) => name.replace('@', '').replace('/', '-');
 
 /** The parser of a configuration file is loaded on demand. It is a file in this folder of the package. */
@@ -109,14 +116,12 @@ const yamlParser = (folder) => ({
 function flat(modules) {
   const input = {};
   for (const path of modules) {
-    const name = fileOf(path);
-    if (input[name] !== undefined) throw new Error(`two modules of the server are called ${name}`);
+    const name = basename(path, '.ts');
+    if ((input[name] ?? path) !== path) throw new Error(`two modules of the server are called ${name}`);
     input[name] = path;
   }
   return input;
 }
-
-const fileOf = (path) => (path.startsWith(source) ? '' : `${path.split('/')[1]}-`) + basename(path, '.ts');
 
 /**
  * Nest looks for these and goes on without them. They are absent here for certain: in an application that has them they may be of
@@ -181,7 +186,8 @@ function copyConsole(folder, sdk) {
 }
 
 function publishedManifest({ name, version, description, license, keywords, engines }) {
-  const lmdb = JSON.parse(readFileSync('node_modules/lmdb/package.json', 'utf8'));
+  // An installation from a Git URL runs the same bundle with the root's manifest.
+  const { optionalDependencies } = JSON.parse(readFileSync('package.json', 'utf8'));
   return {
     name,
     version,
@@ -200,7 +206,6 @@ function publishedManifest({ name, version, description, license, keywords, engi
     },
     typesVersions: { '*': { embed: ['./dist/types/embed.d.cts'] } },
     files: ['bin', 'dist', 'LICENSE', 'README.md', 'THIRD-PARTY-NOTICES.md'],
-    // npm installs the one for the platform.
-    optionalDependencies: lmdb.optionalDependencies,
+    optionalDependencies,
   };
 }

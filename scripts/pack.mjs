@@ -1,4 +1,4 @@
-// Makes the tarballs that are published: node scripts/pack.mjs [--out=<folder>]; default dist/packages.
+// Makes the tarballs that are published: node scripts/pack.mjs [--out=<folder>] [client] [server]; default dist/packages.
 import { execFileSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
@@ -12,7 +12,9 @@ const out = resolve(
 );
 
 function pack(folder) {
-  const printed = execFileSync('npm', ['pack', '--json', '--silent', '--pack-destination', out], {
+  // As part of `prepare`, this inherits the options of the npm command that runs it.
+  const options = ['--json', '--silent', '--dry-run=false', '--global=false', '--pack-destination', out];
+  const printed = execFileSync('npm', ['pack', ...options], {
     cwd: folder,
     encoding: 'utf8',
     stdio: ['ignore', 'pipe', 'inherit'],
@@ -24,8 +26,16 @@ function pack(folder) {
   );
 }
 
+const stages = { client: stageClient, server: stageServer };
+const named = process.argv.slice(2).filter((argument) => !argument.startsWith('--out='));
+const unknown = named.find((name) => !Object.hasOwn(stages, name));
+if (unknown !== undefined) {
+  console.error(`Unknown package "${unknown}". Choose from: ${Object.keys(stages).join(', ')}.`);
+  process.exit(2);
+}
 mkdirSync(out, { recursive: true });
-for (const [name, stage] of Object.entries({ client: stageClient, server: stageServer })) {
+for (const [name, stage] of Object.entries(stages)) {
+  if (named.length > 0 && !named.includes(name)) continue;
   const folder = join(out, name);
   await stage(folder);
   pack(folder);

@@ -1,11 +1,12 @@
 import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { dirname, join } from 'node:path';
 import { publint } from 'publint';
 import ts from 'typescript';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { repositoryRoot } from '../../members/member-process.js';
-import { packageNames, PackedPackages } from './packed-packages.js';
+import { type Manifest, packageNames, PackedPackages } from './packed-packages.js';
 
 let packed: PackedPackages;
 
@@ -102,11 +103,24 @@ describe.each(packageNames)('@conclave/%s', (name) => {
 });
 
 describe('@conclave/server', () => {
-  it('brings no package but the built library of the platform', () => {
+  const manifestAt = (folder: string): Manifest =>
+    JSON.parse(readFileSync(join(repositoryRoot, folder, 'package.json'), 'utf8')) as Manifest;
+
+  it('depends only on the native libraries that it was tested with', () => {
     const { dependencies, peerDependencies, optionalDependencies } = packed.manifest('server');
     expect({ ...dependencies, ...peerDependencies }).toEqual({});
     expect(Object.keys(optionalDependencies ?? {})).toContain('@lmdb/lmdb-linux-x64');
-    for (const name of Object.keys(optionalDependencies ?? {})) expect(name).toMatch(/^@lmdb\/lmdb-/);
+    expect(optionalDependencies).toEqual({
+      ...manifestAt('node_modules/lmdb').optionalDependencies,
+      libsql: manifestAt('node_modules/libsql').version,
+    });
+  });
+
+  it('is all that an installation from a Git URL contains', () => {
+    const { files, bin, dependencies } = manifestAt('.');
+    expect(files).toEqual(['dist/packages/server']);
+    expect(bin).toEqual({ conclave: `dist/packages/server/${packed.manifest('server').bin?.['conclave']}` });
+    expect(dependencies, 'bundled packages belong in devDependencies').toBeUndefined();
   });
 });
 
