@@ -1,4 +1,8 @@
-import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
+import {
+  type ChildProcessWithoutNullStreams,
+  spawn,
+  type SpawnOptionsWithoutStdio,
+} from 'node:child_process';
 
 /** The time limit for a wait, which only a failing test reaches. */
 const patienceMs = 30_000;
@@ -11,8 +15,13 @@ export class RunningCommand {
   private text = '';
   private readonly waiting = new Set<() => void>();
 
-  constructor(command: string, args: readonly string[], environment: NodeJS.ProcessEnv = {}) {
-    this.child = spawn(command, args, { env: { ...process.env, ...environment } });
+  constructor(
+    command: string,
+    args: readonly string[],
+    environment: NodeJS.ProcessEnv = {},
+    options: SpawnOptionsWithoutStdio = {},
+  ) {
+    this.child = spawn(command, args, { env: { ...process.env, ...environment }, ...options });
     const read = (chunk: Buffer): void => {
       this.text += chunk.toString('utf8');
       this.look();
@@ -31,6 +40,10 @@ export class RunningCommand {
 
   static etcdctl(address: string, ...args: readonly string[]): RunningCommand {
     return new RunningCommand('etcdctl', [`--endpoints=${address}`, ...args], { ETCDCTL_API: '3' });
+  }
+
+  get pid(): number | undefined {
+    return this.child.pid;
   }
 
   /** Standard output and standard error, in the order of arrival. */
