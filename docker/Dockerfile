@@ -1,26 +1,29 @@
-# A member in a container: docker build -f docker/Dockerfile -t conclave .
-FROM node:20-bookworm-slim AS build
-WORKDIR /opt/conclave
+# One member with its console and CLI: docker build -f docker/Dockerfile -t conclave .
+FROM node:24-bookworm-slim AS build
+WORKDIR /usr/src/conclave
 # A dependency of Swagger UI would otherwise report the installation.
 ENV SCARF_ANALYTICS=false
 COPY . .
-RUN npm ci --no-audit --no-fund && npx tsc -b apps/server && node scripts/bundle-member.mjs && npm prune --omit=dev
+# The `prepare` script builds the packages.
+RUN npm ci --no-audit --no-fund
+RUN npm install --global --prefix /opt/conclave --ignore-scripts --no-audit --no-fund ./dist/packages/conclave-server-*.tgz
+# npm ignores a failed download of an optional dependency, but the image needs both native libraries.
+RUN cd /opt/conclave/lib/node_modules/@conclave/server && node -e "require('libsql'); require('@lmdb/lmdb-linux-' + process.arch)"
 
-FROM node:20-bookworm-slim
+FROM node:24-bookworm-slim
 WORKDIR /opt/conclave
-COPY --from=build /opt/conclave/package.json ./
-COPY --from=build /opt/conclave/bin bin
-COPY --from=build /opt/conclave/node_modules node_modules
-COPY --from=build /opt/conclave/libs libs
-COPY --from=build /opt/conclave/apps/server apps/server
-RUN mkdir /var/lib/conclave && chown node:node /var/lib/conclave
-# Data is on a volume: what a container writes elsewhere goes with it.
+COPY --from=build /opt/conclave /opt/conclave
+ENV PATH=/opt/conclave/bin:$PATH
+# Unlike CMD, this default survives custom arguments. Flags, variables and configuration files override it.
+ENV CONCLAVE_DEFAULT_AUTO_COMPACTION_RETENTION=1h
+# A new named volume inherits the owner and mode of its mount point.
+RUN install -d -o node -g node -m 700 /var/lib/conclave /var/backups/conclave
 VOLUME /var/lib/conclave
 USER node
 EXPOSE 2379 2380
-# Drains and hands over leadership.
+# Transfers leadership and finishes in-flight requests.
 STOPSIGNAL SIGTERM
-# Whether this member lives, by its own flags: a learner does, and so does one that waits for a majority.
+# A liveness check that reads the member's own flags. It also passes on a learner and without quorum.
 HEALTHCHECK --interval=10s --timeout=5s --start-period=15s \
   CMD ["node", "bin/conclave", "healthcheck"]
 ENTRYPOINT ["node", "bin/conclave", "server"]

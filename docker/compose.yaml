@@ -1,16 +1,36 @@
-# Three members on one host, for trying out: docker compose -f docker/compose.yaml up
-# Their ports are open on this host only. In production each member is on a machine of its own, with TLS.
+# Three members on one host: docker compose -f docker/compose.yaml up
+# Their ports are open on this host only. To survive the loss of a host, run each member on its own machine, with TLS.
 name: conclave
 
-x-member: &member
+x-container: &container
   image: conclave
   build:
     context: ..
     dockerfile: docker/Dockerfile
-  # A member that was removed from the cluster ends with 0, and is not to be started again.
+  read_only: true
+  cap_drop: [ALL]
+  security_opt: ['no-new-privileges:true']
+
+x-member: &member
+  <<: *container
+  # A member that was removed from the cluster exits with 0 and must stay down.
   restart: on-failure
-  # A member that is told to stop hands over and flushes; it is not to be killed before.
-  stop_grace_period: 30s
+  # A member needs up to 30 s to transfer leadership and flush.
+  stop_grace_period: 40s
+  environment:
+    CONCLAVE_AUTO_COMPACTION_RETENTION: 1h
+    CONCLAVE_BACKUP_DIR: /var/backups/conclave
+    CONCLAVE_BACKUP_INTERVAL: 1h
+    CONCLAVE_BACKUP_KEEP: '24'
+
+# Restores the file RESTORE_FILE of the backups volume into empty data volumes. See README.md.
+x-restore: &restore
+  <<: *container
+  profiles: [restore]
+  network_mode: none
+  healthcheck:
+    disable: true
+  entrypoint: [node, bin/conclave, snapshot, restore, '/var/backups/conclave/${RESTORE_FILE:-}', --once]
 
 services:
   conclave-1:
@@ -26,7 +46,7 @@ services:
       - &cluster --initial-cluster=conclave-1=http://conclave-1:2380,conclave-2=http://conclave-2:2380,conclave-3=http://conclave-3:2380
       - &token --initial-cluster-token=conclave-compose
     ports: ['127.0.0.1:2379:2379']
-    volumes: ['data-1:/var/lib/conclave']
+    volumes: ['data-1:/var/lib/conclave', 'backups:/var/backups/conclave']
 
   conclave-2:
     <<: *member
@@ -41,7 +61,7 @@ services:
       - *cluster
       - *token
     ports: ['127.0.0.1:22379:2379']
-    volumes: ['data-2:/var/lib/conclave']
+    volumes: ['data-2:/var/lib/conclave', 'backups:/var/backups/conclave']
 
   conclave-3:
     <<: *member
@@ -56,9 +76,40 @@ services:
       - *cluster
       - *token
     ports: ['127.0.0.1:32379:2379']
-    volumes: ['data-3:/var/lib/conclave']
+    volumes: ['data-3:/var/lib/conclave', 'backups:/var/backups/conclave']
+
+  restore-1:
+    <<: *restore
+    command:
+      - --name=conclave-1
+      - --data-dir=/var/lib/conclave
+      - --initial-advertise-peer-urls=http://conclave-1:2380
+      - *cluster
+      - *token
+    volumes: ['data-1:/var/lib/conclave', 'backups:/var/backups/conclave']
+
+  restore-2:
+    <<: *restore
+    command:
+      - --name=conclave-2
+      - --data-dir=/var/lib/conclave
+      - --initial-advertise-peer-urls=http://conclave-2:2380
+      - *cluster
+      - *token
+    volumes: ['data-2:/var/lib/conclave', 'backups:/var/backups/conclave']
+
+  restore-3:
+    <<: *restore
+    command:
+      - --name=conclave-3
+      - --data-dir=/var/lib/conclave
+      - --initial-advertise-peer-urls=http://conclave-3:2380
+      - *cluster
+      - *token
+    volumes: ['data-3:/var/lib/conclave', 'backups:/var/backups/conclave']
 
 volumes:
   data-1:
   data-2:
   data-3:
+  backups:

@@ -1,129 +1,102 @@
-import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { createClient } from '@conclave/client';
-import { freePorts, repositoryRoot } from '../../members/member-process.js';
+import { repositoryRoot } from '../../members/member-process.js';
+import { dockerFolder, imageCommand } from './dockerfile.js';
+import { type Container, LocalContainers, readyLine } from './local-containers.js';
 
-interface Compose {
-  readonly services: Readonly<
-    Record<string, { readonly command: readonly string[]; readonly hostname: string }>
-  >;
+interface Service {
+  readonly hostname?: string;
+  readonly entrypoint?: readonly string[];
+  readonly command: readonly string[];
+  readonly environment?: Readonly<Record<string, string>>;
+  readonly volumes: readonly string[];
+  readonly profiles?: readonly string[];
 }
 
-const folder = join(repositoryRoot, 'docker');
-const compose = parse(readFileSync(join(folder, 'compose.yaml'), 'utf8'), { merge: true }) as Compose;
-const dockerfile = readFileSync(join(folder, 'Dockerfile'), 'utf8');
-/** Joins continued lines, so that each instruction is one line. */
-const instructions = dockerfile.replaceAll('\\\n', ' ').split('\n');
+const { services } = parse(readFileSync(join(dockerFolder, 'compose.yaml'), 'utf8'), { merge: true }) as {
+  readonly services: Readonly<Record<string, Service>>;
+};
+const members = Object.keys(services).filter((name) => services[name]!.profiles === undefined);
+const restores = Object.keys(services).filter((name) => services[name]!.profiles?.includes('restore'));
 
-function argumentsOf(instruction: string): readonly string[] {
-  const line = instructions.find((candidate) => candidate.trim().startsWith(instruction))!;
-  return JSON.parse(line.slice(line.indexOf('['))) as readonly string[];
-}
-
-/**
- * Starts the processes of the containers on this machine, with local ports and folders instead of host names
- * and volumes.
- */
-class LocalComposition {
-  readonly directory = mkdtempSync(join(tmpdir(), 'conclave-compose-'));
-  readonly children: ChildProcess[] = [];
-  readonly endpoints: string[] = [];
-  private readonly ports = new Map<string, readonly [client: number, peer: number]>();
-
-  async choosePorts(): Promise<void> {
-    for (const name of Object.keys(compose.services)) {
-      const [client, peer] = await freePorts(2);
-      this.ports.set(name, [client!, peer!]);
-      this.endpoints.push(`127.0.0.1:${client}`);
-    }
-  }
-
-  start(name: string): void {
-    const [program, ...entry] = argumentsOf('ENTRYPOINT');
-    expect(program).toBe('node');
-    const flags = compose.services[name]!.command.map((flag) => this.localFlag(name, flag));
-    const child = spawn(process.execPath, [...entry, ...flags], { cwd: repositoryRoot, stdio: 'ignore' });
-    this.children.push(child);
-  }
-
-  private localFlag(self: string, flag: string): string {
-    const [client, peer] = this.ports.get(self)!;
-    let text = flag
-      .replace('/var/lib/conclave', join(this.directory, self))
-      .replace('http://0.0.0.0:2379', `http://127.0.0.1:${client}`)
-      .replace('http://0.0.0.0:2380', `http://127.0.0.1:${peer}`);
-    for (const [name, [theirClient, theirPeer]] of this.ports) {
-      text = text
-        .replaceAll(`http://${name}:2379`, `http://127.0.0.1:${theirClient}`)
-        .replaceAll(`http://${name}:2380`, `http://127.0.0.1:${theirPeer}`);
-    }
-    return text;
-  }
-
-  /** In a container the member is process 1. Here it is not, so the health check gets its process id. */
-  isHealthy(pid: number): boolean {
-    const line = instructions.find((candidate) => candidate.includes('HEALTHCHECK'))!;
-    const [, ...command] = JSON.parse(line.slice(line.indexOf('['))) as string[];
-    const local = [...command, String(pid)];
-    return spawnSync(process.execPath, local, { cwd: repositoryRoot, stdio: 'ignore' }).status === 0;
-  }
-
-  async remove(): Promise<void> {
-    await Promise.all(
-      this.children.map(async (child) => {
-        if (child.exitCode !== null || child.signalCode !== null) return;
-        const ended = new Promise((resolve) => child.once('exit', resolve));
-        child.kill('SIGKILL');
-        await ended;
-      }),
-    );
-    rmSync(this.directory, { recursive: true, force: true });
-  }
+function containerOf(name: string, restoreFile = ''): Container {
+  const { entrypoint = imageCommand('ENTRYPOINT'), command, environment, volumes } = services[name]!;
+  return {
+    host: name,
+    command: [...entrypoint, ...command].map((word) => word.replace('${RESTORE_FILE:-}', restoreFile)),
+    env: { ...environment, CONCLAVE_RESTORE_GRACE: '0s' },
+    mounts: Object.fromEntries(volumes.map((volume) => volume.split(':').reverse() as [string, string])),
+  };
 }
 
 describe('the files for containers', () => {
   it('copy only what exists', () => {
-    const copied = instructions
-      .filter((line) => line.startsWith('COPY --from=build'))
-      .map((line) => line.split(' ')[2]!.replace('/opt/conclave/', ''));
+    const rules = readFileSync(join(repositoryRoot, '.dockerignore'), 'utf8').split('\n');
+    const copied = rules.filter((rule) => rule.startsWith('!')).map((rule) => rule.slice(1));
     expect(copied).toContain('bin');
     for (const path of copied) expect(existsSync(join(repositoryRoot, path)), path).toBe(true);
   });
 
-  it('give every service its own host name, data and ports', () => {
-    for (const [name, service] of Object.entries(compose.services)) {
-      expect(service.hostname).toBe(name);
-      expect(service.command).toContain(`--name=${name}`);
+  it('give every member its own host name, and one hour of retention', () => {
+    expect(members).toHaveLength(3);
+    for (const name of members) {
+      expect(services[name]).toMatchObject({
+        hostname: name,
+        environment: { CONCLAVE_AUTO_COMPACTION_RETENTION: '1h' },
+      });
+      expect(services[name]!.command).toContain(`--name=${name}`);
     }
   });
 
   describe('when their members run', () => {
-    const members = new LocalComposition();
+    let containers: LocalContainers;
+    const clientOf = (name: string) =>
+      createClient({ endpoints: [containers.address(name, 2379)], requestTimeout: '30s' });
+
+    async function startMembers(): Promise<number[]> {
+      const started = members.map((name) => containers.start(containerOf(name)));
+      await Promise.all(started.map((member) => member.says(readyLine)));
+      return started.map(({ pid }) => pid!);
+    }
 
     beforeAll(async () => {
-      await members.choosePorts();
-      for (const name of Object.keys(compose.services)) members.start(name);
+      containers = new LocalContainers();
+      containers.sandbox.installServer(containers.image);
+      await containers.addHosts(members);
     });
 
-    afterAll(() => members.remove());
+    afterAll(() => containers.sandbox.remove());
 
-    it('make one cluster, healthy by the health check of the image', async () => {
-      const [first, , third] = members.endpoints;
-      await using writer = createClient({ endpoints: [first!], requestTimeout: '30s' });
-      await using reader = createClient({ endpoints: [third!], requestTimeout: '30s' });
-      await writer.kv.put('k', 'v');
-      expect((await reader.kv.get('k'))?.text).toBe('v');
-      for (const { pid } of members.children) {
-        await vi.waitFor(() => expect(members.isHealthy(pid!)).toBe(true), {
-          timeout: 30_000,
-          interval: 100,
-        });
+    it('form one healthy cluster that takes backups and is restored after losing its data volumes', async () => {
+      const pids = await startMembers();
+      // In a container the member is process 1. Here the health check needs its process id.
+      const checkHealth = (pid: number) =>
+        containers.run({ host: '', command: [...imageCommand('HEALTHCHECK'), String(pid)], mounts: {} });
+      await Promise.all(pids.map(checkHealth));
+      await expect(checkHealth(0)).rejects.toMatchObject({ code: 1 });
+      await containers.backupsIn('backups', members.length);
+      {
+        await using writer = clientOf(members[0]!);
+        await writer.kv.put('k', 'v');
       }
-      expect(members.isHealthy(0)).toBe(false);
+      const save = [
+        'conclave',
+        'snapshot',
+        'save',
+        '/var/backups/conclave/manual.db',
+        '--endpoints=http://localhost:2379',
+      ];
+      await containers.run({ ...containerOf(members[2]!), command: save });
+
+      await containers.sandbox.killAll();
+      for (const name of members) containers.deleteVolume(containerOf(name).mounts['/var/lib/conclave']!);
+      await Promise.all(restores.map((name) => containers.run(containerOf(name, 'manual.db'))));
+      await startMembers();
+      await using reader = clientOf(members[1]!);
+      expect((await reader.kv.get('k'))?.text).toBe('v');
     });
   });
 });

@@ -1,0 +1,71 @@
+image:
+  # Build docker/Dockerfile and push it to your own registry.
+  repository: ''
+  # The default is the chart's appVersion.
+  tag: ''
+  pullPolicy: IfNotPresent
+  pullSecrets: []
+
+# The number of members. Changing it later does not change the membership: add or remove the member first.
+replicas: 3
+# Set this to `existing` after the first start, so that members with lost disks cannot form an empty cluster.
+# Changing it restarts no pod.
+clusterState: new
+clusterDomain: cluster.local
+
+# History to retain for watches and reads of old revisions. Release history is not affected.
+retention: 1h
+# Deny anonymous access from the first start. The log explains how to create the first administrator.
+requireAuth: true
+# Additional server flags, such as --quota-backend-bytes=4294967296.
+extraArgs: []
+# Additional environment variables, in the format of a container's `env`.
+extraEnv: []
+
+data:
+  size: 8Gi
+  # Empty selects the cluster's default class.
+  storageClass: ''
+
+# Each member writes backups to a second volume, which needs room for keep + 1 copies of the store.
+backup:
+  interval: 1h
+  keep: 24
+  size: 20Gi
+  storageClass: ''
+
+restore:
+  # A snapshot on the backup volume, relative to its root. Every member needs the same file.
+  # A member restores it only into an empty data directory, and only once.
+  file: ''
+  # Additional flags for `conclave snapshot restore`, such as --exact.
+  extraArgs: []
+
+# Run idle pods instead of members, so that you can copy files to and from their volumes.
+maintenance: false
+
+# Secrets with tls.crt, tls.key and ca.crt. The certificates must be valid for *.NAME-members.NAMESPACE.svc.CLUSTER_DOMAIN.
+tls:
+  clientSecret: ''
+  # Require clients to present a certificate that is signed by the client secret's ca.crt.
+  clientCertAuth: false
+  # Members present this certificate to each other, as both server and client.
+  peerSecret: ''
+
+# Restrict the peer port to the members. This needs a network plugin that enforces policies.
+networkPolicy: true
+# Create a PodMonitor for the Prometheus Operator.
+podMonitor:
+  enabled: false
+  labels: {}
+
+# Schedule each member on a different node. Disable this only on a test cluster with fewer nodes than members.
+spreadAcrossNodes: true
+# A CPU limit would delay heartbeats and cause elections.
+resources:
+  requests:
+    cpu: 500m
+    memory: 1Gi
+nodeSelector: {}
+tolerations: []
+podAnnotations: {}

@@ -1,0 +1,174 @@
+import { spawnSync } from 'node:child_process';
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { createClient } from '@conclave/client';
+import { hasProgram, repositoryRoot } from '../../members/member-process.js';
+import { alertRules, unmatchedSelectors } from './alert-rules.js';
+import { chartFolder, RenderedChart } from './helm-chart.js';
+import { type Container, LocalContainers, readyLine } from './local-containers.js';
+
+const tls = { clientSecret: 'client-secret', clientCertAuth: true, peerSecret: 'peer-secret' };
+
+describe.skipIf(!hasProgram('helm'))('the Helm chart', () => {
+  it.each([
+    ['its defaults', {}],
+    ['all options', { tls, restore: { file: 'a.db' }, podMonitor: { enabled: true, labels: { team: 'a' } } }],
+  ])('passes `helm lint` with %s', (_name, values) => {
+    const input = JSON.stringify({ image: { repository: 'conclave', pullSecrets: ['registry'] }, ...values });
+    const { status, stdout, stderr } = spawnSync('helm', ['lint', '--strict', '--values=-', chartFolder], {
+      input,
+      encoding: 'utf8',
+    });
+    expect(status, `${stdout}${stderr}`).toBe(0);
+  });
+
+  it('has production defaults', () => {
+    const chart = new RenderedChart();
+    const { version } = JSON.parse(readFileSync(join(repositoryRoot, 'package.json'), 'utf8')) as {
+      version: string;
+    };
+    const { serviceName, template } = chart.statefulSet.spec;
+    expect(chart.pod).toMatchObject({
+      enableServiceLinks: false,
+      securityContext: { runAsNonRoot: true },
+      containers: [{ image: `conclave:${version}`, securityContext: { readOnlyRootFilesystem: true } }],
+    });
+    expect(chart.pod.containers[0].args).toEqual(
+      expect.arrayContaining(['--auto-compaction-retention=1h', '--backup-interval=1h', '--require-auth']),
+    );
+    expect(chart.pod.initContainers).toBeUndefined();
+    const { labels } = template.metadata;
+    expect(chart.find('PodDisruptionBudget')?.spec).toEqual({
+      maxUnavailable: 1,
+      selector: { matchLabels: labels },
+    });
+    expect(chart.find('Service', serviceName)?.spec).toMatchObject({
+      clusterIP: 'None',
+      publishNotReadyAddresses: true,
+      selector: labels,
+    });
+  });
+
+  it('restarts no pod when the cluster state changes', () => {
+    const chart = new RenderedChart({ clusterState: 'existing' });
+    expect(chart.statefulSet).toEqual(new RenderedChart().statefulSet);
+    expect(chart.containers()[0]!.env).toMatchObject({ CONCLAVE_INITIAL_CLUSTER_STATE: 'existing' });
+  });
+
+  it('runs no member, probe or restore in maintenance mode', () => {
+    const { pod } = new RenderedChart({ maintenance: true, restore: { file: 'a.db' } });
+    const [{ command, startupProbe, livenessProbe }] = pod.containers;
+    expect(command).toEqual(['sleep', 'infinity']);
+    expect(startupProbe ?? livenessProbe ?? pod.initContainers).toBeUndefined();
+  });
+
+  it.each([
+    [{ image: { repository: '' } }, 'set image.repository'],
+    [{ tls: { clientCertAuth: true } }, 'tls.clientCertAuth needs tls.clientSecret'],
+    [{ backup: { intervall: '1h' } }, 'intervall'],
+    [{ replicas: 0 }, 'replicas'],
+  ])('rejects the values %j', (values, message) => {
+    expect(() => new RenderedChart(values)).toThrow(message);
+  });
+
+  it('starts three members with TLS, restores a scheduled backup once, and exports the metrics of the alert rules', async () => {
+    const values = {
+      tls,
+      requireAuth: false,
+      backup: { interval: '1s', keep: 1_000 },
+      extraArgs: ['--restore-grace=0s'],
+    };
+    const first = new RenderedChart(values);
+    const pods = first.containers();
+    const containers = new LocalContainers();
+    onTestFinished(() => containers.sandbox.remove());
+    containers.sandbox.installServer(containers.image);
+    await containers.addHosts(pods.map(({ host }) => host));
+    await containers.fillWithCertificates(tls.clientSecret, tls.peerSecret);
+    const pem = (name: string) => readFileSync(join(containers.volume(tls.clientSecret), name));
+    const clientOf = ({ host }: Container) =>
+      createClient({
+        endpoints: [containers.address(host, 2379)],
+        tls: { ca: pem('ca.crt'), cert: pem('tls.crt'), key: pem('tls.key') },
+        requestTimeout: '30s',
+      });
+    const dataOf = ({ mounts }: Container) => mounts['/var/lib/conclave']!;
+    const backupsOf = ({ mounts }: Container) => mounts['/var/backups/conclave']!;
+
+    await startPods(containers, first);
+    {
+      await using writer = clientOf(pods[0]!);
+      await writer.kv.put('k', 'v');
+    }
+    // The next backup may have begun before the write.
+    const scheduled = `${backupsOf(pods[0]!)}/scheduled`;
+    const before = await containers.backupsIn(scheduled, 1);
+    const backup = (await containers.backupsIn(scheduled, before.length + 2)).at(-1)!;
+
+    await containers.sandbox.killAll();
+    for (const pod of pods) {
+      containers.deleteVolume(dataOf(pod));
+      containers.fillVolume(backupsOf(pod), { 'restore.db': join(containers.volume(scheduled), backup) });
+    }
+    const restoring = new RenderedChart({
+      ...values,
+      clusterState: 'existing',
+      restore: { file: 'restore.db' },
+    });
+    await startPods(containers, restoring);
+    await using reader = clientOf(pods[2]!);
+    expect((await reader.kv.get('k'))?.text).toBe('v');
+
+    // An alarm has a series only while it is raised.
+    await raiseAlarms(containers, pods[2]!);
+    const scrape = async () =>
+      (await fetch(`http://${containers.address(pods[2]!.host, 2381)}/metrics`)).text();
+    await expect.poll(async () => unmatchedSelectors(alertRules, await scrape())).toEqual([]);
+
+    // The restore setting is left over. One pod restarts, and another gets a new data volume.
+    await containers.sandbox.killAll();
+    containers.deleteVolume(dataOf(pods[1]!));
+    await runInitContainers(containers, restoring);
+    const hasData = (pod: Container) => existsSync(join(containers.volume(dataOf(pod)), 'data'));
+    expect(pods.map(hasData)).toEqual([true, false, true]);
+  });
+});
+
+async function runInitContainers(containers: LocalContainers, chart: RenderedChart): Promise<void> {
+  for (const spec of chart.pod.initContainers ?? [])
+    await Promise.all(chart.containers(spec).map((container) => containers.run(container)));
+}
+
+/** Starts the pods like the kubelet. The first one must be live, but not ready, until the others give it a quorum. */
+async function startPods(containers: LocalContainers, chart: RenderedChart): Promise<void> {
+  const [spec] = chart.pod.containers;
+  const probe = async ({ host }: Container, kind: `${'startup' | 'liveness' | 'readiness'}Probe`) => {
+    const { path, port } = spec[kind]!.httpGet;
+    const { containerPort } = spec.ports!.find(({ name }) => name === port)!;
+    return (await fetch(`http://${containers.address(host, containerPort)}${path}`)).status;
+  };
+  await runInitContainers(containers, chart);
+  const [first, ...others] = chart.containers();
+  const started = [containers.start(first!)];
+  await expect.poll(() => probe(first!, 'startupProbe')).toBe(200);
+  expect(await probe(first!, 'livenessProbe')).toBe(200);
+  expect(await probe(first!, 'readinessProbe')).toBe(503);
+  started.push(...others.map((pod) => containers.start(pod)));
+  await Promise.all(started.map((member) => member.says(readyLine)));
+  for (const pod of chart.containers()) await expect.poll(() => probe(pod, 'readinessProbe')).toBe(200);
+}
+
+async function raiseAlarms(containers: LocalContainers, { host }: Container): Promise<void> {
+  const file = (name: string) => join(containers.volume(tls.clientSecret), name);
+  const options = ['--fail', '--cacert', file('ca.crt'), '--cert', file('tls.crt'), '--key', file('tls.key')];
+  const url = `https://${containers.address(host, 2379)}/v3/maintenance/alarm`;
+  for (const alarm of ['NOSPACE', 'CORRUPT']) {
+    const body = JSON.stringify({ action: 'ACTIVATE', memberID: '1', alarm });
+    await containers.run({
+      host,
+      command: ['curl', ...options, '--noproxy', '*', '--json', body, url],
+      mounts: {},
+    });
+  }
+}
