@@ -46,8 +46,11 @@ describe('install telemetry', () => {
   it.each([
     ['a checkout', (own: object) => ({ '.': own })],
     [
-      'a project that installs the repository',
-      (own: object) => ({ '.': application, 'node_modules/conclave': own }),
+      'a project that installs the repository, even if Swagger became a runtime dependency',
+      (own: object) => ({
+        '.': application,
+        'node_modules/conclave': { ...own, dependencies: { '@nestjs/swagger': '*' } },
+      }),
     ],
   ])('is disabled in %s', async (_name, layout) => {
     expect(await decisionFor(layout(manifest))).toMatch(/disabled via a package\.json/);

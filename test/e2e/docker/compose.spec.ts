@@ -27,7 +27,12 @@ function containerOf(name: string, restoreFile = ''): Container {
   return {
     host: name,
     command: [...entrypoint, ...command].map((word) => word.replace('${RESTORE_FILE:-}', restoreFile)),
-    env: { ...environment, CONCLAVE_RESTORE_GRACE: '0s' },
+    env: {
+      ...environment,
+      CONCLAVE_RESTORE_GRACE: '0s',
+      CONCLAVE_BACKUP_INTERVAL: '1s',
+      CONCLAVE_BACKUP_KEEP: '1000',
+    },
     mounts: Object.fromEntries(volumes.map((volume) => volume.split(':').reverse() as [string, string])),
   };
 }
@@ -40,12 +45,12 @@ describe('the files for containers', () => {
     for (const path of copied) expect(existsSync(join(repositoryRoot, path)), path).toBe(true);
   });
 
-  it('give every member its own host name, and one hour of retention', () => {
+  it('give every member its own host name, one hour of retention and hourly backups', () => {
     expect(members).toHaveLength(3);
     for (const name of members) {
       expect(services[name]).toMatchObject({
         hostname: name,
-        environment: { CONCLAVE_AUTO_COMPACTION_RETENTION: '1h' },
+        environment: { CONCLAVE_AUTO_COMPACTION_RETENTION: '1h', CONCLAVE_BACKUP_INTERVAL: '1h' },
       });
       expect(services[name]!.command).toContain(`--name=${name}`);
     }
@@ -77,23 +82,15 @@ describe('the files for containers', () => {
         containers.run({ host: '', command: [...imageCommand('HEALTHCHECK'), String(pid)], mounts: {} });
       await Promise.all(pids.map(checkHealth));
       await expect(checkHealth(0)).rejects.toMatchObject({ code: 1 });
-      await containers.backupsIn('backups', members.length);
       {
         await using writer = clientOf(members[0]!);
         await writer.kv.put('k', 'v');
       }
-      const save = [
-        'conclave',
-        'snapshot',
-        'save',
-        '/var/backups/conclave/manual.db',
-        '--endpoints=http://localhost:2379',
-      ];
-      await containers.run({ ...containerOf(members[2]!), command: save });
+      const backup = await containers.newBackupIn('backups', members[2]);
 
       await containers.sandbox.killAll();
       for (const name of members) containers.deleteVolume(containerOf(name).mounts['/var/lib/conclave']!);
-      await Promise.all(restores.map((name) => containers.run(containerOf(name, 'manual.db'))));
+      await Promise.all(restores.map((name) => containers.run(containerOf(name, backup))));
       await startMembers();
       await using reader = clientOf(members[1]!);
       expect((await reader.kv.get('k'))?.text).toBe('v');

@@ -84,7 +84,9 @@ export class RenderedChart {
         command: [...spec.command, ...(spec.args ?? [])].map(expand),
         env,
         mounts: Object.fromEntries(
-          spec.volumeMounts.map(({ name, mountPath }) => [mountPath, this.volumeOf(name, pod)]),
+          spec.volumeMounts
+            .filter(({ mountPath }) => mountPath !== '/tmp')
+            .map(({ name, mountPath }) => [mountPath, this.volumeOf(name, pod)]),
         ),
       };
     });

@@ -101,10 +101,8 @@ describe.skipIf(!hasProgram('helm'))('the Helm chart', () => {
       await using writer = clientOf(pods[0]!);
       await writer.kv.put('k', 'v');
     }
-    // The next backup may have begun before the write.
     const scheduled = `${backupsOf(pods[0]!)}/scheduled`;
-    const before = await containers.backupsIn(scheduled, 1);
-    const backup = (await containers.backupsIn(scheduled, before.length + 2)).at(-1)!;
+    const backup = await containers.newBackupIn(scheduled);
 
     await containers.sandbox.killAll();
     for (const pod of pods) {

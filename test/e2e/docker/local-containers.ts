@@ -1,4 +1,4 @@
-import { cpSync, readdirSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { freePorts } from '../../members/member-process.js';
@@ -59,11 +59,17 @@ export class LocalContainers {
     rmSync(this.volume(name), { recursive: true });
   }
 
-  /** Waits until a folder of a volume has this many backups, and returns their names, oldest first. */
-  async backupsIn(folder: string, count: number): Promise<string[]> {
-    const list = () => readdirSync(this.volume(folder)).filter((name) => /^conclave-.*\.db$/.test(name));
-    await expect.poll(() => list().length).toBeGreaterThanOrEqual(count);
-    return list().sort();
+  /** The names of the backups in a folder of a volume, oldest first. */
+  backupsIn(folder: string, member = ''): string[] {
+    const names = existsSync(this.volume(folder)) ? readdirSync(this.volume(folder)) : [];
+    return names.filter((name) => /^conclave-.*\.db$/.test(name) && name.includes(`-${member}`)).sort();
+  }
+
+  /** Waits for a backup that contains all earlier writes. The next one may have begun before them. */
+  async newBackupIn(folder: string, member = ''): Promise<string> {
+    const count = this.backupsIn(folder, member).length;
+    await expect.poll(() => this.backupsIn(folder, member).length).toBeGreaterThanOrEqual(count + 2);
+    return this.backupsIn(folder, member).at(-1)!;
   }
 
   start(container: Container): RunningCommand {
@@ -86,8 +92,11 @@ export class LocalContainers {
         );
     const variables = Object.entries({ ...environmentOf(imageStage), ...container.env });
     const env = Object.fromEntries(variables.map(([name, value]) => [name, local(value)]));
-    // A container with a read-only root file system has no temporary folder.
-    return { command: container.command.map(local), cwd: this.image, env: { ...env, TMPDIR: '/dev/null' } };
+    return {
+      command: container.command.map(local),
+      cwd: this.image,
+      env: { ...env, TMPDIR: this.sandbox.writable('tmp') },
+    };
   }
 }
 

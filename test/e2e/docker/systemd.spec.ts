@@ -56,6 +56,7 @@ describe('the systemd unit', () => {
       }),
     );
     await Promise.all(members.map((member) => member.says(readyLine)));
-    for (const name of names) await containers.backupsIn(`backups-${name}`, 1);
+    for (const name of names)
+      await expect.poll(() => containers.backupsIn(`backups-${name}`)).toHaveLength(1);
   });
 });

@@ -99,6 +99,7 @@ env:
 volumeMounts:
   - { name: data, mountPath: /var/lib/conclave }
   - { name: backups, mountPath: /var/backups/conclave }
+  - { name: temporary, mountPath: /tmp }
   {{- if .Values.tls.clientSecret }}
   - { name: client-tls, mountPath: /etc/conclave/client-tls, readOnly: true }
   {{- end }}

@@ -95,8 +95,10 @@ spec:
             timeoutSeconds: 5
             failureThreshold: 3
           {{- end }}
-      {{- if or .Values.tls.clientSecret .Values.tls.peerSecret }}
       volumes:
+        # `conclave snapshot status` unpacks a snapshot here.
+        - name: temporary
+          emptyDir: {}
         {{- range $name, $secret := dict "client-tls" .Values.tls.clientSecret "peer-tls" .Values.tls.peerSecret }}
         {{- if $secret }}
         - name: {{ $name }}
@@ -105,7 +107,6 @@ spec:
             defaultMode: 288 # 0440
         {{- end }}
         {{- end }}
-      {{- end }}
   volumeClaimTemplates:
     - metadata:
         name: data
