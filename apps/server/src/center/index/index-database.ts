@@ -96,7 +96,7 @@ function sqlite(database: string): DataSourceOptions {
   return { ...mapping, type: 'better-sqlite3', database, driver: sqliteLibrary(), enableWAL: true };
 }
 
-/** Loads SQLite. The published package does not include it, because members in tests do not need it. */
+/** Loads SQLite. It is an optional dependency of the published package. */
 function sqliteLibrary(): unknown {
   try {
     return createRequire(import.meta.url)('libsql');
