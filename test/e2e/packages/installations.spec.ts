@@ -120,7 +120,7 @@ async function expectWorkingProduct(
 /** Installs into a new project, which is also where commands run. */
 async function expectWorkingDependency(specifier: string): Promise<void> {
   const project = containers.sandbox.writable('opt/conclave');
-  await shell(`npm init -y && npm install '${specifier}'`, project);
+  await shell(`echo '{}' >package.json && npm install '${specifier}'`, project);
   const installed = readFileSync(join(project, 'package-lock.json'), 'utf8');
   expect(installed).not.toMatch(/hasInstallScript|node_modules\/@scarf/);
   const conclave = 'node_modules/.bin/conclave';
