@@ -1,4 +1,5 @@
 import { Command, CommanderError, Option } from 'commander';
+import { addConvertCommand } from '../etcd-snapshot/convert-command.js';
 import { progressBar, type ProgressOutput } from './progress-bar.js';
 import { RestoreUsageError } from './restore-error.js';
 import { restoreMember } from './restore-member.js';
@@ -16,6 +17,7 @@ export interface SnapshotEnvironment {
 
 interface OutputFlags {
   readonly json?: boolean;
+  readonly output?: string;
   readonly writeOut: string;
 }
 
@@ -49,6 +51,8 @@ export function snapshotCommand(environment = ofProcess()): Command {
     .configureOutput({ writeOut: (text) => stdout.write(text), writeErr: (text) => stderr.write(text) })
     .showHelpAfterError('(see `conclave snapshot help`)')
     .exitOverride();
+  // Listed for the help only: the executable passes `save` to apps/cli.
+  snapshot.command('save <file>').description('save a verified snapshot of a running cluster');
   withOutput(snapshot.command('status'))
     .description('verify a snapshot file and print its time, revision and size')
     .argument('<file>', 'snapshot file')
@@ -63,6 +67,7 @@ export function snapshotCommand(environment = ofProcess()): Command {
       const plan = planRestore(flags);
       print(restoreReport(plan, await restoreMember(file, plan, { progress, now })), flags, environment);
     });
+  addConvertCommand(snapshot, environment);
   return snapshot;
 }
 
@@ -94,11 +99,14 @@ function withRestoreOptions(command: Command): Command {
 
 function withOutput(command: Command): Command {
   const format = new Option('-w, --write-out <format>', 'output format').choices(['simple', 'table', 'json']);
-  return command.addOption(format.default('simple')).option('--json', 'same as --write-out=json');
+  return command
+    .addOption(format.default('simple'))
+    .addOption(new Option('--output <format>', 'same as --write-out').choices(['table', 'json']))
+    .option('--json', 'same as --write-out=json');
 }
 
 function print(report: Report, flags: OutputFlags, { stdout, stderr }: SnapshotEnvironment): void {
-  const isJson = flags.json === true || flags.writeOut === 'json';
+  const isJson = flags.json === true || (flags.output ?? flags.writeOut) === 'json';
   stdout.write(`${isJson ? JSON.stringify(report.json) : report.lines.join('\n')}\n`);
   for (const warning of report.warnings ?? []) stderr.write(`warning: ${warning}\n`);
 }
