@@ -115,8 +115,10 @@ describe.skipIf(!hasProgram('helm'))('the Helm chart', () => {
       restore: { file: 'restore.db' },
     });
     await startPods(containers, restoring);
-    await using reader = clientOf(pods[2]!);
-    expect((await reader.kv.get('k'))?.text).toBe('v');
+    {
+      await using reader = clientOf(pods[2]!);
+      expect((await reader.kv.get('k'))?.text).toBe('v');
+    }
 
     // An alarm has a series only while it is raised.
     await raiseAlarms(containers, pods[2]!);
