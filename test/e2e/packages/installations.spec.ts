@@ -82,7 +82,11 @@ async function expectWorkingProduct(
   const url = `http://${containers.address(host, 2379)}`;
   const peer = ['--listen-peer-urls=http://0.0.0.0:2380'];
   const member: Container = { host, command: [...server, ...imageCommand('CMD'), ...peer], mounts };
-  await containers.start(member).says(readyLine);
+  const running = containers.start(member);
+  await running.says(readyLine);
+  expect(running.output, "the image's default retention applies").not.toContain(
+    'auto-compaction is disabled',
+  );
   const config = (...words: string[]) =>
     containers.run({ host, command: [...conclave, 'config', ...words, `--center=${url}`], mounts: {} });
   await config('set', 'shop/billing', 'currency=doubloons', '--create');
