@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { GrpcChannel } from '@conclave/grpc';
 import { etcdserverpb } from '@conclave/protocol';
-import { conclaveProgram, hasProgram, type MemberKind, MemberProcess } from '../members/member-process.js';
+import { conclaveProgram, type MemberKind, MemberProcess } from '../members/member-process.js';
 import { KeyLoad, keyOf } from './key-load.js';
 import { table, thousands } from './report.js';
 import { median } from './rounds.js';
@@ -73,9 +73,9 @@ async function fillAndSave(member: MemberProcess, from: number, to: number): Pro
   await member.stop('SIGKILL');
 }
 
-/** etcd 3.4 has no etcdutl. */
+/** The etcdctl of both 3.4 and 3.5 can restore. */
 function restoreCommand(kind: MemberKind): [string, ...string[]] {
-  if (kind === 'etcd') return [hasProgram('etcdutl') ? 'etcdutl' : 'etcdctl', 'snapshot', 'restore'];
+  if (kind === 'etcd') return ['etcdctl', 'snapshot', 'restore'];
   return [process.execPath, '--import', reportPeak, conclaveProgram, 'snapshot', 'restore', '--exact'];
 }
 
