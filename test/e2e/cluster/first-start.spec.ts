@@ -84,7 +84,7 @@ describe('a member that starts for the first time', () => {
     await second!.stop('SIGKILL');
     const other = await create({ place });
     expect(await refusal(other)).toMatch(
-      /belongs to cluster [0-9a-f]+, but --initial-cluster .* found cluster/,
+      /belongs to cluster [0-9a-f]+, but --initial-cluster .* define cluster/,
     );
   });
 
