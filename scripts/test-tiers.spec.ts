@@ -42,8 +42,8 @@ describe('system tools', () => {
         ...readFileSync(join(root, spec), 'utf8').matchAll(/(?:hasProgram|isInstalled)\('(.+?)'/g),
       ])
       .map(([, name]) => name);
-    // Patroni is used only in full runs.
-    expect(used.filter((name) => !(name in systemTools))).toEqual(['patroni']);
+    // etcdutl only replaces etcdctl from etcd 3.5 on, and Patroni is used only in full runs.
+    expect(used.filter((name) => !(name in systemTools))).toEqual(['etcdutl', 'patroni']);
   });
 
   it('are reported by package when missing', () => {
