@@ -114,7 +114,7 @@ describe('three members', () => {
     const { leader, followers } = await roles();
     await fixture.client().kv.put('handover', '1');
     await leader.stop('SIGTERM');
-    expect(leader.output).toContain('leadership handed over');
+    expect(leader.output).toContain('leadership transferred');
     await fixture.client(followers).kv.put('handover', '2');
     await leader.start();
     expect((await fixture.client([leader]).kv.get('handover'))?.text).toBe('2');

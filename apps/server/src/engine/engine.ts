@@ -152,8 +152,8 @@ class RunningEngine implements Engine {
     });
     const { logger } = this.platform;
     const to = candidate.toString(16);
-    if (isDone) logger.info('leadership handed over', { to });
-    else logger.warn('leadership could not be handed over in time; the others will elect a leader', { to });
+    if (isDone) logger.info('leadership transferred', { to });
+    else logger.warn('leadership could not be transferred in time; the others will elect a leader', { to });
   }
 
   close(): Promise<void> {

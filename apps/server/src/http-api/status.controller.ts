@@ -6,14 +6,14 @@ import { httpServices, type HttpServices } from './http-services.js';
 
 /** The page at `/`, for users who open the address in a browser. */
 const directory = `
-  /console/  configuration: change a value, see who took it, take it back (unless --center=off)
-  /api/docs  the same for programs
+  /console/  the console: edit, release and roll back configuration (unless --center=off)
+  /api/docs  the config center's HTTP API
   /v3/...    etcd's JSON API, POST only: curl ADDRESS/v3/kv/range -d '{"key":"Zm9v"}'
-  /health    whether this member serves; /livez and /readyz for probes
+  /health    health check; /livez and /readyz for probes
   /metrics   for Prometheus
-  /version   the versions of etcd that this member stands for
+  /version   the etcd version that this member is compatible with
 
-gRPC is served at the same address, for etcdctl and every other client of etcd v3.
+gRPC is served at the same address, for the SDK, etcdctl and every other etcd v3 client.
 `;
 
 /** `/`, `/version`, `/metrics` and `/debug/vars`. */

@@ -168,7 +168,8 @@ export class GrpcChannel implements ClientConnectionOwner, ClientCallOwner {
   }
 
   private plan(path: string, options: CallOptions): CallPlan {
-    if (!pathFormat.test(path)) throw new TypeError(`${path} is no method path: use /package.Service/Method`);
+    if (!pathFormat.test(path))
+      throw new TypeError(`${path} is not a method path: use /package.Service/Method`);
     const fields: string[] = [];
     if (options.metadata !== undefined) appendMetadata(fields, options.metadata);
     if (this.settings.gzip) fields.push('grpc-encoding', 'gzip');

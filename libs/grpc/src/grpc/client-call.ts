@@ -168,7 +168,7 @@ export abstract class ClientCall implements Expiring {
     this.reader.push(buffer.subarray(start, end));
     this.pump();
     this.reader.settle();
-    if (endStream) this.end(new GrpcError(GrpcStatus.Internal, 'the answer ended without trailers'));
+    if (endStream) this.end(new GrpcError(GrpcStatus.Internal, 'the response ended without trailers'));
   }
 
   trailers(block: HeaderBlock): void {

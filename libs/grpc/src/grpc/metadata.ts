@@ -58,7 +58,7 @@ function encodeValue(name: string, value: MetadataValue): string {
   if (typeof value !== 'string')
     throw new TypeError(`metadata ${name} takes text: its name does not end with -bin`);
   if (!valueFormat.test(value))
-    throw new TypeError(`metadata ${name} has a character that is no printable ASCII`);
+    throw new TypeError(`metadata ${name} has a character that is not printable ASCII`);
   return value.trim();
 }
 

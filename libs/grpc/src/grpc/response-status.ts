@@ -17,7 +17,7 @@ export function outcomeOfTrailers(block: HeaderBlock): GrpcError | undefined {
   const metadata = new IncomingMetadata(block);
   if (status === undefined || !codeFormat.test(status)) {
     const problem =
-      status === undefined ? 'the answer ended without grpc-status' : `malformed grpc-status: ${status}`;
+      status === undefined ? 'the response ended without grpc-status' : `malformed grpc-status: ${status}`;
     return new GrpcError(GrpcStatus.Unknown, problem, { metadata });
   }
   const code = Number(status);

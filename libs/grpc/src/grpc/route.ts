@@ -82,7 +82,8 @@ export class Router {
    * @throws RangeError when the path is already registered.
    */
   register(path: string, method: ServerMethod, maxReceiveBytes: number): void {
-    if (!pathFormat.test(path)) throw new TypeError(`${path} is no method path: use /package.Service/Method`);
+    if (!pathFormat.test(path))
+      throw new TypeError(`${path} is not a method path: use /package.Service/Method`);
     if (this.methods.has(path)) throw new RangeError(`a method is registered at ${path} already`);
     const stats = new MethodStats(path, method.kind);
     this.stats.set(path, stats);

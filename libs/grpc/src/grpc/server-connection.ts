@@ -65,7 +65,7 @@ export class ServerConnection extends DrivenConnection implements IncomingCallOw
     this.memory = core.memory.holder(() =>
       this.close(
         ErrorCode.ENHANCE_YOUR_CALM,
-        'answers are not read or requests not finished, and memory is short',
+        'responses are not read or requests not finished, and memory is short',
       ),
     );
     pipe.shareReads();

@@ -43,7 +43,7 @@ export class UnaryClientCall extends ClientCall {
     if (this.answer === undefined) this.answer = this.reader?.owned(message);
     else
       this.abort(
-        new GrpcError(GrpcStatus.Internal, 'cardinality violation: received more than one answer message'),
+        new GrpcError(GrpcStatus.Internal, 'cardinality violation: received more than one response message'),
       );
   }
 
@@ -52,7 +52,7 @@ export class UnaryClientCall extends ClientCall {
     if (error !== undefined) {
       this.reject(error);
     } else if (this.answer === undefined || headers === undefined || trailers === undefined) {
-      this.reject(new GrpcError(GrpcStatus.Internal, 'cardinality violation: received no answer message'));
+      this.reject(new GrpcError(GrpcStatus.Internal, 'cardinality violation: received no response message'));
     } else {
       this.resolve({ message: this.answer, headers, trailers });
     }

@@ -12,7 +12,7 @@ import { gzipResponseHeaders, okTrailers, responseHeaders } from './status-field
 const prefix = new Uint8Array(prefixBytes);
 
 const unreadAnswers =
-  'grpc: this client has not read its earlier answers; read them first, or ask for less at a time';
+  'grpc: this client has not read its earlier responses; read them first, or request less at a time';
 
 const cardinalityViolation = 'cardinality violation: received';
 

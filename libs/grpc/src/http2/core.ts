@@ -69,7 +69,7 @@ export class ConnectionCore {
     this.options = resolveOptions(options);
     this.output = new Output(this.stats, () => events.output());
     this.control = new ControlFrames(this.options, this.output, () =>
-      this.fail(ErrorCode.ENHANCE_YOUR_CALM, 'too many answers wait for a peer that does not read'),
+      this.fail(ErrorCode.ENHANCE_YOUR_CALM, 'too many responses wait for a peer that does not read'),
     );
     this.receiveFlow = new ReceiveFlow(this.options, this.control);
     this.drain = new Drain(this);

@@ -38,7 +38,7 @@ export class Viewer {
   checkAdministrator(): void {
     if (this.isAdministrator) return;
     const message =
-      `${this.user ?? 'nobody'} needs the role root for this; nothing was changed; ` +
+      `${this.user ?? 'the caller'} needs the role root for this; nothing was changed; ` +
       `an administrator can grant it: conclave user grant-role ${this.user ?? 'USER'} root`;
     throw new CenterError({ code: 'forbidden', message });
   }
@@ -51,7 +51,7 @@ export class Viewer {
     const place = [env, app, namespace].join('/');
     const name = `config:${role}:${place}`;
     const message =
-      `${this.user ?? 'nobody'} needs the role ${role} for ${place}; nothing was changed; ` +
+      `${this.user ?? 'the caller'} needs the role ${role} for ${place}; nothing was changed; ` +
       `an administrator can grant it: conclave role add '${name}', if it does not exist, and ` +
       `conclave user grant-role ${this.user ?? 'USER'} '${name}'`;
     throw new CenterError({ code: 'forbidden', message });

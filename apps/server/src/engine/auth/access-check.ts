@@ -65,7 +65,7 @@ export class AccessCheck {
 function certificateDoesNotCount(): ProtocolError {
   return ProtocolError.unnamed(
     GrpcStatus.InvalidArgument,
-    'the common name of a client certificate is no login in the JSON API, where it may be that of a proxy: send the token ' +
-      'that POST /v3/auth/authenticate gives in the header Authorization, or use gRPC',
+    "the JSON API does not accept the common name of a client certificate as a user, because it may be a proxy's: send the token " +
+      'from POST /v3/auth/authenticate in the Authorization header, or use gRPC',
   );
 }

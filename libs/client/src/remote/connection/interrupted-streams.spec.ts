@@ -31,11 +31,11 @@ const watching = (client: ConclaveClient) =>
 /** The gRPC codes that a client sees when a proxy or a restarting member resets a stream. */
 const interruptions = [
   [GrpcStatus.Internal, 'the stream was reset with INTERNAL_ERROR'],
-  [GrpcStatus.Internal, 'the answer ended without trailers'],
+  [GrpcStatus.Internal, 'the response ended without trailers'],
   [GrpcStatus.Canceled, 'the stream was reset with CANCEL'],
   [GrpcStatus.Canceled, protocolErrors.WatchCanceled.message],
   [GrpcStatus.Aborted, 'upstream aborted'],
-  [GrpcStatus.Unknown, 'the answer ended without grpc-status'],
+  [GrpcStatus.Unknown, 'the response ended without grpc-status'],
   [GrpcStatus.ResourceExhausted, 'the stream was reset with ENHANCE_YOUR_CALM'],
   [GrpcStatus.DeadlineExceeded, 'stream timeout'],
 ] as const;
