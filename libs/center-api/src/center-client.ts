@@ -250,7 +250,7 @@ export class CenterClient {
       response = await ask(`${place}/api/v1${path}`, { ...init, headers });
       text = await response.text();
     } catch (error) {
-      const message = `the config center at ${place || 'this address'} cannot be reached`;
+      const message = `the config center at ${place || 'this address'} cannot be reached; check the URL, and that the server is running`;
       throw new CenterError({ code: 'unavailable', message }, { cause: error });
     }
     if (response.ok) return (text === '' ? undefined : JSON.parse(text)) as T;

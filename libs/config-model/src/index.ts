@@ -1,5 +1,5 @@
 export { differenceOf, type ValueChange } from './difference.js';
-export { type DocumentText, notesAfter, valuesOf } from './drafts/change-notes.js';
+export { type DocumentText, notesAfter, valuesOf, wholeDocument } from './drafts/change-notes.js';
 export { type MergeConflict, mergeDrafts, type MergedDraft } from './drafts/merge-drafts.js';
 export { type PartialDraft, withoutChanges } from './drafts/without-changes.js';
 export { editDocument } from './editing/edit-document.js';

@@ -1,6 +1,7 @@
 import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { CenterClient } from '@conclave/center-api';
 import { configClass, type ConfigRef } from '@conclave/client';
 import { type ReleaseOutcome } from '@conclave/client/admin';
 import { strToU8, zipSync } from 'fflate';
@@ -84,6 +85,32 @@ describe.each(quickTargets)('conclave config on %s', (kind) => {
     const application = await fixture.client({ config }).config.ref(Application);
     expect(application.value.max).toBe(7);
     rmSync(folder, { recursive: true });
+  });
+
+  it.each([
+    [['history', 'shop/billing', '--env', 'nope'], /no environment 'nope'/],
+    [['history', 'shop/biling', '--env', 'prod'], /no namespace 'shop\/biling'/],
+    [['instances', '--env', 'nope'], /no environment 'nope'/],
+    [['diff', 'shop/billing', '--env', 'prod', '--with', 'nope'], /no environment 'nope'/],
+    [['set', 'shop/billing', '--env', 'prod', 'a={"id":12345678901234567890}'], /quote the number/],
+  ])('exits with 2 for %j', async (args, message) => {
+    const { code, stderr } = await fixture.config(...args);
+    expect([code, stderr]).toEqual([2, expect.stringMatching(message)]);
+  });
+
+  it('names an invalid draft as the cause in diff and set', async () => {
+    await fixture.config('set', 'shop/twice', 'a=1', '--create', '--env', 'prod');
+    const name = { env: 'prod', app: 'shop', namespace: 'twice' };
+    const api = new CenterClient({ url: fixture.url, author: { kind: 'person', name: 'Ann' } });
+    const { draft } = await api.namespace(name);
+    await api.saveDraft(name, { content: 'a: 1\na: 2\n', seen: draft?.revision ?? '0' });
+    for (const args of [
+      ['diff', 'shop/twice'],
+      ['set', 'shop/twice', 'b=1'],
+    ]) {
+      const { code, stderr } = await fixture.config(...args, '--env', 'prod');
+      expect([code, stderr]).toEqual([2, expect.stringMatching(/the draft is invalid \(line 2.*duplicate/)]);
+    }
   });
 
   it('says with its exit code and in words what is wrong', async () => {

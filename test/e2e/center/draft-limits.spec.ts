@@ -32,3 +32,13 @@ it.each([
   });
   expect((await fixture.api.namespace(name)).draft).toBeNull();
 });
+
+it('saves and releases 20,000 short keys, and finds their changes', async () => {
+  const many = { ...name, namespace: 'many' };
+  await fixture.api.createNamespace(name.app, { name: many.namespace, format: 'properties' });
+  const content = Array.from({ length: 20_000 }, (_, at) => `label.${at}=${at}\n`).join('');
+  await fixture.api.saveDraft(many, { content, seen: '0' });
+  await fixture.api.release({ env: name.env, documents: [{ app: many.app, namespace: many.namespace }] });
+  expect((await fixture.api.namespace(many)).current?.content).toBe(content);
+  expect(await fixture.api.releases(many, { changed: 'label.19999' })).toMatchObject([{ release: '1' }]);
+});

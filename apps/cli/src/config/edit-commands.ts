@@ -13,12 +13,15 @@ import {
   type DocumentText,
   differenceOf,
   editDocument,
+  parseRef,
   parseReleased,
+  refText,
   valueAt,
 } from '@conclave/config-model';
 import { editAndSave } from '../editor.js';
 import { UsageError } from '../exit-codes.js';
 import { changeLines, counted, settingLines } from './changes.js';
+import { requireEnv } from './known-names.js';
 import { type ConfigSession } from './session.js';
 import { assignmentOf, namespaceOf } from './words.js';
 
@@ -40,7 +43,11 @@ export async function get(
     return;
   }
   const value = valueIn(document, path);
-  if (value === undefined) throw new UsageError(`${ref} has no value at '${path}'`);
+  if (value === undefined) {
+    const bases = document.extends.map((base) => refText(parseRef(base))).join(', ');
+    const hint = bases === '' ? '' : `; it may inherit one from ${bases}`;
+    throw new UsageError(`${ref} has no value at '${path}'${hint}`);
+  }
   session.showDocument(value, typeof value === 'string' ? value : JSON.stringify(value));
 }
 
@@ -129,13 +136,17 @@ export async function diff(
 ): Promise<void> {
   const state = await session.center.namespace(namespaceOf(ref, session.env));
   if (other === undefined) {
-    const changes = state.draft?.changes ?? [];
+    const { changes = [], problem } = state.draft ?? {};
+    if (problem !== undefined) {
+      throw new UsageError(`the draft is invalid (${problem}); correct it with \`conclave config edit\``);
+    }
     const lines = [...changeLines(changes), ...settingLines(state)];
     const isOnlyNotes = lines.length === 0 && changeCount(state) > 0;
     const none = isOnlyNotes ? 'only comments or the order differ' : 'no changes to release';
     session.show(changes, () => (lines.length === 0 ? [none] : lines));
     return;
   }
+  await requireEnv(session, other);
   const theirs = await session.center.namespace(namespaceOf(ref, other));
   const [here, there] = [state, theirs].map(({ current }) =>
     current === null

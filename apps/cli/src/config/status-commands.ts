@@ -1,6 +1,6 @@
-import { type StoreRestore } from '@conclave/center-api';
-import { CenterError } from '@conclave/center-api';
+import { CenterError, type StoreRestore } from '@conclave/center-api';
 import { tableLines } from '../table.js';
+import { requireEnv } from './known-names.js';
 import { pollIntervalMs, progressLine } from './release-progress.js';
 import { type ConfigSession } from './session.js';
 import { namespaceOf, positiveInteger } from './words.js';
@@ -17,6 +17,11 @@ export async function history(
     limit: Number(positiveInteger('--limit', limit)),
     ...only,
   });
+  if (releases.length === 0) {
+    await requireEnv(session, session.env);
+    // Rejects an unknown namespace.
+    await session.center.namespace(name);
+  }
   session.show(releases, () =>
     tableLines(
       ['RELEASE', 'TIME (UTC)', 'AUTHOR', 'COMMENT'],
@@ -52,6 +57,7 @@ function utcTime(at: number): string {
 /** `conclave config instances`: lists the instances with the releases that they run. */
 export async function instances(session: ConfigSession, app: string | undefined): Promise<void> {
   const found = await session.center.instances(session.env, app);
+  if (found.length === 0) await requireEnv(session, session.env);
   session.show(found, () =>
     tableLines(
       ['INSTANCE', 'APP', 'ADDRESS', 'NAMESPACES'],

@@ -14,7 +14,23 @@ export function namespaceOf(text: string, env: string): NamespaceName {
 export function assignmentOf(word: string): readonly [string, ConfigValue] {
   const at = word.indexOf('=');
   if (at < 1) throw new UsageError(`'${word}' is not an assignment; use path=value, such as retry.max=5`);
-  return [word.slice(0, at), typedValue(word.slice(at + 1))];
+  const [path, text] = [word.slice(0, at), word.slice(at + 1)];
+  const value = typedValue(text);
+  if (typeof value === 'string' && isJsonContainer(text)) {
+    throw new UsageError(
+      `the JSON for '${path}' has a duplicate key or a number that cannot be stored exactly; ` +
+        'nothing was changed; remove the duplicate, or quote the number',
+    );
+  }
+  return [path, value];
+}
+
+function isJsonContainer(text: string): boolean {
+  try {
+    return typeof JSON.parse(text) === 'object';
+  } catch {
+    return false;
+  }
 }
 
 /** Parses `95%` into 0.95. @throws UsageError. */

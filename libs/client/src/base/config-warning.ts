@@ -13,7 +13,9 @@ export type ConfigWarningCode =
   /** A document is in force that would be refused if it was written today; what is garbage in it was corrected. */
   | 'document-corrected'
   /** What this instance runs could not be reported to the store. */
-  | 'report-failed';
+  | 'report-failed'
+  /** An extended namespace cannot be read, so its values are missing or out of date. */
+  | 'base-unreadable';
 
 export interface ConfigWarning {
   readonly code: ConfigWarningCode;

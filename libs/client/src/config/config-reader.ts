@@ -274,6 +274,12 @@ export class ConfigReader {
   }
 
   private onFailed(tracked: TrackedNamespace, error: ConclaveError): void {
+    // The status shows only requested namespaces, so this failure would otherwise go unnoticed.
+    if (!tracked.isAsked && tracked.failure === undefined) {
+      const namespace = shownName(this.settings, tracked.name);
+      const message = `the extended namespace '${namespace}' cannot be read (${error.message}), so its values are missing or out of date; grant this client read permission for it`;
+      this.settings.warn({ code: 'base-unreadable', namespace, message });
+    }
     tracked.failure = error;
     tracked.feed?.close();
     this.onStale(tracked, error);

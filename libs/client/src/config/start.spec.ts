@@ -117,6 +117,19 @@ describe('a start without the store', () => {
     expect(outcome.value?.value).toEqual({ max: 2 });
   });
 
+  it('warns when an extended namespace cannot be read', async () => {
+    const center = new FakeCenter();
+    center.publish({
+      'base/defaults': { content: 'max: 1' },
+      billing: { content: '', extends: ['base/defaults'] },
+    });
+    void center.client().config.ref(billing);
+    await center.clock.settle();
+    center.store.cutStreams(new UnauthorizedError('permission denied'));
+    await center.clock.settle();
+    expect(center.warnings).toMatchObject([{ code: 'base-unreadable', namespace: 'base/defaults' }]);
+  });
+
   it('P26 P31 a cache of another cluster is refused as soon as it is known', async () => {
     const center = await centerWithCache();
     center.store.replaceStore();

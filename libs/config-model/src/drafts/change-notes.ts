@@ -3,6 +3,9 @@ import { type DocumentFormat, parseStored } from '../formats/document.js';
 import { type ChangeNote, type ChangeNotes } from '../rows/actor.js';
 import { type ConfigValue, sameValue } from '../value.js';
 
+/** The path of a note that covers a whole document, whose changes are not noted by path. */
+export const wholeDocument = '';
+
 /** A document as it is stored in a row. */
 export interface DocumentText {
   readonly format: DocumentFormat;
@@ -32,7 +35,7 @@ export function notesAfter(
   note: ChangeNote,
 ): ChangeNotes {
   const values = valuesOf(next);
-  if (values === undefined) return new Map([...(former?.changes ?? []), ['', note]]);
+  if (values === undefined) return new Map([...(former?.changes ?? []), [wholeDocument, note]]);
   const base = (inForce && valuesOf(inForce)) ?? new Map<string, ConfigValue>();
   const before = (former && valuesOf(former)) ?? base;
   return new Map(

@@ -51,9 +51,10 @@ export class Viewer {
     const place = [env, app, namespace].join('/');
     const name = `config:${role}:${place}`;
     const message =
-      `${this.user ?? 'the caller'} needs the role ${role} for ${place}; nothing was changed; ` +
-      `an administrator can grant it: conclave role add '${name}', if it does not exist, and ` +
-      `conclave user grant-role ${this.user ?? 'USER'} '${name}'`;
+      `${this.user ?? 'the caller'} needs the role ${role} for ${place}; ` +
+      (role === 'viewer' ? '' : 'nothing was changed; ') +
+      `an administrator can grant it: conclave user grant-role ${this.user ?? 'USER'} '${name}' ` +
+      `(if the role is new, first run: conclave role add '${name}')`;
     throw new CenterError({ code: 'forbidden', message });
   }
 }

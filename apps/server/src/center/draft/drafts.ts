@@ -30,6 +30,7 @@ import {
   parseDocument,
   parseRef,
   requestBytesMax,
+  wholeDocument,
 } from '@conclave/config-model';
 import { type Catalogue } from '../catalogue/catalogue.js';
 import { changedValues, shownChange } from '../namespace/changed-values.js';
@@ -55,6 +56,9 @@ interface NextDraft {
   readonly content: string;
   readonly extends: DraftRow['extends'];
 }
+
+/** Leaves room for the fields that a release row adds to its draft. */
+const draftBytesMax = requestBytesMax - 32 * 1024;
 
 /**
  * The drafts of all namespaces. In each environment a namespace has one draft, which becomes its next
@@ -123,7 +127,7 @@ export class Drafts {
       const draft = await effectiveDraft(this.client, stored);
       const before = draft ?? inForceText(stored);
       const { format, extends: below } = before;
-      const next = { format, extends: below, content: editDocument(format, before.content, edits) };
+      const next = { format, extends: below, content: editedContent(before, edits) };
       const written = await this.write(stored, next, by);
       if (written !== undefined) return written;
     }
@@ -162,18 +166,18 @@ export class Drafts {
     checkSize(next.content);
     const savedAt = this.wall();
     const inForce = current && { format: current.row.format, content: current.content };
-    const row: DraftRow = {
+    const note = { by, at: savedAt };
+    const noted: DraftRow = {
       format: next.format,
       extends: next.extends,
       content: next.content,
       basedOn: next.basedOn ?? current?.row.release ?? 0n,
-      changes: notesAfter(inForce, draft?.row, next, { by, at: savedAt }),
+      changes: notesAfter(inForce, draft?.row, next, note),
       savedAt,
       savedBy: by,
     };
     const key = draftKey(id);
-    const value = encodeDraft(row);
-    if (bytesOf([{ key, value }]) > requestBytesMax) throw tooLarge(next.content);
+    const { row, value } = fittedRow(key, noted, note);
     const { succeeded, revision } = await this.client.kv
       .txn()
       .if(
@@ -251,6 +255,18 @@ export function problemOf({
   }
 }
 
+/** @throws ConfigModelError, or CenterError when the draft was already invalid. */
+function editedContent(before: NextDraft, edits: ReadonlyMap<string, ConfigValue | undefined>): string {
+  try {
+    return editDocument(before.format, before.content, edits);
+  } catch (error) {
+    const problem = problemOf(before);
+    if (problem === undefined || (error as Error).message !== problem) throw error;
+    const message = `the draft is invalid (${problem}); nothing was changed; correct its text first`;
+    throw new CenterError({ code: 'invalid', message }, { cause: error });
+  }
+}
+
 function formatOf({ draft, current, declared }: StoredNamespace): DocumentFormat {
   return draft?.row.format ?? current?.row.format ?? declared?.format ?? 'yaml';
 }
@@ -264,13 +280,20 @@ function inForceText(stored: StoredNamespace): NextDraft {
 }
 
 function checkSize(content: string): void {
-  if (new TextEncoder().encode(content).length > documentBytesMax) throw tooLarge(content);
+  const bytes = new TextEncoder().encode(content).length;
+  if (bytes <= documentBytesMax) return;
+  const message = `the document has ${bytes} bytes, and the limit is ${documentBytesMax}; nothing was saved; split it into several namespaces`;
+  throw new CenterError({ code: 'invalid', message, field: 'content' });
 }
 
-function tooLarge(content: string): CenterError {
-  const bytes = new TextEncoder().encode(content).length;
-  const message = `the document has ${bytes} bytes, and the limit is ${documentBytesMax}; nothing was saved; split it into several namespaces`;
-  return new CenterError({ code: 'invalid', message, field: 'content' });
+/** Notes per path can be several times larger than the document. One note for the whole draft replaces them then. */
+function fittedRow(key: string, noted: DraftRow, note: ChangeNote): { row: DraftRow; value: string } {
+  for (const row of [noted, { ...noted, changes: new Map([[wholeDocument, note]]) }]) {
+    const value = encodeDraft(row);
+    if (bytesOf([{ key, value }]) <= draftBytesMax) return { row, value };
+  }
+  const message = `with its control characters escaped, the document exceeds the limit of ${draftBytesMax} stored bytes; nothing was saved; split it into several namespaces`;
+  throw new CenterError({ code: 'invalid', message, field: 'content' });
 }
 
 function noNamespace({ env, app, namespace }: NamespaceId): CenterError {

@@ -1,6 +1,12 @@
 import { CenterError, type DraftToRelease } from '@conclave/center-api';
 import { type ConclaveClient } from '@conclave/client';
-import { type ConfigValue, editDocument, type NamespaceId, parseReleased } from '@conclave/config-model';
+import {
+  type ConfigValue,
+  editDocument,
+  type NamespaceId,
+  parseReleased,
+  wholeDocument,
+} from '@conclave/config-model';
 import { problemOf } from '../draft/drafts.js';
 import { effectiveDraft, type EffectiveDraft, sameExtends } from '../draft/effective-draft.js';
 import { checkExtends } from '../namespace/sharing.js';
@@ -52,7 +58,8 @@ function documentOf(
   without: ReadonlySet<string>,
 ): DocumentToRelease {
   const { format, extends: below, revision, changes } = draft;
-  const kept = new Map([...changes].filter(([path]) => without.has(path)));
+  const isByPath = (path: string): boolean => format === 'text' || path !== wholeDocument;
+  const kept = new Map([...changes].filter(([path]) => without.has(path) || !isByPath(path)));
   const rest =
     without.size === 0 || saved === undefined
       ? undefined
@@ -64,7 +71,8 @@ function documentOf(
     extends: below,
     seenCurrent: current?.revision ?? 0n,
     draft: { seen: revision, rest },
-    changes: new Map([...changes].filter(([path]) => !without.has(path))),
+    // Without notes, readers of a release find its changed paths by comparing it with the previous one.
+    changes: new Map([...changes].filter(([path]) => !without.has(path) && isByPath(path))),
   };
 }
 

@@ -7,6 +7,8 @@ import { ReleaseConflictError, ReleaseRefusedError } from '../publishing/release
 export const storeAway =
   'the store is unavailable; nothing was changed; try again when a majority of its members is running';
 
+const unchanged = 'nothing was changed';
+
 /** Converts any error into one for callers of the API. Unknown errors are reported as defects. */
 export function failureOf(error: unknown): CenterError {
   if (error instanceof CenterError) return error;
@@ -14,7 +16,8 @@ export function failureOf(error: unknown): CenterError {
     new CenterError({ code, message }, { cause: error });
   if (error instanceof ReleaseConflictError) return told('conflict', error.message);
   if (error instanceof ReleaseRefusedError || error instanceof ConfigModelError) {
-    return told('invalid', `${error.message}; nothing was changed`);
+    const { message } = error;
+    return told('invalid', message.includes(unchanged) ? message : `${message}; ${unchanged}`);
   }
   if (!isConclaveError(error)) {
     return told(
