@@ -73,4 +73,13 @@ describe.skipIf(browserPath === undefined)('editing while most members are unrea
     await expect.poll(content, { timeout: 30_000 }).toMatch(/note: typed while away/);
     await page.getByText('Not saved yet').waitFor({ state: 'detached' });
   });
+
+  it('shows why the session cannot be read, instead of a blank page', async () => {
+    const json: Failure = { code: 'unavailable', message: 'the store is unavailable' };
+    await page.route('**/api/v1/session', (route) =>
+      route.fulfill({ status: failureStatus.unavailable, json }),
+    );
+    await page.reload();
+    await expect.poll(() => page.locator('.connecting').getByRole('alert').innerText()).toBe(json.message);
+  });
 });

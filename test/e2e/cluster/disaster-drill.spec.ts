@@ -214,7 +214,7 @@ describe.runIf(hasRelease(sdkCommit))('the disaster drill', { timeout: 300_000 }
     const backupAt = Date.parse((await snapshotStatus(backup)).takenAt ?? '');
     expect(await consoleUser()).toBeUndefined();
     expect((await center.activity('prod'))[0]).toMatchObject({ action: 'restored', backupAt });
-    expect((await center.audit({ action: 'restored' })).entries).toMatchObject([{ backupAt }]);
+    expect((await center.audit({ env: 'prod', action: 'restored' })).entries).toMatchObject([{ backupAt }]);
     await release(12_345);
     expect(await center.releases(billing)).toMatchObject([
       { release: '2' },

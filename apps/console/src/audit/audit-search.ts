@@ -63,7 +63,6 @@ const everywhere: readonly (AuditAction | undefined)[] = [
   'app-created',
   'namespace-created',
   'namespace-changed',
-  'restored',
 ];
 
 export function auditQuery(env: string, { since, until, ...rest }: AuditSearch): AuditQuery {

@@ -40,6 +40,14 @@ export class BackupFolder {
     await disk.syncDirectory(directory);
   }
 
+  /** Takes a file out of the rotation, by giving it a name that `list` ignores. Returns its new path. */
+  async preserve(file: BackupFile): Promise<string> {
+    const path = join(this.directory, `preserved-${file.name}`);
+    await this.disk.rename(this.pathOf(file), path);
+    await this.disk.syncDirectory(this.directory);
+    return path;
+  }
+
   remove(file: BackupFile): Promise<void> {
     return removeIfThere(this.disk, this.pathOf(file));
   }

@@ -61,6 +61,7 @@ async function start(keep = 2): Promise<BackupSchedule> {
     logger: { debug: write, info: write, warn: write, error: write },
     ready: Promise.resolve(),
     isLearner: () => member.isLearner,
+    appliedIndex: () => member.index,
     withCopy: async (_signal, use) => use(await sealedSnapshot()),
   });
   await schedule.start();
@@ -148,10 +149,13 @@ describe('BackupSchedule', () => {
   });
 
   it('keeps the backups of a lost store when the member starts empty', async () => {
-    await plant(2 * hour, 9_000);
+    const lost = await plant(60_000, 9_000);
+    member.index = 3;
     await start(1);
-    for (member.index of [3, 4]) await nextAttempt();
-    expect(indexes()).toEqual([9_000, 4]);
+    expect(await nextAttempt()).toBe(0);
+    for (member.index of [9_001, 9_002]) await nextAttempt();
+    const newest = backupFile(owner, clock.wall(), 9_002).name;
+    expect(readdirSync(directory).sort()).toEqual([newest, `preserved-${lost}`]);
     expect(log.join()).toContain('ahead of this store');
   });
 

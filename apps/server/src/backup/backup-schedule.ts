@@ -13,6 +13,7 @@ export interface BackupScheduleOptions {
   /** Resolves when the member serves clients. */
   readonly ready: Promise<void>;
   isLearner(): boolean;
+  appliedIndex(): number;
   withCopy<T>(signal: AbortSignal, use: (copy: StateCopy) => Promise<T>): Promise<T>;
 }
 
@@ -33,12 +34,16 @@ export class BackupSchedule {
   async start(): Promise<void> {
     const { folder, clock, intervalMs, ready } = this.options;
     // If the directory is unusable, the first backup is due at once and reports the cause.
-    for (const { time } of await folder.list().catch(() => [])) {
+    const files = await folder.list().catch(() => []);
+    for (const { time } of files) {
       // A file from the future was written with a wrong clock. It must not postpone backups.
       if (time <= clock.wall()) this.lastSuccess = Math.max(this.lastSuccess, time);
     }
     await ready;
-    this.runAfter(this.lastSuccess === 0 ? 0 : this.lastSuccess + intervalMs - clock.wall());
+    // Backups that are ahead must be preserved now, before this store's index passes theirs.
+    const applied = this.options.appliedIndex();
+    const isDue = this.lastSuccess === 0 || files.some(({ index }) => index > applied);
+    this.runAfter(isDue ? 0 : this.lastSuccess + intervalMs - clock.wall());
   }
 
   /** Cancels a running backup. Resolves when its temporary files are removed. */
@@ -96,12 +101,13 @@ export class BackupSchedule {
   private async prune(earlier: readonly BackupFile[], added: BackupFile): Promise<void> {
     const { folder, logger, keep } = this.options;
     // A member that lost its disk can start empty under the same cluster id. Its backups must not replace
-    // those that have the data.
-    const ahead = earlier.filter(({ index }) => index > added.index);
-    if (ahead.length > 0) {
+    // those that have the data, also after its index has passed theirs.
+    for (const file of earlier.filter(({ index }) => index > added.index)) {
       logger.warn(
-        'some backups are ahead of this store and are not pruned; restore one if data was lost, or delete them',
-        { count: ahead.length, newest: folder.pathOf(ahead[ahead.length - 1]!) },
+        'preserved a backup that is ahead of this store; restore it if data was lost, or delete it',
+        {
+          path: await folder.preserve(file),
+        },
       );
     }
     const expired = earlier

@@ -51,6 +51,7 @@ export function startScheduledBackups(
     logger,
     ready: engine.ready,
     isLearner: () => engine.state.isLearner(),
+    appliedIndex: () => engine.snapshotSource.backend.applied.index,
     withCopy: (signal, use) => withStateCopy(engine.snapshotSource, signal, use),
   });
   registerMetrics(meter, schedule);

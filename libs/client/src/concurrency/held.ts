@@ -43,7 +43,7 @@ function unwatched(what: string, key: string, cause: unknown): ClientWarning {
   const { message } = asConclaveError(cause);
   return {
     code: 'own-key-unwatched',
-    message: `${what} is held, but its key cannot be watched (${message}), so this process is not notified if the key is deleted; grant the user read permission for ${key}`,
+    message: `${what} is held, but its key cannot be watched (${message}), so this process is not notified if the key is deleted; the client needs valid credentials and read permission for ${key}`,
     key,
   };
 }

@@ -130,7 +130,7 @@ export class InstanceReport {
     this.hasWarned = true;
     this.context.settings.warn({
       code: 'report-failed',
-      message: `this instance cannot report its releases to the store (${this.key}): ${message}; set config.report to false to disable reports`,
+      message: `this instance cannot report its releases to the store (${this.key}): ${message}; check its credentials and permissions, or set config.report to false`,
     });
   }
 }

@@ -54,7 +54,7 @@ export class IndexQueries {
 
   /** The keys of matching audit entries, newest first. */
   async auditKeys(asked: Omit<AuditQuery, 'limit'>, limit: number): Promise<readonly string[]> {
-    const { by, changed, since, until, before, ...exact } = asked;
+    const { by, changed, since, until, before, env, ...exact } = asked;
     const query = this.database
       .getRepository(IndexedAudit)
       .createQueryBuilder('a')
@@ -64,6 +64,8 @@ export class IndexQueries {
     for (const [column, value] of Object.entries(exact)) {
       if (value !== undefined) query.andWhere(`a.${column} = :${column}`, { [column]: value });
     }
+    // A restore changes every environment.
+    if (env !== undefined) query.andWhere("(a.env = :env OR a.action = 'restored')", { env });
     if (by !== undefined) query.andWhere(`a.actor LIKE :by ESCAPE '!'`, { by: pattern(by.toLowerCase()) });
     if (since !== undefined) query.andWhere('a.entry >= :since', { since: encodeNumber(BigInt(since)) });
     if (until !== undefined) query.andWhere('a.entry < :until', { until: encodeNumber(BigInt(until)) });
