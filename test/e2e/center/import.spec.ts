@@ -75,6 +75,20 @@ describe('importing a folder', () => {
     expect(await fixture.names('cart')).toEqual(['a']);
   });
 
+  it('rejects a file for any environment next to one for the chosen environment', async () => {
+    const folder = fixture.folder({ 'shop/mail.json': '{}', 'shop/dev/mail.json': '{}' });
+    const { code, text } = await fixture.import(folder, '--create');
+    expect(code).toBe(2);
+    expect(text).toMatch(/rejected shop\/mail\.json: shop\/dev\/mail\.json is the same namespace in dev/);
+  });
+
+  it('imports a README that is given alone, in a forced encoding', async () => {
+    const file = join(fixture.folder({ 'README.txt': Uint8Array.of(0xc3, 0xab) }), 'README.txt');
+    await fixture.import(file, '--app', 'docs', '--create', '--encoding', 'gbk', '--force-encoding');
+    const { draft } = await fixture.api.namespace({ env: 'dev', app: 'docs', namespace: 'README' });
+    expect(draft?.content).toBe('毛');
+  });
+
   it('follows symbolic links, and imports each file once', async () => {
     const folder = fixture.folder({ '..2026/smtp.yaml': 'a: 1\n' });
     symlinkSync('..2026', join(folder, '..data'));
@@ -202,6 +216,26 @@ describe('the plan', () => {
     await fixture.api.release({ env: 'dev', documents: [{ app: 'plan', namespace: 'released' }] });
     const { documents } = await planImport(fixture.api, [{ ...released, content: '' }], options);
     expect(documents[0]?.notices).toEqual(['the file is empty, so the draft removes all values']);
+  });
+
+  it('reports a format change of a draft that was never released', async () => {
+    const { documents } = await planImport(fixture.api, [{ ...document, format: 'yaml' }], options);
+    expect(documents[0]?.notices).toContain('changes the format from json to yaml');
+  });
+
+  it('rejects a document that is too large once it is escaped', async () => {
+    const text = { ...document, namespace: 'escaped', format: 'text' } as const;
+    const plan = await planImport(fixture.api, [{ ...text, content: '\x01'.repeat(240_000) }], options);
+    expect(plan.rejected[0]?.reason).toMatch(/exceeds the limit/);
+    await importDocuments(fixture.api, [{ ...text, content: '\x01'.repeat(231_900) }], options);
+  });
+
+  it("shortens an app's description to the limit of the config center", async () => {
+    const exported = { appDescription: 'x'.repeat(1_001) };
+    await importDocuments(fixture.api, [{ ...document, app: 'described', exported }], options);
+    expect((await fixture.api.apps()).find(({ name }) => name === 'described')?.description).toHaveLength(
+      1_000,
+    );
   });
 
   it('needs --create for a new name', async () => {

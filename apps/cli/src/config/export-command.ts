@@ -40,6 +40,9 @@ export async function exportFolder(
     ),
     ...exported.drafts.map((ref) => `not exported: the unreleased draft of ${ref}`),
     ...exported.missingBases.map((ref) => `not exported: ${ref}, which an exported namespace extends`),
+    ...(exported.isPartial
+      ? ['note: only the namespaces that you have permission to view were exported']
+      : []),
   ];
   for (const notice of notices) terminal.tell(visible(notice));
   session.show(files, () => [...files, `${counted(files.length, 'file')} in ${folder}`]);

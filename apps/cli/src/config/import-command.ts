@@ -26,6 +26,7 @@ interface ImportFlags {
   readonly app?: string;
   readonly layout?: Layout;
   readonly encoding?: string;
+  readonly forceEncoding?: boolean;
 }
 
 export function importArguments(command: Command): void {
@@ -36,6 +37,7 @@ export function importArguments(command: Command): void {
     .option('--keep-going', 'import the valid documents of a folder even if others are rejected')
     .option('--app <app>', 'app of a single file, or of the files at the top of a folder')
     .option('--encoding <name>', 'encoding of files that are not UTF-8, such as gbk or windows-1252')
+    .option('--force-encoding', 'also apply --encoding to files that are valid UTF-8')
     .addOption(new Option('--layout <layout>', 'layout of the source; detected by default').choices(layouts));
 }
 
@@ -51,8 +53,11 @@ export async function importFiles(
   if (plan.rejected.length > 0 && (plan.documents.length === 0 || !(isArchive || flags.keepGoing === true))) {
     for (const { file, reason } of plan.rejected) terminal.tell(`rejected ${file}: ${reason}`);
     const alternative = plan.documents.length === 0 ? '' : ', or add --keep-going to import the rest';
+    const remedy = plan.rejected.every(({ code }) => code === 'forbidden')
+      ? 'get the permissions for'
+      : 'fix';
     terminal.tell(
-      `nothing was imported; fix ${counted(plan.rejected.length, 'rejected file')}${alternative}`,
+      `nothing was imported; ${remedy} ${counted(plan.rejected.length, 'rejected file')}${alternative}`,
     );
     return exitCodeOfRejections(plan.rejected);
   }
@@ -70,13 +75,19 @@ export async function importFiles(
 async function readAndPlan(
   { center, env, terminal }: ConfigSession,
   source: string,
-  { app, layout, encoding, create }: ImportFlags,
+  { app, layout, encoding, forceEncoding, create }: ImportFlags,
 ): Promise<{ readonly plan: ImportPlan; readonly isArchive: boolean }> {
   if (app !== undefined && !isImportableName(app))
     throw new UsageError("--app must have 1 to 255 bytes, and be neither '.' nor '..'");
+  if (forceEncoding === true && encoding === undefined)
+    throw new UsageError('--force-encoding requires --encoding, such as --encoding gbk');
   const [storedEnvs, apps] = await Promise.all([center.envs(), center.apps()]);
   const envs = [env, ...storedEnvs.map(({ name }) => name)];
-  const local = await openSource(source, { envs, apps: apps.map(({ name }) => name) }, { app, encoding });
+  const local = await openSource(
+    source,
+    { envs, apps: apps.map(({ name }) => name) },
+    { app, encoding, forceEncoding },
+  );
   const isArchive = local.kind === 'archive';
   const read = await readSource(center, local.files, {
     ...(isArchive ? { envs } : { onlyEnv: true }),
@@ -85,6 +96,8 @@ async function readAndPlan(
     app,
     layout,
     encoding,
+    forceEncoding,
+    isSingleFile: local.kind === 'file',
     onProgress: progressLines(terminal, 'read'),
   });
   for (const notice of read.notices) terminal.tell(`note: ${notice}`);

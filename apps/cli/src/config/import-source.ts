@@ -9,6 +9,7 @@ import {
   type ListedFile,
   singleFile,
   type SourceFile,
+  type SourceOptions,
 } from '@conclave/center-api/archive';
 import { isIgnoredName } from '@conclave/config-model';
 import { UsageError } from '../exit-codes.js';
@@ -32,7 +33,7 @@ export interface KnownNames {
 export async function openSource(
   source: string,
   known: KnownNames,
-  { app, encoding }: { readonly app?: string | undefined; readonly encoding?: string | undefined },
+  { app, encoding, forceEncoding }: Pick<SourceOptions, 'app' | 'encoding' | 'forceEncoding'>,
 ): Promise<LocalSource> {
   const unreadable = ({ message }: Error): never => {
     throw new UsageError(visible(`cannot read ${source}: ${message}; nothing was imported`));
@@ -49,7 +50,7 @@ export async function openSource(
   // A blob reports every failure as NotReadableError, without the cause.
   await access(source, constants.R_OK).catch(unreadable);
   const blob = await openAsBlob(source);
-  const archived = await archivedFiles(source, blob, encoding);
+  const archived = await archivedFiles(source, blob, encoding, forceEncoding);
   if (archived !== undefined) return { kind: 'archive', files: archived, skipped: [], rejected: [] };
   const path = app === undefined ? layoutPath(source, known) : basename(source);
   return { kind: 'file', files: [singleFile(path, blob)], skipped: [], rejected: [] };

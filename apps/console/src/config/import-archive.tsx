@@ -23,8 +23,16 @@ async function preview(
 ): Promise<Preview> {
   const { archivedFiles, planImport, readSource, singleFile } = await archives();
   const envs = [env, ...(await center().envs()).map(({ name }) => name)];
-  const files = (await archivedFiles(file.name, file, settings.encoding)) ?? [singleFile(file.name, file)];
-  const source = await readSource(center(), files, { ...settings, env, envs, name: file.name, onProgress });
+  const archived = await archivedFiles(file.name, file, settings.encoding, settings.forceEncoding);
+  const options = {
+    ...settings,
+    env,
+    envs,
+    name: file.name,
+    isSingleFile: archived === undefined,
+    onProgress,
+  };
+  const source = await readSource(center(), archived ?? [singleFile(file.name, file)], options);
   const { documents, rejected } = await planImport(center(), source.documents, {
     env,
     create: true,

@@ -4,6 +4,7 @@ import { useTexts } from '../texts/texts.js';
 export interface ImportSettings {
   readonly app?: string | undefined;
   readonly encoding?: string | undefined;
+  readonly forceEncoding?: boolean | undefined;
   readonly layout?: Layout | undefined;
 }
 
@@ -24,8 +25,9 @@ const encodings = [
   'UTF-16BE',
 ];
 
-/** The console's counterparts of `--layout`, `--encoding` and `--app`. */
-export function ImportFields({ settings: { app = '', encoding = '', layout }, disabled, onChange }: Props) {
+/** The console's counterparts of `--layout`, `--encoding`, `--force-encoding` and `--app`. */
+export function ImportFields({ settings, disabled, onChange }: Props) {
+  const { app = '', encoding = '', forceEncoding = false, layout } = settings;
   const { say } = useTexts();
   const given = (value: string): string | undefined => (value === '' ? undefined : value);
   // Each change reads the source again, so the name is applied only when it is complete.
@@ -62,6 +64,17 @@ export function ImportFields({ settings: { app = '', encoding = '', layout }, di
           ))}
         </select>
       </label>
+      {encoding !== '' && (
+        <label className="row">
+          <input
+            type="checkbox"
+            checked={forceEncoding}
+            disabled={disabled}
+            onChange={({ target }) => onChange({ forceEncoding: target.checked })}
+          />
+          {say('importForceEncoding')}
+        </label>
+      )}
       <label className="row">
         {say('importApp')}
         <input

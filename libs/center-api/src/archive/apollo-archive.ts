@@ -73,18 +73,21 @@ function readDocument(reading: SourceReading, file: string): void {
 function declarationOf(text: string): ApolloDeclaration {
   const { name, appId, isPublic, comment } = (jsonOf(text) ?? {}) as Readonly<Record<string, unknown>>;
   if (typeof name !== 'string' || typeof appId !== 'string')
-    throw new DocumentRejection('the metadata is damaged, so its namespace is not public; export it again');
+    throw new DocumentRejection(
+      'the metadata is invalid, so its namespace is not made public; export it from Apollo again',
+    );
   const described = typeof comment === 'string' && comment !== '' ? { description: comment } : {};
   return { app: appId, name, isPublic: isPublic === true, ...described };
 }
 
 /** Early versions of Apollo export the plain text instead of a list of items. */
 function contentOf(text: string, isProperties: boolean): string {
-  const items = itemsOf(jsonOf(text));
-  // Properties would accept a broken list as one long key.
-  if (items === undefined && /^\s*\[\s*\{/.test(text) && (isProperties || text.includes('"lineNum"')))
-    throw new DocumentRejection("Apollo's list of items is damaged; export it again");
-  if (items === undefined) return text;
+  const json = jsonOf(text);
+  const items = itemsOf(json);
+  if (items === undefined) {
+    checkPlainText(text, json, isProperties);
+    return text;
+  }
   // A JSON document can itself be a list of keys and values.
   if (!isProperties && !items.every(({ key }) => key === 'content' || key === '')) return text;
   if (!isProperties) return items.find(({ key }) => key === 'content')?.value ?? '';
@@ -98,6 +101,19 @@ function contentOf(text: string, isProperties: boolean): string {
       return notes.length === 0 ? line || '\n' : `${notes.join('\n')}\n${line}`;
     })
     .join('');
+}
+
+/** The properties parser would accept any JSON, complete or not, as one long key. */
+function checkPlainText(text: string, json: unknown, isProperties: boolean): void {
+  const expected = 'expected a JSON array of items such as [{"key":"a","value":"1"}]';
+  const remedy = 'export it from Apollo again';
+  if (isProperties && /^\s*\{\s*["}]/.test(text))
+    throw new DocumentRejection(`${expected}, but found a JSON object; ${remedy}`);
+  const isItemList = /^\s*\[\s*\{/.test(text) && (isProperties || text.includes('"lineNum"'));
+  if (!isItemList && !(isProperties && Array.isArray(json))) return;
+  const problem =
+    json === undefined ? 'the JSON is invalid or truncated' : 'an item has no string key or value';
+  throw new DocumentRejection(`${expected}, but ${problem}; ${remedy}`);
 }
 
 function commentLine(text: string): string {

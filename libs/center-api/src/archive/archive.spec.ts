@@ -54,6 +54,21 @@ describe("an export of Apollo's portal", () => {
     expect(north).toMatchObject({ namespace: 'application+north', content: '' });
   });
 
+  it.each([
+    ['{"timeout":"100"}', /found a JSON object/],
+    ['{\n  "items": [{"key":"a"', /found a JSON object/],
+    ['["a"]', /no string key or value/],
+    ['[{"key":"a","value":1}]', /no string key or value/],
+    ['[{"key":"a","val', /invalid or truncated/],
+  ])('rejects %j as a properties namespace', (text, reason) => {
+    expect(() => readArchive(zipped({ 'a+default+b.properties': text }), 'dev')).toThrow(reason);
+  });
+
+  it('accepts a JSON object as the plain text of a JSON namespace', () => {
+    const { documents } = readArchive(zipped({ 'a+default+b.json': '{"a":1}' }), 'dev');
+    expect(documents).toMatchObject([{ content: '{"a":1}' }]);
+  });
+
   it("merges an app's own values over the public namespace of another app", () => {
     const [, , , own, shared] = archive.documents;
     expect(own).toMatchObject({ app: 'SampleApp', extends: ['platform/%54%45%53%541.db'] });

@@ -4,7 +4,7 @@ import { CenterError } from '../failure.js';
 import { type ApolloDeclaration, readApolloDocuments } from './apollo-archive.js';
 import { storedBases, withInheritance } from './apollo-inheritance.js';
 import { type Archive, type DocumentRejection, type ImportSource } from './archived-document.js';
-import { checkEncoding } from './file-text.js';
+import { checkEncoding, type EncodingOptions } from './file-text.js';
 import { type FolderOptions, readFolderDocuments } from './folder-archive.js';
 import { readNacosDocuments } from './nacos-archive.js';
 import {
@@ -19,9 +19,7 @@ import { ignoredPart, isNeeded, type LayoutHints, layoutOf, type SourceLayout } 
 import { SourceReading } from './source-reading.js';
 import { damagedZip, entryPath, isZip, zipFiles } from './zip-files.js';
 
-export interface SourceOptions extends FolderOptions, LayoutHints {
-  /** The encoding of files that are not UTF-8. */
-  readonly encoding?: string | undefined;
+export interface SourceOptions extends FolderOptions, LayoutHints, EncodingOptions {
   readonly onProgress?: (done: number, total: number) => void;
 }
 
@@ -33,10 +31,11 @@ export async function archivedFiles(
   name: string,
   file: Blob,
   encoding?: string,
+  forceEncoding?: boolean,
 ): Promise<readonly SourceFile[] | undefined> {
   checkEncoding(encoding);
   const firstBytes = new Uint8Array(await file.slice(0, 4).arrayBuffer());
-  return isZip(name, firstBytes) ? zipFiles(file, encoding) : undefined;
+  return isZip(name, firstBytes) ? zipFiles(file, { encoding, forceEncoding }) : undefined;
 }
 
 export function singleFile(path: string, file: Blob): SourceFile {
@@ -57,10 +56,11 @@ export async function readSource(
   const paths = [...new Set(files.map(({ path }) => path))];
   const layout = layoutOf(paths, options);
   const needed = files.filter(({ path }) => isNeeded(path, layout));
-  const reading = new SourceReading(await readFiles(needed, options.onProgress), options.encoding);
+  const reading = new SourceReading(await readFiles(needed, options.onProgress), options);
   const declarations = readDocuments(reading, paths, layout, options);
   const { documents, skipped, rejected } = reading;
-  const source = { kind: layout.kind, documents, skipped, rejected, notices: layout.notices };
+  const notices = [...layout.notices, ...needed.flatMap(({ notice }) => notice ?? [])];
+  const source = { kind: layout.kind, documents, skipped, rejected, notices };
   if (layout.kind !== 'apollo') return source;
   const stored = await storedBases(center, documents, options.env);
   return { ...source, documents: withInheritance(documents, declarations, stored) };
@@ -77,7 +77,7 @@ export function readArchive(bytes: Uint8Array, env: string): Archive {
   const contents = unpacked(bytes);
   const paths = [...contents.keys()];
   const layout = layoutOf(paths, {});
-  const reading = new SourceReading(contents, undefined);
+  const reading = new SourceReading(contents, {});
   const declarations = readDocuments(reading, paths, layout, { env });
   const { documents, skipped, rejected } = reading;
   const [first] = rejected;

@@ -12,6 +12,8 @@ export interface ArchivedDocument {
   readonly content: string;
   /** The documents that this one extends, as `app/namespace`. If absent, the namespace keeps its bases. */
   readonly extends?: readonly string[];
+  /** Present when `extends` is inferred: the only existing bases that it replaces. All others are kept. */
+  readonly replacedBases?: readonly string[];
   /** True when other apps may extend it. */
   readonly isPublic?: boolean;
   readonly description?: string;

@@ -8,8 +8,10 @@ import {
   refText,
 } from '@conclave/config-model';
 import { strToU8, zipSync } from 'fflate';
+import { allows } from '../access.js';
 import { type CenterClient } from '../center-client.js';
 import { CenterError } from '../failure.js';
+import { checkRole } from './permissions.js';
 
 /** A file of an export, with its path in the layout that `conclave dev` and imports read. */
 export interface ExportedDocument {
@@ -33,16 +35,26 @@ export interface ConfigExport {
   readonly drafts: readonly string[];
   /** Namespaces that exported documents extend, but that are not in the manifest. */
   readonly missingBases: readonly string[];
+  /** True when the user may view only a part of the requested app or environment. */
+  readonly isPartial: boolean;
 }
 
-/** Reads the current releases of an environment. @throws CenterError `not-found` for an unknown name. */
+/**
+ * Reads the current releases of an environment.
+ *
+ * @throws CenterError `not-found` for an unknown name; `forbidden` if missing permissions leave nothing to export.
+ */
 export async function readExport(center: CenterClient, options: ExportOptions): Promise<ConfigExport> {
   const { env, previous = new FolderManifest(), onProgress } = options;
-  const [envs, apps] = await Promise.all([center.envs(), center.apps()]);
+  const [envs, apps, { grants }] = await Promise.all([center.envs(), center.apps(), center.session()]);
   const { isProduction } = findNamed('environment', env, envs);
   if (options.app !== undefined) findNamed('app', options.app, apps);
   const summaries = await center.namespaces(env, options.app);
   const released = summaries.filter(({ release }) => release !== undefined);
+  const scope = { env, app: options.app ?? '*', namespace: '*' };
+  const place = options.app === undefined ? env : `${options.app} in ${env}`;
+  if (released.length === 0)
+    checkRole(grants, 'viewer', scope, `view any release of ${place}; nothing was exported`);
   const paths = new FolderPaths(previous.documents.map(({ file }) => file));
   const documents: ExportedDocument[] = [];
   const entries: ManifestDocument[] = [];
@@ -67,7 +79,7 @@ export async function readExport(center: CenterClient, options: ExportOptions): 
   const drafts = summaries.filter(({ draftSavedAt }) => draftSavedAt !== undefined).map(refText);
   const bases = [...new Set(entries.flatMap((entry) => entry.extends))];
   const missingBases = bases.filter((base) => manifest.settingsOf({ env, ...parseRef(base) })?.env !== env);
-  return { documents, manifest, drafts, missingBases };
+  return { documents, manifest, drafts, missingBases, isPartial: !allows(grants, 'viewer', scope) };
 }
 
 /** Reads the current releases of an environment, for one app or for all, without the manifest. */

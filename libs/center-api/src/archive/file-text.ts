@@ -4,11 +4,18 @@ import { invalidSource } from './source-files.js';
 
 export interface FileText {
   readonly text: string;
-  /** Present when the fallback encoding was used. */
+  /** Present when the text was converted, or could be read in two ways. */
   readonly notice?: string;
 }
 
-const encodingRemedy = 'save it as UTF-8, or name its encoding (--encoding), such as gbk or windows-1252';
+export interface EncodingOptions {
+  /** The encoding of files that are not UTF-8. */
+  readonly encoding?: string | undefined;
+  /** Also applies `encoding` to files that are valid UTF-8, unless they have a byte order mark. */
+  readonly forceEncoding?: boolean | undefined;
+}
+
+const encodingRemedy = 'save it as UTF-8, or specify the encoding (--encoding), such as gbk or windows-1252';
 
 /** @throws CenterError `invalid` for a name that is not a label of the WHATWG Encoding Standard. */
 export function checkEncoding(encoding: string | undefined): void {
@@ -23,16 +30,18 @@ export function checkEncoding(encoding: string | undefined): void {
 }
 
 /**
- * Decodes a file. `encoding` applies only to files that are not Unicode, because one source often has both kinds.
+ * Decodes a file. The encoding is chosen for each file, because one source often has both kinds.
  *
  * @throws DocumentRejection
  */
-export function fileText(bytes: Uint8Array, encoding: string | undefined): FileText {
+export function fileText(bytes: Uint8Array, options: EncodingOptions): FileText {
+  const { encoding } = options;
   let problem: string;
   try {
     const text = decodeText(bytes);
+    if (hasByteOrderMark(bytes)) return { text };
     // ASCII in UTF-16 without a byte order mark is also valid UTF-8.
-    if (!text.includes('\0') || !/^utf-?16/i.test(encoding ?? '')) return { text };
+    if (!text.includes('\0') || !/^utf-?16/i.test(encoding ?? '')) return chosenText(bytes, text, options);
     problem = 'it contains NUL characters';
   } catch (error) {
     if (!(error instanceof ConfigModelError)) throw error;
@@ -42,6 +51,45 @@ export function fileText(bytes: Uint8Array, encoding: string | undefined): FileT
   const text = decoded(bytes, encoding);
   if (text === undefined) throw new DocumentRejection(`${problem}, nor ${encoding}; ${encodingRemedy}`);
   return { text, notice: `converted from ${encoding} to UTF-8` };
+}
+
+/** Chooses between two readings of bytes that are valid UTF-8. @throws DocumentRejection */
+export function chosenText(
+  bytes: Uint8Array,
+  utf8: string,
+  { encoding, forceEncoding = false }: EncodingOptions,
+): FileText {
+  if (encoding === undefined) return { text: utf8 };
+  const other = decoded(bytes, encoding);
+  if (other === utf8) return { text: utf8 };
+  if (forceEncoding) {
+    if (other !== undefined) return { text: other, notice: `converted from ${encoding} to UTF-8` };
+    throw new DocumentRejection(`it is UTF-8, not ${encoding}; import it without --force-encoding`);
+  }
+  // Almost any bytes are valid UTF-16.
+  if (other === undefined || /^utf-?16/i.test(encoding)) return { text: utf8 };
+  const at = utf8.search(/\P{ASCII}/u);
+  if (at < 0) return { text: utf8 };
+  const [asUtf8, asOther] = [utf8, other].map((text) => `'${/^.{0,12}/u.exec(text.slice(at))?.[0]}'`);
+  if (isAccidentalUtf8(utf8, other)) {
+    const notice = `read as ${encoding} (${asOther}), but also valid as UTF-8 (${asUtf8}); if it is UTF-8, import it without --encoding`;
+    return { text: other, notice };
+  }
+  const notice = `read as UTF-8 (${asUtf8}), but also valid as ${encoding} (${asOther}); if it is ${encoding}, add --force-encoding`;
+  return { text: utf8, notice };
+}
+
+/**
+ * Double-byte text that happens to be valid UTF-8 turns into as many characters from U+0080 to U+07FF. Real East
+ * Asian text in UTF-8 is above that range, and accented Western text stays below U+0100.
+ */
+function isAccidentalUtf8(utf8: string, other: string): boolean {
+  return utf8.length === other.length && /[\u0100-\u07ff]/.test(utf8) && !/[\u0800-\uffff]/.test(utf8);
+}
+
+/** The bytes must be valid Unicode text, in which 0xFE and 0xFF can only begin the mark of UTF-16. */
+function hasByteOrderMark([first = 0, second, third]: Uint8Array): boolean {
+  return first >= 0xfe || (first === 0xef && second === 0xbb && third === 0xbf);
 }
 
 /** Returns undefined when the bytes are invalid in this encoding. */

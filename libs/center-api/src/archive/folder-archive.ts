@@ -20,14 +20,19 @@ export interface FolderOptions {
   readonly app?: string | undefined;
   /** Skips the documents of other environments. */
   readonly onlyEnv?: boolean | undefined;
+  /** The user chose this one file, so it is a document even if its name suggests otherwise. */
+  readonly isSingleFile?: boolean | undefined;
 }
+
+const documentation =
+  /(?:^|\/)(?:[Rr]ead[Mm]e|README|LICEN[CS]E|CHANGELOG)(?:[._-][a-zA-Z]{2}){0,2}\.(?:txt|TXT)$/;
 
 /** Reads files in the layout of `conclave dev` and of exports. */
 export function readFolderDocuments(
   reading: SourceReading,
   files: readonly string[],
   { root, metadata }: SourceLayout,
-  { env, app, onlyEnv = false }: FolderOptions,
+  { env, app, onlyEnv = false, isSingleFile = false }: FolderOptions,
 ): void {
   const manifest = metadata === undefined ? new FolderManifest() : readManifest(reading, metadata);
   for (const file of files) {
@@ -37,10 +42,12 @@ export function readFolderDocuments(
     if (place.kind === 'ignored') reading.skip(file, 'hidden or temporary file');
     else if (place.kind === 'misplaced') {
       const alternative =
-        place.cause === 'location' && !path.includes('/') ? ', or name the app (--app)' : '';
+        place.cause === 'location' && !path.includes('/') ? ', or specify the app (--app)' : '';
       const reason = `${place.problem}; ${place.remedy}${alternative}`;
       if (place.cause === 'name') reading.reject(file, reason);
       else reading.skip(file, reason);
+    } else if (documentation.test(path) && !isSingleFile && manifest.settingsOf(place.id) === undefined) {
+      reading.skip(file, 'it is documentation; to make it a namespace, import this file alone');
     } else if (onlyEnv && place.id.env !== env) {
       reading.skip(file, `it belongs to another environment; import it with --env ${place.id.env}`);
     } else {
@@ -69,6 +76,8 @@ function settingsOf(manifest: FolderManifest, id: NamespaceId): Partial<Archived
   const appDescription = manifest.apps.find(({ name }) => name === id.app)?.description;
   return {
     extends: entry.extends.map((base) => formatRef(parseRef(base))),
+    // The entry of another environment says nothing about the existing bases in this one.
+    ...(entry.env === id.env ? {} : { replacedBases: [] }),
     isPublic,
     ...(description === undefined ? {} : { description }),
     exported: { isProduction, ...(appDescription === undefined ? {} : { appDescription }) },

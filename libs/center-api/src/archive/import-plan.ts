@@ -1,4 +1,11 @@
-import { familyOf, isImportableName, parseRef, refText } from '@conclave/config-model';
+import {
+  byteLength,
+  familyOf,
+  isImportableName,
+  parseRef,
+  refText,
+  requestBytesMax,
+} from '@conclave/config-model';
 import { allows, type Grant } from '../access.js';
 import { type NamespaceSummary } from '../catalogue.js';
 import { type CenterClient } from '../center-client.js';
@@ -7,6 +14,7 @@ import { type NamespaceName, type NamespaceState } from '../namespace.js';
 import { type ArchivedDocument, DocumentRejection, type ListedFile } from './archived-document.js';
 import { type ConvertedDocument, convertDocument } from './convert-document.js';
 import { ExistingNames } from './existing-names.js';
+import { checkRole } from './permissions.js';
 
 export interface PlanOptions {
   /** The environment of documents that do not name one. */
@@ -48,7 +56,16 @@ export interface ImportPlan {
 
 type Located = ArchivedDocument & NamespaceName;
 
+interface Planning {
+  readonly center: CenterClient;
+  readonly names: ExistingNames;
+  readonly grants: readonly Grant[];
+  readonly create: boolean;
+}
+
 const descriptionMax = 1_000;
+/** Room for the key and the author of a stored draft. */
+const draftOverheadBytes = 8_192;
 /** These concern one document. Any other failure would repeat for the following ones. */
 const documentFailures: readonly FailureCode[] = ['invalid', 'not-found', 'conflict', 'forbidden'];
 
@@ -58,7 +75,8 @@ export async function planImport(
   documents: readonly ArchivedDocument[],
   options: PlanOptions,
 ): Promise<ImportPlan> {
-  const names = await ExistingNames.read(center);
+  const [names, { grants }] = await Promise.all([ExistingNames.read(center), center.session()]);
+  const planning = { center, names, grants, create: options.create ?? false };
   const located = documents.map((document): Located => {
     const env = document.env ?? options.env;
     return { ...document, env: document.exported === undefined ? names.envNamed(env) : env };
@@ -72,13 +90,12 @@ export async function planImport(
   for (const [at, document] of located.entries()) {
     try {
       checkName(document, files.get(keyOf(document)) ?? []);
-      planned.set(keyOf(document), await planDocument(center, names, document, options.create ?? false));
+      planned.set(keyOf(document), await planDocument(planning, document));
     } catch (error) {
       rejected.push(rejectionOf(document.file, error));
     }
     options.onProgress?.(at + 1, located.length);
   }
-  const { grants } = await center.session();
   // Rejecting a document can remove the base of another.
   for (let before = -1; before !== planned.size;) {
     before = planned.size;
@@ -108,20 +125,20 @@ function checkName({ file, env, app, namespace }: Located, files: readonly strin
     throw new DocumentRejection("a name must have 1 to 255 bytes, and be neither '.' nor '..'; rename it");
   if (files.length > 1) {
     const other = files.find((each) => each !== file) ?? file;
-    throw new DocumentRejection(`${other} is the same namespace; keep one of them`);
+    throw new DocumentRejection(
+      `${other} is the same namespace in ${env}; keep one of them, or move one to another environment's folder`,
+    );
   }
 }
 
-async function planDocument(
-  center: CenterClient,
-  names: ExistingNames,
-  document: Located,
-  create: boolean,
-): Promise<PlannedDocument> {
-  const { env, app, namespace } = document;
-  const summary = await names.find(env, document);
-  const state = (await names.has(document)) ? await center.namespace({ env, app, namespace }) : undefined;
+async function planDocument(planning: Planning, given: Located): Promise<PlannedDocument> {
+  const { center, names, grants } = planning;
+  const { env, app, namespace } = given;
+  if (!allows(grants, 'viewer', given)) checkEditor(grants, given);
+  const summary = await names.find(env, given);
+  const state = (await names.has(given)) ? await center.namespace({ env, app, namespace }) : undefined;
   const there = state?.draft ?? state?.current ?? undefined;
+  const document = withKeptBases(given, there?.extends ?? []);
   const matches = ({ format, content }: Pick<ArchivedDocument, 'format' | 'content'>): boolean =>
     there?.content === content &&
     there.format === format &&
@@ -133,29 +150,86 @@ async function planDocument(
   const converted = convertDocument(document, document.exported !== undefined);
   const { format, content } = converted;
   if (matches(converted)) return { ...document, ...seen, format, content, notices, outcome: 'same' };
+  checkEditor(grants, document);
+  checkStoredSize(content, document.extends ?? there?.extends ?? []);
   if (format === 'text') checkText(converted, document, summary, state);
-  if (state === undefined && !create) {
-    const missing = names.hasEnv(env) ? `namespace ${refText(document)}` : `environment '${env}'`;
-    throw new CenterError({
-      code: 'not-found',
-      message: `${missing} does not exist; create it, or add --create`,
-    });
-  }
+  if (state === undefined) checkCreation(planning, document, summary);
+  const saved = { ...document, format, content, ...(format === 'text' ? { extends: [] } : {}) };
+  const newBases = (document.extends ?? []).filter((base) => state?.current?.extends.includes(base) !== true);
   notices.push(...converted.notices, ...changeNotices(converted, state));
-  const description = [...(document.description ?? '')];
-  if (description.length > descriptionMax)
-    notices.push(`its description was cut to ${descriptionMax} characters`);
+  notices.push(...baseNotices(saved, there?.extends ?? [], grants));
+  const outcome = there === undefined ? 'new' : 'changed';
+  return withShortDescriptions({ ...saved, ...seen, notices, newBases, outcome });
+}
+
+function checkEditor(grants: readonly Grant[], document: Located): void {
+  checkRole(grants, 'editor', document, `edit ${refText(document)} in ${document.env}`);
+}
+
+function checkCreation(
+  { names, grants, create }: Planning,
+  document: Located,
+  summary: NamespaceSummary | undefined,
+): void {
+  const { env, app } = document;
+  const missing = names.hasEnv(env) ? `namespace ${refText(document)}` : `environment '${env}'`;
+  if (!create) {
+    const message = `${missing} does not exist; create it, or add --create`;
+    throw new CenterError({ code: 'not-found', message });
+  }
+  if (!names.hasEnv(env)) checkRole(grants, 'admin', {}, `create ${missing}`);
+  if (summary === undefined) checkRole(grants, 'admin', { app }, `create ${missing}`);
+}
+
+/** A draft is stored as JSON, where a control character takes six bytes. */
+function checkStoredSize(content: string, bases: readonly string[]): void {
+  const bytes = byteLength(JSON.stringify([content, bases]));
+  const limit = requestBytesMax - draftOverheadBytes;
+  if (bytes <= limit) return;
+  throw new DocumentRejection(
+    `with its control characters escaped, it has ${bytes} bytes and exceeds the limit of ${limit}; split it into several namespaces`,
+  );
+}
+
+function withShortDescriptions(document: PlannedDocument): PlannedDocument {
+  const { description, exported, notices } = document;
+  const cut = (text: string): string => [...text].slice(0, descriptionMax).join('');
+  const appDescription = exported?.appDescription;
+  if ([description, appDescription].every((text = '') => cut(text) === text)) return document;
   return {
     ...document,
-    ...(description.length === 0 ? {} : { description: description.slice(0, descriptionMax).join('') }),
-    ...(format === 'text' ? { extends: [] } : {}),
-    ...seen,
-    format,
-    content,
-    notices,
-    newBases: (document.extends ?? []).filter((base) => state?.current?.extends.includes(base) !== true),
-    outcome: there === undefined ? 'new' : 'changed',
+    ...(description === undefined ? {} : { description: cut(description) }),
+    ...(appDescription === undefined
+      ? {}
+      : { exported: { ...exported, appDescription: cut(appDescription) } }),
+    notices: [...notices, `a description was cut to ${descriptionMax} characters`],
   };
+}
+
+/** Keeps the existing bases that the source says nothing about, and their order. */
+function withKeptBases(document: Located, existing: readonly string[]): Located {
+  const { extends: inferred, replacedBases } = document;
+  if (inferred === undefined || replacedBases === undefined) return document;
+  const kept = existing.filter((base) => inferred.includes(base) || !replacedBases.includes(base));
+  return { ...document, extends: [...new Set([...kept, ...inferred])] };
+}
+
+function baseNotices(
+  { env, app, extends: bases }: Located,
+  existing: readonly string[],
+  grants: readonly Grant[],
+): string[] {
+  if (bases === undefined) return [];
+  const removed = existing.filter((base) => !bases.includes(base)).map(parseRef);
+  const added = bases.filter((base) => !existing.includes(base)).map(parseRef);
+  return [
+    ...removed.map((ref) => `no longer extends ${refText(ref)}`),
+    ...added
+      .filter((ref) => ref.app !== app && !allows(grants, 'viewer', { env, ...ref }))
+      .map(
+        (ref) => `extends ${refText(ref)}, which you cannot view; the draft is saved only if that is public`,
+      ),
+  ];
 }
 
 /** An application that reads keys from a namespace would fall back to its defaults if that became text. */
@@ -182,11 +256,10 @@ function changeNotices(
   state: NamespaceState | undefined,
 ): string[] {
   const { draft = null, current = null } = state ?? {};
+  const former = [current, draft].find((each) => each !== null && each.format !== format)?.format;
   return [
     ...(textReason === undefined ? [] : [`imported as text, without keys (${textReason})`]),
-    ...(current === null || current.format === format
-      ? []
-      : [`changes the format from ${current.format} to ${format}`]),
+    ...(former === undefined ? [] : [`changes the format from ${former} to ${format}`]),
     ...(content.trim() === '' && (current?.content.trim() ?? '') !== ''
       ? ['the file is empty, so the draft removes all values']
       : []),

@@ -4,7 +4,7 @@ import {
   type ListedFile,
   withNotice,
 } from './archived-document.js';
-import { fileText } from './file-text.js';
+import { type EncodingOptions, fileText } from './file-text.js';
 import { type FileContents } from './source-files.js';
 
 /** Gives a layout's reader the text of each file, and collects what becomes of it. */
@@ -15,7 +15,7 @@ export class SourceReading {
 
   constructor(
     private readonly contents: FileContents,
-    private readonly encoding: string | undefined,
+    private readonly encoding: EncodingOptions,
   ) {}
 
   /** @throws DocumentRejection */

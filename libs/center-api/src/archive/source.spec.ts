@@ -19,7 +19,12 @@ function zipped(files: Files, level: 0 | 6 = 6): Buffer {
 }
 
 async function readZip(zip: Buffer, options: Partial<SourceOptions> = {}): Promise<ImportSource> {
-  const files = await archivedFiles('a.zip', new Blob([new Uint8Array(zip)]), options.encoding);
+  const files = await archivedFiles(
+    'a.zip',
+    new Blob([new Uint8Array(zip)]),
+    options.encoding,
+    options.forceEncoding,
+  );
   return readSource(center, files ?? [], { env: 'dev', envs: ['dev', 'eu'], ...options });
 }
 
@@ -63,6 +68,15 @@ describe('layouts', () => {
     expect(source.skipped.map(({ file }) => file).sort()).toEqual(['..', '.git', ...others]);
   });
 
+  it('skips documentation, unless it is imported alone or an export lists it', async () => {
+    const paths = ['shop/README.txt', 'shop/eu/readme.zh-CN.txt', 'shop/LICENSE.txt', 'shop/license.txt'];
+    expect(namesOf(await read(empty(paths)))).toBe('dev shop/license');
+    expect(namesOf(await read({ 'shop/README.txt': '' }, { isSingleFile: true }))).toBe('dev shop/README');
+    const entry = { file: 'shop/dev/README.txt', env: 'dev', app: 'shop', namespace: 'README', extends: [] };
+    const manifest = JSON.stringify({ version: 1, documents: [entry] });
+    expect(namesOf(await read({ '.conclave.json': manifest, [entry.file]: '' }))).toBe('dev shop/README');
+  });
+
   it('does not mix several exports', async () => {
     const groups = ['dev/DEFAULT_GROUP/a.yml', 'prod/DEFAULT_GROUP/a.yml'];
     await expect(read(empty([...groups, 'dev/.metadata.yml']))).rejects.toThrow(/one folder at a time/);
@@ -95,6 +109,35 @@ describe('encodings', () => {
     ['utf-16le', Uint8Array.of(0x61, 0), 'a'],
   ])('decodes %s', async (encoding, bytes, content) => {
     expect((await read({ 'a/b.txt': bytes }, { encoding })).documents).toMatchObject([{ content }]);
+  });
+
+  const force = { forceEncoding: true };
+  it.for<[string, string, RegExp, Partial<SourceOptions>?]>([
+    ['c4a3cabd', '模式', /^read as gbk \('模式'\).*UTF-8 \('ģʽ'\).*without --encoding/],
+    ['d4aa', '元', /^read as gbk/],
+    ['e7abafe58fa3', '端口', /^read as UTF-8.*--force-encoding/],
+    ['c3ab', 'ë', /^read as UTF-8 \('ë'\).*gbk \('毛'\)/],
+    ['c3ab', '毛', /^converted from gbk/, force],
+    ['d4aa', 'Ԫ', /^read as UTF-8/, { encoding: 'windows-1252' }],
+    ['efbbbfd4aa61', 'Ԫa', /^$/, force],
+    ['6162', 'ab', /^$/],
+    ['6162', 'ab', /^$/, { encoding: 'utf-16le' }],
+  ])('reads the ambiguous bytes %s as %s', async ([hex, content, notice, options]) => {
+    const { documents } = await read({ 'a/b.txt': Buffer.from(hex, 'hex') }, { encoding: 'gbk', ...options });
+    expect(documents).toMatchObject([{ content }]);
+    expect(documents[0]?.notices?.join() ?? '').toMatch(notice);
+  });
+
+  it('rejects a file that is invalid in a forced encoding', async () => {
+    const { rejected } = await read({ 'a/b.txt': '元' }, { encoding: 'gbk', ...force });
+    expect(rejected[0]?.reason).toMatch(/without --force-encoding/);
+  });
+
+  it('reports an ambiguous file name', async () => {
+    const zip = zipped({ 'a/NAME.txt': '' }).toString('latin1').replaceAll('NAME', '\xc4\xa3\xca\xbd');
+    const source = await readZip(Buffer.from(zip, 'latin1'), { encoding: 'gbk' });
+    expect(namesOf(source)).toBe('dev a/模式');
+    expect(source.notices.join()).toMatch(/the name a\/模式\.txt was read as gbk/);
   });
 
   it('applies to file names', async () => {

@@ -1,7 +1,7 @@
 import { type FileEntry } from '@zip.js/zip.js/lib/zip-core-custom.js';
 import { CenterError } from '../failure.js';
 import { DocumentRejection } from './archived-document.js';
-import { decoded } from './file-text.js';
+import { chosenText, decoded, type EncodingOptions, type FileText } from './file-text.js';
 import { checkFileCount, checkSourceSize, invalidSource, type SourceFile } from './source-files.js';
 
 export function isZip(name: string, firstBytes: Uint8Array): boolean {
@@ -19,7 +19,7 @@ export function entryPath(name: string): string {
 }
 
 /** Lists the files of a zip archive without unpacking them. */
-export async function zipFiles(archive: Blob, encoding?: string): Promise<readonly SourceFile[]> {
+export async function zipFiles(archive: Blob, encoding: EncodingOptions): Promise<readonly SourceFile[]> {
   checkSourceSize(archive.size);
   // This build has neither workers nor WebAssembly, which the console's content security policy forbids.
   const { Uint8ArrayReader, ZipReader } = await import('@zip.js/zip.js/lib/zip-core-custom.js');
@@ -44,21 +44,35 @@ export async function zipFiles(archive: Blob, encoding?: string): Promise<readon
   return files;
 }
 
-function zipFile(entry: FileEntry, encoding = 'utf-8'): SourceFile {
-  // Many tools write UTF-8 without setting its flag, and Windows writes the system's code page.
-  const name = entry.filenameUTF8
-    ? entry.filename
-    : (decoded(entry.rawFilename, 'utf-8') ?? decoded(entry.rawFilename, encoding));
+/** Many tools write UTF-8 without setting its flag, and Windows writes the system's code page. */
+function entryName(
+  { filename, filenameUTF8, rawFilename }: FileEntry,
+  options: EncodingOptions,
+): Partial<FileText> {
+  if (filenameUTF8) return { text: filename };
+  const { encoding = 'utf-8' } = options;
+  const [utf8, other] = [decoded(rawFilename, 'utf-8'), decoded(rawFilename, encoding)];
+  if (utf8 === undefined) return other === undefined ? {} : { text: other };
+  // Names are never UTF-16, even if the content is.
+  return other === undefined || /^utf-?16/i.test(encoding)
+    ? { text: utf8 }
+    : chosenText(rawFilename, utf8, options);
+}
+
+function zipFile(entry: FileEntry, encoding: EncodingOptions): SourceFile {
+  const { text: name, notice } = entryName(entry, encoding);
   const read = async (): Promise<Uint8Array> => {
     if (name === undefined)
-      throw new DocumentRejection('its name is not UTF-8; name the encoding (--encoding), such as gbk');
+      throw new DocumentRejection('its name is not UTF-8; specify the encoding (--encoding), such as gbk');
     if (entry.encrypted)
       throw new DocumentRejection('it is encrypted; unpack the archive and import the folder');
     if (entry.symlink)
       throw new DocumentRejection('it is a symbolic link; unpack the archive and import the folder');
     return unpack(entry);
   };
-  return { path: entryPath(name ?? entry.filename), size: entry.uncompressedSize, read };
+  const path = entryPath(name ?? entry.filename);
+  const noted = notice === undefined ? {} : { notice: `the name ${path} was ${notice}` };
+  return { path, size: entry.uncompressedSize, read, ...noted };
 }
 
 /** Stops at the declared size, so an entry that understates it cannot evade the limits. */

@@ -1,0 +1,144 @@
+import { readdirSync } from 'node:fs';
+import { CenterClient } from '@conclave/center-api';
+import { planImport, readExport, readSource, singleFile, writeImport } from '@conclave/center-api/archive';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { apolloItems, ImportFixture } from './import-fixture.js';
+
+const env = 'dev';
+const password = 'a-password-for-tests';
+const roles = {
+  root: 'root',
+  ann: 'config:admin:*/shop/*',
+  bob: 'config:admin:*/pay/*',
+  editor: 'config:editor:dev/shop/*',
+  viewer: 'config:viewer:dev/shop/*',
+};
+type User = keyof typeof roles;
+let fixture: ImportFixture;
+
+const as = (name: User): CenterClient =>
+  new CenterClient({ url: fixture.center.url, author: { kind: 'person', name }, user: { name, password } });
+
+async function plan(user: User, files: Readonly<Record<string, string>>, create = true) {
+  const listed = Object.entries(files).map(([path, text]) => singleFile(path, new Blob([text])));
+  const { documents } = await readSource(as(user), listed, { env });
+  return planImport(as(user), documents, { env, create });
+}
+
+const run = async (user: User, files: Readonly<Record<string, string>>) =>
+  writeImport(as(user), await plan(user, files));
+
+beforeAll(async () => {
+  fixture = await ImportFixture.start();
+  for (const name of [env, 'prod']) await fixture.api.createEnv({ name });
+  const post = async (path: string, body: object): Promise<void> => {
+    const request = { method: 'POST', body: JSON.stringify(body) };
+    expect((await fetch(`${fixture.center.url}/v3/auth/${path}`, request)).status).toBe(200);
+  };
+  await run('root', {
+    'pay+default+PUB.db.properties': apolloItems({ x: '1', y: '2' }),
+    'pay+north+PUB.db.properties': apolloItems({ y: '3' }),
+    'pay+PUB.db.appnamespace.metadata': JSON.stringify({ name: 'PUB.db', appId: 'pay', isPublic: true }),
+  });
+  await run('root', { 'pay/main.yaml': 'a: 1', 'shop/base.properties': 'a=1' });
+  await fixture.releaseAll();
+  for (const [name, role] of Object.entries(roles)) {
+    await post('user/add', { name, password });
+    if (role !== 'root') await post('role/add', { name: role });
+    await post('user/grant', { user: name, role });
+  }
+  await post('enable', {});
+});
+afterAll(() => fixture.end());
+
+describe("an override of another team's public namespace", () => {
+  const files = {
+    'shop+default+PUB.db.properties': apolloItems({ x: '9' }),
+    'shop+north+PUB.db.properties': '[]',
+  };
+  const north = { env, app: 'shop', namespace: 'PUB.db+north' };
+
+  it('names the missing permission, and keeps the links that an administrator imported', async () => {
+    expect((await run('ann', files)).documents[0]?.notices.join()).toMatch(/permission to view.*viewer role/);
+    await run('root', files);
+    const unchanged = {
+      outcome: 'same',
+      notices: expect.not.arrayContaining([expect.stringMatching(/public/)]) as unknown,
+    };
+    expect((await plan('ann', files)).documents).toMatchObject([unchanged, unchanged]);
+    await run('ann', { ...files, 'shop+default+PUB.db.properties': apolloItems({ x: '8' }) });
+    const { draft } = await as('ann').namespace(north);
+    expect(draft).toMatchObject({ content: 'x=8\n', extends: ['pay/%50%55%42.db%2Bnorth'] });
+  });
+
+  it('keeps a link that was added by hand, and reports one that the source removes', async () => {
+    const cluster = { env, app: 'shop', namespace: 'application+north' };
+    const empty = { 'shop+default+application': apolloItems({ a: '1' }), 'shop+north+application': '[]' };
+    await run('ann', empty);
+    const seen = (await as('ann').namespace(cluster)).draft?.revision ?? '0';
+    await as('ann').saveDraft(cluster, { content: '', extends: ['shop/application', 'shop/base'], seen });
+    expect((await plan('ann', empty)).documents[1]?.outcome).toBe('same');
+    const { documents } = await run('ann', { ...empty, 'shop+north+application': apolloItems({ a: '2' }) });
+    expect(documents[1]?.notices).toContain('no longer extends shop/application');
+    expect((await as('ann').namespace(cluster)).draft?.extends).toEqual(['shop/base']);
+  });
+
+  it('reports a base that only the config center can check', async () => {
+    const document = { file: 'f', app: 'shop', namespace: 'a', format: 'yaml', content: '' } as const;
+    const planned = await planImport(as('ann'), [{ ...document, extends: ['pay/main'] }], {
+      env,
+      create: true,
+    });
+    expect(planned.documents[0]?.notices.join()).toMatch(/pay\/main, which you cannot view/);
+    expect((await writeImport(as('ann'), planned)).rejected[0]?.reason).toMatch(/not a public.*stays empty/);
+  });
+});
+
+describe('the plan', () => {
+  it.each([
+    ['ann', 'pay/main.yaml', true, 'config:editor:dev/pay/main'],
+    ['ann', 'pay/main.yaml', false, 'config:editor:dev/pay/main'],
+    ['ann', 'shop/qa/base.properties', true, 'config:admin:*/*/*'],
+    ['editor', 'shop/new.yaml', true, 'config:admin:*/shop/*'],
+    ['viewer', 'shop/base.properties', true, 'config:editor:dev/shop/base'],
+  ] as const)('names the role that %s lacks for %s (create: %s)', async (user, file, create, role) => {
+    expect(await plan(user, { [file]: '' }, create)).toMatchObject({
+      documents: [],
+      rejected: [{ code: 'forbidden', reason: expect.stringContaining(role) as string }],
+    });
+  });
+
+  it('needs no more roles than the config center', async () => {
+    expect((await plan('viewer', { 'shop/base.properties': 'a=1' })).rejected).toEqual([]);
+    expect((await run('editor', { 'shop/base.properties': 'a=2' })).rejected).toEqual([]);
+  });
+
+  it('fails a dry run', async () => {
+    const folder = fixture.folder({ 'pay/main.yaml': '', 'shop/t.yaml': '' });
+    const { code, text } = await fixture.import(folder, '--create', '--dry-run', '--user', `ann:${password}`);
+    expect(text).toMatch(/rejected pay\/main\.yaml: you do not have permission.*nothing was imported/s);
+    expect(code).toBe(1);
+  });
+});
+
+describe('an export', () => {
+  it('fails and writes nothing if the user cannot view the app', async () => {
+    const folder = fixture.folder();
+    const { code, stderr } = await fixture.center.config(
+      'export',
+      folder,
+      'pay',
+      '--user',
+      `ann:${password}`,
+    );
+    expect(stderr).toMatch(/permission to view.*nothing was exported.*config:viewer:dev\/pay\/\*/);
+    expect([code, readdirSync(folder)]).toEqual([1, []]);
+  });
+
+  it('distinguishes an empty environment from a forbidden or partly visible one', async () => {
+    await expect(readExport(as('viewer'), { env: 'prod' })).rejects.toMatchObject({ code: 'forbidden' });
+    expect(await readExport(as('root'), { env: 'prod' })).toMatchObject({ documents: [], isPartial: false });
+    expect(await readExport(as('bob'), { env })).toMatchObject({ isPartial: true });
+    expect(await readExport(as('bob'), { env, app: 'pay' })).toMatchObject({ isPartial: false });
+  });
+});
