@@ -89,6 +89,7 @@ export {
 } from './rows/instance-row.js';
 export {
   bytesOf,
+  draftBytesMax,
   type DocumentRows,
   documentRows,
   type Publication,

@@ -99,6 +99,8 @@ export function documentRows(
  * members and of etcd.
  */
 export const requestBytesMax = 1_400_000;
+/** Leaves room for the fields that a release row adds to its draft. */
+export const draftBytesMax = requestBytesMax - 32 * 1024;
 
 /** The number of UTF-8 bytes of rows in a request. */
 export function bytesOf(rows: readonly Row[]): number {

@@ -19,6 +19,7 @@ import {
   type ConfigValue,
   currentKey,
   type DocumentFormat,
+  draftBytesMax,
   draftKey,
   type DraftRow,
   editDocument,
@@ -29,7 +30,6 @@ import {
   notesAfter,
   parseDocument,
   parseRef,
-  requestBytesMax,
   wholeDocument,
 } from '@conclave/config-model';
 import { type Catalogue } from '../catalogue/catalogue.js';
@@ -56,9 +56,6 @@ interface NextDraft {
   readonly content: string;
   readonly extends: DraftRow['extends'];
 }
-
-/** Leaves room for the fields that a release row adds to its draft. */
-const draftBytesMax = requestBytesMax - 32 * 1024;
 
 /**
  * The drafts of all namespaces. In each environment a namespace has one draft, which becomes its next
