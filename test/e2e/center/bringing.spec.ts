@@ -94,6 +94,10 @@ describe.skipIf(browserPath === undefined)('values from elsewhere', () => {
     await button('Draft 1 document').click();
     await page.getByText('1 document is drafted').waitFor();
     expect(await drafted('shop/port')).toMatch(/端/);
+    await choose('unit.properties', Uint8Array.of(0x61, 0x3d, 0xc3, 0xab));
+    await page.getByRole('row', { name: /unit.*also valid as GBK/ }).waitFor();
+    await page.getByRole('checkbox', { name: 'Force encoding' }).check();
+    await page.getByRole('row', { name: /unit.*converted from GBK/ }).waitFor();
     expect(await obstacles(page)).toEqual([]);
   });
 

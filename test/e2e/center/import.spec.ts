@@ -225,9 +225,9 @@ describe('the plan', () => {
 
   it('rejects a document that is too large once it is escaped', async () => {
     const text = { ...document, namespace: 'escaped', format: 'text' } as const;
-    const plan = await planImport(fixture.api, [{ ...text, content: '\x01'.repeat(240_000) }], options);
+    const plan = await planImport(fixture.api, [{ ...text, content: '\x01'.repeat(228_000) }], options);
     expect(plan.rejected[0]?.reason).toMatch(/exceeds the limit/);
-    await importDocuments(fixture.api, [{ ...text, content: '\x01'.repeat(231_900) }], options);
+    await importDocuments(fixture.api, [{ ...text, content: '\x01'.repeat(226_400) }], options);
   });
 
   it("shortens an app's description to the limit of the config center", async () => {

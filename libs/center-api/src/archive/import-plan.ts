@@ -1,10 +1,10 @@
 import {
   byteLength,
+  draftBytesMax,
   familyOf,
   isImportableName,
   parseRef,
   refText,
-  requestBytesMax,
 } from '@conclave/config-model';
 import { allows, type Grant } from '../access.js';
 import { type NamespaceSummary } from '../catalogue.js';
@@ -184,7 +184,7 @@ function checkCreation(
 /** A draft is stored as JSON, where a control character takes six bytes. */
 function checkStoredSize(content: string, bases: readonly string[]): void {
   const bytes = byteLength(JSON.stringify([content, bases]));
-  const limit = requestBytesMax - draftOverheadBytes;
+  const limit = draftBytesMax - draftOverheadBytes;
   if (bytes <= limit) return;
   throw new DocumentRejection(
     `with its control characters escaped, it has ${bytes} bytes and exceeds the limit of ${limit}; split it into several namespaces`,

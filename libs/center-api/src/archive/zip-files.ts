@@ -46,10 +46,11 @@ export async function zipFiles(archive: Blob, encoding: EncodingOptions): Promis
 
 /** Many tools write UTF-8 without setting its flag, and Windows writes the system's code page. */
 function entryName(
-  { filename, filenameUTF8, rawFilename }: FileEntry,
+  { filename, rawFilename, bitFlag, extraFieldUnicodePath }: FileEntry,
   options: EncodingOptions,
 ): Partial<FileText> {
-  if (filenameUTF8) return { text: filename };
+  if (bitFlag?.languageEncodingFlag === true || extraFieldUnicodePath?.valid === true)
+    return { text: filename };
   const { encoding = 'utf-8' } = options;
   const [utf8, other] = [decoded(rawFilename, 'utf-8'), decoded(rawFilename, encoding)];
   if (utf8 === undefined) return other === undefined ? {} : { text: other };
