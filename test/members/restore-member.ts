@@ -20,7 +20,8 @@ async function snapshot(...args: string[]): Promise<unknown> {
 }
 
 export async function snapshotStatus(file: string): Promise<SnapshotStatus> {
-  return (await snapshot('status', file)) as SnapshotStatus;
+  const status = (await snapshot('status', file)) as Omit<SnapshotStatus, 'revision'> & { revision: string };
+  return { ...status, revision: Number(status.revision) };
 }
 
 /** Runs `conclave snapshot restore` for a stopped member. */

@@ -253,7 +253,11 @@ export class CenterClient {
       const message = `the config center at ${place || 'this address'} cannot be reached; check the URL, and that the server is running`;
       throw new CenterError({ code: 'unavailable', message }, { cause: error });
     }
-    if (response.ok) return (text === '' ? undefined : JSON.parse(text)) as T;
+    try {
+      if (response.ok) return (text === '' ? undefined : JSON.parse(text)) as T;
+    } catch {
+      // A web server may respond to every path with a page, which is reported below.
+    }
     throw new CenterError(failureOf(response.status, text));
   }
 }
@@ -279,9 +283,10 @@ function failureOf(status: number, text: string): Failure {
   } catch {
     // The text is no JSON, so the general message below is used.
   }
-  const code = status === 404 ? 'not-found' : status >= 500 ? 'unavailable' : 'invalid';
+  const code = status === 404 ? 'not-found' : status >= 500 || status < 300 ? 'unavailable' : 'invalid';
   return {
     code,
+    reason: 'not-a-center',
     message: `the response is not from a config center: HTTP ${status} ${text.slice(0, 200)}`.trim(),
   };
 }

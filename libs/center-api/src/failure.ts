@@ -16,7 +16,7 @@ export type FailureCode =
   | 'unknown-outcome'
   | 'defect';
 
-/** Distinguishes the `invalid` errors that a pipeline handles differently. Later versions may add reasons. */
+/** Distinguishes the errors that a pipeline handles differently. Later versions may add reasons. */
 export type FailureReason =
   /** All namespaces of the release exist, and none has changed. */
   | 'nothing-to-release'
@@ -25,7 +25,11 @@ export type FailureReason =
   /** The environment or a namespace of the release does not exist. */
   | 'unknown-name'
   /** The rollback includes the first release of a namespace. */
-  | 'no-earlier-release';
+  | 'no-earlier-release'
+  /** The store has reached its quota. */
+  | 'store-full'
+  /** Set by the client, with any code: the response came from another server, such as a proxy. */
+  | 'not-a-center';
 
 export interface Failure {
   readonly code: FailureCode;

@@ -86,6 +86,7 @@ it.each([
   [{ CONCLAVE_KEY: '' }, /^exit 2: .*both --cert and --key/],
   [{ CONCLAVE_KEY: pem('server-key') }, /^exit 2: .*matches --cert/],
   [{ CONCLAVE_CACERT: pem('absent') }, /^exit 2: CONCLAVE_CACERT: cannot read/],
+  [{ CONCLAVE_CACERT: folder }, /^exit 2: CONCLAVE_CACERT: .* is a directory; pass a PEM file/],
   [{ CONCLAVE_TOKEN: 'secret' }, /^exit 2: CONCLAVE_TOKEN must be NAME:PASSWORD/],
 ])('explains unusable connection settings: %j', async (environment, message) => {
   await expect(other.run('status', { environment })).rejects.toThrow(message);
@@ -101,6 +102,15 @@ it('uses the same flags and variables for conclave config', async () => {
   await expect(conclave('config instances', { ...env, CONCLAVE_CACERT: '' })).rejects.toThrow(
     'with --cacert',
   );
+});
+
+it.each(['user delete root', 'user revoke-role root root'])('explains why %s is rejected', async (line) => {
+  await expect(admin.run(line)).rejects.toThrow('until you run `conclave auth disable`');
+});
+
+it('warns about a malformed role of the config center', async () => {
+  expect((await admin.run('role add config:editr:shop')).stderr).toContain('config:ROLE:ENV/APP/NAMESPACE');
+  expect((await admin.run('role add config:editor:*/shop/*')).stderr).toBe('');
 });
 
 it('disables authentication', async () => {

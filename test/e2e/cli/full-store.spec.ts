@@ -1,8 +1,10 @@
+import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { createClient } from '@conclave/client';
 import { expect, it, onTestFinished } from 'vitest';
-import { MemberProcess, type MemberProcessOptions } from '../../members/member-process.js';
+import { conclaveProgram, MemberProcess, type MemberProcessOptions } from '../../members/member-process.js';
 import { Operator } from './operator.js';
 
 const quotaBytes = 2 * 1024 * 1024;
@@ -31,7 +33,7 @@ it('warns, lets root log in to a full store, and recovers with one command', asy
   };
   await expect(fill()).rejects.toThrow(/etcdserver: mvcc: database space exceeded; .*conclave alarm recover/);
   await expect.poll(() => cli.text('alarm list')).toContain('NOSPACE');
-  await expect(cli.run('endpoint health')).rejects.toThrow('NOSPACE');
+  await expect(cli.run('endpoint health')).rejects.toThrow(/NOSPACE alarm on member [\da-f]{1,16}; .*conclave alarm recover/);
   await expect.poll(() => member.output).toMatch(/"error".*conclave alarm recover/);
 
   let cookie = '';
@@ -45,6 +47,11 @@ it('warns, lets root log in to a full store, and recovers with one command', asy
   [cookie] = login.headers.getSetCookie()[0].split(';');
   expect((await api('GET', '/envs')).status).toBe(200);
   expect(await (await api('POST', '/envs', { name: 'dev' })).text()).toContain('conclave alarm recover');
+  const set = [conclaveProgram, 'config', 'set', 'shop/main', 'a=1', '--create', '--center', member.ownUrl];
+  await expect(promisify(execFile)(process.execPath, [...set, '--user=root:secret'])).rejects.toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('conclave alarm recover') as string,
+  });
 
   expect(await cli.text('alarm recover')).toContain('NOSPACE alarm cleared');
   expect(await cli.text('alarm recover')).toContain('no NOSPACE alarm');

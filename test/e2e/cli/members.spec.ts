@@ -65,7 +65,7 @@ it('saves a private snapshot that snapshot status accepts', async () => {
   const output = { write: (text: string) => Boolean((report += text)) };
   const environment = { stdout: output, stderr: { write: () => true }, now: Date.now };
   expect(await runSnapshotCommand(['status', file, '--output=json'], environment)).toBe(0);
-  expect(String((JSON.parse(report) as { revision: unknown }).revision)).toBe('2');
+  expect((JSON.parse(report) as { revision: unknown }).revision).toBe('2');
 });
 
 it('adds, promotes, updates and removes a member', async () => {
@@ -77,6 +77,10 @@ it('adds, promotes, updates and removes a member', async () => {
   const id = listed.find(({ isLearner }) => isLearner)?.id;
   expect(await cli.text('member list')).toMatch(new RegExp(`${id} +unstarted +learner`));
   await expect(cli.run(`member promote ${id}`)).rejects.toThrow('wait until it has caught up');
+  await expect(cli.run('member promote m3')).rejects.toThrow(`start it, or use its ID (${id})`);
+  await expect(cli.run(`member add m3 --learner --peer-urls=${joining.peerUrl}`)).rejects.toThrow(
+    'start or remove that member',
+  );
   await joining.start();
   await expect.poll(roles).toEqual(['follower', 'leader', 'learner']);
   await cli.run('endpoint health --cluster');

@@ -12,7 +12,10 @@ const ofFailure: Readonly<Partial<Record<FailureCode, number>>> = {
 
 export function exitCodeOf(error: unknown): number {
   if (error instanceof UsageError || error instanceof ConfigModelError) return exitCodes.usage;
-  return error instanceof CenterError ? (ofFailure[error.code] ?? exitCodes.failed) : exitCodes.failed;
+  if (!(error instanceof CenterError)) return exitCodes.failed;
+  // Their codes blame the request, but the same command succeeds once the server is repaired.
+  if (error.reason === 'store-full' || error.reason === 'not-a-center') return exitCodes.failed;
+  return ofFailure[error.code] ?? exitCodes.failed;
 }
 
 export function errorLines(error: unknown): readonly string[] {
@@ -21,6 +24,8 @@ export function errorLines(error: unknown): readonly string[] {
   if (error instanceof UsageError) return error.message.split('\n');
   if (!(error instanceof CenterError)) return [error.message];
   if (error.code === 'login-needed') return [`${error.message}; pass --user NAME:PASSWORD`];
+  if (error.reason === 'not-a-center')
+    return [error.message, 'set --center or CONCLAVE_CENTER_URL to the client URL of a member or of `conclave center`, without a path'];
   const remedy = tlsRemedy(error);
   return [remedy === undefined ? error.message : `${error.message}: ${remedy}`];
 }

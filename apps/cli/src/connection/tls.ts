@@ -59,7 +59,8 @@ export async function readTls(
 }
 
 async function readPem(source: string, path: string): Promise<Buffer> {
-  const content = await readFile(path).catch(({ message }: Error) => {
+  const content = await readFile(path).catch(({ code, message }: NodeJS.ErrnoException) => {
+    if (code === 'EISDIR') throw new UsageError(`${source}: ${path} is a directory; pass a PEM file`);
     throw new UsageError(`${source}: cannot read ${path} (${message})`);
   });
   if (!content.includes('-----BEGIN ')) throw new UsageError(`${source}: ${path} is not a PEM file`);

@@ -4,8 +4,8 @@ import { tableLines } from '../table.js';
 import { hexId, parseInteger } from './arguments.js';
 import { formatBytes } from './byte-output.js';
 import { type DefineCommand } from './define-command.js';
-import { describeFailure } from './failures.js';
 import { knownMembers, memberAddresses } from './members.js';
+import { quorumRemedy } from './outage.js';
 import { type OperatorSession } from './session.js';
 
 interface EndpointFlags {
@@ -52,7 +52,7 @@ async function status(session: OperatorSession, flags: EndpointFlags): Promise<n
     };
     const sizes = [formatBytes(dbSizeInUse), dbSizeQuota > 0n ? formatBytes(dbSizeQuota) : '-'];
     const counters = [revision, raftTerm, raftIndex].map(String);
-    return { fields, cells: [hexId(id), role, version, ...sizes, ...counters, errors.join('; ')] };
+    return { fields, cells: [hexId(id), role, version, ...sizes, ...counters, problemsOf(errors)] };
   });
 }
 
@@ -61,12 +61,30 @@ async function health(session: OperatorSession, flags: EndpointFlags): Promise<n
   return report(session, await endpointsOf(session, flags), ['HEALTH', 'LATENCY'], async (endpoint) => {
     const startedAt = terminal.now();
     const { errors, isLearner } = await client.cluster.call('status', {}, { endpoint });
-    if (errors.length > 0) throw new Error(`unhealthy: ${errors.join('; ')}`);
+    if (errors.length > 0) throw new Error(['unhealthy: ' + problemsOf(errors), ...remediesOf(errors)].join('; '));
     // A learner rejects linearizable requests.
     if (!isLearner) await client.cluster.call('memberList', { linearizable: true }, { endpoint });
     const latencyMs = Math.round(terminal.now() - startedAt);
     return { fields: { healthy: true, latencyMs }, cells: ['healthy', `${latencyMs} ms`] };
   });
+}
+
+/** Members report alarms with decimal IDs, but every command takes hexadecimal ones. */
+function problemsOf(errors: readonly string[]): string {
+  const alarm = /^memberID:(\d+) +alarm:(\w+) *$/;
+  const reword = (_: string, id: string, kind: string): string => `${kind} alarm on member ${hexId(BigInt(id))}`;
+  return errors.map((error) => error.replace(alarm, reword)).join('; ');
+}
+
+function remediesOf(errors: readonly string[]): readonly string[] {
+  const remedies = {
+    'no leader': `the member has no quorum; ${quorumRemedy}`,
+    NOSPACE: 'the store is full; run `conclave alarm recover`',
+    CORRUPT: 'follow "Data corruption" in the troubleshooting guide',
+  };
+  return Object.entries(remedies).flatMap(([problem, remedy]) =>
+    errors.some((error) => error.includes(problem)) ? [remedy] : [],
+  );
 }
 
 async function hashKv(
@@ -136,7 +154,7 @@ async function report(
         const { fields, cells } = await inspect(endpoint);
         return { json: { endpoint, ...fields }, row: [endpoint, ...cells] };
       } catch (caught) {
-        const error = describeFailure(caught);
+        const error = await session.explain(caught, [endpoint]);
         session.terminal.tell(`${endpoint}: ${error}`);
         return { json: { endpoint, error } };
       }

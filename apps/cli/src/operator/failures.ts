@@ -1,16 +1,24 @@
 import { type ConclaveError } from '@conclave/client';
 import { tlsRemedy } from '../connection/tls.js';
 import { exitCodes, UsageError } from '../exit-codes.js';
+import { quorumRemedy } from './outage.js';
 
 type Reason = NonNullable<ConclaveError['reason']>;
+
+const memberRemedy =
+  'nothing was changed; a member in `conclave member list` has this peer URL; start or remove that member, or use another URL';
 
 const remedies: Readonly<Partial<Record<Reason, string>>> = {
   Compacted: 'that revision is no longer in the history; use a later one',
   FutureRev: '`conclave status` shows the current revision',
+  InvalidAuthMgmt:
+    'nothing was changed; the user root and its role root are required until you run `conclave auth disable`, and a key range must end after its start',
   LeaseNotFound: 'it may have expired; see `conclave lease list`',
   LearnerNotReady: 'start the learner, wait until it has caught up, and retry',
-  NoLeader: 'nothing was changed; start a majority of the members',
+  MemberExist: memberRemedy,
+  NoLeader: `nothing was changed; ${quorumRemedy}`,
   NotSupportedForLearner: 'use the endpoint of a voting member',
+  PeerURLExist: memberRemedy,
   PermissionDenied: 'pass --user with a user that has the permission, such as root',
   RootUserNotExist: 'run `conclave user add root` and `conclave user grant-role root root` first',
   RootRoleNotExist: 'run `conclave user grant-role root root` first',
@@ -33,18 +41,30 @@ export function isSdkError(error: unknown): error is ConclaveError {
   return error instanceof Error && 'retryable' in error;
 }
 
-/** One line that states the failure and the next step. */
-export function describeFailure(error: unknown): string {
+/** True for a failure that a lost quorum or a pending restore can cause. */
+export function mayBeOutage(error: unknown): boolean {
+  if (!isSdkError(error) || tlsRemedy(error) !== undefined) return false;
+  const { code, reason } = error;
+  if (reason !== undefined) return reason === 'NoLeader' || reason.startsWith('Timeout');
+  return code === 'timeout' || code === 'unavailable' || code === 'maybe-applied';
+}
+
+/** One line that states the failure and the next step. @param outage the cause, if a member reported one. */
+export function describeFailure(error: unknown, outage?: string): string {
   if (!isSdkError(error)) return error instanceof Error ? error.message : String(error);
-  const { code, message, reason, endpoint = 'the cluster' } = error;
+  const { code, reason, endpoint = 'the cluster' } = error;
+  const message = error.message.replace(/^\/[\w.]+\/\w+ /, 'the request ');
   const tls = tlsRemedy(error);
   if (tls !== undefined) return `cannot connect to ${endpoint}: ${tls}`;
   if (code === 'maybe-applied' && reason !== 'Unhealthy')
-    return `${message}; check the result before you retry`;
+    return [message, 'check the result before you retry', outage ?? []].flat().join('; ');
+  if (outage !== undefined) return outage;
+  if (reason?.startsWith('Timeout'))
+    return `${message}; the cluster may have no quorum; check \`conclave endpoint health --cluster\``;
   if (reason !== undefined)
     return replacements[reason] ?? [message, remedies[reason] ?? []].flat().join('; ');
   if (code !== 'timeout' && code !== 'unavailable') return message;
-  return `${message}; check that the members are running, and check --endpoints and the TLS flags`;
+  return `${message}; check that a majority of the members is running, and check --endpoints and the TLS flags`;
 }
 
 export function exitCodeOf(error: unknown): number {

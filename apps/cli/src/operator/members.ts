@@ -18,9 +18,12 @@ export async function findMember(session: OperatorSession, idOrName: string): Pr
   if (byId !== undefined) return byId;
   if (byName !== undefined && another === undefined) return byName;
   const problem = byName === undefined ? 'no member has the ID or name' : 'several members have the name';
-  throw new UsageError(
-    `${problem} '${idOrName}'; nothing was changed; use an ID from \`conclave member list\``,
-  );
+  const unstarted = members.filter(({ name }) => name === '').map((member) => hexId(member.id));
+  const remedy =
+    byName === undefined && unstarted.length > 0
+      ? `a new member has no name until its first start; start it, or use its ID (${unstarted.join(', ')})`
+      : 'use an ID from `conclave member list`';
+  throw new UsageError(`${problem} '${idOrName}'; nothing was changed; ${remedy}`);
 }
 
 /**

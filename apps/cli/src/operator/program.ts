@@ -70,6 +70,9 @@ export function operatorProgram(terminal: InteractiveTerminal, done: (exitCode: 
         const session = await OperatorSession.open(terminal, program.opts<OperatorFlags>());
         try {
           done((await run(session, ...(given as never))) ?? exitCodes.done);
+        } catch (error) {
+          terminal.tell(await session.explain(error));
+          done(exitCodeOf(error));
         } finally {
           await session.client.close();
         }

@@ -19,6 +19,7 @@ export function addRoleCommands(program: Command, define: DefineCommand): void {
   define(role, 'add <role>', 'create a role', async (session, name: string) => {
     await session.client.cluster.call('roleAdd', { name });
     session.show({ role: name }, [`role ${name} created`]);
+    await warnIfMalformed(session, name);
   });
   define(role, 'list', 'list all roles', async (session) => {
     const { roles } = await session.client.cluster.call('roleList', {});
@@ -38,6 +39,16 @@ export function addRoleCommands(program: Command, define: DefineCommand): void {
     await session.client.cluster.call('roleDelete', { role: name });
     session.show({ role: name }, [`role ${name} deleted`]);
   });
+}
+
+/** The store accepts any name, but the config center ignores a role that it cannot parse. */
+async function warnIfMalformed({ terminal }: OperatorSession, role: string): Promise<void> {
+  if (!role.startsWith('config:')) return;
+  const { configRoles, parseGrant } = await import('@conclave/center-api');
+  if (parseGrant(role) !== undefined) return;
+  terminal.tell(
+    `warning: ${role} grants nothing in the config center; name such a role config:ROLE:ENV/APP/NAMESPACE, where ROLE is one of ${configRoles.join(', ')}`,
+  );
 }
 
 export async function describeRole(

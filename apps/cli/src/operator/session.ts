@@ -1,10 +1,12 @@
 import { type CallOptions, type ClientWarning, type ConclaveClient } from '@conclave/client';
 import { readCredentials } from '../connection/credentials.js';
 import { type SharedFlags, wantsJson } from '../connection/options.js';
-import { readTls } from '../connection/tls.js';
+import { readTls, type TlsMaterial } from '../connection/tls.js';
 import { UsageError } from '../exit-codes.js';
 import { type InteractiveTerminal } from '../terminal.js';
 import { parseList } from './arguments.js';
+import { describeFailure, mayBeOutage } from './failures.js';
+import { findOutage } from './outage.js';
 
 export interface OperatorFlags extends SharedFlags {
   readonly endpoints?: string;
@@ -15,20 +17,31 @@ export interface OperatorFlags extends SharedFlags {
 
 const requestTimeoutMs = 10_000;
 const maintenanceTimeoutMs = 600_000;
+const grpcUnauthenticated = 16;
 
 /** One run of a command, with its client and its output. */
 export class OperatorSession {
   readonly isJson: boolean;
   readonly timeoutMs: number;
+  /** Why the members denied the connection. */
+  private denial: Error | undefined;
 
   private constructor(
     readonly terminal: InteractiveTerminal,
     readonly client: ConclaveClient,
     readonly endpoints: readonly string[],
     private readonly flags: OperatorFlags,
+    private readonly tls: TlsMaterial | undefined,
   ) {
     this.isJson = wantsJson(flags);
     this.timeoutMs = flags.commandTimeout ?? requestTimeoutMs;
+    // An application keeps connecting until the first administrator exists. A command fails at once.
+    client.connection$.subscribe((state) => {
+      const error = state.kind === 'connecting' ? state.lastError : undefined;
+      if (error === undefined || !('code' in error) || error.code !== grpcUnauthenticated) return;
+      this.denial = error;
+      void client.close();
+    });
   }
 
   /** Does not connect yet. @throws UsageError, InvalidArgumentError */
@@ -50,12 +63,18 @@ export class OperatorSession {
       transport: (endpoint, options) => grpcTransport(endpoint, { ...options, userAgent: 'conclave-cli' }),
       onWarning: (warning) => reportWarning(terminal, warning),
     });
-    return new OperatorSession(terminal, client, endpoints, flags);
+    return new OperatorSession(terminal, client, endpoints, flags, tls);
   }
 
   /** Options for a request whose duration grows with the size of the store. */
   get maintenance(): CallOptions {
     return { timeoutMs: this.flags.commandTimeout ?? maintenanceTimeoutMs };
+  }
+
+  /** Describes a failure. After a timeout, it requests the cause from the members. */
+  async explain(error: unknown, endpoints = this.endpoints): Promise<string> {
+    if (this.denial !== undefined) return this.denial.message;
+    return describeFailure(error, mayBeOutage(error) ? await findOutage(endpoints, this.tls) : undefined);
   }
 
   /** Prints the lines, or the result as one line of JSON. 64-bit integers become strings. */

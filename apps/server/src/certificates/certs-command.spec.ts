@@ -16,7 +16,10 @@ async function make(
 ): Promise<[number, string]> {
   const lines: string[] = [];
   const given = { folder: join(home, folder), hosts: 'localhost,127.0.0.1', days: '30', ...options };
-  return [await makeCertificates(given, (line) => lines.push(line)), lines.join('\n')];
+  const errors: string[] = [];
+  const code = await makeCertificates(given, (line) => lines.push(line), (line) => errors.push(line));
+  expect(code === 0 ? errors : lines).toEqual([]);
+  return [code, [...lines, ...errors].join('\n')];
 }
 
 describe('conclave certs', () => {

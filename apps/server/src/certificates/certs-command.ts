@@ -22,10 +22,11 @@ const hostName = /^(\*\.)?[A-Za-z0-9_-]+(\.[A-Za-z0-9_-]+)*$/;
 export async function makeCertificates(
   { folder, hosts: given, days: text }: CertsOptions,
   print: (line: string) => void = (line) => void process.stdout.write(`${line}\n`),
+  printError: (line: string) => void = (line) => void process.stderr.write(`${line}\n`),
 ): Promise<number> {
   const days = Number(text);
   if (!Number.isInteger(days) || days < 1 || days > daysMax) {
-    print(`--days=${text}: must be an integer between 1 and ${daysMax}`);
+    printError(`--days=${text}: must be an integer between 1 and ${daysMax}`);
     return 2;
   }
   const hosts = given
@@ -34,7 +35,7 @@ export async function makeCertificates(
     .filter((host) => host !== '');
   const strange = hosts.find((host) => isIP(host) === 0 && !hostName.test(host));
   if (hosts.length === 0 || strange !== undefined) {
-    print(`--hosts=${given}: must be comma-separated host names or IP addresses, without scheme or port`);
+    printError(`--hosts=${given}: must be comma-separated host names or IP addresses, without scheme or port`);
     return 2;
   }
   const authority = await CertificateAuthority.create('conclave trial authority', { from: new Date(), days });
@@ -47,7 +48,7 @@ export async function makeCertificates(
   try {
     await writeAll(folder, authority.certificate, issued);
   } catch (error) {
-    print(explained(error));
+    printError(explained(error));
     return 1;
   }
   print(instructions(folder, hosts, days));

@@ -1,15 +1,15 @@
 import { existsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { type Command, Option } from 'commander';
+import { type OutputFlags, wantsJson, withOutput } from '../restore/output-flags.js';
 import { progressBar, type ProgressOutput } from '../restore/progress-bar.js';
 import { EtcdSnapshotError } from './bolt-format.js';
 import { convertFromEtcd, isEtcdSnapshot } from './from-etcd.js';
 import { convertToEtcd } from './to-etcd.js';
 
-interface ConvertFlags {
+interface ConvertFlags extends OutputFlags {
   readonly to: 'etcd' | 'conclave';
   readonly skipHashCheck?: boolean;
-  readonly json?: boolean;
 }
 
 interface Outputs {
@@ -24,15 +24,14 @@ const clusterIdWarning =
 /** Adds `convert` to `conclave snapshot`. */
 export function addConvertCommand(snapshot: Command, { stdout, stderr }: Outputs): void {
   const format = new Option('--to <format>', 'format of the output').choices(['etcd', 'conclave']);
-  snapshot
-    .command('convert')
+  withOutput(snapshot.command('convert'))
     .description("convert a snapshot file to or from etcd's format")
     .argument('<input>', 'snapshot file')
     .argument('<output>', 'file to create')
     .addOption(format.makeOptionMandatory())
     .option('--skip-hash-check', 'accept an etcd database that has no checksum')
-    .option('--json', 'print the result as JSON')
-    .action(async (input: string, output: string, { to, skipHashCheck, json }: ConvertFlags) => {
+    .action(async (input: string, output: string, flags: ConvertFlags) => {
+      const { to, skipHashCheck } = flags;
       await checkPaths(input, output, to);
       const convert = to === 'etcd' ? convertToEtcd : convertFromEtcd;
       const { revision, keys } = await convert(input, output, {
@@ -41,8 +40,8 @@ export function addConvertCommand(snapshot: Command, { stdout, stderr }: Outputs
       });
       const restore = to === 'etcd' ? 'etcdutl (3.4: etcdctl)' : 'conclave';
       stdout.write(
-        json === true
-          ? `${JSON.stringify({ file: output, format: to, revision, keys })}\n`
+        wantsJson(flags)
+          ? `${JSON.stringify({ file: output, format: to, revision: String(revision), keys })}\n`
           : `Wrote ${output}: revision ${revision}, ${keys} ${keys === 1 ? 'key' : 'keys'}. Restore it with ${restore} snapshot restore.\n`,
       );
       if (to === 'etcd') stderr.write(clusterIdWarning);

@@ -42,4 +42,6 @@ it('names the variable when its value is invalid', () => {
 
 it("does not warn about the CLI's variables", () => {
   expect(read([], { ...hourly, CONCLAVE_ENDPOINTS: 'a:1', CONCLAVE_CERT: 'c.pem' })[1]).toEqual([]);
+  const ofConfig = { CONCLAVE_CENTER_URL: 'a:1', CONCLAVE_ENV: 'prod', CONCLAVE_AUTHOR: 'ci' };
+  expect(read([], { ...hourly, ...ofConfig })[1]).toEqual([]);
 });

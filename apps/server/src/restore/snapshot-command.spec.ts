@@ -75,7 +75,7 @@ async function serve(options: { walDir?: string; restoreGrace?: string } = {}): 
 describe('conclave snapshot status', () => {
   it('describes a snapshot of 6c23ad2 and writes nothing next to it', async () => {
     expect(await json('status', file)).toMatchObject({
-      ...{ format: 'conclave', revision: 6, totalKey: 2, totalSize: 37_408, leases: 1, users: 1 },
+      ...{ format: 'conclave', revision: '6', totalKey: 2, totalSize: 37_408, leases: 1, users: 1 },
       ...{ authEnabled: true, takenAt: null, clusterId: null },
     });
     expect(fs.readdirSync(folder)).toEqual(['my backup.db']);
@@ -111,7 +111,7 @@ describe('conclave snapshot status', () => {
 
 describe('conclave snapshot restore', () => {
   it('restores keys and users, raises the revision and writes no key of its own', async () => {
-    expect(await restore()).toMatchObject({ revision: 6, clusterId: goldenClusterId, exact: false });
+    expect(await restore()).toMatchObject({ revision: '6', clusterId: goldenClusterId, exact: false });
     const client = await serve({ restoreGrace: '0s' });
     const { entries, revision } = await client.kv.range('', { prefix: true });
     expect(entries.map(({ key, text }) => `${key}=${text}`)).toEqual(['greeting=hello', 'leased=yes']);

@@ -1,5 +1,6 @@
 import { Command, CommanderError, Option } from 'commander';
 import { addConvertCommand } from '../etcd-snapshot/convert-command.js';
+import { type OutputFlags, wantsJson, withOutput } from './output-flags.js';
 import { progressBar, type ProgressOutput } from './progress-bar.js';
 import { RestoreUsageError, UnrecordedRestoreError } from './restore-error.js';
 import { restoreMember } from './restore-member.js';
@@ -13,12 +14,6 @@ export interface SnapshotEnvironment {
   readonly stderr: ProgressOutput;
   /** Unix milliseconds. */
   readonly now: () => number;
-}
-
-interface OutputFlags {
-  readonly json?: boolean;
-  readonly output?: string;
-  readonly writeOut: string;
 }
 
 const exitUsage = 2;
@@ -98,24 +93,14 @@ function withRestoreOptions(command: Command): Command {
     .option('--initial-memory-map-size <bytes>', 'accepted for etcdutl compatibility; has no effect');
 }
 
-function withOutput(command: Command): Command {
-  const format = new Option('-w, --write-out <format>', 'output format').choices(['simple', 'table', 'json']);
-  return command
-    .addOption(format.default('simple'))
-    .addOption(new Option('--output <format>', 'same as --write-out').choices(['table', 'json']))
-    .option('--json', 'same as --write-out=json');
-}
-
 function print(report: Report, flags: OutputFlags, { stdout, stderr }: SnapshotEnvironment): void {
-  const isJson = flags.json === true || (flags.output ?? flags.writeOut) === 'json';
-  stdout.write(`${isJson ? JSON.stringify(report.json) : report.lines.join('\n')}\n`);
+  stdout.write(`${wantsJson(flags) ? JSON.stringify(report.json) : report.lines.join('\n')}\n`);
   for (const warning of report.warnings ?? []) stderr.write(`warning: ${warning}\n`);
 }
 
 const remedies: Readonly<Record<string, string>> = {
   ENOENT: 'Check the path.',
   ENOTDIR: 'Check the path.',
-  EISDIR: 'Pass a snapshot file, not a directory.',
   EACCES: 'Run the command as the user that runs the member, and check the permissions.',
   EROFS: 'Choose a writable directory; TMPDIR sets the temporary one.',
   ENOSPC: 'Free disk space, then retry.',
@@ -123,7 +108,9 @@ const remedies: Readonly<Record<string, string>> = {
 
 function explain(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
-  const remedy = remedies[(error as NodeJS.ErrnoException).code ?? ''];
+  const { code = '', path = 'the snapshot path' } = error as NodeJS.ErrnoException;
+  if (code === 'EISDIR') return `${path} is a directory. Pass a file. Nothing was changed.`;
+  const remedy = remedies[code];
   const message = remedy === undefined ? error.message : `${error.message}. ${remedy}`;
   return error instanceof RestoreUsageError || error instanceof UnrecordedRestoreError
     ? message

@@ -12,7 +12,7 @@ export interface Report {
   readonly warnings?: readonly string[];
 }
 
-/** `hash`, `revision`, `totalKey` and `totalSize` are the fields of etcdutl's JSON. */
+/** `hash`, `revision`, `totalKey` and `totalSize` have etcdutl's names. The revision is a string, as in every command. */
 export function statusReport(snapshot: SnapshotSource, contents: SnapshotContents): Report {
   const { origin, revision, keys, leases, users, isAuthEnabled } = contents;
   const clusterId = origin?.clusterId.toString(16) ?? null;
@@ -30,7 +30,7 @@ export function statusReport(snapshot: SnapshotSource, contents: SnapshotContent
   ];
   return {
     json: {
-      ...{ hash: Number.parseInt(snapshot.digest.slice(0, 8), 16), revision },
+      ...{ hash: Number.parseInt(snapshot.digest.slice(0, 8), 16), revision: String(revision) },
       ...{ totalKey: keys, totalSize: snapshot.bytes, checksum: snapshot.digest },
       ...{ format: snapshot.format, takenAt, clusterId, leases, users, authEnabled: isAuthEnabled },
     },
@@ -48,7 +48,7 @@ export function restoreReport(plan: RestorePlan, result: RestoredMember | Skippe
   const others = [...plan.members.keys()].filter((name) => name !== plan.name);
   return {
     json: {
-      ...{ restored: true, dataDir: plan.dataDir, takenAt, revision, totalKey: keys },
+      ...{ restored: true, dataDir: plan.dataDir, takenAt, revision: String(revision), totalKey: keys },
       ...{ exact: plan.revision === 'exact', clusterId, clusterIdSource: identity.clusterIdSource, memberId },
     },
     lines: [

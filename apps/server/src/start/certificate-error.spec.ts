@@ -32,7 +32,7 @@ describe('files of which no TLS can be made', () => {
     [file('a.crt', 'x'), file('a.key', key()), /^a\.crt contains no certificate in PEM format$/],
     [certificate, file('a.key', 'x'), /^a\.key contains no private key in PEM format$/],
     [certificate, file('a.key', key('secret')), /^the key a\.key is encrypted; `openssl pkey -in a\.key/],
-    [certificate, file('b.key', key()), /^the key b\.key does not belong to the certificate a\.crt$/],
+    [certificate, file('b.key', key()), /^the key b\.key does not match the certificate a\.crt$/],
   ])('are named: certificate and key %#', (cert, keyFile, expected) => {
     expect(() => checkKeyPair(cert, keyFile)).toThrow(expected);
   });

@@ -47,7 +47,7 @@ function problemOf(cert: NamedFile, key: NamedFile): string {
   }
   if (!isReadable(() => createPrivateKey(key.content)))
     return `${key.path} contains no private key in PEM format`;
-  return `the key ${key.path} does not belong to the certificate ${cert.path}`;
+  return `the key ${key.path} does not match the certificate ${cert.path}`;
 }
 
 function isReadable(read: () => unknown): boolean {

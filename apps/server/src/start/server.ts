@@ -373,7 +373,7 @@ class RunningServer implements Server {
     const clientUrl = this.clientUrls.find((url) => url.startsWith('http'));
     if (this.center !== undefined && clientUrl !== undefined) {
       const url = `${clientUrl}/console/`;
-      logger.info('the console is at', { url });
+      logger.info('serving the console', { url });
       if (this.options.requireAuth) this.keepAdministratorLink(url);
     }
     logger.info('enabled capabilities for version', {

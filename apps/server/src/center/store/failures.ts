@@ -34,8 +34,11 @@ export function failureOf(error: unknown): CenterError {
     case 'maybe-applied':
       return told('unknown-outcome', "the store's response was lost; check whether your change was applied");
     case 'invalid-argument':
-    case 'resource-exhausted':
-      return told('invalid', `${error.message}; nothing was changed`);
+    case 'resource-exhausted': {
+      const message = `${error.message}; ${unchanged}`;
+      if (error.reason !== 'NoSpace') return told('invalid', message);
+      return new CenterError({ code: 'invalid', reason: 'store-full', message }, { cause: error });
+    }
     case 'timeout':
     case 'unavailable':
       return told('unavailable', storeAway);

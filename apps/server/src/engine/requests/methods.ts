@@ -136,7 +136,7 @@ function needsLeader({ needsLeader: rule }: MethodDefinition, request: Uint8Arra
 /** The answer of a member with `--require-auth` to everybody but its own config center. */
 const withoutUsers = ProtocolError.unnamed(
   GrpcStatus.Unauthenticated,
-  'conclave: this member serves users only, and the store has none yet; its log names the file with the link for the first administrator',
+  'conclave: this member requires authentication (--require-auth), which is not set up yet; create the first administrator with the link in the file first-administrator in its data directory',
 );
 
 function refusalOf(

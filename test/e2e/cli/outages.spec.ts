@@ -1,0 +1,52 @@
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { MemberProcess } from '../../members/member-process.js';
+import { restoreMember } from '../../members/restore-member.js';
+import { Operator } from './operator.js';
+
+async function createMember(...flags: string[]): Promise<MemberProcess> {
+  const member = await MemberProcess.create('conclave', { flags });
+  onTestFinished(() => member.remove());
+  return member;
+}
+
+/** Waits until reads with and without a password report the cause, and nothing about TLS or gRPC. */
+async function expectCause(member: MemberProcess, cause: RegExp): Promise<void> {
+  const cli = new Operator(member.address);
+  const lines = ['status --user=root:pw', 'get k --user=root:pw', 'endpoint health --user=root:pw', 'get k'];
+  await Promise.all(
+    lines.map(async (line) => {
+      let failure = '';
+      const run = async (): Promise<string> => (failure = await cli.text(`${line} --command-timeout=500ms`).catch(String));
+      await expect.poll(run, { timeout: 30_000 }).toMatch(cause);
+      expect(failure).not.toMatch(/TLS|etcdserverpb/);
+    }),
+  );
+}
+
+it('fails at once until the first administrator exists', async () => {
+  const member = await createMember('--require-auth');
+  await member.start();
+  const cli = new Operator(member.address);
+  for (const line of ['auth status', 'user add root:pw', 'auth enable', 'watch k', 'status --user=root:pw'])
+    await expect(cli.run(`${line} --command-timeout=10m`), line).rejects.toThrow(
+      /^exit 1: (\S+ )?conclave: this member requires authentication .* its data directory\n$/,
+    );
+});
+
+it('names a lost quorum and a pending restore', async () => {
+  const member = await createMember('--bcrypt-cost=4');
+  const restored = await createMember('--restore-grace=10m');
+  await member.start();
+  const cli = new Operator(member.address);
+  const file = join(member.directory, 'backup.db');
+  const root = ['user add root:pw', 'user grant-role root root', 'auth enable'];
+  for (const line of root) await cli.run(line);
+  await cli.run(`snapshot save ${file} --user=root:pw`);
+  // A second voter that never starts costs the quorum.
+  await cli.run(`member add absent --peer-urls=${(await createMember()).peerUrl} --user=root:pw`);
+  await restoreMember(restored, file);
+  void restored.start().catch(() => undefined);
+  await expectCause(member, /is reachable, but has no quorum; start a majority/);
+  await expectCause(restored, /the cluster is restoring; .*--restore-grace/);
+});
