@@ -33,7 +33,9 @@ it('warns, lets root log in to a full store, and recovers with one command', asy
   };
   await expect(fill()).rejects.toThrow(/etcdserver: mvcc: database space exceeded; .*conclave alarm recover/);
   await expect.poll(() => cli.text('alarm list')).toContain('NOSPACE');
-  await expect(cli.run('endpoint health')).rejects.toThrow(/NOSPACE alarm on member [\da-f]{1,16}; .*conclave alarm recover/);
+  await expect(cli.run('endpoint health')).rejects.toThrow(
+    /NOSPACE alarm on member [\da-f]{1,16}; .*conclave alarm recover/,
+  );
   await expect.poll(() => member.output).toMatch(/"error".*conclave alarm recover/);
 
   let cookie = '';

@@ -17,7 +17,8 @@ async function expectCause(member: MemberProcess, cause: RegExp): Promise<void> 
   await Promise.all(
     lines.map(async (line) => {
       let failure = '';
-      const run = async (): Promise<string> => (failure = await cli.text(`${line} --command-timeout=500ms`).catch(String));
+      const run = async (): Promise<string> =>
+        (failure = await cli.text(`${line} --command-timeout=500ms`).catch(String));
       await expect.poll(run, { timeout: 30_000 }).toMatch(cause);
       expect(failure).not.toMatch(/TLS|etcdserverpb/);
     }),

@@ -25,7 +25,10 @@ export function errorLines(error: unknown): readonly string[] {
   if (!(error instanceof CenterError)) return [error.message];
   if (error.code === 'login-needed') return [`${error.message}; pass --user NAME:PASSWORD`];
   if (error.reason === 'not-a-center')
-    return [error.message, 'set --center or CONCLAVE_CENTER_URL to the client URL of a member or of `conclave center`, without a path'];
+    return [
+      error.message,
+      'set --center or CONCLAVE_CENTER_URL to the client URL of a member or of `conclave center`, without a path',
+    ];
   const remedy = tlsRemedy(error);
   return [remedy === undefined ? error.message : `${error.message}: ${remedy}`];
 }

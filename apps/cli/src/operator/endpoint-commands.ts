@@ -61,7 +61,8 @@ async function health(session: OperatorSession, flags: EndpointFlags): Promise<n
   return report(session, await endpointsOf(session, flags), ['HEALTH', 'LATENCY'], async (endpoint) => {
     const startedAt = terminal.now();
     const { errors, isLearner } = await client.cluster.call('status', {}, { endpoint });
-    if (errors.length > 0) throw new Error(['unhealthy: ' + problemsOf(errors), ...remediesOf(errors)].join('; '));
+    if (errors.length > 0)
+      throw new Error(['unhealthy: ' + problemsOf(errors), ...remediesOf(errors)].join('; '));
     // A learner rejects linearizable requests.
     if (!isLearner) await client.cluster.call('memberList', { linearizable: true }, { endpoint });
     const latencyMs = Math.round(terminal.now() - startedAt);
@@ -72,7 +73,8 @@ async function health(session: OperatorSession, flags: EndpointFlags): Promise<n
 /** Members report alarms with decimal IDs, but every command takes hexadecimal ones. */
 function problemsOf(errors: readonly string[]): string {
   const alarm = /^memberID:(\d+) +alarm:(\w+) *$/;
-  const reword = (_: string, id: string, kind: string): string => `${kind} alarm on member ${hexId(BigInt(id))}`;
+  const reword = (_: string, id: string, kind: string): string =>
+    `${kind} alarm on member ${hexId(BigInt(id))}`;
   return errors.map((error) => error.replace(alarm, reword)).join('; ');
 }
 

@@ -17,7 +17,11 @@ async function make(
   const lines: string[] = [];
   const given = { folder: join(home, folder), hosts: 'localhost,127.0.0.1', days: '30', ...options };
   const errors: string[] = [];
-  const code = await makeCertificates(given, (line) => lines.push(line), (line) => errors.push(line));
+  const code = await makeCertificates(
+    given,
+    (line) => lines.push(line),
+    (line) => errors.push(line),
+  );
   expect(code === 0 ? errors : lines).toEqual([]);
   return [code, [...lines, ...errors].join('\n')];
 }

@@ -35,7 +35,9 @@ export async function makeCertificates(
     .filter((host) => host !== '');
   const strange = hosts.find((host) => isIP(host) === 0 && !hostName.test(host));
   if (hosts.length === 0 || strange !== undefined) {
-    printError(`--hosts=${given}: must be comma-separated host names or IP addresses, without scheme or port`);
+    printError(
+      `--hosts=${given}: must be comma-separated host names or IP addresses, without scheme or port`,
+    );
     return 2;
   }
   const authority = await CertificateAuthority.create('conclave trial authority', { from: new Date(), days });

@@ -208,16 +208,13 @@ describe('conclave snapshot convert', () => {
     expect(readdirSync(folder)).toEqual(['input']);
   });
 
-  it.each(['--json', '--output=json', '-wjson'])('accepts a database with --skip-hash-check and %s', async (flag) => {
-    const output = await convert(
-      etcd35.subarray(0, -32),
-      'conclave',
-      'output',
-      '--skip-hash-check',
-      flag,
-    );
-    expect(output).toBe(
-      `0 ${JSON.stringify({ file: at('output'), format: 'conclave', revision: '126', keys: 42 })}\n`,
-    );
-  });
+  it.each(['--json', '--output=json', '-wjson'])(
+    'accepts a database with --skip-hash-check and %s',
+    async (flag) => {
+      const output = await convert(etcd35.subarray(0, -32), 'conclave', 'output', '--skip-hash-check', flag);
+      expect(output).toBe(
+        `0 ${JSON.stringify({ file: at('output'), format: 'conclave', revision: '126', keys: 42 })}\n`,
+      );
+    },
+  );
 });

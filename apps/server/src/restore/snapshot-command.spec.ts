@@ -206,6 +206,14 @@ describe('conclave snapshot restore', () => {
     expect([code, stderr, fs.existsSync(dataDir)]).toEqual([2, expect.stringMatching(message), false]);
   });
 
+  it('rejects a directory as the snapshot file', async () => {
+    let stderr = '';
+    const output = { write: (text: string) => void (stderr += text) };
+    const environment = { stdout: output, stderr: output, now: () => 0 };
+    expect(await runSnapshotCommand(['status', import.meta.dirname], environment)).toBe(1);
+    expect(stderr).toMatch(/^error: .* is a directory\. Pass a file\./);
+  });
+
   it('rejects a clock that is behind the revision', async () => {
     const { code, stderr } = await run(['restore', file, `--data-dir=${dataDir}`], { now: 0 });
     expect([code, stderr, fs.existsSync(dataDir)]).toEqual([1, expect.stringMatching(/clock/), false]);
