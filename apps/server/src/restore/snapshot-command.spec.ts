@@ -75,7 +75,7 @@ async function serve(options: { walDir?: string; restoreGrace?: string } = {}): 
 describe('conclave snapshot status', () => {
   it('describes a snapshot of 6c23ad2 and writes nothing next to it', async () => {
     expect(await json('status', file)).toMatchObject({
-      ...{ format: 'conclave', revision: 6, totalKey: 2, totalSize: 37_408, leases: 1, users: 1 },
+      ...{ format: 'conclave', revision: '6', totalKey: 2, totalSize: 37_408, leases: 1, users: 1 },
       ...{ authEnabled: true, takenAt: null, clusterId: null },
     });
     expect(fs.readdirSync(folder)).toEqual(['my backup.db']);
@@ -111,7 +111,7 @@ describe('conclave snapshot status', () => {
 
 describe('conclave snapshot restore', () => {
   it('restores keys and users, raises the revision and writes no key of its own', async () => {
-    expect(await restore()).toMatchObject({ revision: 6, clusterId: goldenClusterId, exact: false });
+    expect(await restore()).toMatchObject({ revision: '6', clusterId: goldenClusterId, exact: false });
     const client = await serve({ restoreGrace: '0s' });
     const { entries, revision } = await client.kv.range('', { prefix: true });
     expect(entries.map(({ key, text }) => `${key}=${text}`)).toEqual(['greeting=hello', 'leased=yes']);
@@ -204,6 +204,14 @@ describe('conclave snapshot restore', () => {
   ])('rejects %j as a usage error', async (flags, message) => {
     const { code, stderr } = await run(['restore', file, `--data-dir=${dataDir}`, ...flags]);
     expect([code, stderr, fs.existsSync(dataDir)]).toEqual([2, expect.stringMatching(message), false]);
+  });
+
+  it('rejects a directory as the snapshot file', async () => {
+    let stderr = '';
+    const output = { write: (text: string) => void (stderr += text) };
+    const environment = { stdout: output, stderr: output, now: () => 0 };
+    expect(await runSnapshotCommand(['status', import.meta.dirname], environment)).toBe(1);
+    expect(stderr).toMatch(/^error: .* is a directory\. Pass a file\./);
   });
 
   it('rejects a clock that is behind the revision', async () => {
