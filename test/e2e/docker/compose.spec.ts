@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { parse } from 'yaml';
 import { createClient } from '@conclave/client';
 import { repositoryRoot } from '../../members/member-process.js';
@@ -80,7 +80,8 @@ describe('the files for containers', () => {
       // In a container the member is process 1. Here the health check needs its process id.
       const checkHealth = (pid: number) =>
         containers.run({ host: '', command: [...imageCommand('HEALTHCHECK'), String(pid)], mounts: {} });
-      await Promise.all(pids.map(checkHealth));
+      // The first HTTP request loads the HTTP server and can time out. A container engine also retries.
+      await vi.waitFor(() => Promise.all(pids.map(checkHealth)));
       await expect(checkHealth(0)).rejects.toMatchObject({ code: 1 });
       {
         await using writer = clientOf(members[0]!);
