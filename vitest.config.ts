@@ -26,6 +26,7 @@ export default defineConfig({
         include: specs.filter((spec) => tierOf(spec) === name),
         // Without isolation the specs of a worker share their modules, which take longer to load than most specs to run.
         isolate: name === 'faults',
+        globalSetup: name === 'upgrade' ? ['test/members/build-previous-release.ts'] : [],
       },
     })),
   },
