@@ -1,3 +1,4 @@
+import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { GrpcChannel } from '@conclave/grpc';
@@ -39,10 +40,11 @@ const loads: Readonly<Record<string, Load>> = {
 };
 
 /** Compares put p99 with and without a running backup, at a tenth of `keys` and at `keys`. */
-export async function measureBackup(keys: number, isQuick: boolean): Promise<string> {
+export async function measureBackup(keys: number, isQuick: boolean, volume?: string): Promise<string> {
   const flags = ['--quota-backend-bytes=8589934592', '--log-format=json'];
   const member = await MemberProcess.create('conclave', { flags });
-  const backups = [`--backup-dir=${join(member.directory, 'backups')}`, '--backup-interval=1s'];
+  const folder = mkdtempSync(join(volume ?? member.directory, 'conclave-backups-'));
+  const backups = [`--backup-dir=${folder}`, '--backup-interval=1s'];
   const rows: string[][] = [];
   try {
     await member.start();
@@ -64,6 +66,7 @@ export async function measureBackup(keys: number, isQuick: boolean): Promise<str
     }
   } finally {
     await member.remove();
+    rmSync(folder, { recursive: true, force: true });
   }
   return table(['keys', 'load', 'usual p99 ms', 'p99 ms in a backup', 'ratio', 'at most', 'backup s'], rows);
 }

@@ -43,6 +43,7 @@ const usage = `npm run bench -- [options]
                                rejecting oversized input; backup, put latency during a scheduled backup;
                                restore, the time from a snapshot to the first read
   --against=FOLDER             instead of all parts: requests, watch and keys beside another checkout, which is built
+  --backup-volume=FOLDER       where --only=backup writes its backups; by default on the data disk
   --shape=TEXT                 only rows whose name contains this
   --members=3                  three members get the mix, by default one
   --all-settings               the mix on one member, as a user, over TLS, on three members and with all three
@@ -58,6 +59,7 @@ const { values } = parseArgs({
   options: {
     only: { type: 'string', default: 'requests,mix,watch,keys,cluster,sdk,profile' },
     against: { type: 'string' },
+    'backup-volume': { type: 'string' },
     shape: { type: 'string', default: '' },
     members: { type: 'string', default: '1' },
     'all-settings': { type: 'boolean', default: false },
@@ -211,7 +213,8 @@ async function main(): Promise<void> {
   if (parts.includes('ceiling')) await ceilingFigures(effort);
   if (parts.includes('engine')) await engineFigures();
   if (parts.includes('start')) await startFigures();
-  if (parts.includes('backup')) process.stdout.write(`${await measureBackup(keys, values.quick)}\n\n`);
+  if (parts.includes('backup'))
+    process.stdout.write(`${await measureBackup(keys, values.quick, values['backup-volume'])}\n\n`);
   if (parts.includes('restore')) process.stdout.write(`${await measureRestore(keys, effort.rounds)}\n\n`);
   if (parts.includes('sizes')) process.stdout.write(`${sizeTable(await measureSizes(values))}\n\n`);
   const profiles = parts.includes('profile') ? await profileMix(setting, effort, values.shape) : [];

@@ -1,4 +1,4 @@
-import { rm, statfs } from 'node:fs/promises';
+import { open, rm, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type SnapshotCopy } from '../engine/backend/backend.js';
 import { type SnapshotSource } from '../engine/engine.js';
@@ -10,6 +10,7 @@ export interface StateCopy extends SnapshotCopy {
 
 /** The space that a copy leaves free for the WAL and for flushes. */
 const reserveBytes = 256 * 1024 * 1024;
+const removalStepBytes = 4 * 1024 * 1024;
 const mebibytes = (bytes: number): string => `${Math.ceil(bytes / 2 ** 20)} MiB`;
 
 /**
@@ -38,6 +39,27 @@ export async function withStateCopy<T>(
   const copy = await backend.copyTo(path);
   try {
     return await use({ ...copy, path });
+  } finally {
+    await removeInSteps(path, signal);
+  }
+}
+
+/**
+ * Freeing hundreds of megabytes at once occupies the disk, and the WAL's syncs would wait for it. Each sync here
+ * lets the file system discard one step's blocks.
+ */
+async function removeInSteps(path: string, signal: AbortSignal): Promise<void> {
+  try {
+    const file = await open(path, 'r+');
+    try {
+      let { size } = await file.stat();
+      while ((size -= removalStepBytes) > 0 && !signal.aborted) {
+        await file.truncate(size);
+        await file.sync();
+      }
+    } finally {
+      await file.close();
+    }
   } finally {
     await rm(path, { force: true });
   }
