@@ -19,7 +19,7 @@ afterEach(async () => {
 function newProject(): string {
   const folder = mkdtempSync(join(tmpdir(), 'conclave-first-run-'));
   toEnd.push(() => rmSync(folder, { recursive: true, force: true }));
-  const options = ['new', 'service', '--skip-git', '--package-manager=npm', '--language=ts'];
+  const options = ['new', 'service', '--skip-git', '--package-manager=npm', '--language=ts', '--no-observe'];
   execFileSync('npx', ['--yes', '@nestjs/cli@12', ...options], { cwd: folder, stdio: 'pipe' });
   return join(folder, 'service');
 }
