@@ -161,6 +161,14 @@ describe('importing an archive', () => {
     expect(await read('web/ops.pool.yml', 'min', 'max')).toEqual(['(none)', 9]);
   });
 
+  it('names the environments of an archive that need --env', async () => {
+    const files = {
+      'apollo/uat-app/UAT/uat-app+default+application.properties': '[{"key":"a","value":"1"}]',
+    };
+    const { text } = await fixture.import(fixture.zip(files), '--create', '--dry-run');
+    expect(text).toContain('select each with --env: UAT');
+  });
+
   it('delivers Apollo and Nacos values to a running Nest service', async () => {
     const connection = {
       endpoints: [fixture.center.member.address],

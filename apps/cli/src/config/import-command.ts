@@ -69,6 +69,10 @@ export async function importFiles(
   for (const { file, reason } of result.rejected) terminal.tell(`rejected ${file}: ${reason}`);
   const drafted = result.documents.filter(({ outcome }) => outcome !== 'same');
   session.show(drafted.map(outcomeOf), () => outcomeLines(result, drafted.length, dryRun));
+  // Without this notice, the next `release` would report that nothing changed.
+  const others = new Set(drafted.map(({ env }) => env).filter((env) => env !== session.env));
+  if (others.size > 0)
+    terminal.tell(`some drafts are in other environments; select each with --env: ${[...others].join(', ')}`);
   return exitCodeOfRejections(result.rejected);
 }
 
