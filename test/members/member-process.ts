@@ -200,7 +200,15 @@ export class MemberProcess {
   async remove(): Promise<void> {
     await this.stop('SIGKILL');
     await this.proxy?.stop();
-    rmSync(this.directory, { recursive: true, force: true });
+    // The config center outlives a killed member briefly, and may create its index meanwhile.
+    // The retries of rmSync do not list the directory again.
+    for (let attempt = 1; ; attempt++) {
+      try {
+        return rmSync(this.directory, { recursive: true, force: true });
+      } catch (error) {
+        if ((error as NodeJS.ErrnoException).code !== 'ENOTEMPTY' || attempt === 10) throw error;
+      }
+    }
   }
 
   private spawn(): Promise<number | string> {
