@@ -1,3 +1,5 @@
+import { centerDirections } from './center-directions.js';
+
 /**
  * The allowed imports, as a table. A file in `folder` may import from its own folder and from those in
  * `mayImport` (repository folders, or names of packages). Folders that are not listed have no restrictions.
@@ -190,32 +192,7 @@ export const directions: readonly Direction[] = [
     mayImport: [],
     packages: ['@conclave/config-model', '@zip.js/zip.js', 'fflate', 'strip-json-comments', 'yaml'],
   },
-  {
-    folder: 'apps/server/src/center',
-    mayImport: [
-      'apps/server/src/start/product-version.ts',
-      'apps/server/src/engine/platform/directory-lock.ts',
-    ],
-    packages: [
-      '@conclave/center-api',
-      '@conclave/client',
-      '@conclave/config-model',
-      '@conclave/grpc',
-      protocol,
-      '@fastify/static',
-      '@nestjs/',
-      'class-transformer',
-      'class-validator',
-      'fastify',
-      'node:',
-      'reflect-metadata',
-      'rxjs',
-      'libsql',
-      'pg',
-      'typeorm',
-      'ws',
-    ],
-  },
+  ...centerDirections,
   ...sdkDirections,
 ];
 

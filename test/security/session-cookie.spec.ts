@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { Access } from '../../apps/server/src/center/access/access.js';
-import { type Accounts } from '../../apps/server/src/center/access/accounts.js';
+import { type Accounts } from '../../apps/server/src/center/member/accounts.js';
 import { type Sessions } from '../../apps/server/src/center/access/sessions.js';
 import { CenterProxy } from '../../apps/server/src/center/process/center-proxy.js';
 import { TestAuthority } from '../e2e/grpc-interop/certificates.js';

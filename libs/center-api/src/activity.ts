@@ -34,6 +34,10 @@ export interface ActivityEntry {
   readonly drafts?: readonly string[];
   /** The reason why a trial ended: `taken-back`, `replaced`, `released`, `time-over`, `lost`. */
   readonly reason?: string;
+  /** The user, token or lock that the action was about. */
+  readonly subject?: string;
+  /** What changed about the subject, such as a role's name. */
+  readonly detail?: string;
   /** For `restored`: when the backup was taken; absent after recovery from a single member. */
   readonly backupAt?: number;
 }

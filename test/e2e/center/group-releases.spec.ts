@@ -1,8 +1,11 @@
 import { type NamespaceName } from '@conclave/center-api';
 import { type ConclaveClient, createClient, type DocumentView } from '@conclave/client';
-import { type Actor } from '@conclave/config-model';
 import { afterEach, expect, it } from 'vitest';
-import { Center } from '../../../apps/server/src/center/center.js';
+import {
+  openTestCenter,
+  person,
+  type TestCenter,
+} from '../../../apps/server/src/center/testing/test-center.js';
 import { MemberCluster } from '../../members/member-cluster.js';
 import { etcdctl } from '../client/etcdctl.js';
 import { hasEtcdctl } from '../client/targets.js';
@@ -10,7 +13,7 @@ import { hasEtcdctl } from '../client/targets.js';
 const isFull = process.env['CONCLAVE_FULL'] === '1';
 const releases = isFull ? 1_000 : 12;
 const releasesPerLeader = isFull ? 20 : 4;
-const ann: Actor = { kind: 'person', name: 'Ann', verified: false };
+const ann = person('Ann');
 const defaults: NamespaceName = { env: 'prod', app: 'platform', namespace: 'defaults' };
 const billing: NamespaceName = { env: 'prod', app: 'shop', namespace: 'billing' };
 const limits: NamespaceName = { ...billing, namespace: 'limits' };
@@ -29,14 +32,13 @@ function connect(
   return client;
 }
 
-async function openCenter(client: ConclaveClient): Promise<Center> {
-  const center = new Center(client, { wall: () => Date.now(), version: '1' });
-  center.rows.start();
-  toEnd.push(() => center.rows.stop());
-  await center.catalogue.createEnv({ name: 'prod' }, ann);
+async function openCenter(client: ConclaveClient): Promise<TestCenter> {
+  const center = await openTestCenter(client, { wall: () => Date.now() });
+  toEnd.push(() => center.close());
+  await center.catalogue.createEnv(ann, { name: 'prod' });
   for (const { app, namespace } of [defaults, billing, limits]) {
-    if (namespace !== 'limits') await center.catalogue.createApp({ name: app }, ann);
-    await center.catalogue.createNamespace(app, { name: namespace, isPublic: app === 'platform' }, ann);
+    if (namespace !== 'limits') await center.catalogue.createApp(ann, { name: app });
+    await center.catalogue.createNamespace(ann, app, { name: namespace, isPublic: app === 'platform' });
   }
   return center;
 }
@@ -53,23 +55,23 @@ async function insist(deed: () => Promise<unknown>): Promise<void> {
   }
 }
 
-async function draft(center: Center, name: NamespaceName, round: number): Promise<void> {
-  const { draft: before } = await center.drafts.read(name);
+async function draft(center: TestCenter, name: NamespaceName, round: number): Promise<void> {
+  const { draft: before } = await center.drafts.read(ann, name);
   const below = name === billing ? { extends: ['platform/defaults'] } : {};
   const content = `${name.app}: ${round}\n`;
-  await center.drafts.save(name, { content, seen: before?.revision ?? '0', ...below }, ann);
+  await center.drafts.save(ann, name, { content, seen: before?.revision ?? '0', ...below });
 }
 
 async function release(
-  center: Center,
+  center: TestCenter,
   round: number,
   documents = [defaults, billing, limits],
 ): Promise<void> {
   for (const name of documents) await insist(() => draft(center, name, round));
   await insist(async () => {
     // The answer to the release may have been lost. Its drafts are gone then.
-    const { draft: open } = await center.drafts.read(defaults);
-    if (open !== null) await center.releases.release({ env: 'prod', documents }, ann);
+    const { draft: open } = await center.drafts.read(ann, defaults);
+    if (open !== null) await center.releases.release(ann, { env: 'prod', documents });
   });
 }
 

@@ -4,14 +4,17 @@ import { join } from 'node:path';
 import { type Found } from '@conclave/center-api';
 import { type ConclaveClient } from '@conclave/client';
 import { type FakeConclave, fakeConclave } from '@conclave/client/testing';
-import { type Actor } from '@conclave/config-model';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { Center } from '../../../apps/server/src/center/center.js';
+import {
+  openTestCenter,
+  person,
+  type TestCenter,
+} from '../../../apps/server/src/center/testing/test-center.js';
 import { PostgresServer, postgresPrograms } from '../sdk/postgres-server.js';
 import { indexedRowsIn } from './indexed-rows-in.js';
 
-const ann: Actor = { kind: 'person', name: 'Ann', verified: false };
-const li: Actor = { kind: 'person', name: 'Li', verified: false };
+const ann = person('Ann');
+const li = person('Li');
 const databases = ['SQLite', ...(postgresPrograms === undefined ? [] : ['PostgreSQL'])];
 const within = { timeout: 20_000 };
 
@@ -20,8 +23,8 @@ describe.each(databases)('search and audit on %s', (kind) => {
   let folder: string;
   let conclave: FakeConclave;
   let client: ConclaveClient;
-  let center: Center;
-  let running: Center[] = [];
+  let center: TestCenter;
+  let running: TestCenter[] = [];
   let opened = 0;
   let now = Date.UTC(2026, 0, 1);
 
@@ -38,28 +41,25 @@ describe.each(databases)('search and audit on %s', (kind) => {
     return `postgres://postgres@/index${opened}?host=${encodeURIComponent(postgres.folder)}`;
   }
 
-  function open(index: string): Center {
-    const opening = new Center(client, { wall: () => now, version: '1', index });
-    opening.rows.start();
-    opening.index.start();
+  async function open(index: string): Promise<TestCenter> {
+    const opening = await openTestCenter(client, { wall: () => now, index });
     running.push(opening);
     return opening;
   }
 
-  async function close(closing: Center): Promise<void> {
+  async function close(closing: TestCenter): Promise<void> {
     running = running.filter((each) => each !== closing);
-    await closing.index.stop();
-    closing.rows.stop();
+    await closing.close();
   }
 
   beforeEach(async () => {
     folder = mkdtempSync(join(tmpdir(), 'conclave-index-'));
     conclave = fakeConclave();
     client = conclave.client();
-    center = open(place());
-    await center.catalogue.createEnv({ name: 'prod' }, ann);
-    await center.catalogue.createApp({ name: 'shop', description: 'Where people buy' }, ann);
-    for (const name of ['billing', 'limits']) await center.catalogue.createNamespace('shop', { name }, ann);
+    center = await open(place());
+    await center.catalogue.createEnv(ann, { name: 'prod' });
+    await center.catalogue.createApp(ann, { name: 'shop', description: 'Where people buy' });
+    for (const name of ['billing', 'limits']) await center.catalogue.createNamespace(ann, 'shop', { name });
   });
 
   afterEach(async () => {
@@ -71,20 +71,20 @@ describe.each(databases)('search and audit on %s', (kind) => {
   async function release(namespace: string, content: string, by = ann, comment = ''): Promise<void> {
     now += 1_000;
     const name = { env: 'prod', app: 'shop', namespace };
-    const { draft } = await center.drafts.read(name);
-    await center.drafts.save(name, { content, seen: draft?.revision ?? '0' }, by);
-    await center.releases.release({ env: 'prod', documents: [name], comment }, by);
+    const { draft } = await center.drafts.read(ann, name);
+    await center.drafts.save(by, name, { content, seen: draft?.revision ?? '0' });
+    await center.releases.release(by, { env: 'prod', documents: [name], comment });
   }
 
   /** The search results, once the index is complete. */
   async function found(text: string, searched = center): Promise<readonly Found[]> {
     await expect
       .poll(async () => {
-        const { isIndexing, missing } = await searched.search.find({ text });
+        const { isIndexing, missing } = await searched.search.find(ann, { text });
         return isIndexing ? 'indexing' : missing;
       }, within)
       .toBeUndefined();
-    return (await searched.search.find({ text })).found;
+    return (await searched.search.find(ann, { text })).found;
   }
 
   it('finds names, values and releases by any of their words, and nothing that is gone', async () => {
@@ -114,20 +114,22 @@ describe.each(databases)('search and audit on %s', (kind) => {
     await release('limits', 'b: 1\n');
     await release('billing', 'a: 1\n', li, 'Never again');
     await found('a');
-    const { entries } = await center.audit.find({ changed: 'RETRY' });
+    const { entries } = await center.audit.find(ann, { changed: 'RETRY' });
     expect(entries.map(({ by, comment }) => [by.name, comment])).toEqual([
       ['Li', 'Never again'],
       ['Ann', ''],
     ]);
-    expect((await center.audit.find({ by: 'li' })).entries).toHaveLength(1);
-    expect((await center.audit.find({ namespace: 'limits', action: 'released' })).entries).toHaveLength(1);
-    const first = await center.audit.find({ limit: 2 });
-    expect(first).toMatchObject({ hasMore: true, entries: [{ by: li }, { action: 'released' }] });
-    const rest = await center.audit.find({ before: first.entries[1]!.id });
+    expect((await center.audit.find(ann, { by: 'li' })).entries).toHaveLength(1);
+    expect((await center.audit.find(ann, { namespace: 'limits', action: 'released' })).entries).toHaveLength(
+      1,
+    );
+    const first = await center.audit.find(ann, { limit: 2 });
+    expect(first).toMatchObject({ hasMore: true, entries: [{ by: li.actor }, { action: 'released' }] });
+    const rest = await center.audit.find(ann, { before: first.entries[1]!.id });
     expect(rest.entries).toHaveLength(5);
     const { at } = first.entries[0]!;
-    expect((await center.audit.find({ since: at })).entries).toHaveLength(1);
-    expect((await center.audit.find({ until: at })).entries).toHaveLength(6);
+    expect((await center.audit.find(ann, { since: at })).entries).toHaveLength(1);
+    expect((await center.audit.find(ann, { until: at })).entries).toHaveLength(6);
   });
 
   it('goes on where it was, and is made anew with the same answers', async () => {
@@ -135,11 +137,11 @@ describe.each(databases)('search and audit on %s', (kind) => {
     await release('billing', 'a: 1\n');
     await found('a');
     await close(center);
-    center = open(place());
+    center = await open(place());
     for (let round = 1; round <= 30; round += 1)
       await release('billing', `a: ${round}\nb${round}: new\n`, li, `${round}`);
-    await center.rollbacks.rollback({ env: 'prod', app: 'shop', namespace: 'billing', comment: 'back' }, ann);
-    const [resumed, fresh] = [open(database), open(place())];
+    await center.rollbacks.rollback(ann, { env: 'prod', app: 'shop', namespace: 'billing', comment: 'back' });
+    const [resumed, fresh] = [await open(database), await open(place())];
     for (const each of [center, resumed, fresh]) expect(await found('b29', each)).toHaveLength(1);
     const [followed, ...others] = await Promise.all(
       [center, resumed, fresh].map((each) => indexedRowsIn(each.index.place!)),
@@ -153,21 +155,21 @@ describe.each(databases)('search and audit on %s', (kind) => {
     await found('old');
     const database = center.index.place!;
     await close(center);
-    center = open(place());
+    center = await open(place());
     await release('billing', 'a: new\n');
     const { revision } = await client.kv.put('other', 'x');
     await client.kv.compact(revision);
-    center = open(database);
+    center = await open(database);
     expect(await found('old')).toEqual([]);
     expect(await found('new')).toHaveLength(1);
   });
 
   it('has one database for several centers, which write every row once', async () => {
     const database = center.index.place!;
-    const others = [open(database), open(database)];
+    const others = [await open(database), await open(database)];
     for (let round = 1; round <= 20; round += 1) await release('billing', `a: ${round}\n`);
     for (const each of [center, ...others]) expect(await found('a', each)).not.toEqual([]);
-    const fresh = open(place());
+    const fresh = await open(place());
     await found('a', fresh);
     expect(await indexedRowsIn(database)).toEqual(await indexedRowsIn(fresh.index.place!));
   });
@@ -177,17 +179,17 @@ describe.each(databases)('search and audit on %s', (kind) => {
     async () => {
       const database = join(folder, 'damaged.sqlite');
       writeFileSync(database, 'this is no database, and long enough to be taken for one'.repeat(100));
-      center = open(database);
+      center = await open(database);
       await release('billing', 'a: intact\n');
       expect(await found('intact')).toHaveLength(1);
       expect(statSync(database).size).toBeGreaterThan(0);
-      const without = open('/dev/null/index.sqlite');
-      const result = await without.search.find({ text: 'shop' });
+      const without = await open('/dev/null/index.sqlite');
+      const result = await without.search.find(ann, { text: 'shop' });
       expect(result).toMatchObject({
         found: [{ kind: 'app' }, { kind: 'namespace' }, { kind: 'namespace' }],
       });
       expect(result.missing).toMatch(/the search index is unavailable/);
-      await expect(without.audit.find({})).rejects.toMatchObject({ code: 'unavailable' });
+      await expect(without.audit.find(ann, {})).rejects.toMatchObject({ code: 'unavailable' });
     },
   );
 });

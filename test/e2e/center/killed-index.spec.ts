@@ -2,9 +2,12 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { CenterClient } from '@conclave/center-api';
-import { type Actor } from '@conclave/config-model';
 import { afterAll, expect, it } from 'vitest';
-import { Center } from '../../../apps/server/src/center/center.js';
+import {
+  openTestCenter,
+  person,
+  type TestCenter,
+} from '../../../apps/server/src/center/testing/test-center.js';
 import { Fixture } from '../client/fixture.js';
 import { targets } from '../client/targets.js';
 import { CenterProcess } from './center-process.js';
@@ -13,7 +16,7 @@ import { indexedRowsIn } from './indexed-rows-in.js';
 /** Each round starts several processes, so this runs only in full test runs. */
 const isFull = process.env['CONCLAVE_FULL'] === '1';
 const rounds = 50;
-const ann: Actor = { kind: 'person', name: 'Ann', verified: false };
+const ann = person('Ann');
 
 const folder = mkdtempSync(join(tmpdir(), 'conclave-killed-'));
 const toEnd: (() => Promise<void>)[] = [];
@@ -36,17 +39,16 @@ it.runIf(isFull).each(targets)(
   async (kind) => {
     const fixture = await Fixture.start(kind);
     toEnd.push(() => fixture.end());
-    const writer = new Center(fixture.client(), { wall: () => Date.now(), version: '1' });
-    writer.rows.start();
-    toEnd.push(() => Promise.resolve(writer.rows.stop()));
-    await writer.catalogue.createEnv({ name: 'dev' }, ann);
-    await writer.catalogue.createApp({ name: 'shop' }, ann);
-    await writer.catalogue.createNamespace('shop', { name: 'billing' }, ann);
+    const writer = await openTestCenter(fixture.client(), { wall: () => Date.now() });
+    toEnd.push(() => writer.close());
+    await writer.catalogue.createEnv(ann, { name: 'dev' });
+    await writer.catalogue.createApp(ann, { name: 'shop' });
+    await writer.catalogue.createNamespace(ann, 'shop', { name: 'billing' });
     const name = { env: 'dev', app: 'shop', namespace: 'billing' };
     const release = async (text: string): Promise<void> => {
-      const { draft } = await writer.drafts.read(name);
-      await writer.drafts.save(name, { content: `${text}: round\n`, seen: draft?.revision ?? '0' }, ann);
-      await writer.releases.release({ env: 'dev', documents: [name], comment: text }, ann);
+      const { draft } = await writer.drafts.read(ann, name);
+      await writer.drafts.save(ann, name, { content: `${text}: round\n`, seen: draft?.revision ?? '0' });
+      await writer.releases.release(ann, { env: 'dev', documents: [name], comment: text });
     };
     const flags = ['--database', join(folder, `${kind}.sqlite`)];
     for (let round = 0; round < rounds; round += 1) {

@@ -20,6 +20,10 @@ export interface AuditRow {
   readonly drafts?: readonly string[];
   /** The reason why a trial ended. */
   readonly reason?: string;
+  /** The user, token or lock that the action was about. */
+  readonly subject?: string;
+  /** What changed about the subject, such as a role's name. Never a configuration value. */
+  readonly detail?: string;
   /** For a restore: when the backup was taken. */
   readonly backupAt?: number;
 }
@@ -27,7 +31,7 @@ export interface AuditRow {
 /** @throws ConfigModelError `invalid-row`, `newer-format`. */
 export function decodeAudit(text: string): AuditRow {
   const row = RowReader.open(text, 'the audit entry');
-  const texts = (['env', 'app', 'namespace', 'comment', 'instance', 'reason'] as const)
+  const texts = (['env', 'app', 'namespace', 'comment', 'instance', 'reason', 'subject', 'detail'] as const)
     .filter((field) => row.has(field))
     .map((field) => [field, row.string(field)]);
   return {

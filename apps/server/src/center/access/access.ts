@@ -1,11 +1,11 @@
 import { Buffer } from 'node:buffer';
 import { type IncomingHttpHeaders } from 'node:http';
 import { CenterError, fullGrant, type Grant, type Login, parseGrant } from '@conclave/center-api';
-import { type Account, type Accounts } from './accounts.js';
-import { clientAddressHeader } from './client-address.js';
+import { type Account, type Accounts } from '../member/accounts.js';
+import { clientAddressHeader } from '../member/client-address.js';
+import { Principal } from './principal.js';
 import { sessionCookie, sessionIdsOf } from './session-cookie.js';
 import { type LoggedIn, type Sessions } from './sessions.js';
-import { Viewer } from './viewer.js';
 
 const rootRole = 'root';
 
@@ -27,49 +27,52 @@ export class Access {
    * by what the member knows, also while it reaches no majority.
    * @throws CenterError `login-needed` when the store has authentication and the request names no user.
    */
-  async viewerOf(headers: IncomingHttpHeaders, changes: boolean): Promise<Viewer> {
-    if (this.accounts === undefined) return Viewer.anybody;
+  async principalOf(headers: IncomingHttpHeaders, changes: boolean): Promise<Principal> {
+    if (this.accounts === undefined) return Principal.anybody;
     const { accounts } = this;
     // A session takes precedence: the Authorization header of a browser is usually meant for a proxy.
-    const viewer =
+    const principal =
       (changes ? undefined : await this.bySession(accounts, headers, false)) ??
       (await this.bySession(accounts, headers, true)) ??
       (await this.byPassword(accounts, headers));
-    if (viewer === undefined) throw loginNeeded();
-    return viewer;
+    if (principal === undefined) throw loginNeeded();
+    return principal;
   }
 
-  /** With authentication disabled, this finds a viewer without a session. */
+  /** With authentication disabled, this finds a principal without a session. */
   private async bySession(
     accounts: Accounts,
     headers: IncomingHttpHeaders,
     isLatest: boolean,
-  ): Promise<Viewer | undefined> {
+  ): Promise<Principal | undefined> {
     const found = await this.sessionsOf(headers, isLatest);
-    if (found.length === 0) return this.viewerFor(await accounts.describe('', isLatest), undefined);
+    if (found.length === 0) return this.principalFor(await accounts.describe('', isLatest), undefined);
     for (const { login } of found) {
-      const viewer = this.viewerFor(await accounts.describe(login.user, isLatest), login);
-      if (viewer !== undefined) return viewer;
+      const principal = this.principalFor(await accounts.describe(login.user, isLatest), login);
+      if (principal !== undefined) return principal;
     }
     return undefined;
   }
 
-  private async byPassword(accounts: Accounts, headers: IncomingHttpHeaders): Promise<Viewer | undefined> {
+  private async byPassword(accounts: Accounts, headers: IncomingHttpHeaders): Promise<Principal | undefined> {
     const basic = basicOf(headers);
     if (basic === undefined) return undefined;
     const { name: user, password } = basic;
     const { isEnabled, authRevision } = await accounts.describe(user, true);
     const isValid = isEnabled && (await accounts.isRightPassword(user, password, addressOf(headers)));
-    return this.viewerFor(await accounts.describe(user, true), isValid ? { user, authRevision } : undefined);
+    return this.principalFor(
+      await accounts.describe(user, true),
+      isValid ? { user, authRevision } : undefined,
+    );
   }
 
-  private viewerFor(account: Account, login: LoggedIn | undefined): Viewer | undefined {
+  private principalFor(account: Account, login: LoggedIn | undefined): Principal | undefined {
     if (!account.isEnabled) {
       if (this.administratorLink !== undefined) throw noUsersYet(this.administratorLink);
-      return Viewer.anybody;
+      return Principal.anybody;
     }
     if (login === undefined || !account.exists || account.since > login.authRevision) return undefined;
-    return new Viewer(login.user, grantsOf(account), account.roles.includes(rootRole));
+    return new Principal(login.user, grantsOf(account), account.roles.includes(rootRole));
   }
 
   /** Checks a password. Returns the cookie of the new session. @throws CenterError */

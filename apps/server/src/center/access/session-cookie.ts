@@ -1,5 +1,5 @@
 import { type IncomingHttpHeaders } from 'node:http';
-import { clientEncryptedHeader } from './client-address.js';
+import { clientEncryptedHeader } from '../member/client-address.js';
 
 const cookiePattern = /^conclave-session(?:-\d{1,5})?=([^\s;]+)$/;
 /** Each cookie costs a read from the store. */

@@ -1,5 +1,7 @@
 import { createHash, randomBytes } from 'node:crypto';
-import { type ConclaveClient, isConclaveError } from '@conclave/client';
+import { isConclaveError } from '@conclave/client';
+import { Injectable } from '@nestjs/common';
+import { StoreClient } from '../runtime/runtime.js';
 import { LocalSessions } from './local-sessions.js';
 
 /** A session ends after this time, however often it is used. */
@@ -23,10 +25,11 @@ interface SessionRow {
  * The sessions of the console. They are rows of the store, so they hold at every member, and hang on leases. The
  * key of a row is a hash of the session's id, so nobody who reads the row can use the session.
  */
+@Injectable()
 export class Sessions {
   private readonly local = new LocalSessions<LoggedIn>(lifetimeMs);
 
-  constructor(private readonly client: Pick<ConclaveClient, 'kv' | 'leases'>) {}
+  constructor(private readonly client: StoreClient) {}
 
   /** Returns the id of a new session. */
   async begin({ user, authRevision }: LoggedIn): Promise<string> {

@@ -1,4 +1,3 @@
-import { randomBytes } from 'node:crypto';
 import {
   type App,
   CenterError,
@@ -9,16 +8,13 @@ import {
   type Env,
   type NamespaceSummary,
 } from '@conclave/center-api';
-import { compare, type ConclaveClient, op, type Revision } from '@conclave/client';
+import { compare, op, type Revision } from '@conclave/client';
 import {
   type Actor,
   appKey,
   type AppRow,
-  auditKey,
-  type AuditRow,
   checkedName,
   decodeNamespace,
-  encodeAudit,
   encodeCatalogueRow,
   encodeSegment,
   envKey,
@@ -30,9 +26,11 @@ import {
   type NamespaceRow,
   refText,
 } from '@conclave/config-model';
-import { type LiveRow, type LiveRows } from '../store/live-rows.js';
-
-type RowKind = LiveRow['key']['kind'];
+import { Injectable } from '@nestjs/common';
+import { type AuditEvent } from '../audit-log/audit-events.js';
+import { AuditWriter } from '../audit-log/audit-writer.js';
+import { CenterClock, StoreClient } from '../runtime/runtime.js';
+import { type LiveRow, LiveRows, ofKind } from '../store/live-rows.js';
 
 /**
  * Lists and creates apps, environments and namespaces. They need not be declared: all names in the store are
@@ -40,13 +38,15 @@ type RowKind = LiveRow['key']['kind'];
  *
  * Invariant: `written` is the revision of the last row that this center wrote. Lists include that row.
  */
+@Injectable()
 export class Catalogue {
   private written: Revision = 0n;
 
   constructor(
-    private readonly client: Pick<ConclaveClient, 'kv'>,
+    private readonly client: StoreClient,
     private readonly rows: LiveRows,
-    private readonly wall: () => number,
+    private readonly clock: CenterClock,
+    private readonly audit: AuditWriter,
   ) {}
 
   async envs(): Promise<readonly Env[]> {
@@ -125,7 +125,7 @@ export class Catalogue {
     await this.requireApp(app);
     const described = description === undefined ? {} : { description };
     const row: NamespaceRow = { ...this.made(by), format, public: isPublic, ...described };
-    const about = { by, action: 'namespace-created', app, namespace };
+    const about = { by, action: 'namespace-created', app, namespace } as const;
     await this.create(namespaceKey({ app, namespace }), row, `the namespace '${app}/${namespace}'`, about);
     return declaredSummary({ app, namespace }, row);
   }
@@ -193,14 +193,14 @@ export class Catalogue {
   }
 
   private made(by: Actor): { readonly createdAt: number; readonly createdBy: Actor } {
-    return { createdAt: this.wall(), createdBy: by };
+    return { createdAt: this.clock.wall(), createdBy: by };
   }
 
   private async create(
     key: string,
     row: AppRow | EnvRow | NamespaceRow,
     what: string,
-    about: Omit<AuditRow, 'at'>,
+    about: AuditEvent & { readonly by: Actor },
   ): Promise<void> {
     if (await this.write(key, 0n, row, about)) return;
     throw new CenterError({ code: 'already-exists', message: `${what} already exists`, field: 'name' });
@@ -214,16 +214,13 @@ export class Catalogue {
     key: string,
     seen: Revision,
     row: AppRow | EnvRow | NamespaceRow,
-    about: Omit<AuditRow, 'at'>,
+    about: AuditEvent & { readonly by: Actor },
   ): Promise<boolean> {
-    const at = this.wall();
+    const { by, ...event } = about;
     const { succeeded, revision } = await this.client.kv
       .txn()
       .if(compare.modRevision(key).equals(seen))
-      .do(
-        op.put(key, encodeCatalogueRow(row)),
-        op.put(auditKey(at, randomBytes(4).toString('hex')), encodeAudit({ at, ...about })),
-      )
+      .do(op.put(key, encodeCatalogueRow(row)), this.audit.operation(by, event))
       .commit();
     if (succeeded) this.written = revision;
     return succeeded;
@@ -234,15 +231,6 @@ export class Catalogue {
 function checkName(name: string, isImported = false): void {
   if (isImported) encodeSegment(name);
   else checkedName(name, 'name');
-}
-
-export function ofKind<Kind extends RowKind>(
-  rows: readonly LiveRow[],
-  kind: Kind,
-): readonly Extract<LiveRow, { readonly key: { readonly kind: Kind } }>[] {
-  return rows.filter(
-    (row): row is Extract<LiveRow, { readonly key: { readonly kind: Kind } }> => row.key.kind === kind,
-  );
 }
 
 function declaredSummary(

@@ -1,24 +1,23 @@
 import { type ClusterMetrics, type ClusterStatus } from '@conclave/center-api';
-import { Controller, Get, Inject } from '@nestjs/common';
+import { Controller, Get } from '@nestjs/common';
 import { ApiTags } from '@nestjs/swagger';
-import { Center } from '../center.js';
-import { anywhere, Needs } from '../http/needs.js';
+import { Caller } from '../access/decorators.js';
+import { Principal } from '../access/principal.js';
+import { ClusterService } from './cluster.service.js';
 
 /** Cluster health affects every team and reveals no keys or values, so any viewer can read it. */
 @ApiTags('cluster')
 @Controller('api/v1/cluster')
 export class ClusterController {
-  constructor(@Inject(Center) private readonly center: Center) {}
+  constructor(private readonly service: ClusterService) {}
 
   @Get()
-  @Needs('viewer', anywhere)
-  status(): Promise<ClusterStatus> {
-    return this.center.cluster.status();
+  status(@Caller() principal: Principal): Promise<ClusterStatus> {
+    return this.service.status(principal);
   }
 
   @Get('metrics')
-  @Needs('viewer', anywhere)
-  metrics(): Promise<ClusterMetrics> {
-    return this.center.cluster.metrics();
+  metrics(@Caller() principal: Principal): Promise<ClusterMetrics> {
+    return this.service.metrics(principal);
   }
 }

@@ -1,10 +1,10 @@
 import { type ClusterMetrics } from '@conclave/center-api';
-import { type MemberCalls } from '../access/member-calls.js';
+import { type Member } from '../runtime/runtime.js';
 import { type ClusterSource, clusterSourcePaths, type ObservedCluster } from './cluster-source.js';
 
 /** Observes the cluster through the member that runs this config center. */
 export class MemberSource implements ClusterSource {
-  constructor(private readonly member: MemberCalls) {}
+  constructor(private readonly member: Member) {}
 
   observe(): Promise<ObservedCluster> {
     return this.call(clusterSourcePaths.observe);

@@ -1,16 +1,11 @@
 import { CenterError } from '@conclave/center-api';
-import { type Clock, type ConclaveClient, type Revision, type Timer } from '@conclave/client';
+import { type Revision, type Timer } from '@conclave/client';
+import { Inject, Injectable, type OnApplicationBootstrap, type OnModuleDestroy } from '@nestjs/common';
 import { filter, firstValueFrom, from, map, merge, NEVER, Observable } from 'rxjs';
+import { type CenterOptions, centerOptionsToken } from '../runtime/center-options.js';
+import { CenterClock, DefectLog, StoreClient } from '../runtime/runtime.js';
 import { type IndexQueries } from './index-queries.js';
 import { type OpenIndex } from './open-index.js';
-
-export interface CenterIndexOptions {
-  /** The path of an SQLite file, or `postgres://…`. Without it there is no index. */
-  readonly place?: string;
-  readonly clock: Pick<Clock, 'setTimer'>;
-  /** Called once for each reason why the index is not available. */
-  readonly onTrouble: (reason: string) => void;
-}
 
 /** How long a query waits for the newest changes, or for a database that is being opened. */
 const patienceMs = 1_000;
@@ -24,7 +19,8 @@ const damaged = /malformed|not a database|corrupt/i;
  * A searchable copy of the store in a database. The copy may be missing, locked, full or damaged; the config
  * center works without it. The database is opened again until that succeeds. A damaged one is made anew.
  */
-export class CenterIndex {
+@Injectable()
+export class CenterIndex implements OnApplicationBootstrap, OnModuleDestroy {
   private readonly stopping = new AbortController();
   private open: OpenIndex | undefined;
   private reported = '';
@@ -35,23 +31,25 @@ export class CenterIndex {
   private running: Promise<void> = Promise.resolve();
 
   constructor(
-    private readonly client: Pick<ConclaveClient, 'kv' | 'watch'>,
-    private readonly options: CenterIndexOptions,
+    private readonly client: StoreClient,
+    private readonly clock: CenterClock,
+    private readonly defects: DefectLog,
+    @Inject(centerOptionsToken) private readonly options: CenterOptions,
   ) {}
 
   /** The location of the database; undefined when there is none. */
   get place(): string | undefined {
-    return this.options.place;
+    return this.options.index;
   }
 
-  start(): void {
-    const { place } = this.options;
+  onApplicationBootstrap(): void {
+    const { place } = this;
     if (place === undefined) return;
     this.trouble = 'it is still opening';
     this.running = this.run(place);
   }
 
-  async stop(): Promise<void> {
+  async onModuleDestroy(): Promise<void> {
     this.stopping.abort();
     this.retry?.cancel();
     await this.running;
@@ -76,7 +74,7 @@ export class CenterIndex {
   /** Returns whether the observable emits in time. */
   private within(ms: number, happened$: Observable<unknown>): Promise<boolean> {
     const late$ = new Observable<false>((told) => {
-      const timer = this.options.clock.setTimer(ms, () => told.next(false));
+      const timer = this.clock.setTimer(ms, () => told.next(false));
       return () => timer.cancel();
     });
     return firstValueFrom(merge(happened$.pipe(map(() => true)), late$));
@@ -104,11 +102,11 @@ export class CenterIndex {
 
   private async fail(error: unknown, place: string): Promise<void> {
     const reason = error instanceof Error ? error.message : String(error);
-    if (reason !== this.reported) this.options.onTrouble(reason);
+    if (reason !== this.reported) this.defects.report(`search and the audit log are unavailable: ${reason}`);
     this.reported = reason;
     this.trouble = reason;
     if (damaged.test(reason)) (await import('./index-database.js')).removeIndexFile(place);
-    this.retry = this.options.clock.setTimer(this.retryMs, () => void (this.running = this.run(place)));
+    this.retry = this.clock.setTimer(this.retryMs, () => void (this.running = this.run(place)));
     this.retryMs = Math.min(lastRetryMs, 2 * this.retryMs);
   }
 }

@@ -8,8 +8,8 @@ import {
   type NamespaceRef,
   parseRef,
 } from '@conclave/config-model';
-import { ofKind } from '../catalogue/catalogue.js';
-import { type LiveRows } from '../store/live-rows.js';
+import { Injectable } from '@nestjs/common';
+import { LiveRows, ofKind } from '../store/live-rows.js';
 import {
   type InForceByName,
   isTaker,
@@ -29,6 +29,7 @@ interface Taker {
 }
 
 /** The running instances, with the releases that they report. */
+@Injectable()
 export class Instances {
   constructor(private readonly rows: LiveRows) {}
 

@@ -1,11 +1,14 @@
+import { type Buffer } from 'node:buffer';
 import { type IncomingHttpHeaders, type IncomingMessage, type Server } from 'node:http';
 import { type Duplex } from 'node:stream';
 import { type LiveEvent } from '@conclave/center-api';
+import { Injectable, type OnModuleDestroy, type OnModuleInit } from '@nestjs/common';
+import { HttpAdapterHost } from '@nestjs/core';
 import { WebSocket, WebSocketServer } from 'ws';
-import { type Access } from '../access/access.js';
-import { type Viewer } from '../access/viewer.js';
-import { isCrossOrigin } from '../http/own-pages.guard.js';
-import { type LiveRows } from '../store/live-rows.js';
+import { Access } from '../access/access.js';
+import { isCrossOrigin } from '../access/own-pages.guard.js';
+import { type Principal } from '../access/principal.js';
+import { LiveRows } from '../store/live-rows.js';
 import { liveEvents } from './live-events.js';
 
 const path = '/api/v1/live';
@@ -19,27 +22,31 @@ interface PageSocket extends WebSocket {
   /** True when it has answered the last ping. */
   isAlive: boolean;
   /** The user of the page. Every ping updates it, because sessions end and rights change. */
-  viewer: Viewer;
+  principal: Principal;
   readonly headers: IncomingHttpHeaders;
 }
 
 /** Reports changes to open pages, over one WebSocket for each page. */
-export class LiveSocket {
+@Injectable()
+export class LiveSocket implements OnModuleInit, OnModuleDestroy {
   private readonly sockets = new WebSocketServer({ noServer: true, maxPayload: 1_024 });
-  private readonly pings: NodeJS.Timeout;
+  private pings: NodeJS.Timeout | undefined;
 
   constructor(
-    server: Server,
+    private readonly host: HttpAdapterHost,
     private readonly rows: LiveRows,
     private readonly access: Access,
-  ) {
+  ) {}
+
+  onModuleInit(): void {
+    const server = this.host.httpAdapter.getHttpServer() as Server;
     server.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) =>
       this.join(request, socket, head),
     );
     this.pings = setInterval(() => this.ping(), pingEveryMs);
   }
 
-  close(): void {
+  onModuleDestroy(): void {
     clearInterval(this.pings);
     for (const socket of this.sockets.clients) socket.terminate();
     this.sockets.close();
@@ -56,11 +63,11 @@ export class LiveSocket {
     }
     const refuse = (): void => void socket.end('HTTP/1.1 401 Unauthorized\r\nconnection: close\r\n\r\n');
     this.access
-      .viewerOf(request.headers, false)
+      .principalOf(request.headers, false)
       .then(
-        (viewer) =>
+        (principal) =>
           this.sockets.handleUpgrade(request, socket, head, (joined) =>
-            this.serve(Object.assign(joined, { isAlive: true, viewer, headers: request.headers }), env),
+            this.serve(Object.assign(joined, { isAlive: true, principal, headers: request.headers }), env),
           ),
         refuse,
       );
@@ -69,7 +76,7 @@ export class LiveSocket {
   private serve(socket: PageSocket, env: string): void {
     const events = liveEvents(this.rows, env).subscribe({
       next: (event) => {
-        if (!isVisible(socket.viewer, env, event)) return;
+        if (!isVisible(socket.principal, env, event)) return;
         if (socket.bufferedAmount > bufferedBytesMax) socket.terminate();
         else socket.send(JSON.stringify(event));
       },
@@ -88,8 +95,8 @@ export class LiveSocket {
       }
       socket.isAlive = false;
       if (socket.readyState === WebSocket.OPEN) socket.ping();
-      this.access.viewerOf(socket.headers, false).then(
-        (viewer) => (socket.viewer = viewer),
+      this.access.principalOf(socket.headers, false).then(
+        (principal) => (socket.principal = principal),
         // The page asks for a login when it connects again.
         () => socket.terminate(),
       );
@@ -98,7 +105,7 @@ export class LiveSocket {
 }
 
 /** An event names places, so it goes only to those who may see them. */
-function isVisible(viewer: Viewer, env: string, { app, namespace }: LiveEvent): boolean {
+function isVisible(principal: Principal, env: string, { app, namespace }: LiveEvent): boolean {
   if (app === undefined) return true;
-  return viewer.may('viewer', { env, app, ...(namespace === undefined ? {} : { namespace }) });
+  return principal.may('viewer', { env, app, ...(namespace === undefined ? {} : { namespace }) });
 }

@@ -6,7 +6,7 @@ import {
 } from 'node:http';
 import { type Duplex } from 'node:stream';
 import { type Failure } from '@conclave/center-api';
-import { clientAddressHeader, clientEncryptedHeader } from '../access/client-address.js';
+import { clientAddressHeader, clientEncryptedHeader } from '../member/client-address.js';
 
 /** Gives the address of the config center, once it answers. */
 export interface CenterPlaceSource {

@@ -2,7 +2,7 @@
 import { constants, setPriority } from 'node:os';
 import { createClient, grpcTransportOver } from '@conclave/client';
 import { nodeRuntime } from '@conclave/grpc';
-import { MemberCalls } from '../access/member-calls.js';
+import { MemberCalls } from '../member/member-calls.js';
 import { openCenterSockets } from './center-folder.js';
 import { placeVariable, type RunningCenter, type CenterReport } from './running-center.js';
 import { serveCenter } from './serve-center.js';

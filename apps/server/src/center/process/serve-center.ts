@@ -1,28 +1,16 @@
-import { type ConclaveClient } from '@conclave/client';
-import { Access } from '../access/access.js';
-import { MemberAccounts } from '../access/accounts.js';
-import { type MemberCalls } from '../access/member-calls.js';
-import { Sessions } from '../access/sessions.js';
-import { Center, type CenterOptions } from '../center.js';
-import { serveConsole } from '../http/console-files.js';
-import { createCenterApplication } from '../http/center-application.js';
-import { LiveSocket } from '../live/live-socket.js';
-import { type KeptHistory } from '../publishing/kept-history.js';
+import { type ConclaveClient, nodeRuntime } from '@conclave/client';
+import { createCenterApplication } from '../application/center-application.js';
+import { serveConsole } from '../application/console-files.js';
+import { type MemberCalls, noMember } from '../member/member-calls.js';
+import { type CenterOptions } from '../runtime/center-options.js';
+import { type CenterClock } from '../runtime/runtime.js';
 
 /** The address of the config center, and its store. */
-export interface CenterServing {
+export interface CenterServing extends CenterOptions {
   readonly client: ConclaveClient;
   readonly listen: { readonly path: string } | { readonly host: string; readonly port: number };
-  readonly version: string;
   /** The member that this center belongs to. Undefined: the center asks nobody for a login. */
   readonly member?: MemberCalls;
-  /** See {@link CenterOptions}. */
-  readonly administratorLink?: string;
-  /** Host names under which users open the console through a proxy. */
-  readonly publicHosts?: readonly string[];
-  readonly history?: KeptHistory;
-  /** The database for search and audit: the path of an SQLite file, or `postgres://…`. */
-  readonly index: string;
   /** Receives unexpected errors. The center goes on after them. */
   readonly onDefect: (error: unknown) => void;
 }
@@ -33,34 +21,19 @@ export interface RunningCenter {
   close(): Promise<void>;
 }
 
+const clock: CenterClock = {
+  wall: () => Date.now(),
+  setTimer: (ms, callback) => nodeRuntime.clock.setTimer(ms, callback),
+};
+
 /** Runs a config center. @throws the system's error when it cannot listen at the address. */
 export async function serveCenter(serving: CenterServing): Promise<RunningCenter> {
-  const { client, listen, version, history, index, onDefect, member, administratorLink } = serving;
-  const optional: Partial<CenterOptions> = {
-    ...(history === undefined ? {} : { history }),
-    ...(member === undefined ? {} : { member }),
-    ...(administratorLink === undefined ? {} : { administratorLink }),
-  };
-  const center = new Center(client, {
-    wall: () => Date.now(),
-    version,
-    index,
-    onIndexTrouble: (reason) => onDefect(`search and the audit log are unavailable: ${reason}`),
-    ...optional,
-  });
-  center.rows.start();
-  center.trialLeases.start();
-  const accounts = member === undefined ? undefined : new MemberAccounts(member);
-  const access = new Access(accounts, new Sessions(client), administratorLink);
-  const { app } = await createCenterApplication(center, access, onDefect, serving.publicHosts);
-  await serveConsole(app.getHttpAdapter().getInstance(), version);
-  const live = new LiveSocket(app.getHttpServer(), center.rows, access);
+  const { client, listen, onDefect, member, ...options } = serving;
+  const runtime = { client, clock, defects: { report: onDefect }, member: member ?? noMember };
+  const { app } = await createCenterApplication(runtime, options);
+  await serveConsole(app.getHttpAdapter().getInstance(), options.version);
   const close = async (): Promise<void> => {
-    live.close();
     await app.close();
-    await center.index.stop();
-    center.trialLeases.stop();
-    center.rows.stop();
     await member?.close();
     await client.close();
   };
@@ -71,6 +44,5 @@ export async function serveCenter(serving: CenterServing): Promise<RunningCenter
     await close();
     throw error;
   }
-  center.index.start();
   return { url: 'path' in listen ? undefined : await app.getUrl(), close };
 }

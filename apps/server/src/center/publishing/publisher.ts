@@ -1,4 +1,4 @@
-import { createHash, randomBytes } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import {
   compare,
   type Comparison,
@@ -8,14 +8,12 @@ import {
   type Operation,
 } from '@conclave/client';
 import {
-  auditKey,
   auditKeysUntil,
   bytesOf,
   currentKey,
-  type DocumentRows,
   documentRows,
+  type DocumentRows,
   draftKey,
-  encodeAudit,
   encodeDraft,
   formatRef,
   type NamespaceRef,
@@ -24,9 +22,9 @@ import {
   requestBytesMax,
   type Row,
 } from '@conclave/config-model';
+import { auditEntry } from '../audit-log/audit-entry.js';
 import { type InForce, readInForce, releasesPrefix, trialsPrefix } from './in-force.js';
 import { auditSince, defaultHistory, firstKeptRelease, type KeptHistory } from './kept-history.js';
-import { reportSpreadMs } from './report-spread.js';
 import {
   type DocumentToRelease,
   type Moved,
@@ -35,6 +33,7 @@ import {
   ReleaseRefusedError,
   type ReleaseRequest,
 } from './release-request.js';
+import { reportSpreadMs } from './report-spread.js';
 
 export interface PublisherOptions {
   /** Milliseconds since the Unix epoch. */
@@ -235,12 +234,8 @@ function publishedOf(document: DocumentToRelease, { current, lastNumber }: InFor
 
 function auditOf(request: ReleaseRequest, at: number, releases: ReadonlyMap<string, bigint>): Row {
   const { by, comment, action = 'released', documents } = request;
-  const env = documents[0]?.id.env;
-  const about = { ...(env === undefined ? {} : { env }), ...(comment === '' ? {} : { comment }) };
-  return {
-    key: auditKey(at, randomBytes(4).toString('hex')),
-    value: encodeAudit({ at, by, action, releases, ...about }),
-  };
+  const env = documents[0]?.id.env ?? '';
+  return auditEntry({ action, env, releases, ...(comment === '' ? {} : { comment }) }, by, at);
 }
 
 function putOf({ key, value }: Row): Operation {

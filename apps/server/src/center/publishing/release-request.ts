@@ -36,7 +36,7 @@ export interface ReleaseRequest {
   readonly by: Actor;
   readonly comment: string;
   /** The name of the action in the audit; default: `released`. */
-  readonly action?: string;
+  readonly action?: 'released' | 'rolled-back';
   /** The number of instances that use the documents; default: a few. */
   readonly instances?: number;
 }

@@ -7,7 +7,7 @@ import {
   parseReleased,
   wholeDocument,
 } from '@conclave/config-model';
-import { problemOf } from '../draft/drafts.js';
+import { problemOf } from '../draft/draft.service.js';
 import { effectiveDraft, type EffectiveDraft, sameExtends } from '../draft/effective-draft.js';
 import { checkExtends } from '../namespace/sharing.js';
 import { readNamespace, type StoredNamespace } from '../namespace/stored-namespace.js';

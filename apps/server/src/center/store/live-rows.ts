@@ -1,9 +1,9 @@
-import { type ConclaveClient, type Revision, type StateView } from '@conclave/client';
 import { CenterError } from '@conclave/center-api';
+import { type Revision, type StateView } from '@conclave/client';
 import {
   type AppRow,
-  centerPrefixes,
   type CenterKey,
+  centerPrefixes,
   type ConfigKey,
   type CurrentRow,
   decodeApp,
@@ -23,8 +23,10 @@ import {
   parseKey,
   type TrialRow,
 } from '@conclave/config-model';
+import { Injectable, type OnApplicationShutdown, type OnModuleInit } from '@nestjs/common';
 import { filter, firstValueFrom, map, type Observable, Subscription, timeout } from 'rxjs';
-import { storeAway } from './failures.js';
+import { StoreClient } from '../runtime/runtime.js';
+import { storeAway } from './store-away.js';
 
 type KeyOf<Kind> = Extract<ConfigKey | CenterKey, { readonly kind: Kind }>;
 
@@ -57,11 +59,12 @@ const patienceMs = 5_000;
  * The rows for lists, kept in memory and up to date: current and gray releases, drafts, names and instances.
  * A request after a write names the write's revision, so its answer includes the write.
  */
-export class LiveRows {
+@Injectable()
+export class LiveRows implements OnModuleInit, OnApplicationShutdown {
   private readonly states: ReadonlyMap<RowFamily, Observable<StateView<LiveRow>>>;
   private readonly watching = new Subscription();
 
-  constructor(client: Pick<ConclaveClient, 'watch'>) {
+  constructor(client: StoreClient) {
     const codec = { decode: (value: Uint8Array, key: string) => rowOf(key, new TextDecoder().decode(value)) };
     this.states = new Map(
       Object.entries(prefixes).map(([family, prefix]) => [
@@ -73,12 +76,12 @@ export class LiveRows {
   }
 
   /** Starts to follow the store, so that the first request need not wait. */
-  start(): void {
+  onModuleInit(): void {
     for (const state$ of this.states.values())
       this.watching.add(state$.subscribe({ error: () => undefined }));
   }
 
-  stop(): void {
+  onApplicationShutdown(): void {
     this.watching.unsubscribe();
   }
 
@@ -132,4 +135,15 @@ function rowOf(key: string, text: string): LiveRow {
     case undefined:
       throw new Error(`${key} is no row that is kept`);
   }
+}
+
+type RowKind = LiveRow['key']['kind'];
+
+export function ofKind<Kind extends RowKind>(
+  rows: readonly LiveRow[],
+  kind: Kind,
+): readonly Extract<LiveRow, { readonly key: { readonly kind: Kind } }>[] {
+  return rows.filter(
+    (row): row is Extract<LiveRow, { readonly key: { readonly kind: Kind } }> => row.key.kind === kind,
+  );
 }

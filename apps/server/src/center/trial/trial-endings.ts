@@ -1,13 +1,14 @@
 import {
   compare,
   type Comparison,
-  type ConclaveClient,
   type Entry,
   op,
   type Operation,
   type OperationResult,
 } from '@conclave/client';
 import { type Actor, currentKey, decodeTrial, trialKey, type TrialRow } from '@conclave/config-model';
+import { Injectable } from '@nestjs/common';
+import { CenterClock, StoreClient } from '../runtime/runtime.js';
 import { auditOfTrial, triedKey, triedNamespaces } from './trial-rows.js';
 
 /** The reason for the end of a trial, as written in the audit. */
@@ -23,10 +24,11 @@ export interface Ending {
 }
 
 /** Ends trials. Several centers may try to end the same one. Only the first writes the audit entry. */
+@Injectable()
 export class TrialEndings {
   constructor(
-    private readonly client: Pick<ConclaveClient, 'kv'>,
-    private readonly wall: () => number,
+    private readonly client: StoreClient,
+    private readonly clock: CenterClock,
   ) {}
 
   /**
@@ -62,7 +64,7 @@ export class TrialEndings {
     const keys = tried!.filter((each) => each.modRevision === entry.modRevision).map((each) => each.key);
     const isReleased = current!.some((each) => each.modRevision > entry.modRevision);
     const why = reason ?? (isReleased ? 'released' : 'lost');
-    const done = { at: this.wall(), by, action: 'trial-ended', reason: why };
+    const done = { at: this.clock.wall(), by, action: 'trial-ended' as const, reason: why };
     return {
       row,
       keys,

@@ -1,9 +1,10 @@
-import { type Clock, type ConclaveClient, type Lease, type StateView, type Timer } from '@conclave/client';
+import { type Lease, type StateView, type Timer } from '@conclave/client';
 import { type Actor, currentKey, trialKey } from '@conclave/config-model';
+import { Injectable, type OnModuleDestroy, type OnModuleInit } from '@nestjs/common';
 import { combineLatest, type Subscription } from 'rxjs';
-import { ofKind } from '../catalogue/catalogue.js';
-import { type LiveRow, type LiveRows } from '../store/live-rows.js';
-import { type TrialEndings } from './trial-endings.js';
+import { CenterClock, StoreClient } from '../runtime/runtime.js';
+import { type LiveRow, LiveRows, ofKind } from '../store/live-rows.js';
+import { TrialEndings } from './trial-endings.js';
 import { triedKey, triedNamespaces } from './trial-rows.js';
 import { type StartedTrial } from './trial-starts.js';
 
@@ -25,19 +26,20 @@ interface KeptTrial {
  *
  * Invariant: a lease is renewed exactly as long as its trial is in `kept`, which is keyed by the trial's row.
  */
-export class TrialLeases {
+@Injectable()
+export class TrialLeases implements OnModuleInit, OnModuleDestroy {
   private readonly kept = new Map<string, KeptTrial>();
   private readonly ending = new Set<string>();
   private watching: Subscription | undefined;
 
   constructor(
-    private readonly client: Pick<ConclaveClient, 'leases'>,
+    private readonly client: StoreClient,
     private readonly rows: LiveRows,
     private readonly endings: TrialEndings,
-    private readonly clock: Pick<Clock, 'setTimer'>,
+    private readonly clock: CenterClock,
   ) {}
 
-  start(): void {
+  onModuleInit(): void {
     this.watching = combineLatest([this.rows.views$('trials'), this.rows.views$('config')]).subscribe({
       next: ([trials, config]) => this.look(trials, config),
       // The watch was refused by the store. Requests to the center report that.
@@ -46,7 +48,7 @@ export class TrialLeases {
   }
 
   /** Stops renewing. The trials of this center end with their leases. */
-  stop(): void {
+  onModuleDestroy(): void {
     this.watching?.unsubscribe();
     for (const { timer } of this.kept.values()) timer.cancel();
   }

@@ -1,11 +1,9 @@
-import { createHash, randomBytes } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { type ConclaveClient, op, type Operation } from '@conclave/client';
 import {
-  auditKey,
-  type AuditRow,
+  type Actor,
   bytesOf,
   type DocumentHead,
-  encodeAudit,
   encodeGray,
   encodeRelease,
   encodeSegment,
@@ -17,6 +15,7 @@ import {
   requestBytesMax,
   type TrialRow,
 } from '@conclave/config-model';
+import { auditOperation } from '../audit-log/audit-entry.js';
 import { type InForce } from '../publishing/in-force.js';
 import { type DocumentToRelease, ReleaseRefusedError } from '../publishing/release-request.js';
 
@@ -111,14 +110,17 @@ function triedRows(
 export function auditOfTrial(
   env: string,
   { app, instance, drafts }: Pick<TrialRow, 'app' | 'instance' | 'drafts'>,
-  done: Pick<AuditRow, 'at' | 'by' | 'action' | 'reason'>,
+  { at, by, ...done }: TrialChange,
 ): Operation {
   const names = [...drafts.keys()];
   const [only] = names.length === 1 ? names.map(parseRef) : [];
   const namespace = only?.app === app ? { namespace: only.namespace } : {};
-  const row: AuditRow = { ...done, env, app, ...namespace, instance, drafts: names };
-  return op.put(auditKey(done.at, randomBytes(4).toString('hex')), encodeAudit(row));
+  return auditOperation({ ...done, env, app, ...namespace, instance, drafts: names }, by, at);
 }
+
+type TrialChange = { readonly at: number; readonly by: Actor } & (
+  { readonly action: 'trial-started' } | { readonly action: 'trial-ended'; readonly reason: string }
+);
 
 /** The revisions of the tried drafts, by `app/namespace`. */
 export function draftRevisions(documents: readonly DocumentToRelease[]): ReadonlyMap<string, bigint> {

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { CenterError } from '@conclave/center-api';
-import { compare, type ConclaveClient, op, type Revision } from '@conclave/client';
+import { compare, op, type Revision } from '@conclave/client';
 import {
   type Actor,
   currentKey,
@@ -12,9 +12,12 @@ import {
   trialKey,
   type TrialRow,
 } from '@conclave/config-model';
+import { Injectable } from '@nestjs/common';
 import { readInForce } from '../publishing/in-force.js';
 import { type DocumentToRelease } from '../publishing/release-request.js';
-import { type Ending, type TrialEndings } from './trial-endings.js';
+import { CenterClock, StoreClient } from '../runtime/runtime.js';
+import { ExtendsGrants } from '../sharing/extends-grants.js';
+import { type Ending, TrialEndings } from './trial-endings.js';
 import { auditOfTrial, draftRevisions, triedKey, writeTried } from './trial-rows.js';
 
 export interface StartedTrial {
@@ -35,13 +38,13 @@ interface Former {
  * Starts trials. One transaction writes the drafts for the instance, the row of the trial and the audit
  * entry.
  */
+@Injectable()
 export class TrialStarts {
   constructor(
-    private readonly client: Pick<ConclaveClient, 'kv'>,
+    private readonly client: StoreClient,
     private readonly endings: TrialEndings,
-    private readonly wall: () => number,
-    /** Called before an instance gets documents. */
-    private readonly prepare: (documents: readonly DocumentToRelease[]) => Promise<void>,
+    private readonly clock: CenterClock,
+    private readonly grants: ExtendsGrants,
   ) {}
 
   /**
@@ -60,7 +63,7 @@ export class TrialStarts {
     const ids = documents.map(({ id }) => id);
     const keys = ids.map((id) => triedKey(id, instance));
     const { seen, endings } = await this.former(env, keys, by);
-    const startedAt = this.wall();
+    const startedAt = this.clock.wall();
     const row: TrialRow = {
       app,
       instance,
@@ -71,7 +74,7 @@ export class TrialStarts {
     };
     const trial = randomBytes(8).toString('hex');
     const inForce = await readInForce(this.client, ids);
-    await this.prepare(documents);
+    await this.grants.letReadExtended(documents);
     const puts = await writeTried(this.client, { trial, row, documents, inForce }, lease);
     const gone = endings.flatMap((ending) => ending.keys).filter((key) => !keys.includes(key));
     const { succeeded, revision } = await this.client.kv

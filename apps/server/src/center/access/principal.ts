@@ -1,0 +1,74 @@
+import {
+  allows,
+  CenterError,
+  type ConfigRole,
+  fullGrant,
+  type Grant,
+  type Scope,
+  type Session,
+} from '@conclave/center-api';
+import { type Actor } from '@conclave/config-model';
+
+/** The caller of a service: a user with roles. Every service method takes one and authorizes it. */
+export class Principal {
+  constructor(
+    /** Undefined while the store has no authentication. */
+    readonly user: string | undefined,
+    readonly grants: readonly Grant[],
+    /** True for users with the role root, who may also change users and their rights to keys. */
+    readonly isAdministrator: boolean,
+    /** The author of the caller's changes. */
+    readonly actor: Actor = { kind: 'person', name: user ?? 'anonymous', verified: user !== undefined },
+  ) {}
+
+  /** Everybody, in a store without authentication. */
+  static readonly anybody = new Principal(undefined, [fullGrant], true);
+
+  /** A logged-in user keeps their name. Otherwise nobody checks the claimed name, so it is not verified. */
+  withAuthor({ kind, name }: Pick<Actor, 'kind' | 'name'>): Principal {
+    const actor = { kind, name: this.user ?? name, verified: this.user !== undefined };
+    return new Principal(this.user, this.grants, this.isAdministrator, actor);
+  }
+
+  /** The gate for lists, which then leave out what the caller cannot view. @throws CenterError `forbidden` */
+  checkAnyRole(): void {
+    this.check('viewer', [{}]);
+  }
+
+  get session(): Session {
+    return {
+      needsLogin: this.user !== undefined,
+      ...(this.user === undefined ? {} : { user: this.user }),
+      grants: this.grants,
+      isAdministrator: this.isAdministrator,
+    };
+  }
+
+  may(role: ConfigRole, scope: Scope): boolean {
+    return allows(this.grants, role, scope);
+  }
+
+  /** @throws CenterError `forbidden` */
+  checkAdministrator(): void {
+    if (this.isAdministrator) return;
+    const message =
+      `${this.user ?? 'the caller'} needs the role root for this; nothing was changed; ` +
+      `an administrator can grant it: conclave user grant-role ${this.user ?? 'USER'} root`;
+    throw new CenterError({ code: 'forbidden', message });
+  }
+
+  /** @throws CenterError `forbidden` */
+  check(role: ConfigRole, scopes: readonly Scope[]): void {
+    const missing = scopes.find((scope) => !this.may(role, scope));
+    if (missing === undefined) return;
+    const { env = '*', app = '*', namespace = '*' } = missing;
+    const place = [env, app, namespace].join('/');
+    const name = `config:${role}:${place}`;
+    const message =
+      `${this.user ?? 'the caller'} needs the role ${role} for ${place}; ` +
+      (role === 'viewer' ? '' : 'nothing was changed; ') +
+      `an administrator can grant it: conclave user grant-role ${this.user ?? 'USER'} '${name}' ` +
+      `(if the role is new, first run: conclave role add '${name}')`;
+    throw new CenterError({ code: 'forbidden', message });
+  }
+}

@@ -1,0 +1,48 @@
+import { CenterError, type Session } from '@conclave/center-api';
+import { Body, Controller, Delete, Get, HttpCode, Post, Req, Res } from '@nestjs/common';
+import { ApiTags } from '@nestjs/swagger';
+import { type FastifyReply, type FastifyRequest } from 'fastify';
+import { Access } from './access.js';
+import { Anonymous } from './decorators.js';
+import { LoginDto } from './session.dto.js';
+
+/** The login of the console. */
+@ApiTags('session')
+@Controller('api/v1/session')
+export class SessionController {
+  constructor(private readonly access: Access) {}
+
+  @Get()
+  @Anonymous()
+  async read(@Req() { headers }: FastifyRequest): Promise<Session> {
+    try {
+      return (await this.access.principalOf(headers, false)).session;
+    } catch (error) {
+      if (error instanceof CenterError && error.code === 'login-needed')
+        return { needsLogin: true, grants: [] };
+      throw error;
+    }
+  }
+
+  @Post()
+  @Anonymous()
+  async logIn(
+    @Body() login: LoginDto,
+    @Req() { headers }: FastifyRequest,
+    @Res({ passthrough: true }) reply: FastifyReply,
+  ): Promise<Session> {
+    const cookie = await this.access.logIn(login, headers);
+    reply.header('set-cookie', cookie);
+    return (await this.access.principalOf({ cookie }, true)).session;
+  }
+
+  @Delete()
+  @HttpCode(204)
+  @Anonymous()
+  async logOut(
+    @Req() { headers }: FastifyRequest,
+    @Res({ passthrough: true }) reply: FastifyReply,
+  ): Promise<void> {
+    reply.header('set-cookie', await this.access.logOut(headers));
+  }
+}

@@ -1,0 +1,161 @@
+import { authorHeader, CenterClient, type Failure, type NamespaceName } from '@conclave/center-api';
+import { type ConclaveClient } from '@conclave/client';
+import { fakeConclave } from '@conclave/client/testing';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { openTestCenter, type TestCenter } from '../testing/test-center.js';
+
+const billing: NamespaceName = { env: 'prod', app: 'shop', namespace: 'billing' };
+const drafted = { app: 'shop', namespace: 'billing' };
+const defects: unknown[] = [];
+
+let client: ConclaveClient;
+let center: TestCenter;
+let url: string;
+let ann: CenterClient;
+
+beforeAll(async () => {
+  client = fakeConclave().client();
+  center = await openTestCenter(client, {
+    wall: () => 1,
+    version: '1.2.3',
+    onDefect: (error) => defects.push(error),
+  });
+  await center.app.listen(0, '127.0.0.1');
+  url = await center.app.getUrl();
+  ann = new CenterClient({ url, author: { kind: 'person', name: 'Änn B' } });
+});
+
+afterAll(async () => {
+  await center.close();
+  await client.close();
+  expect(defects).toEqual([]);
+});
+
+async function send(method: string, path: string, headers: Record<string, string>, body = '{}') {
+  const response = await fetch(`${url}/api/v1${path}`, { method, headers, body });
+  return { status: response.status, failure: (await response.json()) as Failure };
+}
+
+describe('the HTTP API', () => {
+  it('does what its client asks, from the first app to a rollback', async () => {
+    expect(await ann.info()).toMatchObject({ version: '1.2.3', limits: { documents: 25 } });
+    await ann.createEnv({ name: 'prod', isProduction: true });
+    await ann.createApp({ name: 'shop' });
+    await ann.createNamespace('shop', { name: 'billing' });
+    await ann.saveDraft(billing, { content: 'max: 3\n', seen: '0' });
+    const released = await ann.release({ env: 'prod', documents: [drafted], comment: 'first' });
+    expect(released).toMatchObject({ documents: [{ release: '1', changes: [{ path: 'max', after: 3 }] }] });
+    const draft = await ann.editDraft(billing, { set: { max: 5 } });
+    await ann.discardDraft(billing, draft.revision);
+    await ann.editDraft(billing, { set: { max: 7 } });
+    await ann.release({ env: 'prod', documents: [drafted] });
+    await ann.rollback({ ...billing, comment: 'too many' });
+    expect(await ann.namespace(billing)).toMatchObject({
+      current: { release: '3', content: 'max: 3\n', releasedBy: { name: 'Änn B', verified: false } },
+      draft: null,
+    });
+    expect((await ann.releases(billing, { before: '3', limit: 1 })).map(({ release }) => release)).toEqual([
+      '2',
+    ]);
+    expect(await ann.releaseDetail(billing, '2')).toMatchObject({ changes: [{ before: 3, after: 7 }] });
+    expect(await ann.namespaces('prod')).toMatchObject([{ namespace: 'billing', release: '3' }]);
+    expect([await ann.envs(), await ann.apps()]).toMatchObject([[{ name: 'prod' }], [{ name: 'shop' }]]);
+    expect(await ann.instances('prod', 'shop')).toEqual([]);
+    expect(await ann.progress(billing)).toMatchObject({ release: '3', applied: 0 });
+    expect(await ann.allProgress('prod')).toEqual([await ann.progress(billing)]);
+    const done = await ann.activity('prod', { limit: 100 });
+    expect(done.find(({ action }) => action === 'rolled-back')).toMatchObject({
+      comment: 'too many',
+      releases: [{ release: '3', isInForce: true, changeCount: 1, changes: [{ before: 7, after: 3 }] }],
+    });
+    const [first] = done;
+    expect((await ann.activity('prod', { before: first!.id, limit: 1 }))[0]?.id).toBe(done[1]?.id);
+  });
+
+  it('is described as its client uses it', async () => {
+    const asked = new Set<string>();
+    const spy: typeof fetch = (address, { method = 'GET' } = {}) => {
+      const path = new URL(String(address)).pathname;
+      asked.add(`${method} ${path.replace(/\/~(\w+)/g, '/{$1}')}`);
+      return Promise.resolve(new Response('null'));
+    };
+    const spied = new CenterClient({ url: 'http://x', fetch: spy });
+    const name = { env: '~env', app: '~app', namespace: '~namespace' };
+    await Promise.all([
+      spied.info(),
+      spied.envs(),
+      spied.apps(),
+      spied.namespaces(''),
+      spied.instances(''),
+      spied.createEnv({ name: '' }),
+      spied.createApp({ name: '' }),
+      spied.createNamespace('~app', { name: '' }),
+      spied.namespace(name),
+      spied.saveDraft(name, { content: '', seen: '0' }),
+      spied.editDraft(name, {}),
+      spied.discardDraft(name, '0'),
+      spied.release({ env: '', documents: [] }),
+      spied.rollback(name),
+      spied.releases(name),
+      spied.releaseDetail(name, '~release'),
+      spied.progress(name),
+      spied.allProgress(''),
+      spied.activity(''),
+      spied.changeNamespace('~app', '~namespace', {}),
+      spied.trials(''),
+      spied.tryOn({ env: '', app: '', instance: '', documents: [] }),
+      spied.takeBack({ env: '~env', id: '~trial' }),
+      spied.search({ text: '' }),
+      spied.audit(),
+      spied.session(),
+      spied.logIn({ name: '', password: '' }),
+      spied.logOut(),
+      spied.securing(),
+      spied.cluster(),
+      spied.clusterMetrics(),
+      spied.createAdministrator({ password: '' }),
+      spied.enableAuthentication(),
+      spied.appRights('~env', '~app'),
+      spied.appTokens(),
+      spied.createAppToken({ app: '', env: '', rights: [] }),
+      spied.deleteAppToken('~name'),
+    ]);
+    const methods = Object.getOwnPropertyNames(CenterClient.prototype).filter(
+      (method) => !['constructor', 'get', 'send', 'call'].includes(method),
+    );
+    expect(asked.size).toBe(methods.length);
+    const described = Object.entries(center.openApi.paths).flatMap(([path, item]) =>
+      Object.keys(item).map((method) => `${method.toUpperCase()} ${path}`),
+    );
+    expect([...asked].sort()).toEqual(described.sort());
+  });
+
+  it('tells what is wrong with a request, and where', async () => {
+    await expect(ann.createApp({ name: 'Shop Front' })).rejects.toMatchObject({ code: 'invalid' });
+    await expect(ann.saveDraft(billing, { content: 'a', seen: 'x' })).rejects.toMatchObject({
+      field: 'seen',
+      message: 'seen must be an integer in a string, such as "12"; nothing was changed',
+    });
+    await expect(ann.namespace({ ...billing, namespace: 'none' })).rejects.toMatchObject({
+      code: 'not-found',
+    });
+    const nested = ann.release({ env: 'prod', documents: [{ app: 'shop' } as never] });
+    await expect(nested).rejects.toMatchObject({ field: 'documents.0.namespace' });
+    const unknown = new CenterClient({ url, author: { kind: 'person', name: 'conclave dev' } });
+    await expect(unknown.createApp({ name: 'x' })).rejects.toThrow(/is reserved for Conclave/);
+  });
+
+  it('accepts writes only from programs and from its own pages', async () => {
+    const json = { 'content-type': 'application/json' };
+    const author = { [authorHeader]: 'person Ann' };
+    const other = { origin: 'http://127.0.0.1:1' };
+    expect((await send('POST', '/apps', { ...json, ...author, ...other })).status).toBe(403);
+    expect((await send('POST', '/apps', json)).failure.message).toMatch(/need the header conclave-author/);
+    expect((await send('POST', '/apps', { ...author, 'content-type': 'text/plain' })).status).toBe(400);
+    expect((await send('POST', '/apps', { ...json, ...author, origin: url }, '{"name":"own"}')).status).toBe(
+      201,
+    );
+    const preflight = await fetch(`${url}/api/v1/apps`, { method: 'OPTIONS', headers: other });
+    expect(preflight.headers.get('access-control-allow-origin')).toBeNull();
+  });
+});

@@ -1,0 +1,48 @@
+import { type AuditRow } from '@conclave/config-model';
+
+interface Namespace {
+  readonly app: string;
+  readonly namespace: string;
+}
+
+interface Release {
+  readonly env: string;
+  readonly releases: NonNullable<AuditRow['releases']>;
+  readonly comment?: string;
+}
+
+interface Trial {
+  readonly env: string;
+  readonly app: string;
+  readonly namespace?: string;
+  readonly instance: string;
+  readonly drafts: readonly string[];
+}
+
+/** The fields of each audited action. Its `env`, `app`, `namespace` and `releases` decide who can read the entry. */
+interface AuditFields {
+  // Releases
+  readonly released: Release;
+  readonly 'rolled-back': Release;
+  readonly 'draft-discarded': Namespace & { readonly env: string };
+  readonly 'trial-started': Trial;
+  readonly 'trial-ended': Trial & { readonly reason: string };
+
+  // Environments, apps and namespaces
+  readonly 'env-created': { readonly env: string };
+  readonly 'app-created': { readonly app: string };
+  readonly 'namespace-created': Namespace;
+  readonly 'namespace-changed': Namespace;
+
+  // Tokens. `subject` is the token's name.
+  readonly 'token-created': { readonly env: string; readonly app: string; readonly subject: string };
+  readonly 'token-deleted': { readonly env: string; readonly app: string; readonly subject: string };
+
+  // Users. `subject` is the user's name.
+  readonly 'user-created': { readonly subject: string };
+  readonly 'authentication-enabled': object;
+}
+
+export type AuditEvent = {
+  [Action in keyof AuditFields]: { readonly action: Action } & AuditFields[Action];
+}[keyof AuditFields];

@@ -1,0 +1,12 @@
+import { Module } from '@nestjs/common';
+import { ActivityModule } from '../activity/activity.module.js';
+import { IndexModule } from '../index/index.module.js';
+import { AuditController } from './audit.controller.js';
+import { AuditService } from './audit.service.js';
+
+@Module({
+  imports: [ActivityModule, IndexModule],
+  controllers: [AuditController],
+  providers: [AuditService],
+})
+export class AuditModule {}

@@ -1,0 +1,14 @@
+import { Module } from '@nestjs/common';
+import { AuditLogModule } from '../audit-log/audit-log.module.js';
+import { StoreModule } from '../store/store.module.js';
+import { CatalogueController } from './catalogue.controller.js';
+import { Catalogue } from './catalogue.js';
+import { CatalogueService } from './catalogue.service.js';
+
+@Module({
+  imports: [AuditLogModule, StoreModule],
+  controllers: [CatalogueController],
+  providers: [Catalogue, CatalogueService],
+  exports: [Catalogue, CatalogueService],
+})
+export class CatalogueModule {}

@@ -1,0 +1,313 @@
+import {
+  CenterError,
+  type CurrentDocument,
+  type DraftDocument,
+  type EditDraft,
+  editsOf,
+  type Int64,
+  type NamespaceState,
+  type SaveDraft,
+} from '@conclave/center-api';
+import { compare, op } from '@conclave/client';
+import {
+  type Actor,
+  bytesOf,
+  type ChangeNote,
+  ConfigModelError,
+  type ConfigValue,
+  currentKey,
+  documentBytesMax,
+  type DocumentFormat,
+  draftBytesMax,
+  draftKey,
+  type DraftRow,
+  editDocument,
+  encodeDraft,
+  formatRef,
+  type NamespaceId,
+  notesAfter,
+  parseDocument,
+  parseRef,
+  wholeDocument,
+} from '@conclave/config-model';
+import { Injectable } from '@nestjs/common';
+import { type Principal } from '../access/principal.js';
+import { AuditWriter } from '../audit-log/audit-writer.js';
+import { Catalogue } from '../catalogue/catalogue.js';
+import { changedValues, shownChange } from '../namespace/changed-values.js';
+import { lastChanges } from '../namespace/last-changes.js';
+import { checkExtends } from '../namespace/sharing.js';
+import { type InForceDocument, readNamespace, type StoredNamespace } from '../namespace/stored-namespace.js';
+import { CenterClock, StoreClient } from '../runtime/runtime.js';
+import { checkLimits } from './draft-limits.js';
+import { effectiveDraft, type EffectiveDraft } from './effective-draft.js';
+import { KeyedQueue } from './keyed-queue.js';
+
+/**
+ * An edit is retried when a release or another center writes first. Each lost attempt means that another write
+ * succeeded, so this is the number of concurrent writes that an edit is certain to outlast.
+ */
+const attemptsMax = 500;
+
+interface NextDraft {
+  /** The release that the author saw in force; default: the current one. */
+  readonly basedOn?: bigint;
+  readonly format: DocumentFormat;
+  readonly content: string;
+  readonly extends: DraftRow['extends'];
+}
+
+/**
+ * The drafts of all namespaces. In each environment a namespace has one draft, which becomes its next
+ * release.
+ */
+@Injectable()
+export class DraftService {
+  /** Without the queue, n concurrent edits of a draft would take up to n² attempts. */
+  private readonly editQueue = new KeyedQueue();
+
+  constructor(
+    private readonly client: StoreClient,
+    private readonly catalogue: Catalogue,
+    private readonly clock: CenterClock,
+    private readonly audit: AuditWriter,
+  ) {}
+
+  /** @throws CenterError `not-found` (rejects). */
+  async read(principal: Principal, id: NamespaceId): Promise<NamespaceState> {
+    principal.check('viewer', [id]);
+    const stored = await readNamespace(this.client, id);
+    const { declared, current, draft } = stored;
+    if (declared === undefined && current === undefined && draft === undefined) throw noNamespace(id);
+    const shown = await this.shown(stored);
+    return {
+      ...id,
+      format: shown?.format ?? formatOf(stored),
+      isPublic: declared?.public ?? false,
+      current:
+        current === undefined ? null : shownCurrent(current, await lastChanges(this.client, id, current)),
+      draft: shown,
+    };
+  }
+
+  /**
+   * @throws CenterError `conflict` (rejects) when another user has saved since then; ConfigModelError for
+   * invalid names.
+   */
+  async save(principal: Principal, id: NamespaceId, save: SaveDraft): Promise<DraftDocument> {
+    principal.check('editor', [id]);
+    const stored = await this.writable(id);
+    if ((stored.draft?.revision ?? 0n).toString() !== save.seen) throw draftMoved(id);
+    const before = (await effectiveDraft(this.client, stored)) ?? inForceText(stored);
+    const { format = before.format, content } = save;
+    checkLimits(format, content);
+    const below = save.extends?.map(parseRef) ?? before.extends;
+    if (save.extends !== undefined) await checkExtends(this.client, stored, below);
+    const basedOn = save.basedOn === undefined ? {} : { basedOn: BigInt(save.basedOn) };
+    const written = await this.write(
+      stored,
+      { format, content, extends: below, ...basedOn },
+      principal.actor,
+    );
+    if (written === undefined) throw draftMoved(id);
+    return written;
+  }
+
+  /**
+   * Sets and removes single values in the current draft. @throws ConfigModelError `invalid-document`
+   * (rejects).
+   */
+  async edit(principal: Principal, id: NamespaceId, edit: EditDraft): Promise<DraftDocument> {
+    principal.check('editor', [id]);
+    const edits = editsOf(edit);
+    return this.editQueue.run(draftKey(id), () => this.applyEdits(id, edits, principal.actor));
+  }
+
+  private async applyEdits(
+    id: NamespaceId,
+    edits: ReadonlyMap<string, ConfigValue | undefined>,
+    by: Actor,
+  ): Promise<DraftDocument> {
+    for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
+      const stored = await this.writable(id);
+      const draft = await effectiveDraft(this.client, stored);
+      const before = draft ?? inForceText(stored);
+      const { format, extends: below } = before;
+      const next = { format, extends: below, content: editedContent(before, edits) };
+      const written = await this.write(stored, next, by);
+      if (written !== undefined) return written;
+    }
+    throw draftMoved(id);
+  }
+
+  /** @param seen the revision of the draft that the user has read. */
+  async discard(principal: Principal, id: NamespaceId, seen: Int64): Promise<void> {
+    principal.check('editor', [id]);
+    const { env, app, namespace } = id;
+    const audit = this.audit.operation(principal.actor, { action: 'draft-discarded', env, app, namespace });
+    const { succeeded } = await this.client.kv
+      .txn()
+      .if(compare.modRevision(draftKey(id)).equals(BigInt(seen)), compare.exists(draftKey(id)))
+      .do(op.delete(draftKey(id)), audit)
+      .commit();
+    if (!succeeded) throw draftMoved(id);
+  }
+
+  private async writable(id: NamespaceId): Promise<StoredNamespace> {
+    const stored = await readNamespace(this.client, id);
+    if (stored.current === undefined && stored.draft === undefined) {
+      await this.catalogue.requireEnv(id.env);
+      if (stored.declared === undefined) throw noNamespace(id);
+    }
+    return stored;
+  }
+
+  /** Returns undefined when another user has saved or released since `stored` was read. */
+  private async write(
+    stored: StoredNamespace,
+    next: NextDraft,
+    by: Actor,
+  ): Promise<DraftDocument | undefined> {
+    const { id, current, draft } = stored;
+    checkSize(next.content);
+    const savedAt = this.clock.wall();
+    const inForce = current && { format: current.row.format, content: current.content };
+    const note = { by, at: savedAt };
+    const noted: DraftRow = {
+      format: next.format,
+      extends: next.extends,
+      content: next.content,
+      basedOn: next.basedOn ?? current?.row.release ?? 0n,
+      changes: notesAfter(inForce, draft?.row, next, note),
+      savedAt,
+      savedBy: by,
+    };
+    const key = draftKey(id);
+    const { row, value } = fittedRow(key, noted, note);
+    const { succeeded, revision } = await this.client.kv
+      .txn()
+      .if(
+        compare.modRevision(key).equals(draft?.revision ?? 0n),
+        compare.modRevision(currentKey(id)).equals(current?.revision ?? 0n),
+      )
+      .do(op.put(key, value))
+      .commit();
+    if (!succeeded) return undefined;
+    return (await this.shown({ ...stored, draft: { row, revision } })) ?? undefined;
+  }
+
+  private async shown(stored: StoredNamespace): Promise<DraftDocument | null> {
+    const draft = await effectiveDraft(this.client, stored);
+    return draft === undefined || stored.draft === undefined
+      ? null
+      : shownDraft(stored, stored.draft.row, draft);
+  }
+}
+
+function shownDraft(
+  { current }: StoredNamespace,
+  { savedAt, savedBy, basedOn }: DraftRow,
+  draft: EffectiveDraft,
+): DraftDocument {
+  const problem = problemOf(draft);
+  const inForce = current && { format: current.row.format, content: current.content };
+  return {
+    revision: draft.revision.toString(),
+    format: draft.format,
+    content: draft.content,
+    extends: draft.extends.map(formatRef),
+    basedOn: basedOn.toString(),
+    savedAt,
+    savedBy,
+    changes: problem === undefined ? changedValues(inForce, draft, draft.changes) : [],
+    ...(problem === undefined ? {} : { problem }),
+    ...(draft.conflicts.length === 0
+      ? {}
+      : { conflicts: draft.conflicts.map(({ theirs }) => shownChange(theirs)) }),
+  };
+}
+
+function shownCurrent(
+  { row, revision, content, release }: InForceDocument,
+  notes: ReadonlyMap<string, ChangeNote>,
+): CurrentDocument {
+  return {
+    release: row.release.toString(),
+    revision: revision.toString(),
+    format: row.format,
+    content,
+    extends: row.extends.map(formatRef),
+    releasedAt: release?.createdAt ?? 0,
+    releasedBy: release?.by ?? { kind: 'person', name: release?.author ?? '', verified: false },
+    comment: release?.comment ?? '',
+    lastChanges: Object.fromEntries(notes),
+  };
+}
+
+/** The reason why a document cannot be released, with line and column. */
+export function problemOf({
+  format,
+  content,
+}: {
+  readonly format: DocumentFormat;
+  readonly content: string;
+}): string | undefined {
+  try {
+    parseDocument(format, content);
+    return undefined;
+  } catch (error) {
+    if (error instanceof ConfigModelError) return error.message;
+    throw error;
+  }
+}
+
+/** @throws ConfigModelError, or CenterError when the draft was already invalid. */
+function editedContent(before: NextDraft, edits: ReadonlyMap<string, ConfigValue | undefined>): string {
+  try {
+    return editDocument(before.format, before.content, edits);
+  } catch (error) {
+    const problem = problemOf(before);
+    if (problem === undefined || (error as Error).message !== problem) throw error;
+    const message = `the draft is invalid (${problem}); nothing was changed; correct its text first`;
+    throw new CenterError({ code: 'invalid', message }, { cause: error });
+  }
+}
+
+function formatOf({ draft, current, declared }: StoredNamespace): DocumentFormat {
+  return draft?.row.format ?? current?.row.format ?? declared?.format ?? 'yaml';
+}
+
+function inForceText(stored: StoredNamespace): NextDraft {
+  return {
+    format: formatOf(stored),
+    content: stored.current?.content ?? '',
+    extends: stored.current?.row.extends ?? [],
+  };
+}
+
+function checkSize(content: string): void {
+  const bytes = new TextEncoder().encode(content).length;
+  if (bytes <= documentBytesMax) return;
+  const message = `the document has ${bytes} bytes, and the limit is ${documentBytesMax}; nothing was saved; split it into several namespaces`;
+  throw new CenterError({ code: 'invalid', message, field: 'content' });
+}
+
+/** Notes per path can be several times larger than the document. One note for the whole draft replaces them then. */
+function fittedRow(key: string, noted: DraftRow, note: ChangeNote): { row: DraftRow; value: string } {
+  for (const row of [noted, { ...noted, changes: new Map([[wholeDocument, note]]) }]) {
+    const value = encodeDraft(row);
+    if (bytesOf([{ key, value }]) <= draftBytesMax) return { row, value };
+  }
+  const message = `with its control characters escaped, the document exceeds the limit of ${draftBytesMax} stored bytes; nothing was saved; split it into several namespaces`;
+  throw new CenterError({ code: 'invalid', message, field: 'content' });
+}
+
+function noNamespace({ env, app, namespace }: NamespaceId): CenterError {
+  const message = `there is no namespace '${app}/${namespace}' in '${env}'; create it first`;
+  return new CenterError({ code: 'not-found', message, field: 'namespace' });
+}
+
+function draftMoved({ app, namespace }: NamespaceId): CenterError {
+  const message = `the draft of ${app}/${namespace} changed after you loaded it; nothing was saved; reload it`;
+  return new CenterError({ code: 'conflict', message });
+}

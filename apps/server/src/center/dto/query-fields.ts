@@ -1,0 +1,16 @@
+import { applyDecorators } from '@nestjs/common';
+import { ApiPropertyOptional } from '@nestjs/swagger';
+import { Type } from 'class-transformer';
+import { IsInt, IsOptional, IsString, Max, MaxLength, Min } from 'class-validator';
+
+export const limitMax = 100;
+export const textMax = 1_000;
+
+export function OptionalText(description: string): PropertyDecorator {
+  return applyDecorators(ApiPropertyOptional({ description }), IsOptional(), IsString(), MaxLength(textMax));
+}
+
+export function OptionalNumber(description: string, min: number, max: number): PropertyDecorator {
+  const number = [Type(() => Number), IsInt(), Min(min), Max(max)];
+  return applyDecorators(ApiPropertyOptional({ description, type: Number }), IsOptional(), ...number);
+}

@@ -1,0 +1,122 @@
+import { CenterError, type ReleaseDetail, type ReleaseSummary } from '@conclave/center-api';
+import { decodeRelease, type NamespaceId, releaseKey, type ReleaseRow } from '@conclave/config-model';
+import { Injectable } from '@nestjs/common';
+import { type Principal } from '../access/principal.js';
+import { changedValues } from '../namespace/changed-values.js';
+import { readNamespace, readRelease } from '../namespace/stored-namespace.js';
+import { releasesPrefix } from '../publishing/in-force.js';
+import { StoreClient } from '../runtime/runtime.js';
+import { readRestores } from './restores.js';
+
+const pageDefault = 20;
+const pageMax = 100;
+
+export interface ReleasesPage {
+  /** Only releases with smaller numbers than this. */
+  readonly before?: bigint;
+  readonly limit?: number;
+  /** Only releases that changed a path which contains this text. */
+  readonly changed?: string;
+}
+
+/** The earlier releases of a namespace, as far as they are kept. */
+@Injectable()
+export class HistoryService {
+  constructor(private readonly client: StoreClient) {}
+
+  /** The releases, newest first. */
+  async releases(
+    principal: Principal,
+    id: NamespaceId,
+    { before, changed, limit = pageDefault }: ReleasesPage = {},
+  ): Promise<readonly ReleaseSummary[]> {
+    principal.check('viewer', [id]);
+    const { current } = await readNamespace(this.client, id);
+    const rangeEnd = releaseKey(id, before ?? 2n ** 64n - 1n);
+    const { entries } = await this.client.kv.range(releasesPrefix(id), {
+      rangeEnd,
+      limit: changed === undefined ? Math.min(limit, pageMax) : pageMax,
+      sort: { by: 'key', order: 'descend' },
+    });
+    const revisions = new Map(
+      entries
+        .filter(({ lease }) => lease === 0n)
+        .map((entry) => [decodeRelease(entry.text), entry.createRevision]),
+    );
+    const releases = [...revisions.keys()];
+    const found = changed === undefined ? releases : thatChanged(releases, changed);
+    const restores = await readRestores(this.client);
+    // The previous page has shown the restores after its last release.
+    let until = before === undefined ? undefined : (await this.client.kv.get(rangeEnd))?.createRevision;
+    return found.slice(0, limit).map((release) => {
+      const from = revisions.get(release) ?? 0n;
+      const storeRestores = restores
+        .filter(({ revision }) => revision > from && (until === undefined || revision < until))
+        .map(({ restore }) => restore);
+      until = from;
+      const summary = summaryOf(id, release, current?.row.release);
+      return storeRestores.length === 0 ? summary : { ...summary, storeRestores };
+    });
+  }
+
+  /**
+   * @param against the release to compare with; default: the previous one.
+   * @throws CenterError `not-found` (rejects).
+   */
+  async release(
+    principal: Principal,
+    id: NamespaceId,
+    number: bigint,
+    against?: bigint,
+  ): Promise<ReleaseDetail> {
+    principal.check('viewer', [id]);
+    const [release, { current }] = await Promise.all([this.kept(id, number), readNamespace(this.client, id)]);
+    const former = await (against === undefined
+      ? readRelease(this.client, id, release.basedOn)
+      : this.kept(id, against));
+    return {
+      ...summaryOf(id, release, current?.row.release),
+      format: release.format,
+      content: release.content,
+      changes: changedValues(former, release, release.changes),
+    };
+  }
+
+  private async kept(id: NamespaceId, number: bigint): Promise<ReleaseRow> {
+    const release = await readRelease(this.client, id, number);
+    if (release !== undefined) return release;
+    const message = `release ${number} of ${id.app}/${id.namespace} in ${id.env} does not exist, or is no longer retained`;
+    throw new CenterError({ code: 'not-found', message });
+  }
+}
+
+/** The releases that changed a value whose path contains the text. */
+function thatChanged(releases: readonly ReleaseRow[], text: string): readonly ReleaseRow[] {
+  const byNumber = new Map(releases.map((release) => [release.number, release]));
+  const changedPaths = (release: ReleaseRow): readonly string[] => {
+    const { changes, basedOn } = release;
+    if (changes !== undefined && changes.size > 0) return [...changes.keys()];
+    // Releases without a draft, such as rollbacks, have no notes. Their changes are found by comparing with
+    // the previous release, if it is kept.
+    const former = byNumber.get(basedOn);
+    if (former === undefined && basedOn > 0n) return [];
+    return changedValues(former, release).map(({ path }) => path);
+  };
+  const wanted = text.toLowerCase();
+  return releases.filter((each) => changedPaths(each).some((path) => path.toLowerCase().includes(wanted)));
+}
+
+function summaryOf(id: NamespaceId, release: ReleaseRow, inForce: bigint | undefined): ReleaseSummary {
+  const { number, createdAt, author, by, comment, restores, group } = release;
+  const numbers = [...(group ?? [])].map(([name, each]) => [name, each.toString()]);
+  return {
+    ...id,
+    release: number.toString(),
+    releasedAt: createdAt,
+    releasedBy: by ?? { kind: 'person', name: author, verified: false },
+    comment,
+    isInForce: number === inForce,
+    ...(restores === undefined ? {} : { restores: restores.toString() }),
+    ...(numbers.length === 0 ? {} : { group: Object.fromEntries(numbers) as Record<string, string> }),
+  };
+}

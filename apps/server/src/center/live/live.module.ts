@@ -1,0 +1,10 @@
+import { Module } from '@nestjs/common';
+import { AccessModule } from '../access/access.module.js';
+import { StoreModule } from '../store/store.module.js';
+import { LiveSocket } from './live-socket.js';
+
+@Module({
+  imports: [AccessModule, StoreModule],
+  providers: [LiveSocket],
+})
+export class LiveModule {}

@@ -1,0 +1,109 @@
+import { Buffer } from 'node:buffer';
+import { type KeyRight } from '@conclave/center-api';
+import { authpb, etcdserverpb as pb } from '@conclave/protocol';
+import { Injectable } from '@nestjs/common';
+import { Member } from '../runtime/runtime.js';
+
+const { Permission_Type } = authpb;
+
+/**
+ * Reads and changes the users and roles of the store, in the name of its member. Every rejection is a CenterError,
+ * and a RefusedCallError when the store refuses the change.
+ */
+@Injectable()
+export class StoreUsers {
+  constructor(private readonly member: Member) {}
+
+  async users(): Promise<readonly string[]> {
+    return pb.AuthUserListResponse.decode(await this.call('UserList', new Uint8Array(0))).users;
+  }
+
+  async addUser(name: string, password: string): Promise<void> {
+    const request = pb.AuthUserAddRequest.fromPartial({ name, password });
+    await this.call('UserAdd', pb.AuthUserAddRequest.encode(request).finish());
+  }
+
+  async changePassword(name: string, password: string): Promise<void> {
+    const request = pb.AuthUserChangePasswordRequest.fromPartial({ name, password });
+    await this.call('UserChangePassword', pb.AuthUserChangePasswordRequest.encode(request).finish());
+  }
+
+  async deleteUser(name: string): Promise<void> {
+    await this.call('UserDelete', pb.AuthUserDeleteRequest.encode({ name }).finish());
+  }
+
+  async grantRole(user: string, role: string): Promise<void> {
+    await this.call('UserGrantRole', pb.AuthUserGrantRoleRequest.encode({ user, role }).finish());
+  }
+
+  async addRole(name: string): Promise<void> {
+    await this.call('RoleAdd', pb.AuthRoleAddRequest.encode({ name }).finish());
+  }
+
+  async deleteRole(role: string): Promise<void> {
+    await this.call('RoleDelete', pb.AuthRoleDeleteRequest.encode({ role }).finish());
+  }
+
+  async rights(role: string): Promise<readonly KeyRight[]> {
+    const answer = await this.call('RoleGet', pb.AuthRoleGetRequest.encode({ role }).finish());
+    return pb.AuthRoleGetResponse.decode(answer).perm.map(rightOf);
+  }
+
+  async grantRight(role: string, right: KeyRight): Promise<void> {
+    const request = pb.AuthRoleGrantPermissionRequest.encode({ name: role, perm: permissionOf(right) });
+    await this.call('RoleGrantPermission', request.finish());
+  }
+
+  async enableAuthentication(): Promise<void> {
+    await this.call('AuthEnable', new Uint8Array(0));
+  }
+
+  private call(method: string, request: Uint8Array): Promise<Uint8Array> {
+    return this.member.call(`/etcdserverpb.Auth/${method}`, request);
+  }
+}
+
+const accesses = {
+  [Permission_Type.READ]: 'read',
+  [Permission_Type.WRITE]: 'write',
+  [Permission_Type.READWRITE]: 'readwrite',
+  [Permission_Type.UNRECOGNIZED]: 'readwrite',
+} as const;
+const types = {
+  read: Permission_Type.READ,
+  write: Permission_Type.WRITE,
+  readwrite: Permission_Type.READWRITE,
+} as const;
+
+/** Ranges that are neither one key nor a prefix are shown as the prefix that both ends share. */
+export function rightOf({ permType, key, range_end }: authpb.Permission): KeyRight {
+  const access = accesses[permType];
+  const start = Buffer.from(key);
+  if (range_end.length === 0) return { key: start.toString('utf8'), isPrefix: false, access };
+  const end = Buffer.from(range_end);
+  const isPrefix = end.equals(prefixEnd(start));
+  const shared = isPrefix ? start : start.subarray(0, sharedLength(start, end));
+  return { key: shared.toString('utf8').replace(/^\0$/, ''), isPrefix: true, access };
+}
+
+function permissionOf({ key, isPrefix, access }: KeyRight): authpb.Permission {
+  const start = Buffer.from(key, 'utf8');
+  // etcd has no empty key, so the range of all keys begins with a zero byte.
+  const first = start.length === 0 ? Buffer.of(0) : start;
+  return { permType: types[access], key: first, range_end: isPrefix ? prefixEnd(start) : Buffer.alloc(0) };
+}
+
+/** The least key that is greater than every key with this prefix. A zero byte stands for "no end". */
+function prefixEnd(prefix: Buffer): Buffer {
+  if (prefix.length === 0 || prefix.equals(Buffer.of(0))) return Buffer.of(0);
+  // UTF-8 has no byte 0xff, so the last byte can always be raised.
+  const end = Buffer.from(prefix);
+  end[end.length - 1] = (end.at(-1) ?? 0) + 1;
+  return end;
+}
+
+function sharedLength(a: Buffer, b: Buffer): number {
+  let length = 0;
+  while (length < a.length && a[length] === b[length]) length += 1;
+  return length;
+}

@@ -1,0 +1,110 @@
+import {
+  CenterError,
+  type CreateRelease,
+  type ReleasedDocument,
+  type ReleaseOutcome,
+} from '@conclave/center-api';
+import { type Actor, type NamespaceRef, refText } from '@conclave/config-model';
+import { Injectable } from '@nestjs/common';
+import { type Principal } from '../access/principal.js';
+import { Catalogue } from '../catalogue/catalogue.js';
+import { Instances } from '../instance/instances.js';
+import { changedValues } from '../namespace/changed-values.js';
+import { type StoredNamespace } from '../namespace/stored-namespace.js';
+import { checkNamespaceList, Publisher } from '../publishing/publisher.js';
+import { type DocumentToRelease, ReleaseConflictError } from '../publishing/release-request.js';
+import { StoreClient } from '../runtime/runtime.js';
+import { outcomeOf } from './outcome.js';
+import { planRelease } from './planned-release.js';
+
+/** How often a release is planned while concurrent edits or releases change its namespaces. */
+const attemptsMax = 100;
+
+/** Releases drafts. One release may have drafts of several namespaces. */
+@Injectable()
+export class ReleaseService {
+  constructor(
+    private readonly client: StoreClient,
+    private readonly publisher: Publisher,
+    private readonly instances: Instances,
+    private readonly catalogue: Catalogue,
+  ) {}
+
+  /**
+   * @throws CenterError (rejects): `conflict` when something has changed since the author looked, `invalid`
+   * for a draft that cannot be released; errors of the publisher.
+   */
+  async release(principal: Principal, create: CreateRelease): Promise<ReleaseOutcome> {
+    principal.check(
+      'releaser',
+      create.documents.map(({ app, namespace }) => ({ env: create.env, app, namespace })),
+    );
+    checkNamespaceList(create.documents);
+    for (let attempt = 1; ; attempt += 1) {
+      try {
+        return await this.attempt(create, principal.actor);
+      } catch (error) {
+        // A request without revisions asks for the newest drafts. One with stale revisions fails in its next plan.
+        if (!(error instanceof ReleaseConflictError) || attempt === attemptsMax) throw error;
+      }
+    }
+  }
+
+  private async attempt(create: CreateRelease, by: Actor): Promise<ReleaseOutcome> {
+    const { env, comment = '' } = create;
+    const planned = await Promise.all(
+      create.documents.map((document) => planRelease(this.client, env, document)),
+    );
+    const changed = planned.flatMap(({ stored, document }) =>
+      document === undefined ? [] : [{ stored, document }],
+    );
+    const unchanged = planned.filter(({ document }) => document === undefined).map(({ stored }) => stored);
+    for (const stored of unchanged) await this.checkExists(stored);
+    const names = unchanged.map(({ id: { app, namespace } }) => ({ app, namespace }));
+    if (names.length > 0 && create.skipUnchanged !== true) throw unchangedError(names, changed.length > 0);
+    const skipped = names.length === 0 ? {} : { skipped: names };
+    const shown = await Promise.all(changed.map(({ stored, document }) => this.shown(stored, document)));
+    if (create.dryRun === true || changed.length === 0) return { env, documents: shown, ...skipped };
+    const documents = changed.map(({ document }) => document);
+    const takers = await this.instances.takers(
+      env,
+      documents.map(({ id }) => id),
+    );
+    const request = { documents, by, comment, instances: takers.length };
+    return { ...outcomeOf(env, shown, await this.publisher.release(request)), ...skipped };
+  }
+
+  /** A mistyped name has no draft either, and must not pass as unchanged. */
+  private async checkExists({ id, declared, current }: StoredNamespace): Promise<void> {
+    if (current !== undefined) return;
+    const hasEnv = (await this.catalogue.envs()).some(({ name }) => name === id.env);
+    if (hasEnv && declared !== undefined) return;
+    const name = hasEnv ? `namespace '${refText(id)}'` : `environment '${id.env}'`;
+    const message = `${name} does not exist; nothing was released; check the name`;
+    throw new CenterError({ code: 'invalid', reason: 'unknown-name', message });
+  }
+
+  private async shown(
+    { id, current }: StoredNamespace,
+    document: DocumentToRelease,
+  ): Promise<ReleasedDocument> {
+    const inForce = current && { format: current.row.format, content: current.content };
+    return {
+      app: id.app,
+      namespace: id.namespace,
+      release: ((current?.row.release ?? 0n) + 1n).toString(),
+      changes: changedValues(inForce, document, document.changes),
+      instances: (await this.instances.takers(id.env, [id])).length,
+    };
+  }
+}
+
+function unchangedError(unchanged: readonly NamespaceRef[], hasChanged: boolean): CenterError {
+  const summary = `no changes in ${unchanged.map(refText).join(', ')}`;
+  const remedy = 'nothing was released; name only the changed namespaces, or set skipUnchanged';
+  return new CenterError({
+    code: 'invalid',
+    reason: hasChanged ? 'partly-unchanged' : 'nothing-to-release',
+    message: hasChanged ? `${summary}; ${remedy}` : `${summary}: there is nothing to release`,
+  });
+}

@@ -1,0 +1,164 @@
+import {
+  CenterError,
+  type CreateRollback,
+  type ReleasedDocument,
+  type ReleaseOutcome,
+} from '@conclave/center-api';
+import {
+  formatRef,
+  type NamespaceId,
+  type NamespaceRef,
+  parseRef,
+  type ReleaseRow,
+} from '@conclave/config-model';
+import { Injectable } from '@nestjs/common';
+import { type Principal } from '../access/principal.js';
+import { Instances } from '../instance/instances.js';
+import { changedValues } from '../namespace/changed-values.js';
+import { checkExtends } from '../namespace/sharing.js';
+import {
+  type InForceDocument,
+  readNamespace,
+  readRelease,
+  type StoredNamespace,
+} from '../namespace/stored-namespace.js';
+import { Publisher } from '../publishing/publisher.js';
+import { type DocumentToRelease } from '../publishing/release-request.js';
+import { StoreClient } from '../runtime/runtime.js';
+import { outcomeOf } from './outcome.js';
+
+interface Restored {
+  readonly document: DocumentToRelease;
+  readonly shown: ReleasedDocument;
+}
+
+type MovedOn = NonNullable<ReleaseOutcome['movedOn']>[number];
+
+interface RollbackPlan {
+  readonly restored: readonly Restored[];
+  readonly movedOn: readonly MovedOn[];
+  readonly skipped: readonly NamespaceRef[];
+}
+
+/** Restores earlier releases. Each rollback is a new release with the old content. Drafts are not changed. */
+@Injectable()
+export class RollbackService {
+  constructor(
+    private readonly client: StoreClient,
+    private readonly publisher: Publisher,
+    private readonly instances: Instances,
+  ) {}
+
+  /**
+   * @throws CenterError (rejects): `not-found` for a release that is no longer kept, `conflict` when another
+   * one is in force.
+   */
+  async rollback(principal: Principal, create: CreateRollback): Promise<ReleaseOutcome> {
+    const { env, app, namespace, to, comment = '' } = create;
+    const id = { env, app, namespace };
+    principal.check('releaser', [id]);
+    const stored = await readNamespace(this.client, id);
+    const inForce = inForceOf(stored, create.seenRelease);
+    const { restored, movedOn, skipped } =
+      to === undefined
+        ? await this.undo(id, inForce, create.skipFirstReleases === true)
+        : { restored: [await this.restore(stored, BigInt(to))], movedOn: [], skipped: [] };
+    // Undoing a group also changes namespaces that the request does not name.
+    principal.check(
+      'releaser',
+      restored.map(({ document }) => document.id),
+    );
+    const shown = restored.map((each) => each.shown);
+    const untouched = {
+      ...(movedOn.length === 0 ? {} : { movedOn }),
+      ...(skipped.length === 0 ? {} : { skipped }),
+    };
+    if (create.dryRun === true || restored.length === 0) return { env, documents: shown, ...untouched };
+    const documents = restored.map(({ document }) => document);
+    const takers = await this.instances.takers(
+      env,
+      documents.map((document) => document.id),
+    );
+    const request = {
+      documents,
+      by: principal.actor,
+      comment,
+      action: 'rolled-back',
+      instances: takers.length,
+    } as const;
+    const released = await this.publisher.release(request);
+    return { ...outcomeOf(env, shown, released), ...untouched };
+  }
+
+  /**
+   * Restores the previous release for all namespaces that were released together. Namespaces that were
+   * released again since then are skipped.
+   */
+  private async undo(
+    id: NamespaceId,
+    { release }: InForceDocument,
+    skipsFirstReleases: boolean,
+  ): Promise<RollbackPlan> {
+    if (release === undefined) throw new CenterError(notKept(id, 'the current release'));
+    const group = release.group ?? new Map([[formatRef(id), release.number]]);
+    const restored: Restored[] = [];
+    const movedOn: MovedOn[] = [];
+    const skipped: NamespaceRef[] = [];
+    for (const [name, number] of group) {
+      const member = parseRef(name);
+      const stored = await readNamespace(this.client, { env: id.env, ...member });
+      const now = stored.current?.row.release ?? 0n;
+      const previous = stored.current?.release?.basedOn ?? 0n;
+      if (now !== number) movedOn.push({ ...member, release: now.toString() });
+      else if (previous === 0n && skipsFirstReleases) skipped.push(member);
+      else restored.push(await this.restore(stored, previous));
+    }
+    return { restored, movedOn, skipped };
+  }
+
+  private async restore(stored: StoredNamespace, number: bigint): Promise<Restored> {
+    const { id, current } = stored;
+    const { app, namespace } = id;
+    if (number === 0n) {
+      const message = `${app}/${namespace} has only one release, so there is nothing to roll back to; release corrected values instead`;
+      throw new CenterError({ code: 'invalid', reason: 'no-earlier-release', message });
+    }
+    const former = await readRelease(this.client, id, number);
+    if (former === undefined) throw new CenterError(notKept(id, `release ${number}`));
+    await checkExtends(this.client, stored, former.extends);
+    const inForce = current && { format: current.row.format, content: current.content };
+    const shown: ReleasedDocument = {
+      app,
+      namespace,
+      release: ((current?.row.release ?? 0n) + 1n).toString(),
+      changes: changedValues(inForce, former),
+      instances: (await this.instances.takers(id.env, [id])).length,
+    };
+    return { shown, document: documentOf(id, current, former) };
+  }
+}
+
+function documentOf(
+  id: NamespaceId,
+  current: InForceDocument | undefined,
+  former: ReleaseRow,
+): DocumentToRelease {
+  const { format, content, extends: below, number } = former;
+  return { id, format, content, extends: below, seenCurrent: current?.revision ?? 0n, restores: number };
+}
+
+function inForceOf({ id, current }: StoredNamespace, seen: string | undefined): InForceDocument {
+  const { app, namespace } = id;
+  if (current === undefined) {
+    throw new CenterError({ code: 'not-found', message: `${app}/${namespace} has no current release` });
+  }
+  if (seen !== undefined && seen !== current.row.release.toString()) {
+    const message = `the current release of ${app}/${namespace} is ${current.row.release}, not ${seen}; nothing was changed; review it again`;
+    throw new CenterError({ code: 'conflict', message });
+  }
+  return current;
+}
+
+function notKept({ app, namespace }: NamespaceId, what: string) {
+  return { code: 'not-found', message: `${what} of ${app}/${namespace} is no longer retained` } as const;
+}

@@ -1,0 +1,17 @@
+import { getConfigToken } from '@nestjs/config';
+
+/** The settings of a config center. Services inject them with `@Inject(centerOptionsToken)`. */
+export interface CenterOptions {
+  /** The version of this program. */
+  readonly version: string;
+  readonly history?: { readonly releases: number; readonly auditDays: number };
+  /** The database for search and audit: the path of an SQLite file, or `postgres://…`. */
+  readonly index?: string;
+  /** The file with the one-time link for the first administrator. Undefined when the member also serves a store without users. */
+  readonly administratorLink?: string;
+  /** Host names under which users open the console through a proxy. */
+  readonly publicHosts?: readonly string[];
+}
+
+export const centerOptionsNamespace = 'center';
+export const centerOptionsToken = getConfigToken(centerOptionsNamespace);

@@ -1,0 +1,26 @@
+import { type DynamicModule, Module } from '@nestjs/common';
+import { ConfigModule, registerAs } from '@nestjs/config';
+import { type CenterOptions, centerOptionsNamespace } from './center-options.js';
+import { CenterClock, type CenterRuntime, DefectLog, Member, StoreClient } from './runtime.js';
+
+/** Provides the options and the I/O to every feature. */
+@Module({})
+export class RuntimeModule {
+  static forRoot(runtime: CenterRuntime, options: CenterOptions): DynamicModule {
+    const providers = [
+      { provide: StoreClient, useValue: runtime.client },
+      { provide: CenterClock, useValue: runtime.clock },
+      { provide: DefectLog, useValue: runtime.defects },
+      { provide: Member, useValue: runtime.member },
+    ];
+    // The command line has already merged flags and variables, so a stray .env file must not change them.
+    const config = ConfigModule.forRoot({
+      isGlobal: true,
+      ignoreEnvFile: true,
+      validatePredefined: false,
+      skipProcessEnv: true,
+      load: [registerAs(centerOptionsNamespace, () => ({ ...options }))],
+    });
+    return { module: RuntimeModule, global: true, imports: [config], providers, exports: providers };
+  }
+}

@@ -1,0 +1,16 @@
+import { Module } from '@nestjs/common';
+import { InstanceModule } from '../instance/instance.module.js';
+import { SharingModule } from '../sharing/sharing.module.js';
+import { StoreModule } from '../store/store.module.js';
+import { TrialEndings } from './trial-endings.js';
+import { TrialLeases } from './trial-leases.js';
+import { TrialStarts } from './trial-starts.js';
+import { TrialController } from './trial.controller.js';
+import { TrialService } from './trial.service.js';
+
+@Module({
+  imports: [InstanceModule, SharingModule, StoreModule],
+  controllers: [TrialController],
+  providers: [TrialEndings, TrialLeases, TrialService, TrialStarts],
+})
+export class TrialModule {}

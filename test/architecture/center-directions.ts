@@ -1,0 +1,89 @@
+import { type Direction } from './directions.js';
+
+export const center = 'apps/server/src/center';
+
+/** The folders that every feature can import, each with its own imports. */
+const foundation: Readonly<Record<string, readonly string[]>> = {
+  runtime: [],
+  dto: [],
+  store: ['runtime'],
+  member: ['runtime', 'store'],
+  access: ['runtime', 'member'],
+  'audit-log': ['runtime'],
+};
+
+/** The other features that each feature can import. */
+const features: Readonly<Record<string, readonly string[]>> = {
+  activity: ['history'],
+
+  audit: ['activity', 'index'],
+
+  catalogue: [],
+
+  cluster: [],
+
+  draft: ['catalogue', 'namespace'],
+
+  history: ['namespace', 'publishing'],
+
+  index: ['namespace'],
+
+  info: ['publishing'],
+
+  instance: [],
+
+  live: [],
+
+  release: ['catalogue', 'draft', 'instance', 'namespace', 'publishing', 'sharing'],
+
+  search: ['catalogue', 'index', 'instance'],
+
+  securing: [],
+
+  sharing: ['namespace', 'token'],
+
+  token: ['namespace', 'publishing'],
+
+  trial: ['instance', 'publishing', 'release', 'sharing'],
+};
+
+const libraries = ['@conclave/center-api', '@conclave/client', '@conclave/config-model', 'node:', 'rxjs'];
+const nest = [...libraries, '@nestjs/', 'class-transformer', 'class-validator', 'fastify'];
+
+/** The packages that only some folders can use. */
+const ownPackages: Readonly<Record<string, readonly string[]>> = {
+  application: ['@fastify/static', 'reflect-metadata'],
+  cluster: ['@conclave/protocol'],
+  index: ['libsql', 'pg', 'reflect-metadata', 'typeorm'],
+  live: ['ws'],
+  member: ['@conclave/grpc', '@conclave/protocol'],
+};
+
+function direction(name: string, imports: readonly string[], packages = nest): Direction {
+  return {
+    folder: `${center}/${name}`,
+    mayImport: imports.map((other) => `${center}/${other}`),
+    packages: [...packages, ...(ownPackages[name] ?? [])],
+  };
+}
+
+const shared = Object.keys(foundation);
+const all = [...shared, ...Object.keys(features), 'namespace', 'publishing'];
+const process = direction('process', [...all, 'application'], [...libraries, '@conclave/grpc']);
+
+export const centerDirections: readonly Direction[] = [
+  ...Object.entries(foundation).map(([name, imports]) => direction(name, imports)),
+  ...Object.entries(features).map(([name, imports]) => direction(name, [...shared, ...imports])),
+  // `conclave dev` runs these two in the member's process, which must not load Nest for them.
+  direction('namespace', [], libraries),
+  direction('publishing', ['namespace', 'audit-log/audit-entry.ts', 'audit-log/audit-events.ts'], libraries),
+  direction('application', all),
+  {
+    ...process,
+    mayImport: [
+      ...process.mayImport,
+      'apps/server/src/start/product-version.ts',
+      'apps/server/src/engine/platform/directory-lock.ts',
+    ],
+  },
+];
