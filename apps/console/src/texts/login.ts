@@ -10,6 +10,8 @@ export const loginEn = {
   mayEverything: 'You have full access.',
   mayNothing: 'You have no roles. Contact an administrator to get access.',
   mayOnly: 'Your roles (environment/app/namespace):',
+  needsRoot: 'Requires the root role.',
+  needsRole: 'Requires the {{role}} role for {{place}}. Ask an administrator.',
 };
 
 export const loginZh: Readonly<Record<keyof typeof loginEn, string>> = {
@@ -23,4 +25,6 @@ export const loginZh: Readonly<Record<keyof typeof loginEn, string>> = {
   mayEverything: '你拥有全部权限。',
   mayNothing: '你还没有角色，请联系管理员授权。',
   mayOnly: '你的角色（环境/应用/命名空间）：',
+  needsRoot: '需要 root 角色。',
+  needsRole: '需要 {{place}} 的 {{role}} 角色，请联系管理员。',
 };
