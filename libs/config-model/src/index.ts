@@ -59,6 +59,25 @@ export {
 export { checkedName, decodeSegment, encodeSegment, isImportableName, isName } from './keyspace/names.js';
 export { formatRef, type NamespaceRef, parseRef, refText } from './keyspace/namespace-ref.js';
 export { decodeNumber, encodeNumber } from './keyspace/number.js';
+export {
+  escapeScopedName,
+  etcdElectionName,
+  etcdLockName,
+  parseScopedKey,
+  type Scope,
+  type ScopedKey,
+  type ScopedName,
+  scopedNamePrefix,
+  type ScopeFolder,
+  scopeFolderPrefix,
+  scopeFolders,
+  type ScopeKind,
+  scopeKinds,
+  scopeOfKey,
+  scopePrefix,
+  scopesRoot,
+  unescapeScopedName,
+} from './keyspace/scopes.js';
 export { byteLength, documentBytesMax, LimitError } from './limits.js';
 export { merge, mergeTrees } from './merge.js';
 export { type EffectiveDocument, overlay, type OverlayLayer } from './overlay.js';
