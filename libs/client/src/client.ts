@@ -19,6 +19,7 @@ import { type ConcurrencyContext } from './concurrency/context.js';
 import { LocalQueues } from './concurrency/local-queue.js';
 import { Elections, Locks } from './concurrency/locks.js';
 import { QueueHeads } from './concurrency/queue-head.js';
+import { type MigrationOptions, Scopes } from './concurrency/scopes.js';
 import { SessionPool } from './concurrency/session-pool.js';
 import { type ConfigOptions } from './config/config-options.js';
 import { type ConfigContext, Configs } from './config/configs.js';
@@ -43,10 +44,10 @@ export interface RetryOptions {
   readonly jitter?: 'full' | 'decorrelated';
 }
 
-export interface ClientOptions extends NetworkOptions {
+export interface ClientOptions extends NetworkOptions, MigrationOptions {
   /**
    * The prefix that is added to every key that is sent, and removed from every key that arrives. It is never
-   * applied to keys under `/conclave/`. Default: none.
+   * applied to keys under `/conclave/`, so it does not affect the scopes `app` and `env`. Default: none.
    */
   readonly keyPrefix?: string;
   readonly retry?: RetryOptions;
@@ -143,7 +144,8 @@ export function createClient(options: ClientOptions): ConclaveClient {
   const own: Host = { ...nodeHost, warn: options.onWarning ?? unheard, hold };
   const host = observedHost(own, telemetryOf(options.telemetry));
   const { store, network } = remoteNetwork(options, runtime, backoff, host);
-  return new StoreClient(store, runtime, backoff, options.keyPrefix ?? '', network, host, options.config);
+  const { keyPrefix = '', config } = options;
+  return new StoreClient(store, runtime, backoff, keyPrefix, network, host, config, options);
 }
 
 function backoffOf(retry: RetryOptions): BackoffOptions {
@@ -190,8 +192,10 @@ export class StoreClient implements ConclaveClient {
     private readonly network: ClientNetwork,
     host: Host = nodeHost,
     config?: ConfigOptions,
+    { scope, migrateFrom }: MigrationOptions = {},
   ) {
     checkArgumentsOfMethods();
+    const scopes = new Scopes({ scope, migrateFrom, keyPrefix, app: config?.app, env: config?.env }, host);
     const { hold, ...unheld } = host;
     this.holds = new CountedHold(() => hold?.() ?? (() => undefined));
     this.host = hold === undefined ? unheld : { ...unheld, hold: () => this.holds.hold() };
@@ -213,27 +217,26 @@ export class StoreClient implements ConclaveClient {
       clock: runtime.clock,
       warn,
     });
-    this.context = this.concurrencyContext(access, backoff, keyPrefix);
+    this.context = this.concurrencyContext(access, backoff, scopes);
     this.locks = new Locks(this.context);
     this.elections = new Elections(this.context);
     this.config = new Configs(this.configContext(store), config);
-    const prefixed = { ...this.context, kv: this.kv, watches: this.watch };
-    this.services = new Services(prefixed);
-    this.topics = new Topics(prefixed);
-    this.schedules = new Schedules(prefixed);
+    this.services = new Services(this.context);
+    this.topics = new Topics(this.context);
+    this.schedules = new Schedules(this.context);
   }
 
   private concurrencyContext(
     access: StoreAccess,
     backoff: BackoffOptions,
-    keyPrefix: string,
+    scopes: Scopes,
   ): ConcurrencyContext {
     const { clock, random } = this.runtime;
     return {
       ...access.absolute,
       leases: access.leases,
       userTxn: () => this.kv.txn(),
-      keyPrefix,
+      scopes,
       clock,
       newBackoff: () => new Backoff(backoff, random),
       random,

@@ -7,7 +7,7 @@ import { type Telemetry } from './telemetry.js';
 
 /** A warning for the application. It stops nothing. */
 export type ClientWarning =
-  KeepAliveWarning | ConfigWarning | ConnectionWarning | WatchWarning | HoldingWarning;
+  KeepAliveWarning | ConfigWarning | ConnectionWarning | WatchWarning | HoldingWarning | ScopeWarning;
 
 export interface KeepAliveWarning {
   /** The event loop was blocked so long that a keep-alive was sent late. */
@@ -43,6 +43,12 @@ export interface HoldingWarning {
   readonly message: string;
   /** The key, with the client's key prefix. */
   readonly key: string;
+}
+
+/** A client has an environment but no scope, so its locks and elections are shared with other environments. */
+export interface ScopeWarning {
+  readonly code: 'scope-missing';
+  readonly message: string;
 }
 
 /** The server did not deliver a change to a watch. The SDK found the change by reading. */

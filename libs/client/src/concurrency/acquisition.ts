@@ -8,6 +8,7 @@ import { Claim, StandBack } from './claim.js';
 import { type ConcurrencyContext } from './context.js';
 import { holdsAlready } from './held-chain.js';
 import { type QueueTicket, type Turn } from './local-queue.js';
+import { type Location } from './scopes.js';
 import { type Session } from './session.js';
 
 export interface AcquireOptions {
@@ -27,6 +28,7 @@ type OnQueued = AcquireOptions['onQueued'];
 /** Describes what to acquire and the session to use. */
 export interface Target {
   readonly what: string;
+  readonly location: Location;
   readonly prefix: string;
   /**
    * The prefix of the keys that must be gone before this claim owns. For readers these are the writers,
@@ -89,6 +91,7 @@ export function acquirer<T>(
   target: Target,
   own: (acquired: Acquired) => T,
 ): (options: AcquireOptions) => Promise<T> {
+  context.scopes.warnIfShared(target.location);
   const proceed = (turn: Turn<AcquisitionStop>): Promise<T> => takeTurn(context, target, turn).then(own);
   // An async function would keep its frame for each waiter in the local queue.
   return (options) => {
@@ -115,6 +118,7 @@ export function tryAcquire(
   target: Target,
   { signal }: Omit<AcquireOptions, 'wait'>,
 ): Promise<Acquired | null> {
+  context.scopes.warnIfShared(target.location);
   return heldUntil(context.host, () =>
     new Acquisition(context, target, new AcquisitionStop(context, signal)).contendIfFree(),
   );

@@ -9,6 +9,7 @@ import { type Watches } from '../watch/watches.js';
 import { type AcquisitionStop } from './acquisition-stop.js';
 import { type LocalQueues } from './local-queue.js';
 import { type QueueHeads } from './queue-head.js';
+import { type Scopes } from './scopes.js';
 import { type SessionPool } from './session-pool.js';
 
 /** What locks and elections need from the client: keys, watches, leases and time, and nothing else. */
@@ -19,7 +20,7 @@ export interface ConcurrencyContext {
   readonly leases: Leases;
   /** Starts a transaction for the application, whose keys get the client's key prefix. */
   readonly userTxn: () => TxnBuilder;
-  readonly keyPrefix: string;
+  readonly scopes: Scopes;
   readonly clock: Clock;
   readonly newBackoff: () => Backoff;
   readonly random: Runtime['random'];

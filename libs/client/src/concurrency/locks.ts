@@ -3,9 +3,9 @@ import { leaseTimes } from '../lease/leases.js';
 import { type Target } from './acquisition.js';
 import { type ConcurrencyContext } from './context.js';
 import { Election, type ElectionOptions } from './election.js';
-import { type QueueKind, queuePrefix } from './lock-names.js';
 import { DistributedMutex, type LockOptions } from './mutex.js';
 import { ReadWriteLock } from './rwlock.js';
+import { titleOf } from './scopes.js';
 import { Session } from './session.js';
 
 /** Locks by name. */
@@ -71,18 +71,16 @@ export class Elections {
   }
 }
 
-const words: Readonly<Record<QueueKind, string>> = {
-  locks: 'lock',
-  rwlocks: 'read-write lock',
-  elections: 'election',
-};
+type QueueKind = 'locks' | 'rwlocks' | 'elections';
 
 function target(context: ConcurrencyContext, kind: QueueKind, name: string, options: LockOptions): Target {
-  const prefix = queuePrefix(kind, name, context.keyPrefix, options.raw ?? false);
+  const location = context.scopes.locate(kind, name, options);
+  const { prefix } = location;
   const { ttlMs, marginMs } = leaseTimes(options);
   const owner = options.session?.leaseId.toString(16) ?? `${ttlMs}/${marginMs}`;
   return {
-    what: `${words[kind]} '${name}'`,
+    what: titleOf(location),
+    location,
     prefix,
     blockers: prefix,
     keyFor: (session) => prefix + session.leaseId.toString(16),

@@ -11,9 +11,10 @@ import { Held, type HeldKind } from './held.js';
 import { observeWaiters, readWaiters, type Waiter } from './lock-queue.js';
 import { observeHeld, tracedAcquiring, tracedHolding } from './observed-holding.js';
 import { queueLengthOf, type QueueReading } from './queue-entries.js';
+import { type MigrationOptions } from './scopes.js';
 import { type Session } from './session.js';
 
-export interface LockOptions {
+export interface LockOptions extends MigrationOptions {
   /** How long after the last sign of life the store passes the lock on; default 15 s, at least 2 s. */
   readonly ttl?: Duration;
   /**
@@ -23,7 +24,7 @@ export interface LockOptions {
   readonly margin?: Duration;
   /** The session that the lock is bound to; default: the client's shared one for this TTL. */
   readonly session?: Session;
-  /** Uses the name as it is, without the client's key prefix. It is then the lock of `etcdctl lock NAME`. */
+  /** Uses the name as it is, without a scope or key prefix. It is then the lock of `etcdctl lock NAME`. */
   readonly raw?: boolean;
   /** The value of the owner's key, for people who look at it; default: host and process id. */
   readonly value?: Value;

@@ -1,18 +1,20 @@
 import { type Backoff } from '../base/backoff.js';
 import { type Host } from '../base/host.js';
 import { type Clock, type Runtime } from '../base/runtime.js';
+import { type Scopes } from '../concurrency/scopes.js';
 import { type Kv } from '../kv/kv.js';
 import { type Leases } from '../lease/leases.js';
 import { type Watches } from '../watch/watches.js';
 
 /**
- * What registrations, topics and schedules need from the client: keys under the client's prefix, watches,
+ * What registrations, topics and schedules need from the client: keys by their full names, watches,
  * leases and time.
  */
 export interface ServiceContext {
   readonly kv: Kv;
   readonly watches: Watches;
   readonly leases: Leases;
+  readonly scopes: Scopes;
   readonly clock: Clock;
   readonly random: Runtime['random'];
   readonly host: Host;

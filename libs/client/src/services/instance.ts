@@ -1,6 +1,7 @@
+import { escapeScopedName, unescapeScopedName } from '@conclave/config-model';
 import { Buffer } from 'node:buffer';
 import { InvalidArgumentError } from '../base/errors.js';
-import { segment } from '../concurrency/lock-names.js';
+import { type Location } from '../concurrency/scopes.js';
 
 export interface ServiceInstance {
   readonly service: string;
@@ -14,20 +15,11 @@ export interface ServiceInstance {
 /** The part of an instance that is stored in the value. Service and id are in the key. */
 export type InstanceBody = Omit<ServiceInstance, 'service' | 'id'>;
 
-/**
- * The prefix under which the instances of a service register. @throws InvalidArgumentError for an empty name.
- */
-export function servicePrefix(service: string): string {
-  if (service === '')
-    throw new InvalidArgumentError('service: the name is empty; it needs at least one character');
-  return `services/${segment(service)}/`;
-}
-
 /** @throws InvalidArgumentError for an empty id. */
-export function instanceKey(service: string, id: string): string {
+export function instanceKey({ name: service, prefix }: Location, id: string): string {
   if (id === '')
     throw new InvalidArgumentError(`service '${service}': the id is empty; omit it to get a generated one`);
-  return servicePrefix(service) + segment(id);
+  return prefix + escapeScopedName(id);
 }
 
 /** The value contains a format version, so that later formats can be recognised. */
@@ -36,14 +28,18 @@ export function encodeInstance(body: InstanceBody): string {
 }
 
 /** @throws Error when the value is not an instance of this format. */
-export function decodeInstance(service: string, key: string, value: Uint8Array): ServiceInstance {
+export function decodeInstance(
+  { name: service, prefix }: Location,
+  key: string,
+  value: Uint8Array,
+): ServiceInstance {
   const parsed: unknown = JSON.parse(Buffer.from(value).toString('utf8'));
   const body = typeof parsed === 'object' && parsed !== null ? (parsed as Record<string, unknown>) : {};
   const { v, address, metadata, healthy } = body;
   if (v !== 1 || typeof address !== 'string' || typeof healthy !== 'boolean' || !isTextRecord(metadata)) {
     throw new Error(`${key} holds no instance of format 1`);
   }
-  const id = unescape(key.slice(servicePrefix(service).length));
+  const id = unescapeScopedName(key.slice(prefix.length));
   return Object.freeze({ service, id, address, metadata: Object.freeze(metadata), healthy });
 }
 
@@ -53,8 +49,4 @@ function isTextRecord(value: unknown): value is Record<string, string> {
     value !== null &&
     Object.values(value).every((text) => typeof text === 'string')
   );
-}
-
-function unescape(name: string): string {
-  return name.replaceAll('%2F', '/').replaceAll('%25', '%');
 }

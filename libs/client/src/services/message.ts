@@ -1,7 +1,5 @@
 import { Buffer } from 'node:buffer';
 import { type Entry } from '../base/entry.js';
-import { InvalidArgumentError } from '../base/errors.js';
-import { segment } from '../concurrency/lock-names.js';
 
 /**
  * A position in a topic: the revision of a message. Reading continues after it. Store it as text in a
@@ -28,11 +26,7 @@ export interface TopicKeys {
   readonly floor: string;
 }
 
-/** @throws InvalidArgumentError for an empty name. */
-export function topicKeys(topic: string): TopicKeys {
-  if (topic === '')
-    throw new InvalidArgumentError('topic: the name is empty; it needs at least one character');
-  const prefix = `topics/${segment(topic)}/`;
+export function topicKeys(prefix: string): TopicKeys {
   return { messages: `${prefix}messages/`, floor: `${prefix}floor` };
 }
 

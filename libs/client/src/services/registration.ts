@@ -9,13 +9,14 @@ import { pause } from '../base/cancellation.js';
 import { type Duration } from '../base/duration.js';
 import { ClosedError, isConclaveError, type LossReason } from '../base/errors.js';
 import { type Release } from '../base/process-hold.js';
+import { type Location, type ScopeOptions } from '../concurrency/scopes.js';
 import { compare, op } from '../kv/operations.js';
 import { type Lease } from '../lease/lease.js';
 import { type RevisionBatch } from '../watch/revision-batch.js';
 import { type ServiceContext } from './context.js';
 import { encodeInstance, type InstanceBody, instanceKey } from './instance.js';
 
-export interface RegisterOptions {
+export interface RegisterOptions extends ScopeOptions {
   /**
    * The id of the instance; default: host, process id and a random number. A registration replaces an older
    * one with the same id.
@@ -60,7 +61,7 @@ export class Registration implements AsyncDisposable {
 
   constructor(
     private readonly context: ServiceContext,
-    service: string,
+    service: Location,
     readonly id: string,
     private readonly options: RegisterOptions,
   ) {

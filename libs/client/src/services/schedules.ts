@@ -1,12 +1,12 @@
 import { type Duration } from '../base/duration.js';
 import { InvalidArgumentError } from '../base/errors.js';
 import { heldUntil } from '../base/process-hold.js';
-import { segment } from '../concurrency/lock-names.js';
+import { type MigrationOptions } from '../concurrency/scopes.js';
 import { leaseTimes } from '../lease/leases.js';
 import { type ServiceContext } from './context.js';
 import { putOnce, randomName } from './own-put.js';
 
-export interface OnceOptions {
+export interface OnceOptions extends MigrationOptions {
   /**
    * How long the claim is remembered. It must be longer than the difference between the instances' clocks,
    * and shorter than the time between two runs. At least 2 s; default 1 minute.
@@ -29,14 +29,14 @@ export class Schedules {
    * (rejects).
    */
   async claim(name: string, dueAt: Date, options: OnceOptions = {}): Promise<boolean> {
-    const { kv, leases, host, random } = this.context;
-    if (name === '')
-      throw new InvalidArgumentError('schedule: the name is empty; it needs at least one character');
+    const { kv, leases, host, random, scopes } = this.context;
+    const location = scopes.locate('schedules', name, options);
     if (Number.isNaN(dueAt.getTime()))
       throw new InvalidArgumentError(`schedule '${name}': dueAt is not a valid date`);
     const { ttl = '1m' } = options;
     leaseTimes({ ttl });
-    const key = `schedules/${segment(name)}/${dueAt.toISOString()}`;
+    scopes.warnIfShared(location);
+    const key = location.prefix + dueAt.toISOString();
     // Most instances come too late. This read spares them a lease.
     if ((await kv.get(key)) !== null) return false;
     const lease = await leases.grantOnce(ttl);

@@ -1,13 +1,14 @@
 import { defer, filter, finalize, map, type Observable, ReplaySubject, share } from 'rxjs';
+import { type Location, type ScopeOptions } from '../concurrency/scopes.js';
 import { type ServiceContext } from './context.js';
 import { InstanceList } from './instance-list.js';
-import { decodeInstance, type ServiceInstance, servicePrefix } from './instance.js';
+import { decodeInstance, type ServiceInstance } from './instance.js';
 import { randomName } from './own-put.js';
 import { type RegisterOptions, Registration } from './registration.js';
 
 /** Registers instances of services, and lists them with their addresses. */
 export class Services {
-  /** The lists that have subscribers, by `all` and service. */
+  /** The lists that have subscribers, by `all` and key prefix. */
   private readonly lists = new Map<string, Observable<readonly ServiceInstance[]>>();
 
   constructor(private readonly context: ServiceContext) {}
@@ -20,9 +21,10 @@ export class Services {
    * (rejects).
    */
   async register(service: string, options: RegisterOptions): Promise<Registration> {
-    const { host, random } = this.context;
+    const { host, random, scopes } = this.context;
+    const location = scopes.locateInOneScope('services', service, options);
     const id = options.id ?? `${host.identity}:${randomName(random)}`;
-    return new Registration(this.context, service, id, options).begin();
+    return new Registration(this.context, location, id, options).begin();
   }
 
   /**
@@ -31,30 +33,25 @@ export class Services {
    */
   instances$(
     service: string,
-    options: { readonly all?: boolean } = {},
+    options: { readonly all?: boolean } & ScopeOptions = {},
   ): Observable<readonly ServiceInstance[]> {
     const all = options.all ?? false;
-    const name = `${all} ${service}`;
-    const prefix = servicePrefix(service);
+    const location = this.context.scopes.locateInOneScope('services', service, options);
+    const name = `${all} ${location.prefix}`;
     return defer(() => {
-      const shared = this.lists.get(name) ?? this.list(service, prefix, all, () => this.lists.delete(name));
+      const shared = this.lists.get(name) ?? this.list(location, all, () => this.lists.delete(name));
       this.lists.set(name, shared);
       return shared;
     });
   }
 
   /** One watch, and one sorted list after each change, for all subscribers; until the last one leaves. */
-  private list(
-    service: string,
-    prefix: string,
-    all: boolean,
-    left: () => void,
-  ): Observable<readonly ServiceInstance[]> {
+  private list(service: Location, all: boolean, left: () => void): Observable<readonly ServiceInstance[]> {
     const codec = {
       decode: (value: Uint8Array, key: string): ServiceInstance => decodeInstance(service, key, value),
     };
     const list = new InstanceList(all);
-    return this.context.watches.state(prefix, { codec, keepWarm: 0 }).pipe(
+    return this.context.watches.state(service.prefix, { codec, keepWarm: 0 }).pipe(
       map((view) => list.after(view)),
       filter((instances) => instances !== undefined),
       finalize(left),

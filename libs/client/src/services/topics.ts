@@ -3,6 +3,7 @@ import { type Duration, durationMs } from '../base/duration.js';
 import { type Entry } from '../base/entry.js';
 import { bytesOf } from '../base/key-range.js';
 import { heldUntil, heldWhileSubscribed } from '../base/process-hold.js';
+import { type ScopeOptions } from '../concurrency/scopes.js';
 import { compare, op } from '../kv/operations.js';
 import { type ServiceContext } from './context.js';
 import {
@@ -18,12 +19,12 @@ import { putOnce, randomName } from './own-put.js';
 import { storedMessages } from './stored-messages.js';
 import { TopicReader } from './topic-reader.js';
 
-export interface PublishOptions {
+export interface PublishOptions extends ScopeOptions {
   /** How long the message is kept, by the clock of the publisher; default 1 hour. */
   readonly keep?: Duration;
 }
 
-export interface SubscribeOptions {
+export interface SubscribeOptions extends ScopeOptions {
   /** Begins after this message, or with the oldest one that is kept; default: from now on. */
   readonly after?: Cursor | 'beginning';
 }
@@ -57,7 +58,8 @@ export class Topics {
    * store (rejects).
    */
   async publish(topic: string, body: string | Uint8Array, options: PublishOptions = {}): Promise<Cursor> {
-    const keys = topicKeys(topic);
+    const location = this.context.scopes.locateInOneScope('topics', topic, options);
+    const keys = topicKeys(location.prefix);
     const { clock, host, random } = this.context;
     const keepUntilMs = clock.wall() + durationMs(options.keep ?? '1h', 'keep');
     const value = encodeMessage(keepUntilMs, bytesOf(body));
@@ -66,7 +68,7 @@ export class Topics {
       const key = `${keys.messages}${host.identity}-${this.published}-${randomName(random)}`;
       const outcome = await heldUntil(host, () => putOnce(this.context, { key, value }));
       if (outcome.kind !== 'put') continue;
-      this.tidyNowAndThen(topic, keys);
+      this.tidyNowAndThen(keys);
       return outcome.revision as bigint;
     }
   }
@@ -80,7 +82,8 @@ export class Topics {
    * closes.
    */
   subscribe(topic: string, options: SubscribeOptions = {}): Observable<Message> {
-    const keys = topicKeys(topic);
+    const location = this.context.scopes.locateInOneScope('topics', topic, options);
+    const keys = topicKeys(location.prefix);
     const message$ = new Observable<Message>((subscriber) => {
       const reader = new TopicReader(this.context, topic, keys, options.after, subscriber);
       subscriber.add(() => reader.end());
@@ -89,11 +92,11 @@ export class Topics {
     return heldWhileSubscribed(this.context.host, message$);
   }
 
-  private tidyNowAndThen(topic: string, keys: TopicKeys): void {
+  private tidyNowAndThen(keys: TopicKeys): void {
     const now = this.context.clock.monotonic();
-    const last = this.tidiedAt.get(topic);
+    const last = this.tidiedAt.get(keys.floor);
     if (last !== undefined && now - last < tidyEveryMs) return;
-    this.tidiedAt.set(topic, now);
+    this.tidiedAt.set(keys.floor, now);
     // A failure does no harm: the next publisher removes what is left.
     this.tidy(keys).catch(() => undefined);
   }

@@ -4,6 +4,7 @@ import { type ConnectionState } from '../base/connection-state.js';
 import { type Host, type ClientWarning } from '../base/host.js';
 import { type Clock, type Runtime } from '../base/runtime.js';
 import { StoreClient } from '../client.js';
+import { type MigrationOptions } from '../index.js';
 import { type ConfigOptions } from '../config/config-options.js';
 import { FakeStore } from './fake-store.js';
 import { VirtualClock } from './virtual-clock.js';
@@ -22,7 +23,12 @@ export class FakeWorld {
    * Makes another client of the same store, as if in another process (`host:1`, `host:2` and so on). With
    * `clock` it has its own view of the time; default: that of the world.
    */
-  client(keyPrefix = '', clock: Clock = this.clock, config?: ConfigOptions): StoreClient {
+  client(
+    keyPrefix = '',
+    clock: Clock = this.clock,
+    config?: ConfigOptions,
+    scoping?: MigrationOptions,
+  ): StoreClient {
     const runtime: Runtime = { clock, random: () => 0.5 };
     this.clients += 1;
     const host: Host = {
@@ -43,6 +49,6 @@ export class FakeWorld {
       ready: () => Promise.resolve(),
       close: () => undefined,
     };
-    return new StoreClient(this.store, runtime, backoff, keyPrefix, network, host, config);
+    return new StoreClient(this.store, runtime, backoff, keyPrefix, network, host, config, scoping);
   }
 }

@@ -5,10 +5,11 @@ import { type ClientWarning } from '../base/host.js';
 import { type Clock } from '../base/runtime.js';
 import { type ConclaveClient } from '../client.js';
 import { type ConfigOptions } from '../config/config-options.js';
+import { type MigrationOptions } from '../index.js';
 import { FakeWorld } from './fake-client.js';
 import { type PartitionDirection } from './fake-store.js';
 
-export interface FakeClientOptions {
+export interface FakeClientOptions extends MigrationOptions {
   readonly keyPrefix?: string;
   /** The configuration to read. By default the client has no cache and reports nothing. */
   readonly config?: ConfigOptions;
@@ -73,7 +74,7 @@ export interface FakeConclave {
 }
 
 /** The options of ConclaveModule that are used. */
-type ModuleOptions = { readonly keyPrefix?: string } & Partial<ConfigOptions>;
+type ModuleOptions = { readonly keyPrefix?: string } & MigrationOptions & Partial<ConfigOptions>;
 
 /**
  * ```ts
@@ -96,10 +97,12 @@ class InMemoryConclave implements FakeConclave {
     this.connection = {
       endpoints: [],
       clock: this.clock,
-      clientFactory: ({ keyPrefix, ...options }) => {
+      clientFactory: ({ keyPrefix, scope, migrateFrom, ...options }) => {
         const { app } = options;
         return this.client({
           ...(keyPrefix === undefined ? {} : { keyPrefix }),
+          ...(scope === undefined ? {} : { scope }),
+          ...(migrateFrom === undefined ? {} : { migrateFrom }),
           ...(app === undefined ? {} : { config: { ...options, app } }),
         });
       },
@@ -121,7 +124,7 @@ class InMemoryConclave implements FakeConclave {
   client(options: FakeClientOptions = {}): ConclaveClient {
     const { keyPrefix = '', clock = this.clock, config } = options;
     const reading: ConfigOptions | undefined = config && { cache: false, report: false, ...config };
-    return this.world.client(keyPrefix, clock, reading);
+    return this.world.client(keyPrefix, clock, reading, options);
   }
 
   advance(by: Duration): Promise<void> {

@@ -1,3 +1,4 @@
+import { type ScopeKind } from '@conclave/config-model';
 import { type DynamicModule, Module } from '@nestjs/common';
 import { ConclaveModule } from '../../nest/module/conclave.module.js';
 import { type FakeConclave, fakeConclave } from '../fake-conclave.js';
@@ -14,6 +15,8 @@ export interface TestConclaveOptions {
   readonly app?: string;
   /** The environment; default `dev`. */
   readonly env?: string;
+  /** The scope of locks, elections, topics, services and schedules; default `global`. */
+  readonly scope?: ScopeKind;
   /** The name of the connection that is replaced; default `default`. */
   readonly name?: string;
   /** The store, if several applications of the test share one; default: a store of its own. */
@@ -34,14 +37,14 @@ export interface TestConclaveOptions {
 @Module({})
 export class TestConclaveModule {
   static with(options: TestConclaveOptions = {}): DynamicModule {
-    const { config = {}, app = 'test', env = 'dev', name, fake = fakeConclave() } = options;
+    const { config = {}, app = 'test', env = 'dev', scope = 'global', name, fake = fakeConclave() } = options;
     const control = new TestConclave(fake, app, env);
     const connection = ConclaveModule.forRootAsync({
       ...(name === undefined ? {} : { name }),
       isGlobal: true,
       useFactory: async () => {
         if (Object.keys(config).length > 0) await control.publishAll(config);
-        return { ...fake.connection, app, env, configService: { namespaces: Object.keys(config) } };
+        return { ...fake.connection, app, env, scope, configService: { namespaces: Object.keys(config) } };
       },
     });
     return {
