@@ -38,12 +38,12 @@ const sdkDirections: readonly Direction[] = [
   {
     folder: `${sdk}/concurrency`,
     mayImport: sdkFolders('base', 'kv', 'lease', 'watch'),
-    packages: ['rxjs', 'node:async_hooks', buffer],
+    packages: [model, 'rxjs', 'node:async_hooks', buffer],
   },
   {
     folder: `${sdk}/services`,
     mayImport: sdkFolders('base', 'kv', 'lease', 'watch', 'concurrency'),
-    packages: ['rxjs', buffer],
+    packages: [model, 'rxjs', buffer],
   },
   {
     folder: `${sdk}/config`,

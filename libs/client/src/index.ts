@@ -1,4 +1,4 @@
-export { type ConfigTree, type ConfigValue } from '@conclave/config-model';
+export { type ConfigTree, type ConfigValue, type ScopeKind } from '@conclave/config-model';
 export { type BackoffOptions } from './base/backoff.js';
 export { type ConfigWarning, type ConfigWarningCode, type OnConfigWarning } from './base/config-warning.js';
 export { type ConnectionState } from './base/connection-state.js';
@@ -9,6 +9,7 @@ export {
   type ClientWarning,
   type ConnectionWarning,
   type HoldingWarning,
+  type ScopeWarning,
   type WatchWarning,
 } from './base/host.js';
 export { type Key, type RangeSelection, type Value } from './base/key-range.js';
@@ -86,6 +87,7 @@ export {
 export { type ElectionState, type ParticipateOptions } from './concurrency/participation.js';
 export { type QueueReading } from './concurrency/queue-entries.js';
 export { type ReadHandle, type ReadLock, type ReadWriteLock } from './concurrency/rwlock.js';
+export { type MigrationOptions, type ScopeOptions } from './concurrency/scopes.js';
 export { type Session } from './concurrency/session.js';
 export {
   sqlFencingGate,
