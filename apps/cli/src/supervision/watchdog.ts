@@ -1,0 +1,93 @@
+// The entry point of the watchdog process. It is the command's parent, so no command runs without a deadline.
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { type Launch, type Outcome, type WatchdogReport, type WatchdogRequest } from './messages.js';
+import { ProcessGroup } from './process-group.js';
+import { forwardedSignals, onSignals } from './signals.js';
+import { msUntilStop } from './stop-schedule.js';
+
+/** Processes that outlive the command by this long are reported. */
+const lingerMs = 1_000;
+
+class RunningCommand {
+  private stopTimer: NodeJS.Timeout | undefined;
+  private deadline = 0;
+  private hasLeaderExited = false;
+
+  constructor(
+    private readonly leader: ChildProcess,
+    private readonly group: ProcessGroup,
+    private readonly graceMs: number,
+  ) {}
+
+  extend(deadline: number): void {
+    this.deadline = deadline;
+    clearTimeout(this.stopTimer);
+    this.stopTimer = setTimeout(() => this.stop(), msUntilStop(deadline, this.graceMs));
+  }
+
+  signal(signal: NodeJS.Signals): void {
+    // A shell's background jobs ignore SIGINT, so Ctrl+C alone could not end the wait for them.
+    this.group.signal(signal === 'SIGINT' && this.hasLeaderExited ? 'SIGTERM' : signal);
+  }
+
+  stop(): void {
+    this.group.stop(this.graceMs, this.deadline);
+  }
+
+  async outcome(): Promise<Outcome> {
+    const [code, signal] = (await once(this.leader, 'exit')) as [number, null] | [null, NodeJS.Signals];
+    this.hasLeaderExited = true;
+    const notice = setTimeout(() => {
+      if (!this.group.isStopping) report({ kind: 'lingering', groupId: this.group.id });
+    }, lingerMs);
+    await this.group.exited();
+    clearTimeout(notice);
+    if (this.group.isStopping) return { kind: 'stopped' };
+    return { kind: 'exited', status: signal === null ? { code } : { signal } };
+  }
+}
+
+let running: RunningCommand | undefined;
+
+/** The callback also receives the error of a closed channel, which `disconnect` already handles. */
+function report(message: WatchdogReport, sent: () => void = () => undefined): void {
+  process.send?.(message, sent);
+}
+
+async function run({ command: [file, ...words], environment, graceMs, deadline }: Launch): Promise<Outcome> {
+  if (msUntilStop(deadline, graceMs) === 0) return { kind: 'too-late' };
+  let leader: ChildProcess;
+  try {
+    leader = spawn(file, words, { env: environment, stdio: 'inherit', detached: true });
+    // Node.js throws some spawn errors and emits the others.
+    if (leader.pid === undefined) throw ((await once(leader, 'error')) as [Error])[0];
+  } catch (error) {
+    return { kind: 'not-executed', code: (error as NodeJS.ErrnoException).code ?? String(error) };
+  }
+  report({ kind: 'started', groupId: leader.pid });
+  running = new RunningCommand(leader, new ProcessGroup(leader.pid), graceMs);
+  running.extend(deadline);
+  return running.outcome();
+}
+
+function handle(request: WatchdogRequest): void {
+  switch (request.kind) {
+    case 'launch':
+      void run(request.launch).then((outcome) => report({ kind: 'finished', outcome }, () => process.exit()));
+      return;
+    case 'extend':
+      return running?.extend(request.deadline);
+    case 'signal':
+      return running?.signal(request.signal);
+    case 'stop':
+      return running?.stop();
+  }
+}
+
+process.title = 'conclave-watchdog';
+// A service manager signals every process of a unit. The watchdog must outlive the command.
+onSignals(forwardedSignals, () => undefined);
+process.on('message', handle);
+process.on('disconnect', () => running?.stop());
+report({ kind: 'ready' });
