@@ -10,6 +10,17 @@ export const exitCodes = {
   notApplied: 4,
 } as const;
 
+/** Codes of `conclave lock`. Commands rarely use them, so a script can distinguish them from the command's own. */
+export const lockExitCodes = {
+  /** The lock has another holder. This is EX_TEMPFAIL of sysexits.h. */
+  busy: 75,
+  lost: 76,
+  /** `conclave lock` itself failed. This code and the next two are those of `env` and `timeout`. */
+  failed: 125,
+  notExecutable: 126,
+  notFound: 127,
+} as const;
+
 /** The command line is wrong. */
 export class UsageError extends Error {
   override readonly name = 'UsageError';

@@ -1,0 +1,78 @@
+import { type ClientOptions } from '@conclave/client';
+import { type Command, InvalidArgumentError, Option } from 'commander';
+import { UsageError } from '../exit-codes.js';
+import { parseTimeout } from '../operator/arguments.js';
+import { type Terminal } from '../terminal.js';
+
+export interface LockFlags {
+  /** Durations are in milliseconds. `true` waits without a limit. */
+  readonly wait?: number | true;
+  readonly ttl?: number;
+  readonly grace?: number;
+  readonly scope?: 'app' | 'env' | 'global';
+  readonly env?: string;
+  readonly app?: string;
+  readonly keyPrefix?: string;
+  readonly raw?: boolean;
+}
+
+const defaultTtlMs = 15_000;
+const leastTtlMs = 2_000;
+
+export function addLockOptions(command: Command): Command {
+  return command
+    .option('--wait [duration]', 'wait for a busy lock, up to this long or without a limit', parseWait)
+    .option('--ttl <duration>', 'time until the lock of a dead holder expires (default: 15s)', parseTimeout)
+    .option(
+      '--grace <duration>',
+      'time between SIGTERM and SIGKILL when the lock is lost (default: a sixth of --ttl)',
+      parseTimeout,
+    )
+    .addOption(
+      new Option('--scope <scope>', 'who shares the lock name (default: global)').choices([
+        'app',
+        'env',
+        'global',
+      ]),
+    )
+    .option('--env <env>', 'environment of the scope, or set CONCLAVE_ENV')
+    .option('--app <app>', 'app of the scope')
+    .option('--key-prefix <prefix>', "the SDK's keyPrefix, for a global name")
+    .option('--raw', 'use the name verbatim, as `etcdctl lock` does; ignores scope and key prefix');
+}
+
+function parseWait(text: string): number | true {
+  if (text === 'forever') return true;
+  if (/^0(ms|s|m|h)?$/.test(text)) return 0;
+  try {
+    return parseTimeout(text);
+  } catch {
+    throw new InvalidArgumentError('Expected 0, a duration up to 24h such as 30s, or forever.');
+  }
+}
+
+/** @throws UsageError */
+export function lockTimes({ ttl: ttlMs = defaultTtlMs, grace: graceMs = ttlMs / 6 }: LockFlags) {
+  if (ttlMs < leastTtlMs) throw new UsageError('--ttl is too short; use at least 2s');
+  // The grace period precedes the deadline. A longer one would begin before a healthy lease is renewed.
+  if (graceMs > ttlMs / 4)
+    throw new UsageError(
+      `--grace can be at most a quarter of --ttl; shorten it, or pass --ttl ${Math.ceil(graceMs / 250)}s`,
+    );
+  return { ttlMs, graceMs };
+}
+
+/** The SDK options that determine the lock's keys. @throws UsageError */
+export function namingOptions(flags: LockFlags, terminal: Terminal): Partial<ClientOptions> {
+  const { scope, app, keyPrefix, raw, env = terminal.environment['CONCLAVE_ENV'] || undefined } = flags;
+  if (raw) return {};
+  if (scope === undefined && keyPrefix === undefined && (env ?? app) !== undefined)
+    terminal.tell(
+      'warning: without --scope, all apps and environments share this lock; pass --scope app, env or global',
+    );
+  if (scope === undefined || scope === 'global') return keyPrefix === undefined ? {} : { keyPrefix };
+  if (!env) throw new UsageError(`--scope ${scope} needs an environment; pass --env or set CONCLAVE_ENV`);
+  if (scope === 'app' && !app) throw new UsageError('--scope app needs an app; pass --app');
+  // The SDK always requires an app, although the keys of an environment scope do not contain it.
+  return { scope, config: { env, app: app || 'conclave-cli', cache: false, report: false } };
+}
