@@ -11,6 +11,7 @@ import { thirdPartyNotices } from './pack-notices.mjs';
 import { processModules, threadModules } from './started-modules.mjs';
 
 const source = 'apps/server';
+const cliSources = 'apps/cli/src';
 const executable = 'bin/conclave';
 const embedded = `${source}/src/embed.ts`;
 /** How the executable names the modules that it loads here. */
@@ -64,7 +65,10 @@ async function bundleCommands(program, dir) {
   ]);
   const named = [...program.matchAll(importedPackage)].map(([, name]) => name);
   const packages = [...named, ...latePackages].map((name) => [entryOf(name), name]);
-  const started = [...threadModules(), ...processModules()].map(sourceOf);
+  const started = [
+    ...[...threadModules(), ...processModules()].map(sourceOf),
+    ...processModules(cliSources).map((module) => `${cliSources}/${module}.ts`),
+  ];
   const input = { ...flat([embedded, ...started]), ...Object.fromEntries([...commands, ...packages]) };
   const options = {
     external: [/^node:/],

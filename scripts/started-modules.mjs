@@ -1,15 +1,16 @@
-// Finds the modules of the server that run on their own. A bundle needs an entry for each of them.
-// Their paths begin in the server's sources, and have no extension.
+// Finds the modules that run on their own. A bundle needs an entry for each of them.
+// Their paths are relative to the sources, by default the server's, and have no extension.
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-const sources = 'apps/server/src';
+const serverSources = 'apps/server/src';
 
 export const threadModules = () => modulesNamedBy(/workerUrl\(import\.meta\.url, '\.\/([\w-]+)\.js'/g);
 
-export const processModules = () => modulesNamedBy(/new URL\('\.\/([\w-]+)\.js'/g);
+export const processModules = (sources = serverSources) =>
+  modulesNamedBy(/new URL\('\.\/([\w-]+)\.js'/g, sources);
 
-function modulesNamedBy(pattern) {
+function modulesNamedBy(pattern, sources = serverSources) {
   const paths = readdirSync(sources, { recursive: true }).filter(
     (path) => path.endsWith('.ts') && !/\.(?:spec|fixture|contract)\.ts$/.test(path),
   );

@@ -1,13 +1,16 @@
+import { type ClientOptions } from '@conclave/client';
 import { type Command } from 'commander';
+import { type Terminal } from '../terminal.js';
 import { type OperatorSession } from './session.js';
 
 /**
  * Adds a subcommand. `run` receives a session, the command's arguments and its options, and may return an exit
- * code.
+ * code. `clientOptions` is called first, and adds options to the session's client.
  */
 export type DefineCommand = <Arguments extends readonly unknown[]>(
   parent: Command,
   usage: string,
   description: string,
   run: (session: OperatorSession, ...given: Arguments) => Promise<number | void>,
+  clientOptions?: (terminal: Terminal) => Partial<ClientOptions>,
 ) => Command;

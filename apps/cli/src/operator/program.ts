@@ -1,6 +1,7 @@
 import { Command, CommanderError } from 'commander';
 import { addSharedOptions } from '../connection/options.js';
 import { exitCodes } from '../exit-codes.js';
+import { addLockCommand } from '../lock/lock-command.js';
 import { type InteractiveTerminal } from '../terminal.js';
 import { addAlarmCommands } from './alarm-commands.js';
 import { parseTimeout } from './arguments.js';
@@ -62,12 +63,13 @@ export function operatorProgram(terminal: InteractiveTerminal, done: (exitCode: 
     .showHelpAfterError('(add --help for usage)')
     .exitOverride();
   addSharedOptions(program);
-  const define: DefineCommand = (parent, usage, description, run) =>
+  const define: DefineCommand = (parent, usage, description, run, clientOptions) =>
     parent
       .command(usage)
       .description(description)
       .action(async (...given: unknown[]) => {
-        const session = await OperatorSession.open(terminal, program.opts<OperatorFlags>());
+        const flags = program.opts<OperatorFlags>();
+        const session = await OperatorSession.open(terminal, flags, clientOptions?.(terminal));
         try {
           done((await run(session, ...(given as never))) ?? exitCodes.done);
         } catch (error) {
@@ -80,6 +82,7 @@ export function operatorProgram(terminal: InteractiveTerminal, done: (exitCode: 
   const groups = [
     ...[addKeyCommands, addWatchCommand, addLeaseCommands, addMemberCommands, addEndpointCommands],
     ...[addAlarmCommands, addUserCommands, addRoleCommands, addAuthCommands, addSnapshotSave],
+    addLockCommand,
   ];
   for (const addGroup of groups) addGroup(program, define);
   return program;

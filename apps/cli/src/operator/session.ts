@@ -1,4 +1,9 @@
-import { type CallOptions, type ClientWarning, type ConclaveClient } from '@conclave/client';
+import {
+  type CallOptions,
+  type ClientOptions,
+  type ClientWarning,
+  type ConclaveClient,
+} from '@conclave/client';
 import { readCredentials } from '../connection/credentials.js';
 import { type SharedFlags, wantsJson } from '../connection/options.js';
 import { readTls, type TlsMaterial } from '../connection/tls.js';
@@ -45,7 +50,11 @@ export class OperatorSession {
   }
 
   /** Does not connect yet. @throws UsageError, InvalidArgumentError */
-  static async open(terminal: InteractiveTerminal, flags: OperatorFlags): Promise<OperatorSession> {
+  static async open(
+    terminal: InteractiveTerminal,
+    flags: OperatorFlags,
+    options: Partial<ClientOptions> = {},
+  ): Promise<OperatorSession> {
     const { environment } = terminal;
     const endpoints = parseList(flags.endpoints ?? (environment['CONCLAVE_ENDPOINTS'] || '127.0.0.1:2379'));
     if (endpoints.length === 0) throw new UsageError('--endpoints is empty; pass HOST:PORT[,HOST:PORT…]');
@@ -54,6 +63,7 @@ export class OperatorSession {
     // Help and usage errors do not wait for the SDK to load.
     const { createClient, grpcTransport } = await import('@conclave/client');
     const client = createClient({
+      ...options,
       endpoints,
       requestTimeout: flags.commandTimeout ?? requestTimeoutMs,
       auth: user === undefined ? 'none' : { username: user.name, password: user.password },
