@@ -130,6 +130,13 @@ describe('a busy lock', () => {
     expect(run.stderr.includes('warning: without --scope')).toBe(flags === '--wait=0');
   });
 
+  it('is described by its key if the holder has no value', async () => {
+    await using held = await client.locks.mutex('etcd', { raw: true, value: '' }).acquire();
+    await expect(new Operator(member.address).run('lock etcd --raw -- false')).rejects.toThrow(
+      `exit 75: lock 'etcd' is held by ${held.key} (token`,
+    );
+  });
+
   it('is waited for until it is free, the time is up, or the user interrupts', async (test) => {
     const held = await client.locks.mutex('queue').acquire();
     const [patient, interrupted] = [
@@ -195,5 +202,9 @@ describe('a failure before the command starts', () => {
       stdout: '',
       stderr: expect.stringContaining('permission'),
     });
+    for (const user of ['shop:secret', 'shop:wrong'])
+      expect(
+        await new Operator(secured.address).start(`lock job --wait --user=${user} -- false`).exitCode,
+      ).toBe(125);
   });
 });

@@ -23,7 +23,11 @@ export async function acquireLock(
   }
   // A wait also times out when the cluster has no quorum. Then this read fails, and the lock is not called busy.
   const [holder] = await mutex.queue({ signal });
-  const held = holder === undefined ? 'was busy' : `is held by ${holder.text} (token ${holder.token})`;
+  // etcd's own clients store an empty value.
+  const held =
+    holder === undefined
+      ? 'was not acquired in time'
+      : `is held by ${holder.text || holder.key} (token ${holder.token})`;
   const remedy = wait ? 'retry later or raise --wait' : 'retry later or pass --wait';
   session.terminal.tell(`lock '${mutex.name}' ${held}; the command was not started; ${remedy}`);
   return undefined;
