@@ -1,3 +1,4 @@
+import { CenterError } from '@conclave/center-api';
 import { compare, type ConclaveClient, op, type Revision } from '@conclave/client';
 import {
   type Actor,
@@ -11,15 +12,17 @@ import {
   valuesOf,
 } from '@conclave/config-model';
 import { readRelease } from '../center/namespace/stored-namespace.js';
+import { type Releaser } from '../center/publishing/candidate.js';
 import { readInForce } from '../center/publishing/in-force.js';
-import { documentsPerRelease, Publisher } from '../center/publishing/publisher.js';
+import { documentsPerRelease } from '../center/publishing/publisher.js';
+import { ReleasePipeline } from '../center/publishing/release-pipeline.js';
 import {
   type DocumentToRelease,
   ReleaseConflictError,
   type Released,
 } from '../center/publishing/release-request.js';
 import { type FolderAgreement, isSame } from './folder-agreement.js';
-import { type FolderDocument, type FolderScan, nameOf } from './folder-scan.js';
+import { type FolderDocument, type FolderMistake, type FolderScan, nameOf } from './folder-scan.js';
 import { type ReleaseInForce } from './releases-in-force.js';
 
 /** The change of a namespace. Keys are paths of the document. */
@@ -36,9 +39,17 @@ export type FolderChange =
     }
   | { readonly kind: 'withdrawn'; readonly id: NamespaceId; readonly release: bigint };
 
+export interface Publication {
+  readonly changes: FolderChange[];
+  /** The files that the release pipeline rejected. */
+  readonly mistakes: FolderMistake[];
+}
+
 /** How often publishing is repeated when other clients write the same keys. */
 const attemptsMax = 5;
 const by: Actor = { kind: 'program', name: 'conclave dev', verified: true };
+/** Write access to the folder is the only permission that a release needs. */
+const caller: Releaser = { actor: by, may: () => true, check: () => undefined };
 
 /**
  * Publishes the contents of a folder. New and changed documents are released, all of one environment
@@ -46,7 +57,7 @@ const by: Actor = { kind: 'program', name: 'conclave dev', verified: true };
  * into it. A file that cannot be used changes nothing: its last release stays in force.
  */
 export class FolderPublisher {
-  private readonly publisher: Publisher;
+  private readonly pipeline: ReleasePipeline;
   /** The namespaces without a file that other clients have released, with the revisions of their rows. */
   private readonly foreign = new Map<string, Revision>();
 
@@ -55,12 +66,13 @@ export class FolderPublisher {
     private readonly agreement: FolderAgreement,
     wall: () => number,
   ) {
-    this.publisher = new Publisher(client, { wall });
+    this.pipeline = new ReleasePipeline(client, { wall });
   }
 
   /** @throws ConclaveError when the store cannot be read or written. The next call continues. */
-  async publish(scan: FolderScan, inForce: readonly ReleaseInForce[]): Promise<readonly FolderChange[]> {
-    const changes: FolderChange[] = [];
+  async publish(scan: FolderScan, inForce: readonly ReleaseInForce[]): Promise<Publication> {
+    const publication: Publication = { changes: [], mistakes: [] };
+    const { changes } = publication;
     const rows = new Map(inForce.map(({ id, current }) => [nameOf(id), current]));
     const due: FolderDocument[] = [];
     for (const document of scan.documents) {
@@ -71,11 +83,26 @@ export class FolderPublisher {
     }
     for (const documents of byEnvironment(due)) {
       for (let at = 0; at < documents.length; at += documentsPerRelease) {
-        changes.push(...(await this.release(documents.slice(at, at + documentsPerRelease))));
+        await this.releaseValid(documents.slice(at, at + documentsPerRelease), publication);
       }
     }
     changes.push(...(await this.withdraw(scan.present, inForce)));
-    return changes;
+    return publication;
+  }
+
+  /** If the group is rejected, its files are released one by one, so that one file does not block the others. */
+  private async releaseValid(documents: readonly FolderDocument[], publication: Publication): Promise<void> {
+    try {
+      publication.changes.push(...(await this.release(documents)));
+    } catch (error) {
+      if (!(error instanceof CenterError) || error.code !== 'invalid') throw error;
+      if (documents.length > 1) {
+        for (const document of documents) await this.releaseValid([document], publication);
+        return;
+      }
+      const [problem = '', remedy = ''] = error.message.split('; nothing was changed; ');
+      publication.mistakes.push({ file: documents[0]!.file, position: undefined, problem, remedy });
+    }
   }
 
   private async release(documents: readonly FolderDocument[]): Promise<readonly FolderChange[]> {
@@ -94,7 +121,10 @@ export class FolderPublisher {
         const released =
           changed.length === 0
             ? undefined
-            : await this.publisher.release({ documents: changed, by, comment: '' });
+            : await this.pipeline.release(
+                { kind: 'release', caller, env: changed[0]!.id.env, documents: changed },
+                { comment: '' },
+              );
         return documents.map((document, at) => this.settled(document, inForce[at]!.current, released));
       } catch (error) {
         if (!(error instanceof ReleaseConflictError)) throw error;

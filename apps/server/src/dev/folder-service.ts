@@ -51,8 +51,12 @@ export class FolderService {
       const inForce = await this.inForce.read();
       const foreign = await this.update.take(scan, inForce);
       for (const release of foreign) this.options.print(foreignLine(release));
-      await this.publish(foreign.length === 0 ? scan : await this.scanner.scan(), inForce, isFirst);
-      this.tell(scan.mistakes);
+      const rejected = await this.publish(
+        foreign.length === 0 ? scan : await this.scanner.scan(),
+        inForce,
+        isFirst,
+      );
+      this.tell([...scan.mistakes, ...rejected]);
       if (this.trouble !== undefined) this.options.print('recovered');
       this.trouble = undefined;
     } catch (error) {
@@ -66,12 +70,14 @@ export class FolderService {
     scan: FolderScan,
     inForce: readonly ReleaseInForce[],
     isFirst: boolean,
-  ): Promise<void> {
-    for (const change of await this.publisher.publish(scan, inForce)) {
+  ): Promise<readonly FolderMistake[]> {
+    const { changes, mistakes } = await this.publisher.publish(scan, inForce);
+    for (const change of changes) {
       if (change.kind === 'withdrawn') this.releases.delete(nameOf(change.id));
       else this.releases.set(nameOf(change.id), change.release);
       if (isFirst || change.kind !== 'unchanged') this.options.print(changeLine(change));
     }
+    return mistakes;
   }
 
   private tell(mistakes: readonly FolderMistake[]): void {

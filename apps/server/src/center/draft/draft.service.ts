@@ -36,7 +36,7 @@ import { AuditWriter } from '../audit-log/audit-writer.js';
 import { Catalogue } from '../catalogue/catalogue.js';
 import { changedValues, shownChange } from '../namespace/changed-values.js';
 import { lastChanges } from '../namespace/last-changes.js';
-import { checkExtends } from '../namespace/sharing.js';
+import { checkShared } from '../namespace/sharing.js';
 import { type InForceDocument, readNamespace, type StoredNamespace } from '../namespace/stored-namespace.js';
 import { CenterClock, StoreClient } from '../runtime/runtime.js';
 import { checkLimits } from './draft-limits.js';
@@ -102,7 +102,7 @@ export class DraftService {
     const { format = before.format, content } = save;
     checkLimits(format, content);
     const below = save.extends?.map(parseRef) ?? before.extends;
-    if (save.extends !== undefined) await checkExtends(this.client, stored, below);
+    if (save.extends !== undefined) await checkShared(this.client.kv, id, below, stored.current?.row.extends);
     const basedOn = save.basedOn === undefined ? {} : { basedOn: BigInt(save.basedOn) };
     const written = await this.write(
       stored,

@@ -1,47 +1,100 @@
-import { CenterError } from '@conclave/center-api';
-import { type ConclaveClient } from '@conclave/client';
-import { decodeNamespace, formatRef, namespaceKey, type NamespaceRef, refText } from '@conclave/config-model';
-import { type StoredNamespace } from './stored-namespace.js';
+import { CenterError, type ConfigRole, type LinkDecision, type Scope } from '@conclave/center-api';
+import { type Entry } from '@conclave/client';
+import {
+  appKey,
+  decodeNamespace,
+  encodeSegment,
+  formatRef,
+  type NamespaceId,
+  namespaceKey,
+  type NamespaceRef,
+  refText,
+} from '@conclave/config-model';
+import { distinctRefs, includesRef } from './dependents.js';
 
-type Client = Pick<ConclaveClient, 'kv'>;
+/** `client.kv`, or the read set of a release. */
+export interface RowSource {
+  get(key: string): Promise<Entry | null>;
+}
+
+/** The part of a principal that needs no Nest. */
+export interface RoleHolder {
+  may(role: ConfigRole, scope: Scope): boolean;
+}
+
+/** Any role in an environment allows viewing the released values of its public namespaces, and nothing else of them. */
+export function canViewReleased(caller: RoleHolder, id: NamespaceId, isPublic: boolean): boolean {
+  const { env, app, namespace } = id;
+  return caller.may('viewer', isPublic ? { env } : { env, app, namespace });
+}
 
 /** Reads the store and not the cached rows, so that making a namespace private takes effect at once. */
-async function isPublic({ kv }: Client, ref: NamespaceRef): Promise<boolean> {
-  const entry = await kv.get(namespaceKey(ref));
+export async function isPublic(rows: RowSource, ref: NamespaceRef): Promise<boolean> {
+  const entry = await rows.get(namespaceKey(ref));
   return entry !== null && decodeNamespace(entry.text).public;
 }
 
-function distinct(refs: readonly NamespaceRef[]): readonly NamespaceRef[] {
-  return [...new Map(refs.map((ref) => [formatRef(ref), ref])).values()];
-}
-
 export async function publicOnly(
-  client: Client,
+  rows: RowSource,
   refs: readonly NamespaceRef[],
 ): Promise<readonly NamespaceRef[]> {
   const found: NamespaceRef[] = [];
-  for (const ref of distinct(refs)) if (await isPublic(client, ref)) found.push(ref);
+  for (const ref of distinctRefs(refs)) if (await isPublic(rows, ref)) found.push(ref);
   return found;
 }
 
+/** The owner decides per app, because all namespaces of an app share its tokens. */
+export function decisionKey(base: NamespaceId, app: string): string {
+  return `/conclave/sharing/decisions/${encodeSegment(base.env, 'env')}/${formatRef(base)}/${encodeSegment(app, 'app')}`;
+}
+
+/** The owner's decision on an app's links to a private namespace. */
+export async function decisionOn(
+  rows: RowSource,
+  base: NamespaceId,
+  app: string,
+): Promise<LinkDecision | undefined> {
+  const entry = await rows.get(decisionKey(base, app));
+  if (entry === null) return undefined;
+  // A name can be deleted and created again by another team, which must not inherit the decision.
+  const parties = await Promise.all([rows.get(namespaceKey(base)), rows.get(appKey(app))]);
+  if (parties.some((party) => party !== null && party.createRevision > entry.modRevision)) return undefined;
+  return entry.text === 'approved' ? 'approved' : 'rejected';
+}
+
+/** True when the owner lets the app read the namespace. */
+export async function isSharedWith(rows: RowSource, base: NamespaceId, app: string): Promise<boolean> {
+  if (base.app === app || (await isPublic(rows, base))) return true;
+  return (await decisionOn(rows, base, app)) === 'approved';
+}
+
 /**
- * Rejects a new link to another app's namespace unless that namespace is public. The links of the current release
- * stay valid, because running instances depend on them. A private and a missing namespace get the same error, so
- * that it does not reveal other teams' names.
+ * Rejects a new link to a namespace that is not shared with the app. The links of the current release stay valid,
+ * because running instances depend on them. A private and a missing namespace get the same error, so that it does not
+ * reveal other teams' names.
  *
  * @throws CenterError `invalid` (rejects).
  */
-export async function checkExtends(
-  client: Client,
-  { id, current }: StoredNamespace,
+export async function checkShared(
+  rows: RowSource,
+  id: NamespaceId,
   bases: readonly NamespaceRef[],
+  currentBases: readonly NamespaceRef[] | undefined,
 ): Promise<void> {
-  const existing = new Set(current?.row.extends.map(formatRef));
-  for (const base of distinct(bases)) {
-    if (base.app === id.app || existing.has(formatRef(base)) || (await isPublic(client, base))) continue;
-    const message =
-      `${refText(id)} cannot extend ${refText(base)}, which is not a public namespace; nothing was changed; ` +
-      'ask its owner to make it public, or remove it from the extended namespaces';
-    throw new CenterError({ code: 'invalid', message, field: 'extends' });
+  for (const base of distinctRefs(bases)) {
+    if (includesRef(currentBases, base) || (await isSharedWith(rows, { ...base, env: id.env }, id.app)))
+      continue;
+    const remedy = 'ask its owner to make it public, or remove it from the extended namespaces';
+    throw cannotExtend(id, base, 'is not a public namespace', remedy);
   }
+}
+
+export function cannotExtend(
+  id: NamespaceRef,
+  base: NamespaceRef,
+  reason: string,
+  remedy: string,
+): CenterError {
+  const message = `${refText(id)} cannot extend ${refText(base)}, which ${reason}; nothing was changed; ${remedy}`;
+  return new CenterError({ code: 'invalid', message, field: 'extends' });
 }

@@ -39,8 +39,6 @@ export interface PublisherOptions {
   /** Milliseconds since the Unix epoch. */
   readonly wall: () => number;
   readonly history?: KeptHistory;
-  /** Called before documents are put in force, for example to let their readers read what they extend. */
-  readonly prepare?: (documents: readonly DocumentToRelease[]) => Promise<void>;
 }
 
 /** The number of documents that fit into one transaction, with etcd's default limit of 128 operations. */
@@ -77,15 +75,15 @@ export class Publisher {
   }
 
   /**
-   * Releases documents.
+   * Releases documents. This is the last step of `ReleasePipeline`.
    *
+   * @param admit runs before each attempt, and returns further conditions for its commit.
    * @throws ReleaseConflictError (rejects) when another user has released or edited since the author looked;
    * ReleaseRefusedError when no store would accept the release; ConclaveError. `MaybeAppliedError` means that
    * the release may be in force.
    */
-  async release(request: ReleaseRequest): Promise<Released> {
+  async release(request: ReleaseRequest, admit?: () => Promise<readonly Comparison[]>): Promise<Released> {
     checkNamespaceList(request.documents.map(({ id }) => id));
-    await this.options.prepare?.(request.documents);
     for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
       const inForce = await readInForce(
         this.client,
@@ -93,7 +91,7 @@ export class Publisher {
       );
       const moved = request.documents.filter(({ seenCurrent }, at) => seenCurrent !== inForce[at]?.revision);
       if (moved.length > 0) throw new ReleaseConflictError(moved.map(({ id }) => ({ id, what: 'current' })));
-      const released = await this.attempt(request, inForce);
+      const released = await this.attempt(request, inForce, (await admit?.()) ?? []);
       if (released !== undefined) return released;
       const edited = await this.movedDrafts(request.documents);
       if (edited.length > 0) throw new ReleaseConflictError(edited);
@@ -101,7 +99,11 @@ export class Publisher {
     throw new ReleaseConflictError(request.documents.map(({ id }) => ({ id, what: 'current' })));
   }
 
-  private async attempt(request: ReleaseRequest, inForce: readonly InForce[]): Promise<Released | undefined> {
+  private async attempt(
+    request: ReleaseRequest,
+    inForce: readonly InForce[],
+    validated: readonly Comparison[],
+  ): Promise<Released | undefined> {
     const at = this.options.wall();
     const { by, comment } = request;
     const spreadMs = reportSpreadMs(request.instances ?? 0);
@@ -112,7 +114,8 @@ export class Publisher {
     const rows = documentRows(published, { author: by.name, comment, createdAt: at, by });
     const numbers = new Map(published.map(({ id, number }) => [formatRef(id), number]));
     const audit = auditOf(request, at, numbers);
-    const revision = await this.write(this.planOf(request, published, inForce, audit), rows).catch(
+    const { conditions, operations } = this.planOf(request, published, inForce, audit);
+    const revision = await this.write({ conditions: [...conditions, ...validated], operations }, rows).catch(
       (error: unknown) => this.revisionOf(audit, error),
     );
     return revision === undefined ? undefined : { revision, at, numbers };

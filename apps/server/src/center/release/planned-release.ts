@@ -9,7 +9,6 @@ import {
 } from '@conclave/config-model';
 import { problemOf } from '../draft/draft.service.js';
 import { effectiveDraft, type EffectiveDraft, sameExtends } from '../draft/effective-draft.js';
-import { checkExtends } from '../namespace/sharing.js';
 import { readNamespace, type StoredNamespace } from '../namespace/stored-namespace.js';
 import { type DocumentToRelease } from '../publishing/release-request.js';
 
@@ -47,7 +46,6 @@ export async function planRelease(
   ) {
     return { stored, document: undefined };
   }
-  await checkExtends(client, stored, draft.extends);
   return { stored, document: documentOf(stored, draft, content, without) };
 }
 

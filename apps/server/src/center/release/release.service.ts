@@ -4,14 +4,14 @@ import {
   type ReleasedDocument,
   type ReleaseOutcome,
 } from '@conclave/center-api';
-import { type Actor, type NamespaceRef, refText } from '@conclave/config-model';
+import { type NamespaceRef, refText } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../access/principal.js';
 import { Catalogue } from '../catalogue/catalogue.js';
 import { Instances } from '../instance/instances.js';
 import { changedValues } from '../namespace/changed-values.js';
 import { type StoredNamespace } from '../namespace/stored-namespace.js';
-import { checkNamespaceList, Publisher } from '../publishing/publisher.js';
+import { ReleasePipeline } from '../publishing/release-pipeline.js';
 import { type DocumentToRelease, ReleaseConflictError } from '../publishing/release-request.js';
 import { StoreClient } from '../runtime/runtime.js';
 import { outcomeOf } from './outcome.js';
@@ -25,24 +25,20 @@ const attemptsMax = 100;
 export class ReleaseService {
   constructor(
     private readonly client: StoreClient,
-    private readonly publisher: Publisher,
+    private readonly pipeline: ReleasePipeline,
     private readonly instances: Instances,
     private readonly catalogue: Catalogue,
   ) {}
 
   /**
    * @throws CenterError (rejects): `conflict` when something has changed since the author looked, `invalid`
-   * for a draft that cannot be released; errors of the publisher.
+   * for a draft that cannot be released; errors of the pipeline.
    */
   async release(principal: Principal, create: CreateRelease): Promise<ReleaseOutcome> {
-    principal.check(
-      'releaser',
-      create.documents.map(({ app, namespace }) => ({ env: create.env, app, namespace })),
-    );
-    checkNamespaceList(create.documents);
+    this.pipeline.authorize(principal, create.env, create.documents);
     for (let attempt = 1; ; attempt += 1) {
       try {
-        return await this.attempt(create, principal.actor);
+        return await this.attempt(principal, create);
       } catch (error) {
         // A request without revisions asks for the newest drafts. One with stale revisions fails in its next plan.
         if (!(error instanceof ReleaseConflictError) || attempt === attemptsMax) throw error;
@@ -50,7 +46,7 @@ export class ReleaseService {
     }
   }
 
-  private async attempt(create: CreateRelease, by: Actor): Promise<ReleaseOutcome> {
+  private async attempt(caller: Principal, create: CreateRelease): Promise<ReleaseOutcome> {
     const { env, comment = '' } = create;
     const planned = await Promise.all(
       create.documents.map((document) => planRelease(this.client, env, document)),
@@ -64,14 +60,18 @@ export class ReleaseService {
     if (names.length > 0 && create.skipUnchanged !== true) throw unchangedError(names, changed.length > 0);
     const skipped = names.length === 0 ? {} : { skipped: names };
     const shown = await Promise.all(changed.map(({ stored, document }) => this.shown(stored, document)));
-    if (create.dryRun === true || changed.length === 0) return { env, documents: shown, ...skipped };
     const documents = changed.map(({ document }) => document);
+    const proposal = { kind: 'release', caller, env, documents } as const;
+    if (create.dryRun === true || documents.length === 0) {
+      if (documents.length > 0) await this.pipeline.validate(proposal);
+      return { env, documents: shown, ...skipped };
+    }
     const takers = await this.instances.takers(
       env,
       documents.map(({ id }) => id),
     );
-    const request = { documents, by, comment, instances: takers.length };
-    return { ...outcomeOf(env, shown, await this.publisher.release(request)), ...skipped };
+    const released = await this.pipeline.release(proposal, { comment, instances: takers.length });
+    return { ...outcomeOf(env, shown, released), ...skipped };
   }
 
   /** A mistyped name has no draft either, and must not pass as unchanged. */

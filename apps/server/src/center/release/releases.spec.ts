@@ -29,8 +29,11 @@ const release = (...documents: NamespaceName[]) => center.releases.release(ann, 
 const save = (content: string, bases: string[] = []) =>
   center.drafts.save(ann, main, { content, seen: '0', extends: bases });
 const publish = (content: string, bases?: string[]) => save(content, bases).then(() => release(main));
-const share = (isPublic: boolean) =>
-  center.catalogue.changeNamespace(ann, { app: 'pay', namespace: 'main' }, { isPublic });
+async function share(isPublic: boolean): Promise<void> {
+  await center.catalogue.changeNamespace(ann, { app: 'pay', namespace: 'main' }, { isPublic });
+  await center.drafts.edit(ann, base, { set: { isPublic } });
+  await release(base);
+}
 
 describe('a release without changes', () => {
   it('is rejected with a reason that separates it from a mistyped name', async () => {

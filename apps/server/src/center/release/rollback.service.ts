@@ -9,20 +9,20 @@ import {
   type NamespaceId,
   type NamespaceRef,
   parseRef,
+  refText,
   type ReleaseRow,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../access/principal.js';
 import { Instances } from '../instance/instances.js';
 import { changedValues } from '../namespace/changed-values.js';
-import { checkExtends } from '../namespace/sharing.js';
 import {
   type InForceDocument,
   readNamespace,
   readRelease,
   type StoredNamespace,
 } from '../namespace/stored-namespace.js';
-import { Publisher } from '../publishing/publisher.js';
+import { ReleasePipeline } from '../publishing/release-pipeline.js';
 import { type DocumentToRelease } from '../publishing/release-request.js';
 import { StoreClient } from '../runtime/runtime.js';
 import { outcomeOf } from './outcome.js';
@@ -45,7 +45,7 @@ interface RollbackPlan {
 export class RollbackService {
   constructor(
     private readonly client: StoreClient,
-    private readonly publisher: Publisher,
+    private readonly pipeline: ReleasePipeline,
     private readonly instances: Instances,
   ) {}
 
@@ -56,37 +56,29 @@ export class RollbackService {
   async rollback(principal: Principal, create: CreateRollback): Promise<ReleaseOutcome> {
     const { env, app, namespace, to, comment = '' } = create;
     const id = { env, app, namespace };
-    principal.check('releaser', [id]);
+    this.pipeline.authorize(principal, env, [id]);
     const stored = await readNamespace(this.client, id);
     const inForce = inForceOf(stored, create.seenRelease);
     const { restored, movedOn, skipped } =
       to === undefined
-        ? await this.undo(id, inForce, create.skipFirstReleases === true)
+        ? await this.undo(principal, id, inForce, create.skipFirstReleases === true)
         : { restored: [await this.restore(stored, BigInt(to))], movedOn: [], skipped: [] };
-    // Undoing a group also changes namespaces that the request does not name.
-    principal.check(
-      'releaser',
-      restored.map(({ document }) => document.id),
-    );
     const shown = restored.map((each) => each.shown);
     const untouched = {
       ...(movedOn.length === 0 ? {} : { movedOn }),
       ...(skipped.length === 0 ? {} : { skipped }),
     };
-    if (create.dryRun === true || restored.length === 0) return { env, documents: shown, ...untouched };
     const documents = restored.map(({ document }) => document);
+    const proposal = { kind: 'rollback', caller: principal, env, documents } as const;
+    if (create.dryRun === true || documents.length === 0) {
+      if (documents.length > 0) await this.pipeline.validate(proposal);
+      return { env, documents: shown, ...untouched };
+    }
     const takers = await this.instances.takers(
       env,
       documents.map((document) => document.id),
     );
-    const request = {
-      documents,
-      by: principal.actor,
-      comment,
-      action: 'rolled-back',
-      instances: takers.length,
-    } as const;
-    const released = await this.publisher.release(request);
+    const released = await this.pipeline.release(proposal, { comment, instances: takers.length });
     return { ...outcomeOf(env, shown, released), ...untouched };
   }
 
@@ -95,6 +87,7 @@ export class RollbackService {
    * released again since then are skipped.
    */
   private async undo(
+    principal: Principal,
     id: NamespaceId,
     { release }: InForceDocument,
     skipsFirstReleases: boolean,
@@ -106,12 +99,16 @@ export class RollbackService {
     const skipped: NamespaceRef[] = [];
     for (const [name, number] of group) {
       const member = parseRef(name);
-      const stored = await readNamespace(this.client, { env: id.env, ...member });
+      const scope = { env: id.env, ...member };
+      // Checked before it is read, so that the response does not depend on a namespace that the caller cannot view.
+      if (!principal.may('viewer', scope)) throw foreignGroup(id, release);
+      const stored = await readNamespace(this.client, scope);
       const now = stored.current?.row.release ?? 0n;
       const previous = stored.current?.release?.basedOn ?? 0n;
       if (now !== number) movedOn.push({ ...member, release: now.toString() });
       else if (previous === 0n && skipsFirstReleases) skipped.push(member);
-      else restored.push(await this.restore(stored, previous));
+      else if (principal.may('releaser', scope)) restored.push(await this.restore(stored, previous));
+      else throw foreignGroup(id, release);
     }
     return { restored, movedOn, skipped };
   }
@@ -125,7 +122,6 @@ export class RollbackService {
     }
     const former = await readRelease(this.client, id, number);
     if (former === undefined) throw new CenterError(notKept(id, `release ${number}`));
-    await checkExtends(this.client, stored, former.extends);
     const inForce = current && { format: current.row.format, content: current.content };
     const shown: ReleasedDocument = {
       app,
@@ -157,6 +153,15 @@ function inForceOf({ id, current }: StoredNamespace, seen: string | undefined): 
     throw new CenterError({ code: 'conflict', message });
   }
   return current;
+}
+
+function foreignGroup(id: NamespaceId, { number, basedOn }: ReleaseRow): CenterError {
+  const alone =
+    basedOn === 0n
+      ? 'it has no earlier release, so release corrected values instead'
+      : `to roll back only ${refText(id)}, restore release ${basedOn} from its history, or add --to ${basedOn}`;
+  const message = `release ${number} of ${refText(id)} includes a namespace for which you lack the role releaser; nothing was changed; ${alone}`;
+  return new CenterError({ code: 'forbidden', message });
 }
 
 function notKept({ app, namespace }: NamespaceId, what: string) {

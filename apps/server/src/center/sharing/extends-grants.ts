@@ -32,7 +32,7 @@ export class ExtendsGrants {
     const shared = await Promise.all(
       documents.map(async ({ id, extends: bases }) => ({
         id,
-        extends: await publicOnly(this.client, bases),
+        extends: await publicOnly(this.client.kv, bases),
       })),
     );
     const extending = shared.filter((document) => document.extends.length > 0);

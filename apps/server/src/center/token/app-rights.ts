@@ -56,7 +56,7 @@ export class AppRightsFinder {
     return [
       ...[`/conclave/config/${own}`, `/conclave/releases/${own}`].map(readsPrefix),
       { key: instancesPrefix(env, app), isPrefix: true, access: 'readwrite' },
-      ...foreignRights({ env, app }, [...extended, ...(await publicOnly(this.client, read))]),
+      ...foreignRights({ env, app }, [...extended, ...(await publicOnly(this.client.kv, read))]),
     ];
   }
 }

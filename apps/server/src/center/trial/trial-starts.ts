@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { CenterError } from '@conclave/center-api';
-import { compare, op, type Revision } from '@conclave/client';
+import { compare, type Comparison, op, type Revision } from '@conclave/client';
 import {
   type Actor,
   currentKey,
@@ -16,7 +16,6 @@ import { Injectable } from '@nestjs/common';
 import { readInForce } from '../publishing/in-force.js';
 import { type DocumentToRelease } from '../publishing/release-request.js';
 import { CenterClock, StoreClient } from '../runtime/runtime.js';
-import { ExtendsGrants } from '../sharing/extends-grants.js';
 import { type Ending, TrialEndings } from './trial-endings.js';
 import { auditOfTrial, draftRevisions, triedKey, writeTried } from './trial-rows.js';
 
@@ -44,11 +43,11 @@ export class TrialStarts {
     private readonly client: StoreClient,
     private readonly endings: TrialEndings,
     private readonly clock: CenterClock,
-    private readonly grants: ExtendsGrants,
   ) {}
 
   /**
    * @param lease the lease of the written rows.
+   * @param validated the conditions from the release pipeline.
    * @returns undefined (resolves) when something has changed in the meantime.
    * @throws CenterError `conflict` (rejects) when another user already tries one of the namespaces on this
    * instance.
@@ -59,6 +58,7 @@ export class TrialStarts {
     by: Actor,
     forMs: number,
     lease: bigint,
+    validated: readonly Comparison[],
   ): Promise<StartedTrial | undefined> {
     const ids = documents.map(({ id }) => id);
     const keys = ids.map((id) => triedKey(id, instance));
@@ -74,12 +74,12 @@ export class TrialStarts {
     };
     const trial = randomBytes(8).toString('hex');
     const inForce = await readInForce(this.client, ids);
-    await this.grants.letReadExtended(documents);
     const puts = await writeTried(this.client, { trial, row, documents, inForce }, lease);
     const gone = endings.flatMap((ending) => ending.keys).filter((key) => !keys.includes(key));
     const { succeeded, revision } = await this.client.kv
       .txn()
       .if(
+        ...validated,
         ...documents.map(({ id, seenCurrent }) => compare.modRevision(currentKey(id)).equals(seenCurrent)),
         ...keys.map((key) => compare.modRevision(key).equals(seen.get(key) ?? 0n)),
         ...endings.flatMap(({ conditions }) => conditions),

@@ -1,6 +1,6 @@
 import { Module } from '@nestjs/common';
 import { InstanceModule } from '../instance/instance.module.js';
-import { SharingModule } from '../sharing/sharing.module.js';
+import { PipelineModule } from '../release/pipeline.module.js';
 import { StoreModule } from '../store/store.module.js';
 import { TrialEndings } from './trial-endings.js';
 import { TrialLeases } from './trial-leases.js';
@@ -9,7 +9,7 @@ import { TrialController } from './trial.controller.js';
 import { TrialService } from './trial.service.js';
 
 @Module({
-  imports: [InstanceModule, SharingModule, StoreModule],
+  imports: [InstanceModule, PipelineModule, StoreModule],
   controllers: [TrialController],
   providers: [TrialEndings, TrialLeases, TrialService, TrialStarts],
 })

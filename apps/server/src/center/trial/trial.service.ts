@@ -1,18 +1,11 @@
 import { CenterError, type CreateTrial, type Trial, type TriedDraft } from '@conclave/center-api';
-import {
-  type Actor,
-  decodeTrial,
-  formatRef,
-  parseRef,
-  refText,
-  trialKey,
-  type TrialRow,
-} from '@conclave/config-model';
+import { decodeTrial, formatRef, parseRef, refText, trialKey, type TrialRow } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../access/principal.js';
 import { Instances } from '../instance/instances.js';
 import { type TakenRelease } from '../instance/taken-releases.js';
 import { documentsPerRelease } from '../publishing/publisher.js';
+import { ReleasePipeline } from '../publishing/release-pipeline.js';
 import { type DocumentToRelease } from '../publishing/release-request.js';
 import { planRelease } from '../release/planned-release.js';
 import { StoreClient } from '../runtime/runtime.js';
@@ -36,6 +29,7 @@ export class TrialService {
     private readonly starts: TrialStarts,
     private readonly endings: TrialEndings,
     private readonly leases: TrialLeases,
+    private readonly pipeline: ReleasePipeline,
   ) {}
 
   /** The running trials. */
@@ -57,15 +51,12 @@ export class TrialService {
    */
   async start(principal: Principal, create: CreateTrial): Promise<Trial> {
     const { env, documents } = create;
-    principal.check(
-      'releaser',
-      documents.map(({ app, namespace }) => ({ env, app, namespace })),
-    );
     if (documents.length === 0 || documents.length > documentsPerRelease) {
       throw invalid(
         `${documents.length} namespaces cannot be tried at once: name 1 to ${documentsPerRelease}`,
       );
     }
+    this.pipeline.authorize(principal, env, documents);
     for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
       const planned = await Promise.all(documents.map((document) => planRelease(this.client, env, document)));
       const drafts = planned.map(({ stored, document }) => {
@@ -73,7 +64,9 @@ export class TrialService {
           throw invalid(`${refText(stored.id)} has no changes to try; edit its draft first`);
         return document;
       });
-      const started = await this.attempt(create, await this.takenBy(create, drafts), principal.actor);
+      // An invalid draft is reported even if the instance would not use it.
+      await this.pipeline.validate({ kind: 'trial', caller: principal, env, documents: drafts });
+      const started = await this.attempt(create, await this.takenBy(create, drafts), principal);
       if (started !== undefined) return this.shown(principal, env, started.trial, started.row);
     }
     const message =
@@ -95,12 +88,13 @@ export class TrialService {
   private async attempt(
     create: CreateTrial,
     documents: readonly DocumentToRelease[],
-    by: Actor,
+    caller: Principal,
   ): Promise<StartedTrial | undefined> {
     const { starts, leases } = this;
+    const validated = await this.pipeline.admit({ kind: 'trial', caller, env: create.env, documents });
     const lease = await leases.grant();
     try {
-      const started = await starts.start(create, documents, by, trialMs, lease.id);
+      const started = await starts.start(create, documents, caller.actor, trialMs, lease.id, validated);
       if (started === undefined) await lease.revoke();
       else leases.keep(create.env, started, lease);
       return started;

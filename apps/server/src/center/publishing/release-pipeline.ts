@@ -1,0 +1,78 @@
+import { type Comparison, type ConclaveClient } from '@conclave/client';
+import { type NamespaceRef } from '@conclave/config-model';
+import { Candidate, type Proposal, type ReleaseCheck, type Releaser } from './candidate.js';
+import { extendsChecks } from './extends-checks.js';
+import { checkNamespaceList, Publisher, type PublisherOptions } from './publisher.js';
+import { type Released, type ReleaseRequest } from './release-request.js';
+
+export interface PipelineOptions extends PublisherOptions {
+  /** Run after validation and before the commit, but not for a dry run. They must be idempotent. */
+  readonly preparations?: readonly ((candidate: Candidate) => Promise<void>)[];
+  /** Run after the checks that every release has. */
+  readonly checks?: readonly ReleaseCheck[];
+}
+
+/** The checks of every release, including those of `conclave dev`, in order. */
+const standardChecks: readonly ReleaseCheck[] = [...extendsChecks];
+
+/** etcd's default limit for the comparisons of a transaction. */
+const comparisonsMax = 128;
+/** A commit compares up to three rows per document by itself. */
+const comparisonsPerDocument = 3;
+
+/** The path of every release, rollback and trial: authorize, resolve, validate, prepare, commit. */
+export class ReleasePipeline {
+  private readonly publisher: Publisher;
+
+  constructor(
+    private readonly client: Pick<ConclaveClient, 'kv' | 'leases'>,
+    private readonly options: PipelineOptions,
+  ) {
+    this.publisher = new Publisher(client, options);
+  }
+
+  /**
+   * The first step, which needs only names. Call it before you read drafts.
+   *
+   * @throws CenterError `forbidden`; ReleaseRefusedError for too many namespaces.
+   */
+  authorize(caller: Releaser, env: string, refs: readonly NamespaceRef[]): void {
+    caller.check(
+      'releaser',
+      refs.map(({ app, namespace }) => ({ env, app, namespace })),
+    );
+    checkNamespaceList(refs);
+  }
+
+  /** All steps that write nothing, which is a dry run. */
+  async validate(proposal: Proposal): Promise<Candidate> {
+    const { caller, env, documents } = proposal;
+    this.authorize(
+      caller,
+      env,
+      documents.map(({ id }) => id),
+    );
+    const candidate = await Candidate.resolve(this.client, proposal);
+    for (const check of [...standardChecks, ...(this.options.checks ?? [])]) await check(candidate);
+    return candidate;
+  }
+
+  /**
+   * All steps before the commit, for a caller that writes other rows than current releases. Its transaction must
+   * contain the returned comparisons, and compare each document's `seenCurrent`.
+   */
+  async admit(proposal: Proposal): Promise<readonly Comparison[]> {
+    const candidate = await this.validate(proposal);
+    for (const prepare of this.options.preparations ?? []) await prepare(candidate);
+    return candidate.reads.conditions(comparisonsMax - comparisonsPerDocument * proposal.documents.length);
+  }
+
+  /** Makes the documents current. @throws the errors of the checks and of {@link Publisher.release} (rejects). */
+  release(proposal: Proposal, about: Pick<ReleaseRequest, 'comment' | 'instances'>): Promise<Released> {
+    const { kind, caller, documents } = proposal;
+    const action = kind === 'rollback' ? 'rolled-back' : 'released';
+    return this.publisher.release({ ...about, documents, by: caller.actor, action }, () =>
+      this.admit(proposal),
+    );
+  }
+}
