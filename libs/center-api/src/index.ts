@@ -14,3 +14,4 @@ export * from './release.js';
 export * from './search.js';
 export * from './securing.js';
 export * from './trial.js';
+export * from './sharing.js';
