@@ -9,12 +9,12 @@ const foundation: Readonly<Record<string, readonly string[]>> = {
   store: ['runtime'],
   member: ['runtime', 'store'],
   access: ['runtime', 'member'],
-  'audit-log': ['runtime'],
+  'audit-log': ['runtime', 'access/principal.ts'],
 };
 
 /** The other features that each feature can import. */
 const features: Readonly<Record<string, readonly string[]>> = {
-  activity: ['history'],
+  activity: ['history', 'index'],
 
   audit: ['activity', 'index'],
 
@@ -22,7 +22,7 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   cluster: [],
 
-  draft: ['catalogue', 'namespace'],
+  draft: ['catalogue', 'history', 'namespace'],
 
   history: ['namespace', 'publishing'],
 
@@ -47,7 +47,14 @@ const features: Readonly<Record<string, readonly string[]>> = {
   trial: ['instance', 'publishing', 'release', 'sharing'],
 };
 
-const libraries = ['@conclave/center-api', '@conclave/client', '@conclave/config-model', 'node:', 'rxjs'];
+const libraries = [
+  '@conclave/center-api',
+  '@conclave/client',
+  '@conclave/config-model',
+  'lru-cache',
+  'node:',
+  'rxjs',
+];
 const nest = [...libraries, '@nestjs/', 'class-transformer', 'class-validator', 'fastify'];
 
 /** The packages that only some folders can use. */
@@ -76,7 +83,11 @@ export const centerDirections: readonly Direction[] = [
   ...Object.entries(features).map(([name, imports]) => direction(name, [...shared, ...imports])),
   // `conclave dev` runs these two in the member's process, which must not load Nest for them.
   direction('namespace', [], libraries),
-  direction('publishing', ['namespace', 'audit-log/audit-entry.ts', 'audit-log/audit-events.ts'], libraries),
+  direction(
+    'publishing',
+    ['namespace', 'audit-log/audit-entry.ts', 'audit-log/audit-events.ts', 'audit-log/changed-paths.ts'],
+    libraries,
+  ),
   direction('application', all),
   {
     ...process,

@@ -182,7 +182,8 @@ export function follow(env: string): () => void {
     socket.onmessage = ({ data }) => renew(touched[(JSON.parse(String(data)) as LiveEvent).kind]);
     socket.onclose = () => {
       if (isOver) return;
-      renew(['names']);
+      // The center also closes the connection when the login ends or its roles change.
+      renew(['names', 'session']);
       window.setTimeout(() => isOver || connect(false), retryMs);
       retryMs = Math.min(2 * retryMs, reconnectMsMax);
     };

@@ -1,4 +1,4 @@
-import { type Actor } from '@conclave/config-model';
+import { type Actor, type NamespaceRef } from '@conclave/config-model';
 import { type ChangedValue, type Int64 } from './namespace.js';
 
 /** A namespace that was released or rolled back. */
@@ -29,6 +29,8 @@ export interface ActivityEntry {
   readonly namespace?: string;
   /** The releases of this action; absent when it released nothing. */
   readonly releases?: readonly ActivityRelease[];
+  /** The released namespaces, including those whose releases are no longer kept. */
+  readonly namespaces?: readonly NamespaceRef[];
   /** For a trial: the instance of `app`, and the tried drafts as `app/namespace`. */
   readonly instance?: string;
   readonly drafts?: readonly string[];

@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -5,6 +6,7 @@ import { type Found } from '@conclave/center-api';
 import { type ConclaveClient } from '@conclave/client';
 import { type FakeConclave, fakeConclave } from '@conclave/client/testing';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { openIndexDatabase } from '../../../apps/server/src/center/index/index-database.js';
 import {
   openTestCenter,
   person,
@@ -172,6 +174,28 @@ describe.each(databases)('search and audit on %s', (kind) => {
     const fresh = await open(place());
     await found('a', fresh);
     expect(await indexedRowsIn(database)).toEqual(await indexedRowsIn(fresh.index.place!));
+  });
+
+  it('indexes a key that is too long for a database index, and the keys after it', async () => {
+    const key = Array.from({ length: 100 }, (_, at) =>
+      createHash('sha256').update(String(at)).digest('hex'),
+    ).join('');
+    await release('billing', `? ${key}\n: long\n`);
+    await release('limits', 'gamma: 1\n');
+    expect(await found('gamma')).toHaveLength(1);
+    expect(await found(key.slice(-30))).toHaveLength(1);
+  });
+
+  it('still finds names when the open database fails its queries', async () => {
+    await found('shop');
+    const database = await openIndexDatabase(center.index.place!);
+    for (const table of ['indexed_text', 'indexed_audit'])
+      await database.writing.query(`DROP TABLE ${table}`);
+    await database.close();
+    const result = await center.search.find(ann, { text: 'shop' });
+    expect(result.found[0]).toMatchObject({ kind: 'app' });
+    expect(result.missing).toMatch(/the search index is unavailable/);
+    await expect(center.audit.find(ann, {})).rejects.toMatchObject({ code: 'unavailable' });
   });
 
   it.runIf(kind === 'SQLite')(

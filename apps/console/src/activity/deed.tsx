@@ -19,8 +19,12 @@ const known = [
 export function Deed({ env, entry }: { readonly env: string; readonly entry: ActivityEntry }) {
   const { say } = useTexts();
   const { action, app, namespace, instance } = entry;
-  const name = [app, namespace].filter((part) => part !== undefined).join(' / ') || (entry.env ?? '');
-  const key = known.find((each) => each === `action_${action}`);
+  const names = (entry.namespaces ?? [{ app, namespace }]).map((ref) =>
+    [ref.app, ref.namespace].filter((part) => part !== undefined).join(' / '),
+  );
+  const name = names.join(say('comma')) || (entry.env ?? '');
+  const key =
+    action === 'rolled-back' ? 'rolledBackPruned' : known.find((each) => each === `action_${action}`);
   return (
     <div className="cut">
       <Target env={entry.env ?? env} entry={entry}>

@@ -14,6 +14,8 @@ export interface AuditRow {
   readonly namespace?: string;
   readonly releases?: ReleaseNumbers;
   readonly comment?: string;
+  /** The paths that `releases` changed: `[app/namespace, paths]` pairs as JSON, deflated, in base64. */
+  readonly paths?: string;
   /** For a trial: the instance of `app`. */
   readonly instance?: string;
   /** The tried drafts as `app/namespace`. */
@@ -31,7 +33,9 @@ export interface AuditRow {
 /** @throws ConfigModelError `invalid-row`, `newer-format`. */
 export function decodeAudit(text: string): AuditRow {
   const row = RowReader.open(text, 'the audit entry');
-  const texts = (['env', 'app', 'namespace', 'comment', 'instance', 'reason', 'subject', 'detail'] as const)
+  const texts = (
+    ['env', 'app', 'namespace', 'comment', 'instance', 'reason', 'subject', 'detail', 'paths'] as const
+  )
     .filter((field) => row.has(field))
     .map((field) => [field, row.string(field)]);
   return {

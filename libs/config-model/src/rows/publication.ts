@@ -4,7 +4,7 @@ import { currentKey, type NamespaceId, releaseKey } from '../keyspace/keys.js';
 import { formatRef, type NamespaceRef } from '../keyspace/namespace-ref.js';
 import { type Actor, type ChangeNotes } from './actor.js';
 import { encodeCurrent } from './current-row.js';
-import { encodeRelease } from './release-row.js';
+import { encodeRelease, type ReleaseDiff } from './release-row.js';
 
 /** A document to put in force. */
 export interface PublishedDocument {
@@ -23,6 +23,7 @@ export interface PublishedDocument {
   readonly restores?: bigint;
   /** The author of each change since the previous release. */
   readonly changes?: ChangeNotes;
+  readonly diff?: ReleaseDiff;
   /** The time over which instances spread their reports of this release. */
   readonly spreadMs?: number;
 }
@@ -72,7 +73,7 @@ export function documentRows(
   const isGroup = documents.length > 1;
   const refs = documents.map(({ id: { app, namespace } }) => ({ app, namespace }));
   const numbers = new Map(documents.map(({ id, number }) => [formatRef(id), number]));
-  return documents.map(({ id, number, basedOn, content, restores, changes, spreadMs, ...document }) => {
+  return documents.map(({ id, number, basedOn, content, restores, changes, diff, spreadMs, ...document }) => {
     const head = { sha256: document.sha256, format: document.format, extends: document.extends ?? [] };
     const spread = spreadMs === undefined ? {} : { spreadMs };
     const current = { ...head, release: number, group: isGroup ? refs : [], ...spread };
@@ -85,6 +86,7 @@ export function documentRows(
       ...(isGroup ? { group: numbers } : {}),
       ...(restores === undefined ? {} : { restores }),
       ...(changes === undefined ? {} : { changes }),
+      ...(diff === undefined ? {} : { diff }),
     });
     return {
       release: { key: releaseKey(id, number), value: release },

@@ -1,5 +1,6 @@
 import { type DocumentFormat, documentFormats } from '../formats/document.js';
 import { formatRef, type NamespaceRef, parseRef } from '../keyspace/namespace-ref.js';
+import { type ConfigValue, isTree } from '../value.js';
 import { type Actor, type ChangeNotes, notesField, readActor, readNotes } from './actor.js';
 import { readReleaseNumbers, type ReleaseNumbers, releaseNumbersField } from './release-numbers.js';
 import { RowReader, rowVersion } from './row-reader.js';
@@ -25,6 +26,15 @@ export interface ReleaseRow {
   readonly restores?: bigint;
   /** The author of each change since the previous release. */
   readonly changes?: ChangeNotes;
+  /** Lets lists show the release without parsing two documents. Absent in releases of older programs. */
+  readonly diff?: ReleaseDiff;
+}
+
+/** A summary of the differences from the previous release. */
+export interface ReleaseDiff {
+  readonly count: number;
+  /** The first few changes, without secret values. Absent when they are too large to store again. */
+  readonly first?: readonly { readonly path: string }[];
 }
 
 /** @throws ConfigModelError `invalid-row`, `newer-format`, `invalid-name`. */
@@ -44,7 +54,20 @@ export function decodeRelease(text: string): ReleaseRow {
     ...(row.has('group') ? { group: readReleaseNumbers(row, 'group') } : {}),
     ...(row.has('restores') ? { restores: row.bigint('restores') } : {}),
     ...(row.has('changes') ? { changes: readNotes(row, 'changes') } : {}),
+    ...(row.has('diff') ? { diff: readDiff(row) } : {}),
   };
+}
+
+function readDiff(row: RowReader): ReleaseDiff {
+  const { count, first } = row.object('diff');
+  const isChange = (change: ConfigValue): boolean => isTree(change) && typeof change['path'] === 'string';
+  if (
+    typeof count !== 'number' ||
+    (first !== undefined && !(Array.isArray(first) && first.every(isChange)))
+  ) {
+    throw row.wrong('diff', 'a count with a list of changes');
+  }
+  return { count, ...(first === undefined ? {} : { first: first as ReleaseDiff['first'] }) };
 }
 
 export function encodeRelease(row: ReleaseRow): string {

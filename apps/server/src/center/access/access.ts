@@ -9,6 +9,11 @@ import { type LoggedIn, type Sessions } from './sessions.js';
 
 const rootRole = 'root';
 
+export interface FollowedLogin {
+  readonly principal: Principal;
+  readonly refresh: () => Promise<Principal>;
+}
+
 /**
  * Finds out who makes a request. The users, their passwords and their roles are those of the store. Without
  * authentication there, everybody may do everything here, too.
@@ -37,6 +42,27 @@ export class Access {
       (await this.byPassword(accounts, headers));
     if (principal === undefined) throw loginNeeded();
     return principal;
+  }
+
+  /**
+   * Authenticates a long-lived connection. `refresh` returns its present roles, and rejects once its login has
+   * ended. It does not hash a password again.
+   */
+  async follow(headers: IncomingHttpHeaders): Promise<FollowedLogin> {
+    const { accounts } = this;
+    const authRevision = (await accounts?.describe('', false))?.authRevision ?? 0n;
+    const principal = await this.principalOf(headers, false);
+    const { user } = principal;
+    const hasSession = (await this.sessionsOf(headers, false)).some(({ login }) => login.user === user);
+    if (accounts === undefined || user === undefined || hasSession || basicOf(headers)?.name !== user) {
+      return { principal, refresh: () => this.principalOf({ cookie: headers.cookie }, false) };
+    }
+    const refresh = async (): Promise<Principal> => {
+      const current = this.principalFor(await accounts.describe(user, false), { user, authRevision });
+      if (current === undefined) throw loginNeeded();
+      return current;
+    };
+    return { principal, refresh };
   }
 
   /** With authentication disabled, this finds a principal without a session. */

@@ -1,10 +1,11 @@
 import { Module } from '@nestjs/common';
 import { HistoryModule } from '../history/history.module.js';
+import { IndexModule } from '../index/index.module.js';
 import { ActivityController } from './activity.controller.js';
 import { ActivityService } from './activity.service.js';
 
 @Module({
-  imports: [HistoryModule],
+  imports: [HistoryModule, IndexModule],
   controllers: [ActivityController],
   providers: [ActivityService],
   exports: [ActivityService],

@@ -1,5 +1,5 @@
-import { type ActivityEntry, type ActivityRelease } from '@conclave/center-api';
-import { type Entry, op } from '@conclave/client';
+import { type ActivityEntry, type ActivityRelease, CenterError } from '@conclave/center-api';
+import { type Entry, op, type Revision } from '@conclave/client';
 import {
   type AuditRow,
   centerPrefixes,
@@ -9,108 +9,131 @@ import {
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../access/principal.js';
-import { HistoryService } from '../history/history.service.js';
+import { canRead } from '../audit-log/audit-readers.js';
+import { ReleaseDigests } from '../history/release-digests.js';
+import { CenterIndex } from '../index/center-index.js';
 import { StoreClient } from '../runtime/runtime.js';
 
 const pageDefault = 20;
 const pageMax = 100;
-/**
- * The maximum number of audit entries to read for one page, because entries of other environments are
- * skipped.
- */
-const readMax = 2_000;
-/** The number of changes that an entry shows for each namespace. */
-const shownChanges = 3;
+
+interface StoredEntry {
+  readonly id: string;
+  readonly row: AuditRow;
+}
 
 /** Lists the actions of users, newest first, with the changes that they made. */
 @Injectable()
 export class ActivityService {
   constructor(
     private readonly client: StoreClient,
-    private readonly history: HistoryService,
+    private readonly digests: ReleaseDigests,
+    private readonly index: CenterIndex,
   ) {}
 
-  /** @param before only entries with smaller ids. */
+  /**
+   * Reads the newest entries from the store, so that a change shows at once. The index finds older ones, however
+   * many entries of other teams lie between them. Without an index, the scan continues.
+   *
+   * @param before only entries with smaller ids.
+   */
   async list(
     principal: Principal,
     env: string,
-    { before, limit = pageDefault }: { readonly before?: string; readonly limit?: number } = {},
+    { before = '~', limit = pageDefault }: { readonly before?: string; readonly limit?: number } = {},
   ): Promise<readonly ActivityEntry[]> {
     principal.checkAnyRole();
     const wanted = Math.min(limit, pageMax);
-    const found: { readonly id: string; readonly row: AuditRow }[] = [];
-    let end = centerPrefixes.audit + (before ?? '~');
-    for (let read = 0; read < readMax && found.length < wanted;) {
-      const { entries } = await this.client.kv.range(centerPrefixes.audit, {
-        rangeEnd: end,
-        limit: pageMax,
+    const found: StoredEntry[] = [];
+    for (let page = 0; found.length < wanted; page += 1) {
+      const { entries, more } = await this.client.kv.range(centerPrefixes.audit, {
+        rangeEnd: centerPrefixes.audit + before,
+        limit: page === 0 ? wanted : pageMax,
         sort: { by: 'key', order: 'descend' },
       });
       found.push(
-        ...entries
-          .flatMap(entryOf)
-          .filter(({ row }) => (row.env === undefined || row.env === env) && canRead(principal, row)),
+        ...entries.flatMap(entryOf).filter(({ row }) => (row.env ?? env) === env && canRead(principal, row)),
       );
-      read += entries.length;
-      end = entries.at(-1)?.key ?? end;
-      if (entries.length < pageMax) break;
+      const last = entries.at(-1);
+      if (!more || last === undefined || found.length >= wanted) break;
+      before = last.key.slice(centerPrefixes.audit.length);
+      const older =
+        page === 1
+          ? await this.indexed(principal, { env, before, limit: wanted }, last.modRevision)
+          : undefined;
+      if (older === undefined) continue;
+      found.push(...older);
+      break;
     }
-    return Promise.all(found.slice(0, wanted).map(({ id, row }) => this.shown(principal, id, row)));
+    return this.shown(principal, found.slice(0, wanted));
   }
 
   /** Reads entries by their keys, in this order. Entries that are no longer kept are left out. */
   async read(principal: Principal, keys: readonly string[]): Promise<readonly ActivityEntry[]> {
+    return this.shown(principal, await this.stored(principal, keys));
+  }
+
+  /** Undefined while the index is unavailable or lacks this revision. */
+  private async indexed(
+    principal: Principal,
+    { limit, ...query }: { readonly env: string; readonly before: string; readonly limit: number },
+    revision: Revision,
+  ): Promise<readonly StoredEntry[] | undefined> {
+    try {
+      const queries = await this.index.queries();
+      if (!(await this.index.has(revision))) return undefined;
+      return await this.stored(principal, await queries.auditKeys(principal, query, limit));
+    } catch (error) {
+      if (error instanceof CenterError) return undefined;
+      throw error;
+    }
+  }
+
+  private async stored(principal: Principal, keys: readonly string[]): Promise<readonly StoredEntry[]> {
     if (keys.length === 0) return [];
     const { results } = await this.client.kv
       .txn()
       .do(...keys.map((key) => op.get(key)))
       .commit();
     const entries = results.flatMap((result) => (result.kind === 'range' ? result.entries : []));
-    return Promise.all(
-      entries
-        .flatMap(entryOf)
-        .filter(({ row }) => canRead(principal, row))
-        .map(({ id, row }) => this.shown(principal, id, row)),
-    );
+    return entries.flatMap(entryOf).filter(({ row }) => canRead(principal, row));
   }
 
   private async shown(
     principal: Principal,
-    id: string,
-    { releases, comment = '', ...row }: AuditRow,
-  ): Promise<ActivityEntry> {
-    const { env } = row;
-    if (releases === undefined || env === undefined) return { id, comment, ...row };
-    const shown = [...releases].map(([name, release]) => this.releaseOf(principal, env, name, release));
-    return { id, comment, ...row, releases: (await Promise.all(shown)).flat() };
+    entries: readonly StoredEntry[],
+  ): Promise<readonly ActivityEntry[]> {
+    const shown: ActivityEntry[] = [];
+    // One at a time, which bounds the memory for large documents.
+    for (const { id, row } of entries) {
+      const { releases, drafts, paths: _, comment = '', ...fields } = row;
+      const { env = '' } = row;
+      const canView = (name: string): boolean => principal.may('viewer', { env, ...parseRef(name) });
+      const visible = [...(releases ?? [])].filter(([name]) => canView(name));
+      const released = await Promise.all(visible.map(([name, number]) => this.releaseOf(env, name, number)));
+      shown.push({
+        id,
+        comment,
+        ...fields,
+        ...(drafts === undefined ? {} : { drafts: drafts.filter(canView) }),
+        ...(releases === undefined
+          ? {}
+          : { releases: released.flat(), namespaces: visible.map(([name]) => parseRef(name)) }),
+      });
+    }
+    return shown;
   }
 
   /** Returns nothing when the release is no longer kept. */
-  private async releaseOf(
-    principal: Principal,
-    env: string,
-    name: string,
-    number: bigint,
-  ): Promise<readonly ActivityRelease[]> {
+  private async releaseOf(env: string, name: string, number: bigint): Promise<readonly ActivityRelease[]> {
     const ref = parseRef(name);
-    const detail = await this.history.release(principal, { env, ...ref }, number).catch(() => undefined);
-    if (detail === undefined) return [];
-    const { release, isInForce, changes } = detail;
-    const shown = changes.slice(0, shownChanges);
-    return [{ ...ref, release, isInForce, changes: shown, changeCount: changes.length }];
+    const preview = await this.digests.preview({ env, ...ref }, number);
+    return preview === undefined ? [] : [{ ...ref, release: number.toString(), ...preview }];
   }
-}
-
-function canRead(principal: Principal, { env, app, namespace, releases, subject }: AuditRow): boolean {
-  if (releases !== undefined) {
-    return [...releases.keys()].some((name) => principal.may('viewer', { env, ...parseRef(name) }));
-  }
-  if (app === undefined) return subject === undefined || principal.isAdministrator;
-  return principal.may('viewer', { env, app, namespace });
 }
 
 /** Skips a row that this program cannot read. */
-function entryOf({ key, text }: Entry): readonly { readonly id: string; readonly row: AuditRow }[] {
+function entryOf({ key, text }: Entry): readonly StoredEntry[] {
   try {
     return [{ id: key.slice(centerPrefixes.audit.length), row: decodeAudit(text) }];
   } catch (error) {

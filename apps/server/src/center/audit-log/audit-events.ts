@@ -9,6 +9,8 @@ interface Release {
   readonly env: string;
   readonly releases: NonNullable<AuditRow['releases']>;
   readonly comment?: string;
+  /** From `packPaths`. */
+  readonly paths: string;
 }
 
 interface Trial {

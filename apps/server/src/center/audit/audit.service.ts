@@ -21,7 +21,7 @@ export class AuditService {
     principal.checkAnyRole();
     const queries = await this.index.queries();
     const isIndexing = !(await this.index.has(await this.newest.revision()));
-    const keys = await queries.auditKeys(asked, limit + 1);
+    const keys = await queries.auditKeys(principal, asked, limit + 1);
     const entries = await this.activity.read(principal, keys.slice(0, limit));
     return { entries, hasMore: keys.length > limit, isIndexing };
   }

@@ -1,11 +1,12 @@
 import { Module } from '@nestjs/common';
 import { AuditLogModule } from '../audit-log/audit-log.module.js';
 import { CatalogueModule } from '../catalogue/catalogue.module.js';
+import { HistoryModule } from '../history/history.module.js';
 import { DraftController } from './draft.controller.js';
 import { DraftService } from './draft.service.js';
 
 @Module({
-  imports: [AuditLogModule, CatalogueModule],
+  imports: [AuditLogModule, CatalogueModule, HistoryModule],
   controllers: [DraftController],
   providers: [DraftService],
 })

@@ -34,8 +34,8 @@ import { Injectable } from '@nestjs/common';
 import { type Principal } from '../access/principal.js';
 import { AuditWriter } from '../audit-log/audit-writer.js';
 import { Catalogue } from '../catalogue/catalogue.js';
+import { ReleaseDigests } from '../history/release-digests.js';
 import { changedValues, shownChange } from '../namespace/changed-values.js';
-import { lastChanges } from '../namespace/last-changes.js';
 import { checkShared } from '../namespace/sharing.js';
 import { type InForceDocument, readNamespace, type StoredNamespace } from '../namespace/stored-namespace.js';
 import { CenterClock, StoreClient } from '../runtime/runtime.js';
@@ -71,6 +71,7 @@ export class DraftService {
     private readonly catalogue: Catalogue,
     private readonly clock: CenterClock,
     private readonly audit: AuditWriter,
+    private readonly digests: ReleaseDigests,
   ) {}
 
   /** @throws CenterError `not-found` (rejects). */
@@ -85,7 +86,9 @@ export class DraftService {
       format: shown?.format ?? formatOf(stored),
       isPublic: declared?.public ?? false,
       current:
-        current === undefined ? null : shownCurrent(current, await lastChanges(this.client, id, current)),
+        current === undefined
+          ? null
+          : shownCurrent(current, await this.digests.lastChanges(id, current.row.release)),
       draft: shown,
     };
   }

@@ -1,11 +1,13 @@
 import { CenterError, type ReleaseDetail, type ReleaseSummary } from '@conclave/center-api';
-import { decodeRelease, type NamespaceId, releaseKey, type ReleaseRow } from '@conclave/config-model';
+import { type Revision } from '@conclave/client';
+import { type ChangeNotes, type NamespaceId, releaseKey, type ReleaseRow } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../access/principal.js';
 import { changedValues } from '../namespace/changed-values.js';
 import { readNamespace, readRelease } from '../namespace/stored-namespace.js';
 import { releasesPrefix } from '../publishing/in-force.js';
 import { StoreClient } from '../runtime/runtime.js';
+import { authorOf, ReleaseDigests, type ReleaseHead } from './release-digests.js';
 import { readRestores } from './restores.js';
 
 const pageDefault = 20;
@@ -22,7 +24,10 @@ export interface ReleasesPage {
 /** The earlier releases of a namespace, as far as they are kept. */
 @Injectable()
 export class HistoryService {
-  constructor(private readonly client: StoreClient) {}
+  constructor(
+    private readonly client: StoreClient,
+    private readonly digests: ReleaseDigests,
+  ) {}
 
   /** The releases, newest first. */
   async releases(
@@ -36,20 +41,19 @@ export class HistoryService {
     const { entries } = await this.client.kv.range(releasesPrefix(id), {
       rangeEnd,
       limit: changed === undefined ? Math.min(limit, pageMax) : pageMax,
+      keysOnly: true,
       sort: { by: 'key', order: 'descend' },
     });
-    const revisions = new Map(
-      entries
-        .filter(({ lease }) => lease === 0n)
-        .map((entry) => [decodeRelease(entry.text), entry.createRevision]),
-    );
-    const releases = [...revisions.keys()];
-    const found = changed === undefined ? releases : thatChanged(releases, changed);
+    const found: { readonly release: ReleaseHead; readonly from: Revision }[] = [];
+    for (const entry of entries.filter(({ lease }) => lease === 0n)) {
+      if (changed !== undefined && !hasChanged(await this.digests.notes(id, entry), changed)) continue;
+      const release = await this.digests.head(entry);
+      if (release !== undefined) found.push({ release, from: entry.createRevision });
+    }
     const restores = await readRestores(this.client);
     // The previous page has shown the restores after its last release.
     let until = before === undefined ? undefined : (await this.client.kv.get(rangeEnd))?.createRevision;
-    return found.slice(0, limit).map((release) => {
-      const from = revisions.get(release) ?? 0n;
+    return found.slice(0, limit).map(({ release, from }) => {
       const storeRestores = restores
         .filter(({ revision }) => revision > from && (until === undefined || revision < until))
         .map(({ restore }) => restore);
@@ -90,30 +94,19 @@ export class HistoryService {
   }
 }
 
-/** The releases that changed a value whose path contains the text. */
-function thatChanged(releases: readonly ReleaseRow[], text: string): readonly ReleaseRow[] {
-  const byNumber = new Map(releases.map((release) => [release.number, release]));
-  const changedPaths = (release: ReleaseRow): readonly string[] => {
-    const { changes, basedOn } = release;
-    if (changes !== undefined && changes.size > 0) return [...changes.keys()];
-    // Releases without a draft, such as rollbacks, have no notes. Their changes are found by comparing with
-    // the previous release, if it is kept.
-    const former = byNumber.get(basedOn);
-    if (former === undefined && basedOn > 0n) return [];
-    return changedValues(former, release).map(({ path }) => path);
-  };
+function hasChanged(notes: ChangeNotes | undefined, text: string): boolean {
   const wanted = text.toLowerCase();
-  return releases.filter((each) => changedPaths(each).some((path) => path.toLowerCase().includes(wanted)));
+  return [...(notes?.keys() ?? [])].some((path) => path.toLowerCase().includes(wanted));
 }
 
-function summaryOf(id: NamespaceId, release: ReleaseRow, inForce: bigint | undefined): ReleaseSummary {
-  const { number, createdAt, author, by, comment, restores, group } = release;
+function summaryOf(id: NamespaceId, release: ReleaseHead, inForce: bigint | undefined): ReleaseSummary {
+  const { number, createdAt, comment, restores, group } = release;
   const numbers = [...(group ?? [])].map(([name, each]) => [name, each.toString()]);
   return {
     ...id,
     release: number.toString(),
     releasedAt: createdAt,
-    releasedBy: by ?? { kind: 'person', name: author, verified: false },
+    releasedBy: authorOf(release),
     comment,
     isInForce: number === inForce,
     ...(restores === undefined ? {} : { restores: restores.toString() }),

@@ -87,6 +87,8 @@ function postgres(url: string): DataSourceOptions {
     type: 'postgres',
     url,
     driver: pg,
+    // A database that stops responding must not hold up a search for names.
+    connectTimeoutMS: 5_000,
     applicationName: 'conclave center',
   };
 }

@@ -1,15 +1,20 @@
-import { type AuditQuery } from '@conclave/center-api';
+import { type AuditQuery, CenterError, type Grant } from '@conclave/center-api';
 import { encodeNumber } from '@conclave/config-model';
 import { type DataSource, type SelectQueryBuilder } from 'typeorm';
+import { type Principal } from '../access/principal.js';
 import { IndexedAudit } from './entities/indexed-audit.js';
 import { IndexedChange } from './entities/indexed-change.js';
 import { IndexedText } from './entities/indexed-text.js';
+import { readableAudit, withinPlaces } from './index-scope.js';
+import { storable } from './indexed-rows.js';
 
 export interface TextQuery {
   readonly kind: IndexedText['kind'];
   /** The words in lower case. A result must contain all of them. */
   readonly words: readonly string[];
   readonly env?: string;
+  /** The namespaces to search. `*` stands for every name. */
+  readonly places: readonly Pick<Grant, 'env' | 'app' | 'namespace'>[];
   readonly limit: number;
 }
 
@@ -29,18 +34,27 @@ export class IndexQueries {
    * Searches texts. Rows whose path equals the input come first, then the shortest paths that contain it,
    * then all other matches.
    */
-  async texts({ kind, words, env, limit }: TextQuery): Promise<readonly IndexedText[]> {
+  async texts({ kind, words, env, places, limit }: TextQuery): Promise<readonly IndexedText[]> {
     const typed = words.join(' ');
     const asked = (): SelectQueryBuilder<IndexedText> => {
-      const query = this.database.getRepository(IndexedText).createQueryBuilder('t').where({ kind });
-      return env === undefined ? query : query.andWhere({ env });
+      const query = this.database
+        .getRepository(IndexedText)
+        .createQueryBuilder('t')
+        .where({ kind })
+        .andWhere(...withinPlaces('t', places));
+      return env === undefined ? query : query.andWhere({ env: storable(env) });
     };
-    const named = await asked().andWhere({ name: typed }).take(limit).getMany();
+    const named = await orUnavailable(
+      asked()
+        .andWhere({ name: storable(typed) })
+        .take(limit)
+        .getMany(),
+    );
     const fitting = asked();
     for (const [at, word] of words.entries()) {
       fitting.andWhere(`t.folded LIKE :word${at} ESCAPE '!'`, { [`word${at}`]: pattern(word) });
     }
-    const others = await fitting.take(consideredMax).getMany();
+    const others = await orUnavailable(fitting.take(consideredMax).getMany());
     const seen = new Set(named.map(({ id }) => id));
     const ranked = others
       .filter(({ id }) => !seen.has(id))
@@ -52,26 +66,33 @@ export class IndexQueries {
     return [...named, ...ranked.map(({ row }) => row)].slice(0, limit);
   }
 
-  /** The keys of matching audit entries, newest first. */
-  async auditKeys(asked: Omit<AuditQuery, 'limit'>, limit: number): Promise<readonly string[]> {
+  /** The keys of the matching audit entries that the principal can read, newest first. */
+  async auditKeys(
+    principal: Principal,
+    asked: Omit<AuditQuery, 'limit'>,
+    limit: number,
+  ): Promise<readonly string[]> {
     const { by, changed, since, until, before, env, ...exact } = asked;
     const query = this.database
       .getRepository(IndexedAudit)
       .createQueryBuilder('a')
       .select('a.source', 'source')
       .addSelect('a.entry', 'entry')
-      .distinct(true);
+      .distinct(true)
+      .where(...readableAudit('a', principal));
     for (const [column, value] of Object.entries(exact)) {
-      if (value !== undefined) query.andWhere(`a.${column} = :${column}`, { [column]: value });
+      if (value !== undefined) query.andWhere(`a.${column} = :${column}`, { [column]: storable(value) });
     }
-    // A restore changes every environment.
-    if (env !== undefined) query.andWhere("(a.env = :env OR a.action = 'restored')", { env });
+    // Entries about apps, users and restores concern every environment.
+    if (env !== undefined) query.andWhere("a.env IN (:env, '')", { env: storable(env) });
     if (by !== undefined) query.andWhere(`a.actor LIKE :by ESCAPE '!'`, { by: pattern(by.toLowerCase()) });
     if (since !== undefined) query.andWhere('a.entry >= :since', { since: encodeNumber(BigInt(since)) });
     if (until !== undefined) query.andWhere('a.entry < :until', { until: encodeNumber(BigInt(until)) });
     if (before !== undefined) query.andWhere('a.entry < :before', { before });
     if (changed !== undefined) this.onlyChanging(query, changed);
-    const rows = await query.orderBy('a.entry', 'DESC').limit(limit).getRawMany<{ source: string }>();
+    const rows = await orUnavailable(
+      query.orderBy('a.entry', 'DESC').limit(limit).getRawMany<{ source: string }>(),
+    );
     return rows.map(({ source }) => source);
   }
 
@@ -86,6 +107,17 @@ export class IndexQueries {
   }
 }
 
+/** A database can fail at any time after it was opened. The driver's message may name hosts, so it is not passed on. */
+async function orUnavailable<Result>(query: Promise<Result>): Promise<Result> {
+  try {
+    return await query;
+  } catch (error) {
+    const message =
+      'the search index is unavailable: its database failed a query; everything else works without it';
+    throw new CenterError({ code: 'unavailable', message }, { cause: error });
+  }
+}
+
 function pattern(text: string): string {
-  return `%${text.replace(/[!%_]/g, (sign) => `!${sign}`).replaceAll('\0', '\uFFFD')}%`;
+  return `%${storable(text).replace(/[!%_]/g, (sign) => `!${sign}`)}%`;
 }

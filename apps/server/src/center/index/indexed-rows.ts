@@ -11,11 +11,12 @@ import {
   type NamespaceId,
   parseCenterKey,
   parseKey,
-  parseRef,
   releaseKey,
   type ReleaseRow,
   valuesOf,
 } from '@conclave/config-model';
+import { placesOf } from '../audit-log/audit-readers.js';
+import { unpackPaths } from '../audit-log/changed-paths.js';
 import { changedValues } from '../namespace/changed-values.js';
 import { type IndexedAudit } from './entities/indexed-audit.js';
 import { type IndexedChange } from './entities/indexed-change.js';
@@ -30,6 +31,9 @@ export interface IndexedRows {
 
 /** Reads a release; undefined when it is no longer kept. */
 export type ReadRelease = (id: NamespaceId, number: bigint) => Promise<ReleaseRow | undefined>;
+
+/** An entry of a PostgreSQL index holds about 2,700 bytes. Longer paths are still found through `folded`. */
+const nameLengthMax = 500;
 
 const nothing: IndexedRows = { texts: [], changes: [], audits: [] };
 
@@ -48,7 +52,7 @@ export async function indexedRows(key: string, text: string, releaseOf: ReadRele
     case 'release':
       return releaseRows(parsed.id, decodeRelease(text), releaseOf);
     case 'audit':
-      return { ...nothing, audits: auditRows(key, parsed.entry, decodeAudit(text)) };
+      return auditRows(key, parsed.entry, decodeAudit(text));
     default:
       return nothing;
   }
@@ -76,6 +80,8 @@ async function releaseRows(id: NamespaceId, row: ReleaseRow, releaseOf: ReadRele
   const texts = isFound
     ? [textRow({ source, kind: 'release', id, path: '', release: number, text: comment })]
     : [];
+  // The audit entry has the paths of such a release, and outlasts it.
+  if (row.diff !== undefined) return { ...nothing, texts };
   const noted = [...(row.changes?.keys() ?? [])];
   // Releases without a draft, such as rollbacks, have no notes. Their changes are found by comparing with the
   // previous release.
@@ -91,17 +97,23 @@ async function releaseRows(id: NamespaceId, row: ReleaseRow, releaseOf: ReadRele
   };
 }
 
-function auditRows(source: string, entry: string, row: AuditRow): IndexedRows['audits'] {
-  const { by, action, env = '', app = '', namespace = '', releases, drafts = [] } = row;
-  const place = { source, entry, actor: storable(by.name.toLowerCase()), action: storable(action), env };
-  const released = [...(releases ?? [])].map(([name, number]) => ({ name, release: encodeNumber(number) }));
-  const tried = drafts.map((name) => ({ name, release: '' }));
-  const concerned = [...released, ...tried].map(({ name, release }) => ({
-    ...place,
-    ...parseRef(name),
-    release,
+function auditRows(source: string, entry: string, row: AuditRow): IndexedRows {
+  const about = { entry, actor: storable(row.by.name.toLowerCase()), action: storable(row.action) };
+  const places = placesOf(row).map(({ env = '', app = '', namespace = '', release }) => ({
+    source,
+    env: storable(env),
+    app: storable(app),
+    namespace: storable(namespace),
+    release: release === undefined ? '' : encodeNumber(release),
   }));
-  return concerned.length > 0 ? concerned : [{ ...place, app, namespace, release: '' }];
+  const changed = row.paths === undefined ? undefined : unpackPaths(row.paths);
+  const changes = places.flatMap((place) => {
+    const paths = changed?.get(formatRef(place)) ?? [];
+    return paths.length === 0
+      ? []
+      : [{ ...place, compared: '', path: storable(paths.join('\n').toLowerCase()) }];
+  });
+  return { ...nothing, changes, audits: places.map((place) => ({ ...place, ...about })) };
 }
 
 interface FoundText {
@@ -123,7 +135,7 @@ function textRow({ source, kind, id, path, release, text }: FoundText): IndexedR
     path: storable(path),
     release: encodeNumber(release),
     text: storable(text),
-    name: storable(name),
+    name: storable(name.slice(0, nameLengthMax)),
     folded: storable(folded),
   };
 }
@@ -135,6 +147,6 @@ function shown(value: ConfigValue): string {
 }
 
 /** PostgreSQL cannot store the character NUL in text, so it is replaced. */
-function storable(text: string): string {
+export function storable(text: string): string {
   return text.replaceAll('\0', '\uFFFD');
 }

@@ -2,9 +2,10 @@ import { Module } from '@nestjs/common';
 import { AccessModule } from '../access/access.module.js';
 import { StoreModule } from '../store/store.module.js';
 import { LiveSocket } from './live-socket.js';
+import { LiveService } from './live.service.js';
 
 @Module({
   imports: [AccessModule, StoreModule],
-  providers: [LiveSocket],
+  providers: [LiveService, LiveSocket],
 })
 export class LiveModule {}

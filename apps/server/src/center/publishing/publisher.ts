@@ -25,6 +25,7 @@ import {
 import { auditEntry } from '../audit-log/audit-entry.js';
 import { type InForce, readInForce, releasesPrefix, trialsPrefix } from './in-force.js';
 import { auditSince, defaultHistory, firstKeptRelease, type KeptHistory } from './kept-history.js';
+import { changesOf } from './release-changes.js';
 import {
   type DocumentToRelease,
   type Moved,
@@ -107,13 +108,15 @@ export class Publisher {
     const at = this.options.wall();
     const { by, comment } = request;
     const spreadMs = reportSpreadMs(request.instances ?? 0);
+    const { diffs, packedPaths } = await changesOf(this.client, request.documents, inForce);
     const published = request.documents.map((document, index) => ({
       ...publishedOf(document, inForce[index]!),
       spreadMs,
+      diff: diffs[index],
     }));
     const rows = documentRows(published, { author: by.name, comment, createdAt: at, by });
     const numbers = new Map(published.map(({ id, number }) => [formatRef(id), number]));
-    const audit = auditOf(request, at, numbers);
+    const audit = auditOf(request, at, numbers, packedPaths);
     const { conditions, operations } = this.planOf(request, published, inForce, audit);
     const revision = await this.write({ conditions: [...conditions, ...validated], operations }, rows).catch(
       (error: unknown) => this.revisionOf(audit, error),
@@ -235,10 +238,15 @@ function publishedOf(document: DocumentToRelease, { current, lastNumber }: InFor
   };
 }
 
-function auditOf(request: ReleaseRequest, at: number, releases: ReadonlyMap<string, bigint>): Row {
+function auditOf(
+  request: ReleaseRequest,
+  at: number,
+  releases: ReadonlyMap<string, bigint>,
+  paths: string,
+): Row {
   const { by, comment, action = 'released', documents } = request;
   const env = documents[0]?.id.env ?? '';
-  return auditEntry({ action, env, releases, ...(comment === '' ? {} : { comment }) }, by, at);
+  return auditEntry({ action, env, releases, paths, ...(comment === '' ? {} : { comment }) }, by, at);
 }
 
 function putOf({ key, value }: Row): Operation {

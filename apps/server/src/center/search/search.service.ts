@@ -34,11 +34,11 @@ export class SearchService {
       const { index, newest } = this;
       const queries = await index.queries();
       const isIndexing = !(await index.has(await newest.revision()));
-      const asked = { words, limit, ...(env === undefined ? {} : { env }) };
+      const asked = { words, limit, places: principal.grants, ...(env === undefined ? {} : { env }) };
       const texts = [
         ...(await queries.texts({ ...asked, kind: 'value' })),
         ...(await queries.texts({ ...asked, kind: 'release' })),
-      ].filter((row) => principal.may('viewer', row));
+      ];
       return { found: [...names, ...texts.map((row) => foundText(row, words))], isIndexing };
     } catch (error) {
       if (!(error instanceof CenterError)) throw error;

@@ -51,6 +51,7 @@ const prefixes = {
 } as const;
 
 export type RowFamily = keyof typeof prefixes;
+export const rowFamilies = Object.keys(prefixes) as readonly RowFamily[];
 
 /** How long a request waits for rows that have not arrived yet. */
 const patienceMs = 5_000;

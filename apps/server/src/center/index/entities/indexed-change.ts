@@ -1,7 +1,7 @@
 import { Column, Entity, Index } from 'typeorm';
 import { IndexedRow } from './indexed-row.js';
 
-/** A path that a release changed. */
+/** Paths that a release changed. */
 @Entity('indexed_change')
 @Index('indexed_change_source', ['source'])
 @Index('indexed_change_release', ['env', 'app', 'namespace', 'release'])
@@ -14,7 +14,7 @@ export class IndexedChange extends IndexedRow {
   @Column('text')
   compared!: string;
 
-  /** The path in lower case. */
+  /** The paths in lower case, one on each line. */
   @Column('text')
   path!: string;
 }

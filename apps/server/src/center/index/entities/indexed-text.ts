@@ -16,7 +16,7 @@ export class IndexedText extends IndexedRow {
   @Column('text')
   text!: string;
 
-  /** The path in lower case. */
+  /** The start of the path, in lower case. */
   @Column('text')
   name!: string;
 

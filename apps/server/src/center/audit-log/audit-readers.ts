@@ -1,0 +1,32 @@
+import { type Scope } from '@conclave/center-api';
+import { type AuditRow, parseRef } from '@conclave/config-model';
+import { type Principal } from '../access/principal.js';
+
+/** What an audit entry is about. An absent name means that the entry is not limited to one. */
+export interface AuditPlace extends Scope {
+  readonly release?: bigint;
+}
+
+/** Entries without an app are for root, except for these. So a new kind of entry is hidden by default. */
+export const restoreAction = 'restored';
+export const envActionPrefix = 'env-';
+
+/** One place for each namespace of the entry, or a single place if it has none. */
+export function placesOf({ env, app, namespace, releases, drafts = [] }: AuditRow): readonly AuditPlace[] {
+  const places: AuditPlace[] = [
+    ...[...(releases ?? [])].map(([name, release]) => ({ env, ...parseRef(name), release })),
+    ...drafts.map((name) => ({ env, ...parseRef(name) })),
+  ];
+  // A trial of a shared namespace also concerns the app whose instance runs it.
+  const isCovered = places.some((place) => app === undefined || place.app === app);
+  return isCovered ? places : [...places, { env, app, namespace }];
+}
+
+/** `index/index-scope.ts` has the same rule in SQL. */
+export function canRead(principal: Principal, row: AuditRow): boolean {
+  const isShared = row.action === restoreAction || row.action.startsWith(envActionPrefix);
+  return (
+    principal.isAdministrator ||
+    placesOf(row).some((place) => (place.app !== undefined || isShared) && principal.may('viewer', place))
+  );
+}

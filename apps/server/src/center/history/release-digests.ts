@@ -1,0 +1,137 @@
+import { deserialize, serialize } from 'node:v8';
+import { type ActivityRelease } from '@conclave/center-api';
+import { type Entry, op } from '@conclave/client';
+import {
+  type Actor,
+  type ChangeNote,
+  type ChangeNotes,
+  currentKey,
+  decodeCurrent,
+  decodeRelease,
+  type NamespaceId,
+  releaseKey,
+  type ReleaseRow,
+  wholeDocument,
+} from '@conclave/config-model';
+import { Injectable } from '@nestjs/common';
+import { LRUCache } from 'lru-cache';
+import { changedValues, recentValuesOf } from '../namespace/changed-values.js';
+import { readRelease } from '../namespace/stored-namespace.js';
+import { previewedChanges } from '../publishing/release-changes.js';
+import { StoreClient } from '../runtime/runtime.js';
+
+/** A release without its large fields. */
+export type ReleaseHead = Omit<ReleaseRow, 'content' | 'changes'>;
+/** The part of a row that a keys-only read returns. */
+export type RowVersion = Pick<Entry, 'key' | 'modRevision'>;
+
+type Preview = Pick<ActivityRelease, 'isInForce' | 'changes' | 'changeCount'>;
+
+/** How many releases `lastChanges` searches. Values that were last changed before them have no note. */
+const releasesMax = 20;
+const cacheBytesMax = 24 * 1024 * 1024;
+
+/**
+ * Small facts about releases, so that the cost of a page does not grow with the size of its documents. Each is
+ * cached under the revision of its row, so nothing has to be invalidated. It does not authorize.
+ */
+@Injectable()
+export class ReleaseDigests {
+  private readonly cache = new LRUCache<string, { readonly value: unknown }>({ maxSize: cacheBytesMax });
+
+  constructor(private readonly client: StoreClient) {}
+
+  /** Undefined when the release has been pruned. */
+  head(version: RowVersion): Promise<ReleaseHead | undefined> {
+    return this.fromRelease('head', version, ({ content: _content, changes: _changes, ...head }) => head);
+  }
+
+  /** The first changes of a release; undefined when it is no longer kept. */
+  async preview(id: NamespaceId, number: bigint): Promise<Preview | undefined> {
+    const [release, current] = await this.versions([releaseKey(id, number), currentKey(id)]);
+    if (release === undefined) return undefined;
+    const shown = await this.fromRelease('preview', release, async (row) => {
+      if (row.diff?.first !== undefined) return { changes: row.diff.first, changeCount: row.diff.count };
+      const all = changedValues(await readRelease(this.client, id, row.basedOn), row, row.changes);
+      return { changes: all.slice(0, previewedChanges), changeCount: all.length };
+    });
+    const inForce = current && (await this.from('number', current, (text) => decodeCurrent(text).release));
+    return shown && { isInForce: inForce === number, ...shown };
+  }
+
+  /** Who changed each path in a release. Undefined when that is unknown, because the previous release is gone. */
+  async notes(id: NamespaceId, version: RowVersion): Promise<ChangeNotes | undefined> {
+    return this.fromRelease('notes', version, async (row) => {
+      const { changes = new Map<string, ChangeNote>(), diff, basedOn, createdAt: at } = row;
+      const isComplete =
+        changes.size > 0 && !changes.has(wholeDocument) && changes.size === (diff?.count ?? changes.size);
+      if (isComplete) return changes;
+      // Rollbacks have no notes, and very large drafts have only one.
+      const former = await readRelease(this.client, id, basedOn);
+      if (former === undefined && basedOn > 0n) return undefined;
+      const note = { by: authorOf(row), at };
+      return new Map(changedValues(former, row).map(({ path }) => [path, changes.get(path) ?? note]));
+    });
+  }
+
+  /** The author and time of the last change to each value of a release. */
+  async lastChanges(id: NamespaceId, number: bigint): Promise<ChangeNotes> {
+    const [version] = await this.versions([releaseKey(id, number)]);
+    const found = version && (await this.fromRelease('last', version, (row) => this.searchBack(id, row)));
+    return found ?? new Map();
+  }
+
+  private async searchBack(id: NamespaceId, release: ReleaseRow): Promise<ChangeNotes> {
+    const found = new Map<string, ChangeNote>();
+    const open = new Set(recentValuesOf(release)?.keys());
+    let { number } = release;
+    for (let looked = 0; number > 0n && open.size > 0 && looked < releasesMax; looked += 1) {
+      const [version] = await this.versions([releaseKey(id, number)]);
+      const notes = version && (await this.notes(id, version));
+      if (version === undefined || notes === undefined) break;
+      for (const [path, note] of notes) if (open.delete(path)) found.set(path, note);
+      number = (await this.head(version))?.basedOn ?? 0n;
+    }
+    return found;
+  }
+
+  private async versions(keys: readonly string[]): Promise<readonly (RowVersion | undefined)[]> {
+    const gets = keys.map((key) => op.range(key, { keysOnly: true }));
+    const { results } = await this.client.kv
+      .txn()
+      .do(...gets)
+      .commit();
+    // A release whose row has a lease was never current.
+    return results.map((result) =>
+      result.kind === 'range' ? result.entries.find(({ lease }) => lease === 0n) : undefined,
+    );
+  }
+
+  private fromRelease<Value>(
+    fact: string,
+    version: RowVersion,
+    derive: (row: ReleaseRow) => Value | Promise<Value>,
+  ): Promise<Value | undefined> {
+    return this.from(fact, version, (text) => derive(decodeRelease(text)));
+  }
+
+  private async from<Value>(
+    fact: string,
+    { key, modRevision }: RowVersion,
+    derive: (text: string) => Value | Promise<Value>,
+  ): Promise<Value | undefined> {
+    const known = this.cache.get(`${fact} ${modRevision} ${key}`);
+    if (known !== undefined) return known.value as Value;
+    const entry = await this.client.kv.get(key);
+    if (entry === null) return undefined;
+    // Parsed strings can be slices that keep their whole document in memory. A copy does not.
+    const copy = serialize(await derive(entry.text));
+    const value = deserialize(copy) as Value;
+    this.cache.set(`${fact} ${entry.modRevision} ${key}`, { value }, { size: 3 * copy.length + 400 });
+    return value;
+  }
+}
+
+export function authorOf({ by, author }: ReleaseHead): Actor {
+  return by ?? { kind: 'person', name: author, verified: false };
+}

@@ -1,0 +1,37 @@
+import { type Grant } from '@conclave/center-api';
+import { type Principal } from '../access/principal.js';
+import { envActionPrefix, restoreAction } from '../audit-log/audit-readers.js';
+import { storable } from './indexed-rows.js';
+
+/** A condition with its parameters. */
+export type Condition = readonly [sql: string, parameters: Readonly<Record<string, string>>];
+
+type Place = Pick<Grant, 'env' | 'app' | 'namespace'>;
+
+const columns = ['env', 'app', 'namespace'] as const;
+
+/** Matches the rows of a table that lie in one of the places. An empty column matches every place. */
+export function withinPlaces(table: string, places: readonly Place[]): Condition {
+  const parameters: Record<string, string> = {};
+  const terms = places.map((place, at) => {
+    const named = columns.filter((column) => place[column] !== '*');
+    for (const column of named) parameters[`${column}${at}`] = storable(place[column]);
+    return ['1 = 1', ...named.map((column) => `${table}.${column} IN (:${column}${at}, '')`)].join(' AND ');
+  });
+  return [anyOf(terms), parameters];
+}
+
+/** The rule of `canRead` in `audit-log/audit-readers.ts`. */
+export function readableAudit(table: string, principal: Principal): Condition {
+  if (principal.isAdministrator) return ['1 = 1', {}];
+  const [within, parameters] = withinPlaces(table, principal.grants);
+  const shared = `${table}.action = '${restoreAction}' OR ${table}.action LIKE '${envActionPrefix}%'`;
+  return [`(${table}.app <> '' OR ${shared}) AND ${within}`, parameters];
+}
+
+/** A balanced tree, because SQLite limits the depth of an expression to 1,000. */
+function anyOf(terms: readonly string[]): string {
+  if (terms.length <= 1) return `(${terms[0] ?? '1 = 0'})`;
+  const half = terms.length >> 1;
+  return `(${anyOf(terms.slice(0, half))} OR ${anyOf(terms.slice(half))})`;
+}
