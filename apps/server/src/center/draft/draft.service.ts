@@ -34,9 +34,9 @@ import { Injectable } from '@nestjs/common';
 import { type Principal } from '../access/principal.js';
 import { AuditWriter } from '../audit-log/audit-writer.js';
 import { Catalogue } from '../catalogue/catalogue.js';
+import { ReleaseDigests } from '../history/release-digests.js';
 import { changedValues, shownChange } from '../namespace/changed-values.js';
-import { lastChanges } from '../namespace/last-changes.js';
-import { checkExtends } from '../namespace/sharing.js';
+import { checkShared } from '../namespace/sharing.js';
 import { type InForceDocument, readNamespace, type StoredNamespace } from '../namespace/stored-namespace.js';
 import { CenterClock, StoreClient } from '../runtime/runtime.js';
 import { checkLimits } from './draft-limits.js';
@@ -71,6 +71,7 @@ export class DraftService {
     private readonly catalogue: Catalogue,
     private readonly clock: CenterClock,
     private readonly audit: AuditWriter,
+    private readonly digests: ReleaseDigests,
   ) {}
 
   /** @throws CenterError `not-found` (rejects). */
@@ -85,7 +86,9 @@ export class DraftService {
       format: shown?.format ?? formatOf(stored),
       isPublic: declared?.public ?? false,
       current:
-        current === undefined ? null : shownCurrent(current, await lastChanges(this.client, id, current)),
+        current === undefined
+          ? null
+          : shownCurrent(current, await this.digests.lastChanges(id, current.row.release)),
       draft: shown,
     };
   }
@@ -102,7 +105,7 @@ export class DraftService {
     const { format = before.format, content } = save;
     checkLimits(format, content);
     const below = save.extends?.map(parseRef) ?? before.extends;
-    if (save.extends !== undefined) await checkExtends(this.client, stored, below);
+    if (save.extends !== undefined) await checkShared(this.client.kv, id, below, stored.current?.row.extends);
     const basedOn = save.basedOn === undefined ? {} : { basedOn: BigInt(save.basedOn) };
     const written = await this.write(
       stored,

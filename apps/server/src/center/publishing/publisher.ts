@@ -25,6 +25,7 @@ import {
 import { auditEntry } from '../audit-log/audit-entry.js';
 import { type InForce, readInForce, releasesPrefix, trialsPrefix } from './in-force.js';
 import { auditSince, defaultHistory, firstKeptRelease, type KeptHistory } from './kept-history.js';
+import { changesOf } from './release-changes.js';
 import {
   type DocumentToRelease,
   type Moved,
@@ -39,8 +40,6 @@ export interface PublisherOptions {
   /** Milliseconds since the Unix epoch. */
   readonly wall: () => number;
   readonly history?: KeptHistory;
-  /** Called before documents are put in force, for example to let their readers read what they extend. */
-  readonly prepare?: (documents: readonly DocumentToRelease[]) => Promise<void>;
 }
 
 /** The number of documents that fit into one transaction, with etcd's default limit of 128 operations. */
@@ -77,15 +76,15 @@ export class Publisher {
   }
 
   /**
-   * Releases documents.
+   * Releases documents. This is the last step of `ReleasePipeline`.
    *
+   * @param admit runs before each attempt, and returns further conditions for its commit.
    * @throws ReleaseConflictError (rejects) when another user has released or edited since the author looked;
    * ReleaseRefusedError when no store would accept the release; ConclaveError. `MaybeAppliedError` means that
    * the release may be in force.
    */
-  async release(request: ReleaseRequest): Promise<Released> {
+  async release(request: ReleaseRequest, admit?: () => Promise<readonly Comparison[]>): Promise<Released> {
     checkNamespaceList(request.documents.map(({ id }) => id));
-    await this.options.prepare?.(request.documents);
     for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
       const inForce = await readInForce(
         this.client,
@@ -93,7 +92,7 @@ export class Publisher {
       );
       const moved = request.documents.filter(({ seenCurrent }, at) => seenCurrent !== inForce[at]?.revision);
       if (moved.length > 0) throw new ReleaseConflictError(moved.map(({ id }) => ({ id, what: 'current' })));
-      const released = await this.attempt(request, inForce);
+      const released = await this.attempt(request, inForce, (await admit?.()) ?? []);
       if (released !== undefined) return released;
       const edited = await this.movedDrafts(request.documents);
       if (edited.length > 0) throw new ReleaseConflictError(edited);
@@ -101,18 +100,25 @@ export class Publisher {
     throw new ReleaseConflictError(request.documents.map(({ id }) => ({ id, what: 'current' })));
   }
 
-  private async attempt(request: ReleaseRequest, inForce: readonly InForce[]): Promise<Released | undefined> {
+  private async attempt(
+    request: ReleaseRequest,
+    inForce: readonly InForce[],
+    validated: readonly Comparison[],
+  ): Promise<Released | undefined> {
     const at = this.options.wall();
     const { by, comment } = request;
     const spreadMs = reportSpreadMs(request.instances ?? 0);
+    const { diffs, packedPaths } = await changesOf(this.client, request.documents, inForce);
     const published = request.documents.map((document, index) => ({
       ...publishedOf(document, inForce[index]!),
       spreadMs,
+      diff: diffs[index],
     }));
     const rows = documentRows(published, { author: by.name, comment, createdAt: at, by });
     const numbers = new Map(published.map(({ id, number }) => [formatRef(id), number]));
-    const audit = auditOf(request, at, numbers);
-    const revision = await this.write(this.planOf(request, published, inForce, audit), rows).catch(
+    const audit = auditOf(request, at, numbers, packedPaths);
+    const { conditions, operations } = this.planOf(request, published, inForce, audit);
+    const revision = await this.write({ conditions: [...conditions, ...validated], operations }, rows).catch(
       (error: unknown) => this.revisionOf(audit, error),
     );
     return revision === undefined ? undefined : { revision, at, numbers };
@@ -232,10 +238,15 @@ function publishedOf(document: DocumentToRelease, { current, lastNumber }: InFor
   };
 }
 
-function auditOf(request: ReleaseRequest, at: number, releases: ReadonlyMap<string, bigint>): Row {
+function auditOf(
+  request: ReleaseRequest,
+  at: number,
+  releases: ReadonlyMap<string, bigint>,
+  paths: string,
+): Row {
   const { by, comment, action = 'released', documents } = request;
   const env = documents[0]?.id.env ?? '';
-  return auditEntry({ action, env, releases, ...(comment === '' ? {} : { comment }) }, by, at);
+  return auditEntry({ action, env, releases, paths, ...(comment === '' ? {} : { comment }) }, by, at);
 }
 
 function putOf({ key, value }: Row): Operation {
