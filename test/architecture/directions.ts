@@ -188,7 +188,7 @@ export const directions: readonly Direction[] = [
   {
     folder: 'libs/center-api/src',
     mayImport: [],
-    packages: ['@conclave/config-model', '@zip.js/zip.js', 'fflate', 'strip-json-comments', 'yaml'],
+    packages: ['@conclave/config-model', '@zip.js/zip.js', 'diff', 'fflate', 'strip-json-comments', 'yaml'],
   },
   {
     folder: 'apps/server/src/center',
