@@ -1,0 +1,218 @@
+import {
+  type ConfigValue,
+  type DocumentText,
+  editDocument,
+  familyOf,
+  plainPath,
+  refText,
+  sameValue,
+} from '@conclave/config-model';
+import { type CenterClient } from './center-client.js';
+import {
+  type ComparedExtends,
+  type ComparedValue,
+  compareReleases,
+  differingKeys,
+  entriesOf,
+  type EnvironmentPair,
+} from './comparison.js';
+import { CenterError, type FailureCode } from './failure.js';
+import { type CurrentDocument, type DraftDocument, type NamespaceName, type SaveDraft } from './namespace.js';
+
+export interface PromotionOptions {
+  /**
+   * Paths of values or of whole maps; default: all. A value that only the target has is deleted when its own
+   * path is listed.
+   */
+  readonly paths?: readonly string[];
+  /** Promotes the list of extended namespaces; default: true unless `paths` is given. */
+  readonly extends?: boolean;
+  /** Also deletes the values within the selection that only the target has. */
+  readonly prune?: boolean;
+  /** Replaces selected values that the target's draft has changed. By default they are a conflict. */
+  readonly overwrite?: boolean;
+}
+
+export interface PromotionPlan {
+  readonly target: NamespaceName;
+  /** The selected differences, including those that the target's draft already has. */
+  readonly values: readonly ComparedValue[];
+  readonly extends: ComparedExtends | null;
+  /** Differences within the selection that stay: secrets, and values that only the target has. */
+  readonly skipped: readonly ComparedValue[];
+  /** The paths of the other changes in the target's draft. They stay, and its next release includes them. */
+  readonly otherDraftPaths: readonly string[];
+  /** The request that saves the target's draft; null when there is nothing to save. */
+  readonly save: SaveDraft | null;
+}
+
+/**
+ * Plans how released values of the source get into the target's draft. It sends no request.
+ *
+ * @throws CenterError `conflict` when work in the target's draft would be lost; `invalid` for a selection that
+ * cannot be promoted. ConfigModelError when the target's text cannot be edited.
+ */
+export function planPromotion(pair: EnvironmentPair, options: PromotionOptions = {}): PromotionPlan {
+  const release = checkedSource(pair);
+  const comparison = compareReleases(pair);
+  const { values, skipped } = select(pair, comparison.values, options);
+  const bases = (options.extends ?? options.paths === undefined) ? comparison.extends : null;
+  const conflicts = [
+    ...values.filter(({ targetDraft }) => targetDraft === 'conflict').map(({ path }) => nameOf(path)),
+    ...(bases?.targetDraft === 'conflict' ? ['extends'] : []),
+  ];
+  if (conflicts.length > 0 && options.overwrite !== true) {
+    const problem = `${draftName(pair)} has other changes to ${listed(conflicts)}`;
+    throw rejected(
+      'conflict',
+      problem,
+      'release or discard that draft, or overwrite these changes',
+      'overwrite',
+    );
+  }
+  const { env, app, namespace, current, draft } = pair.target;
+  const pending = values.filter(({ targetDraft }) => targetDraft !== 'promoted');
+  const setsBases = bases !== null && bases.targetDraft !== 'promoted';
+  const selected = new Set(values.map(({ path }) => plainPath(path)));
+  const save = (): SaveDraft => ({
+    ...promotedText(pair, release, pending),
+    ...(setsBases ? { extends: release.extends } : {}),
+    seen: draft?.revision ?? '0',
+    basedOn: current?.release ?? '0',
+  });
+  return {
+    target: { env, app, namespace },
+    values,
+    extends: bases,
+    skipped,
+    otherDraftPaths: (draft?.changes ?? [])
+      .map(({ path }) => path)
+      .filter((path) => !selected.has(plainPath(path))),
+    save: pending.length > 0 || setsBases ? save() : null,
+  };
+}
+
+/**
+ * Saves the planned draft in one request. It never releases. Resolves with null when there is nothing to save.
+ *
+ * @throws CenterError (rejects) `conflict` when the target's draft changed after it was read; `forbidden`
+ * unless you can edit the target.
+ */
+export async function applyPromotion(
+  center: CenterClient,
+  { target, save }: PromotionPlan,
+): Promise<DraftDocument | null> {
+  return save === null ? null : center.saveDraft(target, save);
+}
+
+function checkedSource(pair: EnvironmentPair): CurrentDocument {
+  const { source, target } = pair;
+  if (source.current === null) {
+    throw rejected(
+      'invalid',
+      `${refText(source)} has no release in '${source.env}'`,
+      'release it there first',
+    );
+  }
+  const { problem, conflicts = [] } = target.draft ?? {};
+  if (problem !== undefined) {
+    throw rejected('conflict', `${draftName(pair)} is invalid (${problem})`, 'correct or discard that draft');
+  }
+  // Saving would confirm the draft's values over those of the newer release.
+  if (conflicts.length > 0) {
+    const paths = listed(conflicts.map(({ path }) => nameOf(path)));
+    const text = `${draftName(pair)} conflicts with a newer release at ${paths}`;
+    throw rejected('conflict', text, 'review and save that draft, or discard it');
+  }
+  const { format } = target.draft ?? target.current ?? source.current;
+  if (familyOf(format) !== familyOf(source.current.format)) {
+    const text = `${refText(source)} is ${source.current.format} in '${source.env}' and ${format} in '${target.env}'`;
+    throw rejected('invalid', text, 'change the format in one of them');
+  }
+  return source.current;
+}
+
+function select(
+  pair: EnvironmentPair,
+  differences: readonly ComparedValue[],
+  { paths, prune = false }: PromotionOptions,
+): Pick<PromotionPlan, 'values' | 'skipped'> {
+  const named = new Set(paths?.map(plainPath));
+  const keys = paths && keysAt(pair, named);
+  const values: ComparedValue[] = [];
+  const skipped: ComparedValue[] = [];
+  for (const value of differences) {
+    const key = plainPath(value.path);
+    if (keys?.has(key) === false) continue;
+    if (value.isSecret === true && named.has(key)) {
+      const problem = `${nameOf(value.path)} holds a secret, which is encrypted for one environment`;
+      throw rejected('invalid', problem, `set it in '${pair.target.env}' directly`);
+    }
+    const stays = value.isSecret === true || (value.after === undefined && !prune && !named.has(key));
+    (stays ? skipped : values).push(value);
+  }
+  return { values, skipped };
+}
+
+/** The released values that the paths select. A path that is a value itself selects nothing below it. */
+function keysAt({ source, target }: EnvironmentPair, paths: ReadonlySet<string>): ReadonlySet<string> {
+  const released = new Set([...entriesOf(source.current).keys(), ...entriesOf(target.current).keys()]);
+  return new Set(
+    [...paths].flatMap((path) => {
+      const keys = released.has(path) ? [path] : [...released].filter((key) => key.startsWith(`${path}.`));
+      if (keys.length > 0) return keys;
+      const problem = `neither '${source.env}' nor '${target.env}' has a released value at '${path}'`;
+      throw rejected('invalid', problem, 'check the path, and name a list as a whole');
+    }),
+  );
+}
+
+function promotedText(
+  pair: EnvironmentPair,
+  release: CurrentDocument,
+  pending: readonly ComparedValue[],
+): DocumentText {
+  const base = pair.target.draft ?? pair.target.current;
+  // A new document also gets the comments and order of the source.
+  if (base === null && pending.length === entriesOf(release).size) {
+    return { format: release.format, content: release.content };
+  }
+  const format = base?.format ?? release.format;
+  const edits = new Map(pending.map(({ path, after }) => [path, after]));
+  const edited = { format, content: editDocument(format, base?.content ?? '', edits) };
+  // Setting `db` replaces the whole map `db`, with values that were not selected.
+  const before = entriesOf(base);
+  const selected = new Set(pending.map(({ path }) => plainPath(path)));
+  const lost = differingKeys(before, entriesOf(edited)).filter(
+    (key) => !selected.has(key) && !isPlaceholder(before.get(key)?.value),
+  );
+  if (lost.length === 0) return edited;
+  const problem = `the selected values would also replace ${listed(lost.map(nameOf))} in '${pair.target.env}'`;
+  throw rejected('invalid', problem, 'select those paths too, or delete them from the draft first');
+}
+
+/** `db:` and `db: {}` disappear when a value is set below them. */
+function isPlaceholder(value: ConfigValue | undefined): boolean {
+  return value === undefined || value === null || sameValue(value, {});
+}
+
+function draftName({ target }: EnvironmentPair): string {
+  return `the draft of ${refText(target)} in '${target.env}', last saved by ${target.draft?.savedBy.name},`;
+}
+
+function nameOf(path: string): string {
+  return path === '' ? 'the text' : `'${path}'`;
+}
+
+function listed(names: readonly string[]): string {
+  const shown = names.slice(0, 5).join(', ');
+  return names.length > 5 ? `${shown} and ${names.length - 5} more` : shown;
+}
+
+function rejected(code: FailureCode, problem: string, remedy: string, field?: string): CenterError {
+  return new CenterError({
+    code,
+    message: `${problem}; nothing was promoted; ${remedy}`,
+    ...(field === undefined ? {} : { field }),
+  });
+}
