@@ -1,5 +1,5 @@
 import { type ConfigValue, parseRef, refText } from '@conclave/config-model';
-import { type EditDraft, type NamespaceState } from './namespace.js';
+import { type DraftDocument, type EditDraft, type NamespaceState } from './namespace.js';
 
 /**
  * A setting that the draft changes. The values that differ because of it are among the changes of the draft.
@@ -14,10 +14,17 @@ export interface ChangedSetting {
 type Documents = Pick<NamespaceState, 'current' | 'draft'>;
 
 export function changedSettings({ current, draft }: Documents): readonly ChangedSetting[] {
-  if (draft === null) return [];
+  return draft === null ? [] : settingsBetween(current, draft);
+}
+
+type Settings = Pick<DraftDocument, 'format' | 'extends'>;
+
+/** The settings that differ between two documents. A missing document has the format of the other one. */
+export function settingsBetween(from: Settings | null, to: Settings | null): readonly ChangedSetting[] {
+  const formatOf = (own: Settings | null): string => (own ?? from ?? to)?.format ?? '';
   const settings: readonly ChangedSetting[] = [
-    { setting: 'format', before: current?.format ?? draft.format, after: draft.format },
-    { setting: 'extends', before: listOf(current?.extends), after: listOf(draft.extends) },
+    { setting: 'format', before: formatOf(from), after: formatOf(to) },
+    { setting: 'extends', before: listOf(from?.extends), after: listOf(to?.extends) },
   ];
   return settings.filter(({ before, after }) => before !== after);
 }

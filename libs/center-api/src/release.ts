@@ -1,4 +1,5 @@
 import { type Actor, type DocumentFormat } from '@conclave/config-model';
+import { type ChangedSetting } from './draft-changes.js';
 import { type ChangedValue, type Int64, type NamespaceName } from './namespace.js';
 
 /** A draft to release, identified by what its author saw. */
@@ -32,6 +33,8 @@ export interface ReleasedDocument {
   /** The number of the new release. */
   readonly release: Int64;
   readonly changes: readonly ChangedValue[];
+  /** Changes of the format and the extended namespaces; absent when the config center does not report them. */
+  readonly settings?: readonly ChangedSetting[];
   /** The number of instances that use this namespace, directly or because another one extends it. */
   readonly instances: number;
 }
@@ -95,4 +98,6 @@ export interface ReleaseDetail extends ReleaseSummary {
   readonly content: string;
   /** The differences from the previous release, or from the requested one. */
   readonly changes: readonly ChangedValue[];
+  /** Changes of the format and the extended namespaces; absent when the config center does not report them. */
+  readonly settings?: readonly ChangedSetting[];
 }
