@@ -1,17 +1,26 @@
-import { type NamespaceName, type NamespaceState } from '@conclave/center-api';
-import { type ConfigValue, differenceOf, isSealed, type ValueChange, valuesOf } from '@conclave/config-model';
+import './compare.css';
+import {
+  allows,
+  applyPromotion,
+  CenterError,
+  compareReleases,
+  type Comparison,
+  type EnvironmentPair,
+  formatGrant,
+  type NamespaceName,
+  type NamespaceState,
+  planPromotion,
+} from '@conclave/center-api';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { Link, useNavigate, useSearch } from '@tanstack/react-router';
 import { useMemo, useState } from 'react';
 import { center, queries, read } from '../center.js';
 import { Failure, Skeleton } from '../parts/failure.js';
-import { textOf } from '../parts/values.js';
 import { WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
+import { DifferenceTable, extendsId, isPromotable, type Row, rowsOf } from './difference-table.js';
 
-/**
- * Compares a namespace in two environments. Selected values can be copied into the draft of the other one.
- */
+/** Compares the releases of a namespace in two environments, and promotes differences to the other one's draft. */
 export default function CompareView({
   name,
   state,
@@ -27,7 +36,7 @@ export default function CompareView({
   return (
     <>
       <OtherEnv env={chosen} others={others} />
-      <Differences key={chosen} name={name} state={state} other={{ ...name, env: chosen }} />
+      <Target key={JSON.stringify([name, chosen])} source={state} name={{ ...name, env: chosen }} />
     </>
   );
 }
@@ -49,152 +58,141 @@ function OtherEnv({ env, others }: { readonly env: string; readonly others: read
   );
 }
 
+function Target({ source, name }: { readonly source: NamespaceState; readonly name: NamespaceName }) {
+  const { say } = useTexts();
+  // Live events cover only the environment of the page, so a cached target may be outdated.
+  const { data: target, error, refetch } = useQuery({ ...read.namespace(name), retry: false, staleTime: 0 });
+  const compared = useMemo(() => {
+    try {
+      return { comparison: target && compareReleases({ source, target }) };
+    } catch (problem) {
+      return { problem };
+    }
+  }, [source, target]);
+  if (error instanceof CenterError && error.code === 'forbidden') {
+    const role = formatGrant({ role: 'viewer', ...name });
+    return <div className="sheet empty">{say('compareDenied', { env: name.env, role })}</div>;
+  }
+  if (target === undefined) {
+    return error === null ? <Skeleton /> : <Failure error={error} retry={() => void refetch()} />;
+  }
+  if (compared.comparison === undefined) return <Failure error={compared.problem} />;
+  return <Differences pair={{ source, target }} comparison={compared.comparison} />;
+}
+
 function Differences({
-  name,
-  state,
-  other,
+  pair,
+  comparison,
 }: {
-  readonly name: NamespaceName;
-  readonly state: NamespaceState;
-  readonly other: NamespaceName;
+  readonly pair: EnvironmentPair;
+  readonly comparison: Comparison;
 }) {
   const { say } = useTexts();
-  const theirs = useQuery({ ...read.namespace(other), retry: false });
-  const [ticked, setTicked] = useState<ReadonlySet<string>>(new Set());
-  const differences = useMemo(
-    () => (theirs.data === undefined ? [] : differenceOf(newest(theirs.data), newest(state))),
-    [theirs.data, state],
-  );
-  const copying = useMutation({
-    mutationFn: (changes: readonly ValueChange[]) => center().editDraft(other, editOf(changes)),
-    onSuccess: () => {
-      setTicked(new Set());
-      return queries.invalidateQueries({ queryKey: ['config'] });
-    },
-  });
-  if (theirs.data === undefined) {
-    return theirs.error === null ? <Skeleton /> : <Failure error={theirs.error} />;
-  }
-  const chosen = differences.filter(({ path }) => ticked.has(path));
-  const tick = (paths: readonly string[], isTicked: boolean): void => {
-    const next = new Set(ticked);
-    for (const path of paths)
-      if (isTicked) next.add(path);
-      else next.delete(path);
-    setTicked(next);
+  const rows = useMemo(() => rowsOf(comparison), [comparison]);
+  const [selected, setSelected] = useState<ReadonlySet<string>>(new Set());
+  const obstacle = useObstacle(pair);
+  const select = (changed: readonly Row[], isSelected: boolean): void => {
+    const next = new Set(selected);
+    for (const { id } of changed)
+      if (isSelected) next.add(id);
+      else next.delete(id);
+    setSelected(next);
   };
   return (
     <>
-      <Failure error={copying.error} />
-      {differences.length === 0 ? (
-        <div className="sheet empty">{say('sameValues', { env: other.env })}</div>
+      <Notes comparison={comparison} />
+      {rows.length === 0 ? (
+        <div className="sheet empty">{say('sameValues', { env: pair.target.env })}</div>
       ) : (
-        <DifferenceTable
-          differences={differences}
-          ticked={ticked}
-          tick={tick}
-          here={name.env}
-          there={other.env}
-        />
+        <>
+          <DifferenceTable {...{ rows, comparison, selected, select }} isReadOnly={obstacle !== undefined} />
+          <Promote
+            pair={pair}
+            rows={rows.filter((row) => isPromotable(row) && selected.has(row.id))}
+            obstacle={obstacle}
+            onSaved={() => setSelected(new Set())}
+          />
+        </>
       )}
-      <div className="row" style={{ marginTop: 12 }}>
-        {differences.length > 0 && (
-          <WriteButton
-            className={chosen.length === 0 ? 'button' : 'button primary'}
-            disabled={chosen.length === 0 || copying.isPending}
-            onClick={() => copying.mutate(chosen)}
-          >
-            {say('copyValues', { count: chosen.length, env: other.env })}
-          </WriteButton>
-        )}
-        {(theirs.data.draft?.changes.length ?? 0) > 0 && (
-          <Link to="/$env/$app/$namespace" params={{ ...other }} className="button quiet">
-            {say('openOther', { env: other.env })}
-          </Link>
-        )}
-      </div>
     </>
   );
 }
 
-function DifferenceTable({
-  differences,
-  ticked,
-  tick,
-  here,
-  there,
-}: {
-  readonly differences: readonly ValueChange[];
-  readonly ticked: ReadonlySet<string>;
-  readonly tick: (paths: readonly string[], isTicked: boolean) => void;
-  readonly here: string;
-  readonly there: string;
-}) {
+/** The reason why the user cannot promote; undefined when there is none. */
+function useObstacle({ source, target: { env, app, namespace } }: EnvironmentPair): string | undefined {
   const { say } = useTexts();
-  const free = differences.filter((change) => !isSecret(change)).map(({ path }) => path);
+  const { data: session } = useQuery(read.session());
+  if (session?.needsLogin === true && !allows(session.grants, 'editor', { env, app, namespace })) {
+    return say('promoteDenied', { env, role: formatGrant({ role: 'editor', env, app, namespace }) });
+  }
+  return source.current === null ? say('promoteUnreleased', { env: source.env }) : undefined;
+}
+
+function Notes({ comparison: { source, target } }: { readonly comparison: Comparison }) {
+  const { say } = useTexts();
   return (
-    <div className="sheet scroller" tabIndex={-1}>
-      <table>
-        <thead>
-          <tr>
-            <th style={{ width: 40 }}>
-              <input
-                type="checkbox"
-                aria-label={say('tickAll')}
-                checked={free.length > 0 && free.every((path) => ticked.has(path))}
-                onChange={({ target }) => tick(free, target.checked)}
-              />
-            </th>
-            <th style={{ width: '30%' }}>{say('key')}</th>
-            <th>{here.toUpperCase()}</th>
-            <th>{there.toUpperCase()}</th>
-          </tr>
-        </thead>
-        <tbody>
-          {differences.map((change) => (
-            <tr key={change.path}>
-              <td>
-                <input
-                  type="checkbox"
-                  aria-label={change.path}
-                  disabled={isSecret(change)}
-                  title={isSecret(change) ? say('secretStays') : undefined}
-                  checked={ticked.has(change.path)}
-                  onChange={({ target }) => tick([change.path], target.checked)}
-                />
-              </td>
-              <td className="mono">{change.path}</td>
-              <td className="mono">{shown(change.after)}</td>
-              <td className="mono">{shown(change.before)}</td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
+    <div className="compare-notes dim">
+      <p>{say('compareHint', { env: target.env })}</p>
+      {[source, target].map(
+        ({ env, draft }, at) =>
+          draft && <p key={at}>{say('compareDraft', { env, count: draft.changes, name: draft.savedBy })}</p>,
+      )}
     </div>
   );
 }
 
-/** The values of the draft, or of the release in force if there is no draft. */
-function newest({ draft, current }: NamespaceState): ReadonlyMap<string, ConfigValue> {
-  const document = draft ?? current;
-  return (document && valuesOf(document)) ?? new Map<string, ConfigValue>();
+interface PromoteProps {
+  readonly pair: EnvironmentPair;
+  /** The selected differences. */
+  readonly rows: readonly Row[];
+  readonly obstacle: string | undefined;
+  readonly onSaved: () => void;
 }
 
-function editOf(changes: readonly ValueChange[]) {
-  return {
-    set: Object.fromEntries(
-      changes.flatMap(({ path, after }) => (after === undefined ? [] : [[path, after] as const])),
-    ),
-    remove: changes.filter(({ after }) => after === undefined).map(({ path }) => path),
-  };
-}
-
-/** A sealed value can only be opened in the place for which it was sealed, so it cannot be copied. */
-function isSecret({ before, after }: ValueChange): boolean {
-  return [before, after].some((value) => typeof value === 'string' && isSealed(value));
-}
-
-function shown(value: ConfigValue | undefined) {
-  if (value === undefined) return <span className="faint">–</span>;
-  return typeof value === 'string' && isSealed(value) ? '••••••••' : textOf(value) || '""';
+function Promote({ pair, rows, obstacle, onSaved }: PromoteProps) {
+  const { say } = useTexts();
+  const { env, app, namespace, draft } = pair.target;
+  const conflicts = rows.filter(({ targetDraft }) => targetDraft === 'conflict').map(({ id }) => id);
+  // Consent to overwrite applies only to the draft and the conflicts that the user saw.
+  const seen = JSON.stringify([draft?.revision, conflicts]);
+  const [confirmed, setConfirmed] = useState('');
+  const overwrite = confirmed === seen;
+  const promoting = useMutation({
+    mutationFn: () => {
+      const paths = rows.filter(({ id }) => id !== extendsId).map(({ path }) => path);
+      const plan = planPromotion(pair, { paths, extends: paths.length < rows.length, overwrite });
+      return applyPromotion(center(), plan);
+    },
+    onSuccess: onSaved,
+    onSettled: () => queries.invalidateQueries({ queryKey: ['config'] }),
+  });
+  const isReady = obstacle === undefined && rows.length > 0 && (conflicts.length === 0 || overwrite);
+  return (
+    <>
+      <div className="row promote">
+        <WriteButton
+          className={isReady ? 'button primary' : 'button'}
+          disabled={!isReady || promoting.isPending}
+          onClick={() => promoting.mutate()}
+        >
+          {say('promoteChanges', { count: rows.length, env })}
+        </WriteButton>
+        {conflicts.length > 0 && (
+          <label className="row">
+            <input type="checkbox" checked={overwrite} onChange={() => setConfirmed(overwrite ? '' : seen)} />
+            {say('promoteOverwrite', { count: conflicts.length, env })}
+          </label>
+        )}
+        {obstacle !== undefined && <span className="dim">{obstacle}</span>}
+        {draft !== null && (
+          <Link to="/$env/$app/$namespace" params={{ env, app, namespace }} className="button quiet">
+            {say('openOther', { env })}
+          </Link>
+        )}
+      </div>
+      <div className="promote">
+        <Failure error={promoting.error} />
+      </div>
+    </>
+  );
 }

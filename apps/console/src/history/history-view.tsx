@@ -1,4 +1,9 @@
-import { type NamespaceName, type ReleaseSummary, type StoreRestore } from '@conclave/center-api';
+import {
+  type NamespaceName,
+  type ReleaseDetail,
+  type ReleaseSummary,
+  type StoreRestore,
+} from '@conclave/center-api';
 import { keepPreviousData, useMutation, useQuery } from '@tanstack/react-query';
 import { Link, useNavigate, useSearch } from '@tanstack/react-router';
 import { Fragment, useDeferredValue } from 'react';
@@ -153,10 +158,16 @@ function Detail({
       </div>
       <Failure error={back.error ?? detail.error} />
       {detail.isPending && <Skeleton rows={3} />}
-      {detail.data?.changes.length === 0 && <div className="empty">{say('sameAsOther')}</div>}
-      {detail.data !== undefined && <Diff name="" changes={detail.data.changes} />}
+      {detail.data !== undefined && <Changes key={`${release.release}/${against}`} detail={detail.data} />}
     </div>
   );
+}
+
+function Changes({ detail: { changes, settings } }: { readonly detail: ReleaseDetail }) {
+  const { say } = useTexts();
+  if (changes.length + (settings?.length ?? 0) > 0)
+    return <Diff name="" changes={changes} settings={settings} />;
+  return <div className="empty">{say(settings === undefined ? 'noValueChanged' : 'sameAsOther')}</div>;
 }
 
 /** Selects the release to compare with, among those that are kept. */
