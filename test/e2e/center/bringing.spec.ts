@@ -43,8 +43,9 @@ describe.skipIf(browserPath === undefined)('values from elsewhere', () => {
   it('are copied from one environment to the draft of another', async () => {
     await open('/dev/shop/billing?view=compare');
     await page.getByRole('checkbox', { name: 'retry.max' }).check();
-    await button('Copy 1 value to prod draft').click();
-    await page.getByRole('row', { name: /retry\.max/ }).waitFor({ state: 'detached' });
+    await page.getByRole('checkbox', { name: 'Overwrite 1 conflicting change' }).check();
+    await button('Promote 1 change to prod draft').click();
+    await page.getByRole('row', { name: /retry\.max.*In prod draft/ }).waitFor();
     expect(await drafted('shop/billing', '--env', 'prod')).toMatch(/retry\.max {2}3/);
   });
 

@@ -6,6 +6,7 @@ import { diff, edit, get, set } from './edit-commands.js';
 import { exportArguments, exportFolder } from './export-command.js';
 import { errorLines, exitCodeOf } from './failures.js';
 import { importArguments, importFiles } from './import-command.js';
+import { compare, compareArguments, promote, promoteArguments } from './promote-commands.js';
 import { release, rollback } from './release-commands.js';
 import { type ConfigFlags, ConfigSession } from './session.js';
 import { history, instances, watch } from './status-commands.js';
@@ -69,6 +70,7 @@ function addReading(make: MakeCommand): void {
   make('diff', 'show what a release would change', diff)
     .argument('<namespace>', namespaceHelp)
     .option('--with <env>', 'compare the current release with that of another environment');
+  compareArguments(make('compare', 'compare the current releases of two environments', compare));
   make('history', 'list the releases of a namespace, newest first', history)
     .argument('<namespace>', namespaceHelp)
     .option('--limit <number>', 'maximum number of releases', '20')
@@ -97,6 +99,7 @@ function addEditing(make: MakeCommand): void {
       ).choices([...documentFormats]),
     );
   make('edit', 'edit the draft in $VISUAL or $EDITOR', edit).argument('<namespace>', namespaceHelp);
+  promoteArguments(make('promote', 'copy released values into the draft of another environment', promote));
   importArguments(make('import', 'create drafts from files, or from an Apollo or Nacos export', importFiles));
 }
 

@@ -5,6 +5,7 @@ import {
   editsOf,
   type NamespaceName,
   type NamespaceState,
+  settingsBetween,
 } from '@conclave/center-api';
 import { ExistingNames } from '@conclave/center-api/archive';
 import {
@@ -20,7 +21,7 @@ import {
 } from '@conclave/config-model';
 import { editAndSave } from '../editor.js';
 import { UsageError } from '../exit-codes.js';
-import { changeLines, counted, settingLines } from './changes.js';
+import { changedSettingLines, changeLines, counted, settingLines } from './changes.js';
 import { requireEnv } from './known-names.js';
 import { type ConfigSession } from './session.js';
 import { assignmentOf, namespaceOf } from './words.js';
@@ -140,7 +141,7 @@ export async function diff(
     if (problem !== undefined) {
       throw new UsageError(`the draft is invalid (${problem}); correct it with \`conclave config edit\``);
     }
-    const lines = [...changeLines(changes), ...settingLines(state)];
+    const lines = [...changeLines(changes, Infinity), ...settingLines(state)];
     const isOnlyNotes = lines.length === 0 && changeCount(state) > 0;
     const none = isOnlyNotes ? 'only comments or the order differ' : 'no changes to release';
     session.show(changes, () => (lines.length === 0 ? [none] : lines));
@@ -158,7 +159,11 @@ export async function diff(
     ...(before === undefined ? {} : { before }),
     ...(after === undefined ? {} : { after }),
   }));
-  session.show(changes, () => [`${session.env} → ${other}`, ...changeLines(changes)]);
+  session.show(changes, () => [
+    `${session.env} → ${other}`,
+    ...changeLines(changes, Infinity),
+    ...changedSettingLines(settingsBetween(state.current, theirs.current)),
+  ]);
 }
 
 function showDraft(session: ConfigSession, ref: string, draft: DraftDocument): void {

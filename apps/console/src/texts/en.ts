@@ -1,6 +1,7 @@
 import { accessEn } from './access.js';
 import { bringingEn } from './bringing.js';
 import { clusterEn } from './cluster.js';
+import { compareEn } from './compare.js';
 import { findingEn } from './finding.js';
 import { importEn } from './import-export.js';
 import { loginEn } from './login.js';
@@ -170,6 +171,7 @@ export const en = {
   openConfig: 'Open configuration',
   ...accessEn,
   ...bringingEn,
+  ...compareEn,
   ...clusterEn,
   ...findingEn,
   ...trialEn,

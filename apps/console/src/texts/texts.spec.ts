@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { accessEn } from './access.js';
 import { bringingEn } from './bringing.js';
 import { clusterEn } from './cluster.js';
+import { compareEn } from './compare.js';
 import { en, type TextKey } from './en.js';
 import { findingEn } from './finding.js';
 import { importEn } from './import-export.js';
@@ -11,7 +12,9 @@ import { trialEn } from './trial.js';
 import { zh } from './zh.js';
 
 it('no text takes the place of another one', () => {
-  const keys = [accessEn, bringingEn, clusterEn, findingEn, importEn, loginEn, trialEn].flatMap(Object.keys);
+  const keys = [accessEn, bringingEn, clusterEn, compareEn, findingEn, importEn, loginEn, trialEn].flatMap(
+    Object.keys,
+  );
   expect(keys.filter((key, at) => keys.indexOf(key) !== at)).toEqual([]);
 });
 

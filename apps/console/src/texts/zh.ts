@@ -1,6 +1,7 @@
 import { accessZh } from './access.js';
 import { bringingZh } from './bringing.js';
 import { clusterZh } from './cluster.js';
+import { compareZh } from './compare.js';
 import { type Texts } from './en.js';
 import { findingZh } from './finding.js';
 import { importZh } from './import-export.js';
@@ -156,6 +157,7 @@ export const zh: Texts = {
   openConfig: '查看配置',
   ...accessZh,
   ...bringingZh,
+  ...compareZh,
   ...clusterZh,
   ...findingZh,
   ...trialZh,
