@@ -1,4 +1,5 @@
 import { ConfigModelError, type Position } from './error.js';
+import { mostDepth } from './formats/path.js';
 
 /** The maximum size of a document's content. */
 export const documentBytesMax = 512 * 1024;
@@ -19,6 +20,35 @@ export class LimitError extends ConfigModelError {
 export function editTooLarge(): LimitError {
   return new LimitError(
     `the document would exceed the limit of ${documentBytesMax} bytes; nothing was changed; split it into several namespaces`,
+  );
+}
+
+/**
+ * Checks the depth of a value that no parser of this library has read, such as the result of `JSON.parse`. It
+ * does not recurse, and stops at the first level over the limit, so it also rejects a value that contains itself.
+ *
+ * @param what names the value in the message.
+ * @param levelsMax the levels that may be nested in the value.
+ * @throws LimitError
+ */
+export function checkDepth(value: unknown, what = 'the value', levelsMax = mostDepth): void {
+  // A set, so that shared objects are visited once per level.
+  let level = new Set<object>(typeof value === 'object' && value !== null ? [value] : []);
+  for (let depth = 1; level.size > 0; depth += 1) {
+    const next = new Set<object>();
+    for (const parent of level) {
+      for (const member of Object.values(parent) as unknown[]) {
+        if (depth > levelsMax) throw tooDeep(what);
+        if (typeof member === 'object' && member !== null) next.add(member);
+      }
+    }
+    level = next;
+  }
+}
+
+export function tooDeep(what: string): LimitError {
+  return new LimitError(
+    `${what} is nested deeper than the limit of ${mostDepth} levels; nothing was changed; use a flatter structure`,
   );
 }
 

@@ -1,5 +1,6 @@
 import { withFlatNamesReachable } from './flat-names.js';
-import { beginningsOf } from './formats/path.js';
+import { beginningsOf, builtDepthMax } from './formats/path.js';
+import { tooDeep } from './limits.js';
 import { type ConfigTree, type ConfigValue, setMember } from './value.js';
 
 /**
@@ -24,8 +25,15 @@ export function merge(
  * One argument may have a flat name where the other has a nested object (`retry.max: 5`,
  * `retry: { max: 5 }`). Both mean the same member. If either of them has an object, the flat names move into
  * it; otherwise they stay flat.
+ *
+ * @throws LimitError for objects that are far deeper than any document.
  */
 export function mergeTrees(below: ConfigTree, above: ConfigTree): ConfigTree {
+  return mergeAt(below, above, 0);
+}
+
+function mergeAt(below: ConfigTree, above: ConfigTree, depth: number): ConfigTree {
+  if (depth > builtDepthMax) throw tooDeep('the value to merge');
   const isReplaced = (name: string): boolean =>
     isObjectIn(above, name) || (above[name] === null && !isMember(below, name));
   const under = divided(below, isReplaced);
@@ -37,20 +45,25 @@ export function mergeTrees(below: ConfigTree, above: ConfigTree): ConfigTree {
   for (const [name, value] of Object.entries(under.members)) setMember(result, name, value);
   for (const [name, inside] of under.moved) {
     const own = result[name];
-    setMember(result, name, hasMembers(own) ? mergeTrees(inside, own) : inside);
+    setMember(result, name, hasMembers(own) ? mergeAt(inside, own, depth + 1) : inside);
   }
   // New documents cannot have a path both flat and nested. In older ones the nested value takes precedence.
-  for (const [name, inside] of over.moved) layMember(result, name, inside);
-  for (const [name, value] of Object.entries(over.members)) layMember(result, name, value);
+  for (const [name, inside] of over.moved) layMember(result, name, inside, depth + 1);
+  for (const [name, value] of Object.entries(over.members)) layMember(result, name, value, depth + 1);
   return withFlatNamesReachable(result);
 }
 
-function layMember(result: Record<string, ConfigValue>, name: string, value: ConfigValue): void {
+function layMember(
+  result: Record<string, ConfigValue>,
+  name: string,
+  value: ConfigValue,
+  depth: number,
+): void {
   if (value === null) {
     delete result[name];
   } else if (hasMembers(value)) {
     const own = isMember(result, name) ? result[name] : undefined;
-    setMember(result, name, mergeTrees(hasMembers(own) ? own : {}, value));
+    setMember(result, name, mergeAt(hasMembers(own) ? own : {}, value, depth));
   } else {
     setMember(result, name, value);
   }

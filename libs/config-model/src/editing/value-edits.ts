@@ -1,7 +1,7 @@
 import { ConfigModelError, quoted } from '../error.js';
 import { isExact } from '../formats/json.js';
 import { mostDepth, plainPath } from '../formats/path.js';
-import { byteLength, documentBytesMax, editPathsMax, editTooLarge, LimitError } from '../limits.js';
+import { byteLength, documentBytesMax, editPathsMax, editTooLarge, LimitError, tooDeep } from '../limits.js';
 import { type ConfigValue, isCollection, isTree } from '../value.js';
 
 /** The new values by path; undefined removes the path. */
@@ -22,11 +22,7 @@ export function checkEdits(edits: ValueEdits): void {
   // A lower bound of what the values need in any format.
   let bytes = 0;
   const check = (path: string, value: ConfigValue | undefined, depth: number): void => {
-    if (depth > mostDepth) {
-      throw new LimitError(
-        `${quoted(path)} is nested deeper than the limit of ${mostDepth} levels; nothing was changed; use a flatter structure`,
-      );
-    }
+    if (depth > mostDepth) throw tooDeep(quoted(path));
     bytes += typeof value === 'string' ? byteLength(value) : 1;
     if (bytes > documentBytesMax) throw editTooLarge();
     if (typeof value === 'number' && !isExact(value, String(value))) {

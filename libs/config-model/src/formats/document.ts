@@ -1,10 +1,12 @@
 import { ConfigModelError } from '../error.js';
+import { checkDepth } from '../limits.js';
 import { atOnce, type Steps } from '../steps.js';
 import { type ConfigTree, type ConfigValue, isTree } from '../value.js';
 import { flatten, unflatten } from './flatten.js';
 import { parseJson } from './json.js';
 import { checkNames, checkPathBytes } from './name-check.js';
 import { type DocumentWarning, type Objection, refuse } from './objection.js';
+import { builtDepthMax } from './path.js';
 import { parseProperties, renderProperties } from './properties.js';
 import { parseYaml, renderYaml } from './yaml.js';
 
@@ -116,12 +118,13 @@ function notAnObject(format: 'json' | 'yaml', value: ConfigValue): ConfigModelEr
   );
 }
 
-/** Renders values as a document, which {@link parseDocument} parses to the same values. */
+/** Renders values as a document, which {@link parseDocument} parses to the same values. @throws LimitError */
 export function renderDocument(
   format: DocumentFormat,
   values: ReadonlyMap<string, ConfigValue>,
   tree: ConfigTree,
 ): string {
+  checkDepth(format === 'properties' ? [...values.values()] : tree, 'the document', builtDepthMax);
   switch (format) {
     case 'text':
       return String(values.get('') ?? '');

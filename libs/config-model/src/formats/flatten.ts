@@ -1,17 +1,19 @@
+import { tooDeep } from '../limits.js';
 import { type ConfigTree, type ConfigValue, isTree, setMember } from '../value.js';
-import { mostDepth, pathSegment, splitPath } from './path.js';
+import { builtDepthMax, mostDepth, pathSegment, splitPath } from './path.js';
 
-/** Returns the leaves of a tree by path. Lists are leaves, and so are objects without members. */
+/** Returns the leaves of a tree by path. Lists are leaves, and so are objects without members. @throws LimitError */
 export function flatten(tree: ConfigTree): Map<string, ConfigValue> {
   const values = new Map<string, ConfigValue>();
-  const walk = (object: ConfigTree, prefix: string): void => {
+  const walk = (object: ConfigTree, prefix: string, depth: number): void => {
+    if (depth > builtDepthMax) throw tooDeep('the value');
     for (const [name, value] of Object.entries(object)) {
       const path = prefix + pathSegment(name);
-      if (isTree(value) && Object.keys(value).length > 0) walk(value, `${path}.`);
+      if (isTree(value) && Object.keys(value).length > 0) walk(value, `${path}.`, depth + 1);
       else values.set(path, value);
     }
   };
-  walk(tree, '');
+  walk(tree, '', 0);
   return values;
 }
 

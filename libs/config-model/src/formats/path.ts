@@ -5,6 +5,11 @@ import { ConfigModelError, quoted } from '../error.js';
  * in a name counts as a level too.
  */
 export const mostDepth = 100;
+/**
+ * Bounds the recursion over values that no parser has checked. It leaves room for a value of the maximum depth
+ * at a path of the maximum length, as an override file can have.
+ */
+export const builtDepthMax = 3 * mostDepth;
 export const tooDeepMessage = `the document is nested deeper than ${mostDepth} levels`;
 
 /** Escapes a member name for use in a path: a dot or a backslash gets a backslash before it. */
