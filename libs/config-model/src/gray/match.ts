@@ -5,6 +5,8 @@ import { type GrayMatch } from './gray-rule.js';
 /** The traits of an instance that gray rules check. */
 export interface InstanceTraits {
   readonly instanceId: string;
+  /** A second name, which selects only this client among those that share the id. */
+  readonly alias?: string;
   readonly labels: Readonly<Record<string, string>>;
   /** The address of the instance. When it is undefined, no rule with addresses matches. */
   readonly address: string | undefined;
@@ -14,7 +16,7 @@ export interface InstanceTraits {
 export function matches(rule: string, match: GrayMatch, traits: InstanceTraits): boolean {
   const { labels, addresses, instances, percentage } = match;
   if (labels !== undefined && !matchesLabels(labels, traits)) return false;
-  if (instances !== undefined && !instances.includes(traits.instanceId)) return false;
+  if (instances?.some((name) => name === traits.instanceId || name === traits.alias) === false) return false;
   if (addresses !== undefined && !matchesAddress(addresses, traits.address)) return false;
   if (percentage === undefined) return true;
   const name = percentage.by === undefined ? traits.instanceId : labelOf(traits, percentage.by);

@@ -1,4 +1,5 @@
 import { ConfigModelError } from '../error.js';
+import { type InstanceTraits } from '../gray/match.js';
 import { type ConfigTree, type ConfigValue, isTree } from '../value.js';
 import { RowReader, rowVersion } from './row-reader.js';
 
@@ -11,6 +12,13 @@ export interface ExtendedRelease {
   readonly sha256: string;
   /** The gray rule that selected the release. */
   readonly gray?: string;
+  /** Why the inherited values are missing (the release is 0n then) or out of date. */
+  readonly error?: string;
+}
+
+/** The configuration that an instance keeps while it rejects a newer one. */
+export interface KeptRelease extends Omit<ExtendedRelease, 'error'> {
+  readonly extends?: ReadonlyMap<string, ExtendedRelease>;
 }
 
 /** The report of an instance about one namespace. */
@@ -21,8 +29,13 @@ export interface AppliedRelease {
   readonly sha256: string;
   /** The gray rule that selected the release. */
   readonly gray?: string;
-  /** The reason of a rejection. */
+  /** The reason of a rejection. In the state `applied`, it names the inherited values that are missing. */
   readonly error?: string;
+  /**
+   * What the instance runs instead of a rejected release; the oldest one if its config classes differ. Absent
+   * when it runs nothing, and for older SDKs.
+   */
+  readonly running?: KeptRelease;
   readonly source?: ReleaseSource;
   /** The releases of the extended namespaces, by `app/namespace`. */
   readonly extends?: ReadonlyMap<string, ExtendedRelease>;
@@ -46,13 +59,20 @@ export interface InstanceRow {
    * extended releases and overridden paths.
    */
   readonly startedAt?: number;
+  /** Present once the client has shared its id with another one. Its key has one of these two names. */
+  readonly sharedId?: { readonly instanceId: string; readonly alias: string };
+}
+
+/** The traits by which the client of a row chooses its gray release. @param instance the name in its key. */
+export function reportedTraits(instance: string, { labels, address, sharedId }: InstanceRow): InstanceTraits {
+  return { instanceId: instance, labels, address, ...sharedId };
 }
 
 export function encodeInstance(row: InstanceRow): string {
-  const { sdk, labels, address, startedAt } = row;
+  const { sdk, labels, address, startedAt, sharedId } = row;
   const namespaces = [...row.namespaces].map(([name, applied]) => [
     name,
-    { ...applied, release: applied.release.toString(), extends: extendsField(applied.extends) },
+    { ...releaseFields(applied), running: applied.running && releaseFields(applied.running) },
   ]);
   return JSON.stringify({
     version: rowVersion,
@@ -61,7 +81,12 @@ export function encodeInstance(row: InstanceRow): string {
     ...(address === undefined ? {} : { address }),
     namespaces: Object.fromEntries(namespaces) as object,
     startedAt,
+    sharedId,
   });
+}
+
+function releaseFields(kept: KeptRelease): object {
+  return { ...kept, release: kept.release.toString(), extends: extendsField(kept.extends) };
 }
 
 function extendsField(below: AppliedRelease['extends']): object | undefined {
@@ -78,14 +103,13 @@ export function decodeInstance(text: string): InstanceRow {
   const namespaces = new Map<string, AppliedRelease>();
   for (const [name, applied] of Object.entries(row.object('namespaces'))) {
     if (!isTree(applied)) throw row.wrong(`namespaces.${name}`, 'an object');
-    const { state, error } = applied;
+    const { state } = applied;
     if (state !== 'applied' && state !== 'rejected' && state !== 'missing')
       throw row.wrong(`namespaces.${name}.state`, 'applied, rejected or missing');
     namespaces.set(name, {
       state,
       ...releaseOf(name, applied),
-      ...(typeof error === 'string' ? { error } : {}),
-      ...detailsOf(applied),
+      ...detailsOf(name, applied),
     });
   }
   return {
@@ -94,32 +118,47 @@ export function decodeInstance(text: string): InstanceRow {
     address: row.optionalString('address'),
     namespaces,
     ...(row.has('startedAt') ? { startedAt: row.integer('startedAt') } : {}),
+    ...(row.has('sharedId') ? sharedIdOf(row.object('sharedId')) : {}),
   };
 }
 
-function releaseOf(name: string, { release, sha256, gray }: ConfigTree): ExtendedRelease {
+function sharedIdOf({ instanceId, alias }: ConfigTree): Pick<InstanceRow, 'sharedId'> {
+  return typeof instanceId === 'string' && typeof alias === 'string'
+    ? { sharedId: { instanceId, alias } }
+    : {};
+}
+
+function releaseOf(name: string, { release, sha256, gray, error }: ConfigTree): ExtendedRelease {
   if (typeof release !== 'string' || !/^\d{1,20}$/.test(release) || typeof sha256 !== 'string') {
     throw new ConfigModelError('invalid-row', `the instance report: '${name}' has no release number`);
   }
-  return { release: BigInt(release), sha256, ...(typeof gray === 'string' ? { gray } : {}) };
+  return {
+    release: BigInt(release),
+    sha256,
+    ...(typeof gray === 'string' ? { gray } : {}),
+    ...(typeof error === 'string' ? { error } : {}),
+  };
 }
 
 /**
  * Reads the fields that older SDKs do not write. An unknown source or a malformed list is treated as absent.
  */
-function detailsOf(applied: ConfigTree): Partial<AppliedRelease> {
-  const { source, causes, overridden } = applied;
-  const below = applied['extends'];
-  const extended = below === undefined || !isTree(below) ? [] : Object.entries(below);
+function detailsOf(name: string, applied: ConfigTree): Partial<AppliedRelease> {
+  const { source, causes, overridden, running = null } = applied;
   return {
     ...(source === 'live' || source === 'cache' || source === 'pinned' ? { source } : {}),
-    ...(extended.length === 0
-      ? {}
-      : {
-          extends: new Map(extended.map(([name, each]) => [name, releaseOf(name, isTree(each) ? each : {})])),
-        }),
+    ...extendsOf(applied),
+    ...(isTree(running) ? { running: { ...releaseOf(name, running), ...extendsOf(running) } } : {}),
     ...(isTexts(causes) ? { causes } : {}),
     ...(isTexts(overridden) ? { overridden } : {}),
+  };
+}
+
+function extendsOf({ extends: below = null }: ConfigTree): Pick<AppliedRelease, 'extends'> {
+  const extended = isTree(below) ? Object.entries(below) : [];
+  if (extended.length === 0) return {};
+  return {
+    extends: new Map(extended.map(([name, each]) => [name, releaseOf(name, isTree(each) ? each : {})])),
   };
 }
 
