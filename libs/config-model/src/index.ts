@@ -59,7 +59,7 @@ export {
 export { checkedName, decodeSegment, encodeSegment, isImportableName, isName } from './keyspace/names.js';
 export { formatRef, type NamespaceRef, parseRef, refText } from './keyspace/namespace-ref.js';
 export { decodeNumber, encodeNumber } from './keyspace/number.js';
-export { byteLength, documentBytesMax, LimitError } from './limits.js';
+export { byteLength, checkDepth, documentBytesMax, LimitError } from './limits.js';
 export { merge, mergeTrees } from './merge.js';
 export { type EffectiveDocument, overlay, type OverlayLayer } from './overlay.js';
 export { kindOfPasted, type PastedKind, pastedKinds, readPasted } from './pasted/pasted-values.js';
@@ -85,7 +85,9 @@ export {
   encodeInstance,
   type ExtendedRelease,
   type InstanceRow,
+  type KeptRelease,
   type ReleaseSource,
+  reportedTraits,
 } from './rows/instance-row.js';
 export {
   bytesOf,
