@@ -23,8 +23,8 @@ export interface ConfigIdentity {
   /** The environment; default `dev`. */
   readonly env?: string;
   /**
-   * The id of this instance; default: host name and process id. Two running processes of an app must not
-   * share one.
+   * The id of this instance; default: host name and process id. Clients that share an id match the same gray
+   * rules. The newest of them is listed under the id, and the others under the id with a suffix.
    */
   readonly instanceId?: string;
   readonly labels?: Readonly<Record<string, string>>;
@@ -90,7 +90,8 @@ export interface ConfigOptions extends ConfigIdentity {
 export interface ConfigSettings {
   readonly app: string;
   readonly env: string;
-  readonly traits: InstanceTraits;
+  /** The report sets `alias` when it finds another client with the same id. */
+  readonly traits: InstanceTraits & { alias?: string };
   readonly mode: StartMode;
   readonly startMs: number;
   readonly holdMs: number;

@@ -16,7 +16,7 @@ import { type StoredRows } from './release-choice.js';
 import { type LoadedRelease } from './release-content.js';
 import { type NamespaceState, ReleaseGate } from './release-gate.js';
 import { StateCache } from './state-cache.js';
-import { TrackedNamespace } from './tracked-namespace.js';
+import { type ClassIdentity, type ClassRejection, TrackedNamespace } from './tracked-namespace.js';
 
 export interface ReaderDependencies extends Omit<FeedDependencies, 'traits'> {
   readonly store: KvStore;
@@ -130,6 +130,11 @@ export class ConfigReader {
     return tracked.failure !== undefined && this.settings.mode === 'require-live';
   }
 
+  /** A namespace that is requested or extended. */
+  find(name: string): TrackedNamespace | undefined {
+    return this.tracked.get(name);
+  }
+
   /** The newest view, if there is one. */
   view(name: string): DocumentView | undefined {
     return this.tracked.get(name)?.view;
@@ -160,11 +165,11 @@ export class ConfigReader {
    * Records whether a config class refuses the current view. `refusal` is undefined when it accepts it.
    * Refused documents are not cached.
    */
-  judge(name: string, className: string, refusal: string | undefined): void {
+  judge(name: string, configClass: ClassIdentity, refusal: ClassRejection | undefined): void {
     const tracked = this.tracked.get(name);
-    if (tracked === undefined || tracked.refusals.get(className) === refusal) return;
-    if (refusal === undefined) tracked.refusals.delete(className);
-    else tracked.refusals.set(className, refusal);
+    if (tracked === undefined || tracked.refusals.get(configClass)?.reason === refusal?.reason) return;
+    if (refusal === undefined) tracked.refusals.delete(configClass);
+    else tracked.refusals.set(configClass, refusal);
     this.cache?.saveSoon();
     this.news.next();
   }
@@ -248,6 +253,7 @@ export class ConfigReader {
           // The namespaces that this one extends must be read too, before the gate can let it pass.
           for (const below of extendedNames(state.release)) this.track(below);
           tracked.failure = undefined;
+          tracked.hasWarnedOfFailure = false;
           if (state.cause !== 'change') tracked.freshness = { kind: 'live' };
           this.gate.arrived(state);
         },
@@ -274,18 +280,16 @@ export class ConfigReader {
   }
 
   private onFailed(tracked: TrackedNamespace, error: ConclaveError): void {
-    // The status shows only requested namespaces, so this failure would otherwise go unnoticed.
-    if (!tracked.isAsked && tracked.failure === undefined) {
-      const namespace = shownName(this.settings, tracked.name);
-      const message = `the extended namespace '${namespace}' cannot be read (${error.message}), so its values are missing or out of date; grant this client read permission for it`;
-      this.settings.warn({ code: 'base-unreadable', namespace, message });
-    }
     tracked.failure = error;
     tracked.feed?.close();
     this.onStale(tracked, error);
     // Other namespaces must not wait for this one. It is watched again later, since the permission may be
     // granted by then.
     this.gate.leave(tracked.name);
+    this.refresh(
+      'change',
+      this.asked.filter(({ bases }) => bases.includes(tracked.name)),
+    );
     const { clock } = this.context;
     pause(clock, retryFailedMs, this.stopping.signal).then(
       () => this.watch(tracked),
@@ -309,7 +313,11 @@ export class ConfigReader {
     const affected = this.asked.filter((tracked) => tracked.mayChangeWith(names));
     this.refresh(cause, affected);
     // Every config class has judged the new views by now.
-    for (const state of states) this.tracked.get(state.name)?.keepRows();
+    // A base that a dependent rejects is not cached either: the cache could not start that dependent.
+    const suspects = new Set(this.asked.flatMap(({ isRefused, bases }) => (isRefused ? bases : [])));
+    for (const name of new Set([...names, ...affected.flatMap((one) => [one.name, ...one.bases])])) {
+      if (!suspects.has(name)) this.tracked.get(name)?.keepRows();
+    }
     for (const tracked of this.asked) tracked.keepDocuments();
     this.cache?.saveSoon();
   }
@@ -321,6 +329,7 @@ export class ConfigReader {
     for (const tracked of among) {
       const parts = tracked.isAsked ? this.partsOf(tracked) : undefined;
       if (parts === undefined) continue;
+      for (const base of tracked.bases) this.warnIfUnreadable(this.tracked.get(base));
       const { release, below, pinned, override, source } = parts;
       // Losing or regaining the connection does not change the document. Only the status reports it.
       const inputs = [source, release, pinned, override, ...below.map((layer) => layer.release)];
@@ -409,6 +418,15 @@ export class ConfigReader {
       if (tracked.goodRows !== undefined) kept.set(tracked.name, tracked.goodRows);
     }
     return kept;
+  }
+
+  /** The status shows only requested namespaces, so the failure of a base would otherwise go unnoticed. */
+  private warnIfUnreadable(base: TrackedNamespace | undefined): void {
+    if (base?.failure === undefined || base.isAsked || base.hasWarnedOfFailure) return;
+    base.hasWarnedOfFailure = true;
+    const namespace = shownName(this.settings, base.name);
+    const message = `the extended namespace '${namespace}' cannot be read (${base.failure.message}), so its values are missing or out of date; grant this client read permission for it`;
+    this.settings.warn({ code: 'base-unreadable', namespace, message });
   }
 
   private warnOfRejection(name: string, message: string): void {

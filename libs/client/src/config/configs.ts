@@ -1,9 +1,9 @@
-import { type AppliedRelease } from '@conclave/config-model';
 import {
   defer,
   distinctUntilChanged,
   EMPTY,
   filter,
+  finalize,
   map,
   merge,
   type Observable,
@@ -35,8 +35,8 @@ import { InstanceReport } from './instance-report.js';
 import { tracedApplying } from './observed-config.js';
 import { PlainClassSource } from './plain-class-source.js';
 import { plainValue } from './plain-keys.js';
-import { runningRelease } from './running-release.js';
-import { type TrackedNamespace } from './tracked-namespace.js';
+import { RunningReleases } from './running-releases.js';
+import { type ClassIdentity, type ClassRejection, type TrackedNamespace } from './tracked-namespace.js';
 
 export interface ConfigContext extends ReaderDependencies {
   readonly leases: Leases;
@@ -60,6 +60,12 @@ export class Configs {
   private readonly settings: ConfigSettings | undefined;
   private reader: ConfigReader | undefined;
   private report: InstanceReport | undefined;
+  private readonly running = new RunningReleases({
+    reader: () => this.reader,
+    variablePaths: (name, view) =>
+      [...(this.adopting.get(name) ?? [])].flatMap((ref) => ref.environmentPaths(view)),
+    changed: () => this.report?.due(),
+  });
   private readonly refs = new Map<object, Promise<AnyRef>>();
   /** The refs, keyed by `app/namespace`, or by `keys:` and the prefix of plain keys. */
   private readonly adopting = new Map<string, Set<AnyRef>>();
@@ -123,7 +129,7 @@ export class Configs {
         map((change) => change.views.get(name)),
         filter((changed) => changed !== undefined),
       );
-      return merge(view === undefined ? EMPTY : of(view), later$);
+      return merge(view === undefined ? EMPTY : of(view), later$).pipe(finalize(this.running.open(name)));
     });
   }
 
@@ -139,6 +145,7 @@ export class Configs {
         filter(() => reader.asked.length > 0 && reader.asked.every((tracked) => reader.isSettled(tracked))),
         map(() => viewsOf(reader.asked)),
         distinctUntilChanged(sameViews),
+        finalize(this.running.open()),
       );
     });
   }
@@ -188,24 +195,13 @@ export class Configs {
       const report = new InstanceReport({
         ...context,
         settings,
-        collect: () => this.running(reader),
+        collect: () => this.running.collect(),
         spreadMs: () => reader.spreadMs,
       });
       this.report = report;
       this.subscriptions.add(reader.news$.subscribe(() => report.due()));
     }
     return reader;
-  }
-
-  /** The releases that this instance runs, keyed by `app/namespace`. */
-  private running(reader: ConfigReader): ReadonlyMap<string, AppliedRelease> {
-    const running = new Map<string, AppliedRelease>();
-    for (const tracked of reader.asked) {
-      const refs = [...(this.adopting.get(tracked.name) ?? [])];
-      const release = runningRelease(tracked, (view) => refs.flatMap((ref) => ref.environmentPaths(view)));
-      if (release !== undefined) running.set(tracked.name, release);
-    }
-    return running;
   }
 
   /**
@@ -261,11 +257,24 @@ export class Configs {
   private async makeRef<C extends object>(definition: ConfigClassDefinition<C>): Promise<LiveConfigRef<C>> {
     const reader = this.use();
     const name = reader.ask(definition.namespace ?? '');
-    const tracked = await reader.settled(name);
-    const judge = (refusal: string | undefined): void =>
-      this.judge(reader, tracked, definition.name, refusal);
-    const start = this.startValue(definition, reader, tracked, judge);
-    return this.register(name, definition, { freshness: () => reader.freshness(name), judge }, start);
+    // A ref reads until the client closes.
+    const stopReading = this.running.open(name);
+    try {
+      const tracked = await reader.settled(name);
+      const { value, view, reason: startReason } = this.startValue(definition, reader, tracked);
+      let kept = view;
+      const judge = (reason: string | undefined): void => {
+        if (reason === undefined) kept = tracked.view ?? kept;
+        this.judge(reader, tracked, definition, reason === undefined ? undefined : { reason, kept });
+      };
+      judge(startReason);
+      this.running.started(name, definition);
+      const source = { freshness: () => reader.freshness(name), judge };
+      return this.register(name, definition, source, { value, revision: view.revision });
+    } catch (error) {
+      stopReading();
+      throw error;
+    }
   }
 
   /** The first value of a config class. @throws ConfigInvalidError, ConfigUnavailableError. */
@@ -273,8 +282,7 @@ export class Configs {
     definition: ConfigClassDefinition<C>,
     reader: ConfigReader,
     tracked: TrackedNamespace,
-    judge: (refusal: string | undefined) => void,
-  ): { readonly value: C; readonly revision: bigint } {
+  ): { readonly value: C; readonly view: DocumentView; readonly reason?: string } {
     const { view, rejection } = tracked;
     const shown = shownName(reader.settings, tracked.name);
     const keepsLast = definition.onInvalid !== 'fail';
@@ -284,7 +292,8 @@ export class Configs {
     }
     if (view === undefined) throw unavailable(shown, reader, tracked);
     const result = evaluateClass(definition, view, reader.settings);
-    if (!('violations' in result)) return { value: result.value, revision: view.revision };
+    if (!('violations' in result)) return { value: result.value, view };
+    const reason = result.violations.join('; ');
     const cached = keepsLast ? reader.cachedView(tracked.name) : undefined;
     const instead = cached && evaluateClass(definition, cached, reader.settings);
     if (cached === undefined || instead === undefined || 'violations' in instead) {
@@ -292,24 +301,24 @@ export class Configs {
       // environment sees the mistake.
       const place = `${tracked.name} in '${reader.settings.env}'`;
       const hint = view.exists ? [] : [`nothing is released for ${place}`];
+      this.running.failedToStart(tracked, definition, reason);
       throw new ConfigInvalidError(shown, view.revision, [...result.violations, ...hint]);
     }
-    judge(result.violations.join('; '));
-    return { value: instead.value, revision: cached.revision };
+    return { value: instead.value, view: cached, reason };
   }
 
   private judge(
     reader: ConfigReader,
     tracked: TrackedNamespace,
-    name: string,
-    refusal: string | undefined,
+    configClass: ClassIdentity,
+    refusal: ClassRejection | undefined,
   ): void {
-    if (refusal !== undefined && tracked.refusals.get(name) !== refusal) {
+    if (refusal !== undefined && tracked.refusals.get(configClass)?.reason !== refusal.reason) {
       const namespace = shownName(reader.settings, tracked.name);
-      const message = `${name} keeps its last good value; release ${tracked.view?.release ?? ''} of '${namespace}' was rejected: ${refusal}`;
+      const message = `${configClass.name} keeps its last good value; release ${tracked.view?.release ?? ''} of '${namespace}' was rejected: ${refusal.reason}`;
       reader.settings.warn({ code: 'release-rejected', message, namespace });
     }
-    reader.judge(tracked.name, name, refusal);
+    reader.judge(tracked.name, configClass, refusal);
   }
 
   private async makePlainRef<C extends object>(

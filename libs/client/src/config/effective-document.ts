@@ -44,6 +44,13 @@ export interface DocumentLayers {
   readonly revision: Revision;
 }
 
+const inputsByView = new WeakMap<DocumentView, DocumentLayers>();
+
+/** The inputs of a view that {@link documentOrRefusal} returned. */
+export function inputsOf(view: DocumentView | undefined): DocumentLayers | undefined {
+  return view && inputsByView.get(view);
+}
+
 /** @throws ConfigModelError `invalid-overlay`, or `invalid-secret` when a sealed value cannot be opened. */
 export function effectiveDocument(parts: DocumentLayers): DocumentView {
   const { namespace, release, pinned, override, freshness } = parts;
@@ -78,7 +85,9 @@ export function documentOrRefusal(
   | { readonly view: DocumentView; readonly refusal?: never }
   | { readonly view?: never; readonly refusal: string } {
   try {
-    return { view: effectiveDocument(parts) };
+    const view = effectiveDocument(parts);
+    inputsByView.set(view, parts);
+    return { view };
   } catch (error) {
     if (error instanceof ConfigModelError) return { refusal: error.message };
     throw error;

@@ -1,21 +1,18 @@
-import { type AppliedRelease, encodeInstance, instanceKey } from '@conclave/config-model';
+import { type AppliedRelease, encodeInstance } from '@conclave/config-model';
 import { type Backoff } from '../base/backoff.js';
 import { pause } from '../base/cancellation.js';
 import { asConclaveError } from '../base/error-mapping.js';
 import { type Clock } from '../base/runtime.js';
-import { type Kv } from '../kv/kv.js';
 import { type Lease } from '../lease/lease.js';
 import { type Leases } from '../lease/leases.js';
-import { type ConfigSettings } from './config-options.js';
+import { type PlacementDependencies, RowPlacement } from './row-placement.js';
 import { sdkVersion } from '../base/sdk-version.js';
 
-export interface ReportDependencies {
-  readonly kv: Kv;
+export interface ReportDependencies extends PlacementDependencies {
   readonly leases: Leases;
   readonly clock: Clock;
   readonly random: () => number;
   readonly newBackoff: () => Backoff;
-  readonly settings: ConfigSettings;
   /** Returns the releases that are applied now, keyed by `app/namespace`. */
   readonly collect: () => ReadonlyMap<string, AppliedRelease>;
   /**
@@ -41,7 +38,7 @@ const spreadMaxMs = 60_000;
  * Invariant: at most one write is under way. Changes during a write are reported by another one after it.
  */
 export class InstanceReport {
-  private readonly key: string;
+  private readonly placement: RowPlacement;
   private readonly stopping = new AbortController();
   private lease: Lease | undefined;
   private told = '';
@@ -52,8 +49,7 @@ export class InstanceReport {
 
   constructor(private readonly context: ReportDependencies) {
     this.startedAt = Math.round(context.clock.wall());
-    const { app, env, traits } = context.settings;
-    this.key = instanceKey({ env, app, instance: traits.instanceId });
+    this.placement = new RowPlacement(context, () => this.due());
   }
 
   /** Schedules a report, because something may have changed. */
@@ -73,6 +69,7 @@ export class InstanceReport {
   /** Deletes the key. Never rejects. */
   async close(): Promise<void> {
     this.stopping.abort();
+    this.placement.close();
     await this.lease?.revoke();
   }
 
@@ -101,16 +98,18 @@ export class InstanceReport {
   }
 
   private async tell(): Promise<void> {
-    const { kv, settings, collect } = this.context;
+    const { settings, collect } = this.context;
     const { labels, address } = settings.traits;
     const namespaces = collect();
     if (namespaces.size === 0) return;
     const { startedAt } = this;
-    const row = encodeInstance({ sdk: sdkVersion, labels, address, namespaces, startedAt });
     const lease = await this.leaseToUse();
-    if (row === this.told) return;
+    const { instanceId, alias } = settings.traits;
+    const shared = alias === undefined ? {} : { sharedId: { instanceId, alias } };
+    const row = encodeInstance({ sdk: sdkVersion, labels, address, namespaces, startedAt, ...shared });
+    if (row === this.told && this.placement.isSettled) return;
     const { signal } = this.stopping;
-    await kv.put(this.key, row, { lease: lease.id, signal });
+    await this.placement.write(row, lease.id, signal);
     this.told = row;
   }
 
@@ -130,7 +129,7 @@ export class InstanceReport {
     this.hasWarned = true;
     this.context.settings.warn({
       code: 'report-failed',
-      message: `this instance cannot report its releases to the store (${this.key}): ${message}; check its credentials and permissions, or set config.report to false`,
+      message: `this instance cannot report its releases to the store (${this.placement.key}): ${message}; check its credentials and permissions, or set config.report to false`,
     });
   }
 }

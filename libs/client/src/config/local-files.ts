@@ -1,4 +1,5 @@
 import {
+  checkDepth,
   type ConfigValue,
   documentFormats,
   type ParsedDocument,
@@ -65,6 +66,9 @@ export class LocalFiles {
     const { cache } = this.settings;
     try {
       const state = await cache?.pinned?.(this.cacheId);
+      for (const [asked, entry] of state?.entries ?? []) {
+        checkDepth((entry as { readonly content?: unknown } | null)?.content, `'${asked}'`);
+      }
       const seen = state === undefined ? '' : JSON.stringify([...state.entries]);
       if (seen === this.seenPinned) return false;
       this.seenPinned = seen;
@@ -118,7 +122,10 @@ export class LocalFiles {
         throw new Error(`'${asked}' is not an object of values by path`);
       }
       const values = new Map(Object.entries(entry as Record<string, ConfigValue>));
-      for (const path of values.keys()) splitPath(path);
+      for (const [path, value] of values) {
+        splitPath(path);
+        checkDepth(value, `'${path}' of '${asked}'`);
+      }
       overrides.set(namespaceName(this.settings, asked), values);
     }
     return overrides;

@@ -247,7 +247,10 @@ export class NamespaceFeed {
       return { release, problem: undefined };
     } catch (error) {
       const { release, sha256 } = chosen.head;
-      return { release: undefined, problem: { message: messageOf(error), release, sha256 } };
+      return {
+        release: undefined,
+        problem: { message: messageOf(error), release, sha256, gray: chosen.gray },
+      };
     }
   }
 
@@ -278,7 +281,8 @@ export class NamespaceFeed {
     }
     const { name, good, goodRows } = this;
     const below = good?.head.extends.map(formatRef) ?? [];
-    const all = below.length === 0 ? needs : [...needs, { members: below, revision: 1n }];
+    const bases: GateNeed = { members: below, revision: 1n, isBase: true };
+    const all = below.length === 0 ? needs : [...needs, bases];
     this.observer.state({
       name,
       revision,

@@ -9,6 +9,8 @@ import { type LoadedRelease } from './release-content.js';
 export interface GateNeed {
   readonly members: readonly string[];
   readonly revision: bigint;
+  /** True for extended namespaces. Their values are needed, so a state that is still held does not count. */
+  readonly isBase?: true;
 }
 
 /** A release that was not applied. */
@@ -17,6 +19,8 @@ export interface Rejection {
   /** 0n when the id of the release could not be read. */
   readonly release: bigint;
   readonly sha256: string;
+  /** The gray rule that selected the release. */
+  readonly gray?: string | undefined;
 }
 
 /** A namespace at a revision, ready to be shown. */
@@ -56,6 +60,8 @@ interface Line {
   position: bigint;
   /** The store that the states come from, as the number of replacements before it. */
   epoch: number;
+  /** True once a state of the current store has been shown. */
+  isShown: boolean;
 }
 
 /**
@@ -76,7 +82,8 @@ export class ReleaseGate {
   constructor(private readonly options: GateOptions) {}
 
   watch(name: string): void {
-    if (!this.lines.has(name)) this.lines.set(name, { queue: [], position: 0n, epoch: this.epoch });
+    if (this.lines.has(name)) return;
+    this.lines.set(name, { queue: [], position: 0n, epoch: this.epoch, isShown: false });
   }
 
   /** Removes a namespace that will deliver nothing more, so that no release waits for it. */
@@ -111,7 +118,10 @@ export class ReleaseGate {
    */
   private beginEpoch(): void {
     this.epoch += 1;
-    for (const line of this.lines.values()) line.queue = [];
+    for (const line of this.lines.values()) {
+      line.queue = [];
+      line.isShown = false;
+    }
   }
 
   private settle(): void {
@@ -122,6 +132,7 @@ export class ReleaseGate {
       const cut = cuts.get(name) ?? 0;
       const newest = line.queue[cut - 1];
       if (newest !== undefined) shown.push(newest);
+      line.isShown ||= newest !== undefined;
       line.queue = line.queue.slice(cut);
       if (line.queue.length > 0 || line.epoch < this.epoch) isHeld = true;
     }
@@ -155,11 +166,13 @@ export class ReleaseGate {
   }
 
   private finds(state: NamespaceState, cuts: ReadonlyMap<string, number>): boolean {
-    return state.needs.every(({ members, revision }) =>
+    return state.needs.every(({ members, revision, isBase }) =>
       members.every((member) => {
         const line = this.lines.get(member);
         if (member === state.name || line === undefined) return true;
-        const next = line.queue[cuts.get(member) ?? 0];
+        const cut = cuts.get(member) ?? 0;
+        if (isBase && !line.isShown && cut === 0) return false;
+        const next = line.queue[cut];
         // The next state in the queue stays hidden, so it must be newer than the needed revision.
         return (
           line.epoch === this.epoch &&

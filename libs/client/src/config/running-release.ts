@@ -1,7 +1,23 @@
-import { type AppliedRelease, type ReleaseSource } from '@conclave/config-model';
+import {
+  type AppliedRelease,
+  type ExtendedRelease,
+  type KeptRelease,
+  type ReleaseSource,
+} from '@conclave/config-model';
 import { type ConfigSource, type DocumentView } from './document-view.js';
+import { type DocumentLayers, extendedNames, inputsOf } from './effective-document.js';
 import { overriddenPaths } from './environment-layer.js';
+import { type LoadedRelease } from './release-content.js';
 import { type TrackedNamespace } from './tracked-namespace.js';
+
+export interface ReleaseContext {
+  /** Finds an extended namespace. */
+  readonly find: (name: string) => TrackedNamespace | undefined;
+  /** Returns the paths of a view whose values come from environment variables. */
+  readonly variablePaths: (view: DocumentView) => readonly string[];
+  /** The reason why a config class could not start with the current view. */
+  readonly failedStart: string | undefined;
+}
 
 /** The maximum number of paths that a report names for one namespace. */
 const pathsMax = 200;
@@ -12,50 +28,89 @@ const sources: Readonly<Partial<Record<ConfigSource, ReleaseSource>>> = {
   override: 'pinned',
 };
 
-/**
- * Describes what this instance runs of a namespace, for its report; undefined while nothing is known.
- *
- * @param variablePaths returns the paths of a view whose values come from environment variables.
- */
+/** Describes what this instance runs of a namespace, for its report; undefined while nothing is known. */
 export function runningRelease(
   tracked: TrackedNamespace,
-  variablePaths: (view: DocumentView) => readonly string[],
+  context: ReleaseContext,
 ): AppliedRelease | undefined {
-  const { rejection, view } = tracked;
-  const source = tracked.source && sources[tracked.source];
-  const overridden = view === undefined ? [] : [...overriddenPaths(view), ...variablePaths(view)];
+  const { running: view } = tracked;
+  const { failedStart } = context;
+  const inputs = inputsOf(view);
+  const source = inputs && sources[inputs.source];
+  const overridden = view === undefined ? [] : [...overriddenPaths(view), ...context.variablePaths(view)];
   const paths = [...new Set(overridden)].sort().slice(0, pathsMax);
-  const below = tracked.documents.slice(1).map(({ name, release: { head, gray } }) => {
-    const { release, sha256 } = head;
-    return [name, { release, sha256, ...(gray === undefined ? {} : { gray }) }] as const;
-  });
   const details = {
     ...(source === undefined ? {} : { source }),
-    ...(below.length === 0 ? {} : { extends: new Map(below) }),
+    ...basesOf(tracked.parts, context.find),
     ...(paths.length === 0 || source === 'pinned' ? {} : { overridden: paths }),
   };
-  if (rejection !== undefined) {
-    const { release, sha256, message: error } = rejection;
-    return { state: 'rejected', release, sha256, error, ...details, ...causesOf(tracked) };
+  const rejection =
+    tracked.rejection ?? (failedStart === undefined ? undefined : tracked.rejectionFor(failedStart));
+  if (rejection === undefined) {
+    if (view === undefined) return undefined;
+    const state = view.exists ? 'applied' : 'missing';
+    return { state, ...identityOf(inputs?.release), ...details, ...incompleteness(details.extends) };
   }
-  return view === undefined ? undefined : { ...appliedOf(view), ...details };
-}
-
-function appliedOf({ release, sha256, gray, exists }: DocumentView): AppliedRelease {
+  const { release, sha256, gray, message: error } = rejection;
+  const isKept = tracked.rejection !== undefined && view?.exists === true;
   return {
-    state: exists ? 'applied' : 'missing',
-    release: BigInt(release || '0'),
+    state: 'rejected',
+    release,
     sha256,
     ...(gray === undefined ? {} : { gray }),
+    error,
+    ...details,
+    ...causesOf(tracked),
+    ...(isKept ? { running: { ...identityOf(inputs?.release), ...basesOf(inputs, () => undefined) } } : {}),
   };
+}
+
+function identityOf(loaded: LoadedRelease | undefined): KeptRelease {
+  if (loaded === undefined) return { release: 0n, sha256: '' };
+  const { head, gray } = loaded;
+  return { release: head.release, sha256: head.sha256, ...(gray === undefined ? {} : { gray }) };
+}
+
+/** Lists every base. One whose values are missing has release 0, which earlier centers show as pending. */
+function basesOf(
+  inputs: DocumentLayers | undefined,
+  find: ReleaseContext['find'],
+): Pick<KeptRelease, 'extends'> {
+  const bases = extendedNames(inputs?.release).map((name): [string, ExtendedRelease] => {
+    const loaded = inputs?.below.find((layer) => layer.name === name)?.release;
+    const base = find(name);
+    const absence = inputs?.source === 'cache' ? 'it is not in the cache' : 'it has no release';
+    const error = base === undefined ? undefined : (problemOf(base) ?? (loaded ? undefined : absence));
+    return [name, { ...identityOf(loaded), ...(error === undefined ? {} : { error }) }];
+  });
+  return bases.length === 0 ? {} : { extends: new Map(bases) };
+}
+
+function problemOf({ failure, live }: TrackedNamespace): string | undefined {
+  if (failure !== undefined) return `it cannot be read: ${failure.message}`;
+  return live?.rejected && `its release ${live.rejected.release} was rejected: ${live.rejected.message}`;
+}
+
+function incompleteness(bases: KeptRelease['extends']): Pick<AppliedRelease, 'error'> {
+  const problems = [...(bases ?? [])].flatMap(([name, { release, error }]) =>
+    error === undefined
+      ? []
+      : [`values inherited from ${name} are ${release === 0n ? 'missing' : 'out of date'}, because ${error}`],
+  );
+  return problems.length === 0 ? {} : { error: problems.join('; ') };
 }
 
 /**
  * The documents that are new in this view. The list is left out when only the namespace's own document is
  * new.
  */
-function causesOf({ name, documents, accepted, live }: TrackedNamespace): Pick<AppliedRelease, 'causes'> {
-  if (live?.rejected !== undefined) return {};
+function causesOf({
+  name,
+  documents,
+  accepted,
+  storeRejection,
+}: TrackedNamespace): Pick<AppliedRelease, 'causes'> {
+  if (storeRejection !== undefined) return {};
   const causes = documents.filter(({ release }) => !accepted.has(release)).map((document) => document.name);
   return causes.length === 0 || (causes.length === 1 && causes[0] === name) ? {} : { causes };
 }

@@ -13,6 +13,17 @@ import { type StoredRows } from './release-choice.js';
 import { type LoadedRelease } from './release-content.js';
 import { type NamespaceState, type Rejection } from './release-gate.js';
 
+/** The reason why a config class rejects the newest view, and the view whose values it keeps. */
+export interface ClassRejection {
+  readonly reason: string;
+  readonly kept: DocumentView | undefined;
+}
+
+/** Identifies a config class. Two classes may have the same name. */
+export interface ClassIdentity {
+  readonly name: string;
+}
+
 /**
  * The reader's data about one namespace.
  *
@@ -29,6 +40,8 @@ export class TrackedNamespace {
   freshness: Freshness | undefined;
   /** The error that ended the watch, which is opened again later. */
   failure: ConclaveError | undefined;
+  /** True when the application was warned that `failure` affects a namespace that extends this one. */
+  hasWarnedOfFailure = false;
   /** True when the time limit for waiting at the start is over. */
   isOverdue = false;
   view: DocumentView | undefined;
@@ -41,26 +54,47 @@ export class TrackedNamespace {
   accepted: ReadonlySet<LoadedRelease> = new Set();
   /** The reason why the newest documents could not be combined. */
   refusal: string | undefined;
-  /** The reasons why config classes refused the view, by the name of the class. */
-  readonly refusals = new Map<string, string>();
+  /** The reasons why config classes refused the view, by class. */
+  readonly refusals = new Map<ClassIdentity, ClassRejection>();
   /** The newest rows that no config class refused. */
   goodRows: StoredRows | undefined;
-  /**
-   * The newest release that no config class refused. Its values stay in force while a later one is refused.
-   */
-  private goodRelease = '';
   timer: Timer | undefined;
 
   constructor(readonly name: string) {}
 
   /** The newest release if it is not in force, with the reason. */
   get rejection(): Rejection | undefined {
-    const { view } = this;
-    if (this.live?.rejected !== undefined) return this.live.rejected;
-    const message = this.refusal ?? [...this.refusals].map(([name, why]) => `${name}: ${why}`).join('; ');
-    if (message === '') return undefined;
-    const head = this.live?.release?.head;
-    return { message, release: head?.release ?? BigInt(view?.release || '0'), sha256: head?.sha256 ?? '' };
+    if (this.storeRejection !== undefined) return this.storeRejection;
+    const reasons = [...this.refusals].map(([{ name }, { reason }]) => `${name}: ${reason}`);
+    const message = this.refusal ?? reasons.join('; ');
+    return message === '' ? undefined : this.rejectionFor(message);
+  }
+
+  /** Set when the newest release in the store cannot be read, unless a pinned document replaces it. */
+  get storeRejection(): Rejection | undefined {
+    return this.parts?.pinned === undefined ? this.live?.rejected : undefined;
+  }
+
+  /** A rejection of the newest document, whether it comes from the store, the cache or a pinned file. */
+  rejectionFor(message: string): Rejection {
+    const { head, gray } = this.parts?.release ?? {};
+    return { message, release: head?.release ?? 0n, sha256: head?.sha256 ?? '', gray };
+  }
+
+  /** The oldest view that is in use. Config classes that reject the newest one keep an earlier one. */
+  get running(): DocumentView | undefined {
+    const kept = [...this.refusals.values()].flatMap((rejection) => rejection.kept ?? []);
+    return kept.length === 0 ? this.view : kept.reduce((a, b) => (b.revision < a.revision ? b : a));
+  }
+
+  /** The namespaces that the newest release in the store extends. */
+  get bases(): readonly string[] {
+    return extendedNames(this.live?.release);
+  }
+
+  /** True when the newest documents could not be combined, or a config class rejects them. */
+  get isRefused(): boolean {
+    return this.refusals.size > 0 || this.refusal !== undefined;
   }
 
   status(unknown: ConfigFreshness): NamespaceStatus {
@@ -76,7 +110,7 @@ export class TrackedNamespace {
           : view.exists
             ? 'applied'
             : 'missing';
-    const release = this.refusals.size > 0 ? this.goodRelease : (view?.release ?? '');
+    const release = this.running?.release ?? '';
     return { release, state, ...(error === undefined ? {} : { error }), freshness };
   }
 
@@ -90,9 +124,7 @@ export class TrackedNamespace {
   /** False when new states of these namespaces cannot change the view. */
   mayChangeWith(names: ReadonlySet<string>): boolean {
     const isFallback = this.view !== undefined && this.source !== 'server';
-    return (
-      isFallback || names.has(this.name) || extendedNames(this.live?.release).some((name) => names.has(name))
-    );
+    return isFallback || names.has(this.name) || this.bases.some((name) => names.has(name));
   }
 
   /** Remembers the current documents as good, unless they are refused. */
@@ -103,10 +135,8 @@ export class TrackedNamespace {
   /** Remembers the current rows as good, unless they are refused. */
   keepRows(): void {
     const { live } = this;
-    const isRefused = this.refusals.size > 0 || this.refusal !== undefined;
-    if (live === undefined || isRefused || (live.rejected !== undefined && live.release === undefined))
+    if (live === undefined || this.isRefused || (live.rejected !== undefined && live.release === undefined))
       return;
-    this.goodRelease = this.view?.release ?? '';
     // A trial ends with its lease. A start without the store could not notice that, so the rows of a trial
     // are not cached.
     if (live.release?.isTrial === true) return;
