@@ -12,6 +12,7 @@ const fullRunOnly = [
   ['test/e2e/packages/applications.spec.ts'],
   ['test/e2e/packages/examples.spec.ts', 'the examples'],
   ['test/e2e/packages/installations.spec.ts', 'with npm'],
+  ['test/e2e/packages/nest-cli.spec.ts'],
   ['test/e2e/sdk/failures/minority.spec.ts'],
   ['test/e2e/server/etcdctl.spec.ts', 'passes the performance check'],
   ['test/robustness/cluster/damaged-states.spec.ts'],
