@@ -15,6 +15,7 @@ import {
   type InstanceRow,
   type NamespaceRef,
   parseRef,
+  reportedTraits,
 } from '@conclave/config-model';
 
 /** The current release and the gray releases of one namespace. */
@@ -138,10 +139,10 @@ function causesOf(
 /** The release that an instance should run: that of a matching gray rule, otherwise the current one. */
 function expectedFor(
   inForce: InForceRows | undefined,
-  { id: { instance }, row: { labels, address } }: Report,
+  { id, row }: Report,
 ): CurrentRow | GrayRow | undefined {
   if (inForce === undefined) return undefined;
-  return chooseGray(inForce.gray, { instanceId: instance, labels, address })?.row ?? inForce.current;
+  return chooseGray(inForce.gray, reportedTraits(id.instance, row))?.row ?? inForce.current;
 }
 
 /** The state of one namespace on one instance. */
