@@ -115,11 +115,11 @@ describe.skipIf(!hasProgram('etcdctl'))('a store that is secured while its apps 
       .toEqual([
         'read /conclave/config/dev/shop/billing/ /conclave/config/dev/shop/billing0',
         'read shop/orders/ shop/orders0',
+        'readwrite /conclave/instances/dev/shop/ /conclave/instances/dev/shop0',
         'readwrite shop/elections/work/ shop/elections/work0',
         ...fleet.map(({ name }) => `readwrite shop/locks/job-${name}/ shop/locks/job-${name}0`),
         'readwrite shop/orders/ shop/orders0',
         'readwrite shop/services/shop/ shop/services/shop0',
-        'write /conclave/instances/dev/shop/ /conclave/instances/dev/shop0',
       ]);
     await etcdctl(...(await rights()).map((right) => `role grant-permission shop ${right}`), 'auth enable');
 

@@ -1,6 +1,7 @@
 import { chooseGray, decodeInstance, instancesPrefix, reportedTraits } from '@conclave/config-model';
 import { firstValueFrom } from 'rxjs';
 import { describe, expect, it } from 'vitest';
+import { UnauthorizedError } from '../base/errors.js';
 import { configClass } from './config-class.js';
 import { type ConfigOptions } from './config-options.js';
 import { FakeCenter } from './testing/fake-center.js';
@@ -62,6 +63,19 @@ describe('clients with the same instance id', () => {
       expect(center.store.revision).toBe(revision);
     },
   );
+
+  it('keep their rows with plain writes when they may no longer read them', async () => {
+    const center = centerWith();
+    start(center, 'a');
+    start(center, 'b');
+    await rowsOf(center);
+    center.store.cutStreams(new UnauthorizedError('permission denied'));
+    center.store.refuse('txn', 1_000);
+    center.publish({ billing: { content: 'max: 2' } });
+    await center.clock.advance(40_000);
+    const rows = [...(await rowsOf(center)).values()];
+    expect(rows.map(({ namespaces }) => namespaces.get('shop/billing')?.release)).toEqual([2n, 2n]);
+  });
 
   it('leave no duplicate after a crash and a restart', async () => {
     const center = centerWith();

@@ -60,6 +60,8 @@ export class RowPlacement {
     }
     const aliasKey = this.keyOf(alias);
     this.hasAliasRow = true;
+    // The comparison needs the read permission that the watch was denied.
+    if (this.watching?.closed === true) return void (await kv.put(aliasKey, row, { lease, signal }));
     const { succeeded } = await kv
       .txn()
       .if(holder === undefined || this.isDisplaced ? compare.missing(key) : compare.lease(key).equals(holder))
