@@ -78,7 +78,7 @@ export {
   scopesRoot,
   unescapeScopedName,
 } from './keyspace/scopes.js';
-export { byteLength, documentBytesMax, LimitError } from './limits.js';
+export { byteLength, checkDepth, documentBytesMax, LimitError } from './limits.js';
 export { merge, mergeTrees } from './merge.js';
 export { type EffectiveDocument, overlay, type OverlayLayer } from './overlay.js';
 export { kindOfPasted, type PastedKind, pastedKinds, readPasted } from './pasted/pasted-values.js';
@@ -104,7 +104,9 @@ export {
   encodeInstance,
   type ExtendedRelease,
   type InstanceRow,
+  type KeptRelease,
   type ReleaseSource,
+  reportedTraits,
 } from './rows/instance-row.js';
 export {
   bytesOf,
