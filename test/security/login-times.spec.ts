@@ -3,7 +3,7 @@ import { PasswordThread } from '../../apps/server/src/credentials/password-threa
 import { AuthState } from '../../apps/server/src/engine/auth/auth-state.js';
 import { MemoryBackend } from '../../apps/server/src/engine/backend/memory-backend.js';
 import { type Passwords } from '../../apps/server/src/engine/platform/passwords.js';
-import { Logins } from '../../apps/server/src/engine/requests/logins.js';
+import { Logins } from '../../apps/server/src/engine/requests/auth/logins.js';
 
 const isFull = process.env['CONCLAVE_FULL'] === '1';
 const samples = 3_000;

@@ -100,7 +100,7 @@ const elsewhere: Readonly<Record<string, readonly string[]>> = {
     ...['conclave_clients_ended_for_memory_total', 'conclave_connections_closed_early_total'],
     ...['conclave_grpc_connections_resting', 'conclave_grpc_idle_connections_ended_total'],
   ],
-  'apps/server/src/engine/requests/range-turns.spec.ts': [
+  'apps/server/src/engine/requests/kv/range-turns.spec.ts': [
     ...['conclave_server_ranges_refused_total', 'conclave_server_ranges_waiting_bytes'],
   ],
   'apps/server/src/metrics/metrics.spec.ts': [

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { observeEngine } from './engine-metrics.js';
 import { type Meter } from './platform/meter.js';
-import { defragmentMethod } from './requests/defragment.js';
+import { defragmentMethod } from './requests/maintenance/defragment.js';
 import { type MemberComponents } from './requests/member-components.js';
 
 /** Keeps how each observed metric is read. */

@@ -14,12 +14,12 @@ import { LeaseExpiry } from './replica/lease-expiry.js';
 import { type PeerTransport } from './replica/peer-transport.js';
 import { type Replica } from './replica/replica.js';
 import { RestoreCompletion } from './replica/restore-completion.js';
-import { AutoPromotion } from './requests/auto-promotion.js';
+import { AutoPromotion } from './requests/cluster/auto-promotion.js';
 import { answerMember } from './requests/clients/list-clients.js';
 import { leaderAnswers } from './requests/leader-answers.js';
 import { type MethodTable } from './requests/method.js';
 import { createMethods } from './requests/methods.js';
-import { SpaceQuota } from './requests/space-quota.js';
+import { SpaceQuota } from './requests/maintenance/space-quota.js';
 import { clusterVersion, storageVersion } from './requests/version.js';
 
 /** When publishing name and URLs failed, the member tries again after this time. */

@@ -6,12 +6,12 @@ import { decodeMemberId, type QueryMethod } from '../replica/peer-message.js';
 import { type QueryDone } from '../replica/queries.js';
 import { type NeededAccess } from '../auth/access-check.js';
 import { type Caller } from '../auth/caller.js';
-import { neededForKeepAlive, neededForTimeToLive } from './lease-access.js';
-import { type ListingDone } from './lease-listings.js';
+import { neededForKeepAlive, neededForTimeToLive } from './lease/lease-access.js';
+import { type ListingDone } from './lease/lease-listings.js';
 import { asProtocolError, decodeRequest } from './decode.js';
-import { addMember, promoteMember, removeMember, updateMember } from './membership.js';
-import { changeMembers } from './members-change.js';
-import { whenSettled } from './planned-hand-over.js';
+import { addMember, promoteMember, removeMember, updateMember } from './cluster/membership.js';
+import { changeMembers } from './cluster/members-change.js';
+import { whenSettled } from './cluster/planned-hand-over.js';
 import { type MemberComponents } from './member-components.js';
 
 const noBody = new Uint8Array(0);

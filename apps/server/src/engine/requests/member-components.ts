@@ -16,13 +16,13 @@ import { type LeaseRenewal } from '../replica/lease-renewal.js';
 import { type MemberHealth } from '../replica/member-health.js';
 import { type Replica } from '../replica/replica.js';
 import { type WatchHub } from '../watch/watch-hub.js';
-import { type CheckedStreams } from './checked-stream.js';
+import { type CheckedStreams } from './guards/checked-stream.js';
 import { type ClientList } from './clients/client-list.js';
 import { type KeyNotes } from './clients/key-notes.js';
-import { type EarlyRequests } from './early-requests.js';
-import { type LeaderlessStreams } from './leaderless-streams.js';
-import { type LeaseListings } from './lease-listings.js';
-import { type OpenWatches } from './open-watches.js';
+import { type EarlyRequests } from './guards/early-requests.js';
+import { type LeaderlessStreams } from './guards/leaderless-streams.js';
+import { type LeaseListings } from './lease/lease-listings.js';
+import { type OpenWatches } from './watch/open-watches.js';
 import { type ResponseHeader } from './response-header.js';
 
 /** The limits of requests. Their names are those of the flags. */

@@ -1,12 +1,12 @@
-import { authMethods } from './auth.js';
+import { authMethods } from './auth/auth.js';
 import { clientsMethods } from './clients/list-clients.js';
-import { clusterMethods } from './cluster.js';
+import { clusterMethods } from './cluster/cluster.js';
 import { healthMethods } from './health.js';
-import { kvMethods } from './kv.js';
-import { leaseMethods } from './lease.js';
-import { maintenanceMethods } from './maintenance.js';
+import { kvMethods } from './kv/kv.js';
+import { leaseMethods } from './lease/lease.js';
+import { maintenanceMethods } from './maintenance/maintenance.js';
 import { type MethodDefinition } from './method-definition.js';
-import { watchMethods } from './watch.js';
+import { watchMethods } from './watch/watch.js';
 
 /**
  * Every method that a member serves. gRPC, the JSON API and their documentation are all made from this table.

@@ -7,14 +7,14 @@ import {
   type StreamMethod,
   type UnaryMethod,
 } from './method.js';
-import { AccessControl } from './access-control.js';
-import { CheckedStream } from './checked-stream.js';
+import { AccessControl } from './guards/access-control.js';
+import { CheckedStream } from './guards/checked-stream.js';
 import { type MethodDefinition } from './method-definition.js';
 import { methodTable } from './method-table.js';
 import { type MemberComponents } from './member-components.js';
-import { RangeTurns } from './range-turns.js';
+import { RangeTurns } from './kv/range-turns.js';
 import { SliceTurns } from './slice-turns.js';
-import { type SpaceQuota } from './space-quota.js';
+import { type SpaceQuota } from './maintenance/space-quota.js';
 
 /** Creates the methods of a running member. The transport answers all others with Unimplemented. */
 export function createMethods(parts: MemberComponents, quota: SpaceQuota): MethodTable {

@@ -1,7 +1,7 @@
 import { clientspb, parseUserAgent } from '@conclave/protocol';
 import { type StateMachine } from '../../apply/state-machine.js';
 import { type Caller } from '../../auth/caller.js';
-import { permissionMessage } from '../auth.js';
+import { permissionMessage } from '../auth/auth.js';
 import { type KnownClient, type SeenRefusal } from './known-client.js';
 
 const { NONE, RIGHT, WRONG } = clientspb.StoreClient_Login;

@@ -1,6 +1,6 @@
 import { clientspb, parseUserAgent } from '@conclave/protocol';
 import { permissionOf } from '../../apply/commands/auth.js';
-import { permissionMessage } from '../auth.js';
+import { permissionMessage } from '../auth/auth.js';
 import { UsedKeys } from './used-keys.js';
 
 type StoreClient = clientspb.StoreClient;

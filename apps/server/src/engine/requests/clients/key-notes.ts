@@ -3,7 +3,7 @@ import { TouchedKeys } from '../../auth/touched-keys.js';
 import { type ByteString } from '../../backend/backend.js';
 import { rangeBounds } from '../../mvcc/range-bounds.js';
 import { type RequestCaller } from '../method.js';
-import { type OpenWatch } from '../open-watches.js';
+import { type OpenWatch } from '../watch/open-watches.js';
 import { type ClientList } from './client-list.js';
 import { UsedKeys } from './used-keys.js';
 
