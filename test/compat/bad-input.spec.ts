@@ -63,7 +63,9 @@ describe('a member that is sent requests at the edges of every type', () => {
 
   function unary(path: string, request: Buffer, metadata: Metadata): Promise<string> {
     return new Promise((resolve) => {
-      const options = { deadline: Date.now() + 20_000, waitForReady: true };
+      // These wait for as long as an earlier request holds the same name.
+      const waits = path.endsWith('/Lock') || path.endsWith('/Campaign');
+      const options = { deadline: Date.now() + (waits ? 200 : 20_000), waitForReady: true };
       client.makeUnaryRequest(path, asIs, asIs, request, metadata, options, (error) =>
         resolve(error === null ? '0' : String(error.code)),
       );

@@ -29,9 +29,10 @@ export class RpcClient {
     requestCodec: Codec<Req>,
     responseCodec: Codec<Res>,
     token?: string,
+    signal?: AbortSignal,
   ): Promise<Outcome<Res>> {
     return new Promise((resolve) => {
-      this.client.makeUnaryRequest(
+      const call = this.client.makeUnaryRequest(
         path,
         (message: Req) => Buffer.from(requestCodec.encode(message).finish()),
         (bytes: Buffer) => responseCodec.decode(bytes),
@@ -43,6 +44,7 @@ export class RpcClient {
           else resolve({ ok: response as Res });
         },
       );
+      signal?.addEventListener('abort', () => call.cancel());
     });
   }
 
@@ -69,6 +71,27 @@ export class RpcClient {
       stream.on('error', ({ code, details }: ServiceError) => resolve({ code, message: details }));
       stream.write(request);
     });
+  }
+
+  /** Opens a server stream. Returns the list of its responses, which grows until the signal aborts. */
+  collect<Req, Res>(
+    path: string,
+    request: Req,
+    requestCodec: Codec<Req>,
+    responseCodec: Codec<Res>,
+    signal: AbortSignal,
+  ): Outcome<Res>[] {
+    const outcomes: Outcome<Res>[] = [];
+    const stream = this.client.makeServerStreamRequest(
+      path,
+      (message: Req) => Buffer.from(requestCodec.encode(message).finish()),
+      (bytes: Buffer) => responseCodec.decode(bytes),
+      request,
+    );
+    stream.on('data', (ok: Res) => outcomes.push({ ok }));
+    stream.on('error', ({ code, details }: ServiceError) => outcomes.push({ code, message: details }));
+    signal.addEventListener('abort', () => stream.cancel());
+    return outcomes;
   }
 
   watch(): ClientDuplexStream<etcdserverpb.WatchRequest, etcdserverpb.WatchResponse> {

@@ -1,5 +1,6 @@
 import { ClosedError, type ConclaveClient } from '@conclave/client';
-import { afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { ok, QueueSubject, statusOf } from '../../compat/queue-subject.js';
 import { conclaveProgram, hasProgram, type MemberProcess } from '../../members/member-process.js';
 import { hasRelease, releasedProgram } from '../../members/released-program.js';
 import { runEtcdctl } from '../server/command.js';
@@ -112,6 +113,25 @@ describe.runIf(canRun(previousCommit))('a cluster of the previous release', { ti
         (await fixture.client([member]).kv.range('t/', { prefix: true, countOnly: true })).count,
     );
     expect(new Set(await Promise.all(counts)).size).toBe(1);
+  });
+
+  it('serves the Lock service at the first upgraded member', async () => {
+    fixture = await ClusterFixture.start(3, {}, 'conclave', previous);
+    const [one, two] = fixture.members;
+    await switchTo(conclaveProgram, [one]);
+    const [upgraded, old] = [new QueueSubject(one), new QueueSubject(two)];
+    onTestFinished(() => [upgraded, old].forEach(({ client }) => client.close()));
+    const held = await fixture.client([two]).locks.mutex('job').acquire();
+    const cancellation = new AbortController();
+    void upgraded.lock('locks/job', await old.grant(), cancellation.signal);
+    const waiting = upgraded.lock('locks/job', 0n);
+    await old.untilLength('locks/job', 3);
+    cancellation.abort();
+    await old.untilLength('locks/job', 2);
+    await held.release();
+    ok(await upgraded.unlock(ok(await waiting).key));
+    expect(await old.entries('locks/job')).toEqual([]);
+    expect(statusOf(await old.lock('locks/job', 0n))).toMatch(/^12: /);
   });
 
   it('keeps its config center through upgrade and rollback, and its SDK reads new releases', async () => {

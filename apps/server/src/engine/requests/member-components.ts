@@ -19,6 +19,7 @@ import { type WatchHub } from '../watch/watch-hub.js';
 import { type CheckedStreams } from './guards/checked-stream.js';
 import { type ClientList } from './clients/client-list.js';
 import { type KeyNotes } from './clients/key-notes.js';
+import { type WaitingCalls } from './concurrency/waiting-calls.js';
 import { type EarlyRequests } from './guards/early-requests.js';
 import { type LeaderlessStreams } from './guards/leaderless-streams.js';
 import { type LeaseListings } from './lease/lease-listings.js';
@@ -56,6 +57,7 @@ export interface MemberComponents {
   readonly early: EarlyRequests;
   readonly leaderless: LeaderlessStreams;
   readonly watches: OpenWatches;
+  readonly waiting: WaitingCalls;
   readonly streams: CheckedStreams;
   readonly sessions: Sessions;
   readonly clients: ClientList;

@@ -1,6 +1,8 @@
 import { authMethods } from './auth/auth.js';
 import { clientsMethods } from './clients/list-clients.js';
 import { clusterMethods } from './cluster/cluster.js';
+import { electionMethods } from './concurrency/election.js';
+import { lockMethods } from './concurrency/lock.js';
 import { healthMethods } from './health.js';
 import { kvMethods } from './kv/kv.js';
 import { leaseMethods } from './lease/lease.js';
@@ -18,6 +20,8 @@ export const methodTable: readonly MethodDefinition[] = [
   ...clusterMethods,
   ...maintenanceMethods,
   ...authMethods,
+  ...lockMethods,
+  ...electionMethods,
   ...clientsMethods,
   ...healthMethods,
 ];

@@ -50,7 +50,12 @@ export class AccessControl {
     }
     // Copied, because the transport's bytes are valid only during the call.
     const held = Buffer.from(request);
+    // The method would miss this cancellation, and might acquire a lock for a caller that is gone.
+    let isCancelled = false;
+    context.onCancel = () => (isCancelled = true);
     this.whenUpToDate(context, (error) => {
+      context.onCancel = undefined;
+      if (isCancelled) return;
       if (error !== undefined) return reply(error, undefined);
       const again = this.examine(access, held, context);
       if (again instanceof ProtocolError) {

@@ -8,9 +8,14 @@ import { type RequestCaller, type RequestStream, type ResponseStream, type Strea
 import { type MethodAccess } from '../method-definition.js';
 import { type MemberComponents } from '../member-components.js';
 
+/** A stream, or a unary call that waits. */
+interface CheckedCall {
+  rightsChanged(): void;
+}
+
 /** All open streams that need rights, by the names of their users. Nobody and members have the name ''. */
 export class CheckedStreams {
-  private readonly byUser = new Map<string, Set<CheckedStream>>();
+  private readonly byUser = new Map<string, Set<CheckedCall>>();
 
   /** The rights of these users have changed. Streams that are not permitted any more are ended. */
   rightsChanged(concerned: Concerned): void {
@@ -20,12 +25,12 @@ export class CheckedStreams {
     }
   }
 
-  add(name: string, stream: CheckedStream): void {
+  add(name: string, stream: CheckedCall): void {
     const streams = this.byUser.get(name) ?? new Set();
     this.byUser.set(name, streams.add(stream));
   }
 
-  remove(name: string, stream: CheckedStream): void {
+  remove(name: string, stream: CheckedCall): void {
     const streams = this.byUser.get(name);
     streams?.delete(stream);
     if (streams?.size === 0) this.byUser.delete(name);

@@ -37,6 +37,13 @@ export class LeaderlessStreams {
     };
   }
 
+  /** Guards a unary call that waits. Returns the function that stops guarding it. */
+  whenLost(cut: () => void): () => void {
+    const guarded: Guarded = { cut };
+    this.open.add(guarded);
+    return () => void this.open.delete(guarded);
+  }
+
   tick(leader: bigint, nowMs: number): void {
     if (leader !== 0n) {
       this.leaderlessSince = undefined;

@@ -116,7 +116,7 @@ function putMethod(parts: MemberComponents, quota: SpaceQuota): UnaryMethod {
   );
 }
 
-function deleteRangeMethod(parts: MemberComponents): UnaryMethod {
+export function deleteRangeMethod(parts: MemberComponents): UnaryMethod {
   return unary(
     (bytes, reply, context) => {
       validateDeleteRange(deletes.of(bytes));
@@ -126,7 +126,7 @@ function deleteRangeMethod(parts: MemberComponents): UnaryMethod {
   );
 }
 
-function txnMethod(parts: MemberComponents, quota: SpaceQuota, turns: RangeTurns): UnaryMethod {
+export function txnMethod(parts: MemberComponents, quota: SpaceQuota, turns: RangeTurns): UnaryMethod {
   return unary((bytes, reply, context) => {
     const { maxTxnOps } = parts.limits;
     const request = txnOf(bytes, maxTxnOps);

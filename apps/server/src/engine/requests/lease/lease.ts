@@ -66,7 +66,7 @@ export const leaseMethods: readonly MethodDefinition[] = [
   },
 ];
 
-function grantMethod(parts: MemberComponents, quota: SpaceQuota): UnaryMethod {
+export function grantMethod(parts: MemberComponents, quota: SpaceQuota): UnaryMethod {
   return unary((bytes, reply, context) => {
     const request = decodeRequest(etcdserverpb.LeaseGrantRequest, bytes);
     quota.admitLease();
