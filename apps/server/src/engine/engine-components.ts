@@ -19,6 +19,7 @@ import { Roster } from './replica/roster.js';
 import { CheckedStreams } from './requests/guards/checked-stream.js';
 import { ClientList } from './requests/clients/client-list.js';
 import { KeyNotes } from './requests/clients/key-notes.js';
+import { WaitingCalls } from './requests/concurrency/waiting-calls.js';
 import { EarlyRequests } from './requests/guards/early-requests.js';
 import { LeaderlessStreams } from './requests/guards/leaderless-streams.js';
 import { LeaseListings } from './requests/lease/lease-listings.js';
@@ -91,6 +92,7 @@ export function assemble(
     early: new EarlyRequests(clock),
     leaderless: new LeaderlessStreams(3 * options.electionMs),
     watches: new OpenWatches(),
+    waiting: new WaitingCalls(clock),
     streams,
     sessions,
     clients,

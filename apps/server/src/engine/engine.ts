@@ -144,6 +144,9 @@ class RunningEngine implements Engine {
 
   async drain(): Promise<void> {
     this.parts.early.failAll(ProtocolError.of('Stopped'));
+    const { waiting } = this.parts;
+    waiting.stop();
+    if (waiting.count > 0) await waiting.cleanedUp(2 * this.options.electionMs);
     if (!this.replica.leads) return;
     const candidate = this.parts.transfer.candidate();
     if (candidate === undefined) return;
@@ -289,6 +292,7 @@ class RunningEngine implements Engine {
 
   private async shutDown(): Promise<void> {
     this.parts.early.failAll(ProtocolError.of('Stopped'));
+    this.parts.waiting.stop();
     this.expiry.stop();
     const compactionStopped = this.autoCompaction.stop();
     this.parts.compactor.stop();
