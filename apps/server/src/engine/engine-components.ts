@@ -73,9 +73,8 @@ export function assemble(
   const replica: Replica = createReplica(options, platform, transport, storage, machine, listener);
   const hub = createHub(options, platform, storage, store, replica, listener);
   const { memberId } = identity;
-  const lingerMs = options.electionMs;
+  const { electionMs: lingerMs, compactionRowsPerSlice } = options;
   const roster = new Roster({ memberId, machine, replica, transport, clock, logger, lingerMs });
-  const { compactionRowsPerSlice } = options;
   const compactor = new Compactor(store, machine, backend, clock, platform.meter, compactionRowsPerSlice);
   return {
     replica,
