@@ -147,12 +147,13 @@ describe('calls with the same lease', () => {
   it('a late withdrawal of the first does not release the lock of its retry', async () => {
     await job.join(leader, 1n);
     const first = await job.join(follower, 2n);
-    cluster.network.isolate(follower.id);
+    // The withdrawal must be forwarded, so it follows the retry's write in the log.
+    const retry = job.start(leader, 2n);
     first.cancel();
-    const retry = await job.join(leader, 2n);
+    // It is proposed before the clock runs, while the follower does not know that write.
+    await new Promise((resolve) => setImmediate(resolve));
     await job.unlock(1n);
-    cluster.network.rejoin(follower.id);
-    await cluster.run(10_000);
+    await job.settle();
     expect([retry.outcome, await job.keys()]).toEqual(['granted', ['job/2']]);
   });
 
