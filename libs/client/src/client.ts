@@ -16,6 +16,7 @@ import { type TelemetryOptions } from './base/telemetry-options.js';
 import { telemetryOf } from './base/telemetry.js';
 import { type TransportFactory } from './base/transport.js';
 import { type ConcurrencyContext } from './concurrency/context.js';
+import { attachLog, CoordinationLog } from './concurrency/coordination-log.js';
 import { LocalQueues } from './concurrency/local-queue.js';
 import { Elections, Locks } from './concurrency/locks.js';
 import { QueueHeads } from './concurrency/queue-head.js';
@@ -218,6 +219,7 @@ export class StoreClient implements ConclaveClient {
       warn,
     });
     this.context = this.concurrencyContext(access, backoff, scopes);
+    attachLog(this, this.context.log);
     this.locks = new Locks(this.context);
     this.elections = new Elections(this.context);
     this.config = new Configs(this.configContext(store), config);
@@ -232,17 +234,19 @@ export class StoreClient implements ConclaveClient {
     scopes: Scopes,
   ): ConcurrencyContext {
     const { clock, random } = this.runtime;
+    const log = new CoordinationLog(scopes, clock);
     return {
       ...access.absolute,
       leases: access.leases,
       userTxn: () => this.kv.txn(),
       scopes,
+      log,
       clock,
       newBackoff: () => new Backoff(backoff, random),
       random,
       host: this.host,
       outage: this.outage,
-      sessions: new SessionPool(this.background.leases, this.host),
+      sessions: new SessionPool(this.background.leases, this.host, log),
       queues: new LocalQueues(this.host),
       heads: new QueueHeads(),
       closing: this.closing.signal,
@@ -254,7 +258,7 @@ export class StoreClient implements ConclaveClient {
   private configContext(store: KvStore): ConfigContext {
     const { absolute, watches: prefixedWatches, leases } = this.background;
     const { clock, random } = this.runtime;
-    const { newBackoff } = this.context;
+    const { newBackoff, log } = this.context;
     const { warn, telemetry } = this.host;
     const holder = this.host;
     return {
@@ -268,6 +272,8 @@ export class StoreClient implements ConclaveClient {
       warn,
       telemetry,
       holder,
+      coordination: () => log.current(),
+      coordinationChanges$: log.changes$,
     };
   }
 

@@ -7,6 +7,7 @@ import { type TxnBuilder } from '../kv/txn.js';
 import { type Leases } from '../lease/leases.js';
 import { type Watches } from '../watch/watches.js';
 import { type AcquisitionStop } from './acquisition-stop.js';
+import { type CoordinationLog } from './coordination-log.js';
 import { type LocalQueues } from './local-queue.js';
 import { type QueueHeads } from './queue-head.js';
 import { type Scopes } from './scopes.js';
@@ -21,6 +22,7 @@ export interface ConcurrencyContext {
   /** Starts a transaction for the application, whose keys get the client's key prefix. */
   readonly userTxn: () => TxnBuilder;
   readonly scopes: Scopes;
+  readonly log: CoordinationLog;
   readonly clock: Clock;
   readonly newBackoff: () => Backoff;
   readonly random: Runtime['random'];

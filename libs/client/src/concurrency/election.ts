@@ -160,7 +160,7 @@ export class Election {
       const session = new Session(await this.context.leases.adopt(record.leaseId, options));
       session.use();
       session.retire();
-      return session;
+      return this.context.log.opened(session);
     } catch (error) {
       throw isConclaveError(error) && error.code === 'lease-not-found' ? this.gone(record.key) : error;
     }

@@ -46,7 +46,7 @@ export class Locks {
    * closes.
    */
   async session(options: SessionOptions = {}): Promise<Session> {
-    return new Session(await this.context.leases.grant(options));
+    return this.context.log.opened(new Session(await this.context.leases.grant(options)));
   }
 }
 

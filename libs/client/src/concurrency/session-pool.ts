@@ -2,6 +2,7 @@ import { abortable } from '../base/cancellation.js';
 import { type Holder } from '../base/process-hold.js';
 import { type StopSignal } from '../base/stop.js';
 import { type Leases } from '../lease/leases.js';
+import { type CoordinationLog } from './coordination-log.js';
 import { Session } from './session.js';
 
 /**
@@ -20,6 +21,7 @@ export class SessionPool {
   constructor(
     private readonly leases: Leases,
     private readonly holder: Holder,
+    private readonly log: CoordinationLog,
   ) {}
 
   /**
@@ -44,7 +46,7 @@ export class SessionPool {
       const lease = await this.leases.grant({ ttl: ttlMs, margin: marginMs });
       const session = new Session(lease, true, this.holder);
       if (this.isClosed) await session.close();
-      else this.granted.set(name, session);
+      else this.granted.set(name, this.log.opened(session));
       return session;
     } finally {
       this.granting.delete(name);

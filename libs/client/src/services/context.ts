@@ -1,6 +1,7 @@
 import { type Backoff } from '../base/backoff.js';
 import { type Host } from '../base/host.js';
 import { type Clock, type Runtime } from '../base/runtime.js';
+import { type CoordinationLog } from '../concurrency/coordination-log.js';
 import { type Scopes } from '../concurrency/scopes.js';
 import { type Kv } from '../kv/kv.js';
 import { type Leases } from '../lease/leases.js';
@@ -15,6 +16,7 @@ export interface ServiceContext {
   readonly watches: Watches;
   readonly leases: Leases;
   readonly scopes: Scopes;
+  readonly log: CoordinationLog;
   readonly clock: Clock;
   readonly random: Runtime['random'];
   readonly host: Host;

@@ -36,6 +36,7 @@ export class Schedules {
     const { ttl = '1m' } = options;
     leaseTimes({ ttl });
     scopes.warnIfShared(location);
+    this.context.log.declare('schedules', name, options);
     const key = location.prefix + dueAt.toISOString();
     // Most instances come too late. This read spares them a lease.
     if ((await kv.get(key)) !== null) return false;

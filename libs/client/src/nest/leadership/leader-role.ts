@@ -4,6 +4,7 @@ import { type ConclaveClient } from '../../client.js';
 import { type LeaderInfo } from '../../concurrency/election.js';
 import { type Leadership } from '../../concurrency/leadership.js';
 import { type ElectionState } from '../../concurrency/participation.js';
+import { type MigrationOptions } from '../../concurrency/scopes.js';
 import { logFailure } from '../methods/log-failure.js';
 import { type RoleOptions } from '../module/options.js';
 import { logger } from '../module/started-client.js';
@@ -35,7 +36,7 @@ export class LeaderRole {
   constructor(
     private readonly client: ConclaveClient,
     readonly election: string,
-    private readonly options: RoleOptions,
+    private readonly options: RoleOptions & { readonly scoping: MigrationOptions },
     private readonly surroundings: RoleDependencies,
   ) {}
 
@@ -73,8 +74,11 @@ export class LeaderRole {
   /** Starts to take part. */
   begin(): void {
     if (this.isOver || this.participation !== undefined) return;
-    const { ttl, cooldown, advertiseUrl } = this.options;
-    const election = this.client.elections.election(this.election, ttl === undefined ? {} : { ttl });
+    const { ttl, cooldown, advertiseUrl, scoping } = this.options;
+    const election = this.client.elections.election(
+      this.election,
+      ttl === undefined ? scoping : { ...scoping, ttl },
+    );
     const drain = this.surroundings.drainMs;
     const states = election.participate({
       drain,

@@ -1,4 +1,5 @@
 import { type Connections } from '../module/connections.js';
+import { declareName } from '../module/named-scopes.js';
 import { clockOf } from '../module/started-client.js';
 import { defaultConnection } from '../module/tokens.js';
 import { type ApplicationWork } from '../shutdown/application-work.js';
@@ -43,7 +44,8 @@ export class LeaderRoles {
     const options = this.connections.options(connection);
     const logs = options.telemetry?.logger === undefined;
     const surroundings = { clock: clockOf(options), drainMs: drainMsOf(options), work: this.work, logs };
-    const role = new LeaderRole(client, election, options.elections ?? {}, surroundings);
+    const scoping = declareName(this.connections, connection, 'elections', election);
+    const role = new LeaderRole(client, election, { ...options.elections, scoping }, surroundings);
     this.roles.set(key, role);
     if (this.phase === 'running') role.begin();
     if (this.phase === 'over') role.drain();

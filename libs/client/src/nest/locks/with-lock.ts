@@ -1,12 +1,14 @@
 import { type Duration, durationMs } from '../../base/duration.js';
 import { InvalidArgumentError } from '../../base/errors.js';
+import { type MigrationOptions } from '../../concurrency/scopes.js';
 import { leaseTimes } from '../../lease/leases.js';
 import { type Skippable, wrapMethod } from '../methods/wrapped-method.js';
 import { connectionsOf } from '../module/connections.js';
+import { declareAtStartup, scopeOptionsIn, scopingOf } from '../module/named-scopes.js';
 import { applicationOf } from '../shutdown/application.js';
 import { LockedCall } from './locked-call.js';
 
-export interface WithLockOptions {
+export interface WithLockOptions extends MigrationOptions {
   /**
    * How long after the holder's last sign of life the store passes the lock on; default 15 s, at least 2 s.
    */
@@ -26,7 +28,7 @@ export interface WithLockOptions {
   readonly onUnavailable?: 'throw' | 'run';
   /** How long the method may take to end after the lock was lost, before the call rejects; default 5 s. */
   readonly abortGrace?: Duration;
-  /** Uses the name without the key prefix of the connection. It is then the lock of `etcdctl lock NAME`. */
+  /** Uses the name without the scope or key prefix of the connection. It is then the lock of `etcdctl lock NAME`. */
   readonly raw?: boolean;
   /** The name of the connection; default `default`. */
   readonly connection?: string;
@@ -75,19 +77,21 @@ export function WithLock(
 ): LockedMethodDecorator<unknown, [], unknown> {
   const plan = lockPlan(options);
   return (target, key, descriptor) => {
-    wrapMethod('@WithLock', target as object, key, descriptor, (call) => {
+    const method = wrapMethod('@WithLock', target as object, key, descriptor, (call) => {
       const connections = connectionsOf(call.instance);
       const name = typeof lock === 'string' ? lock : lock.apply(call.instance, [...call.args]);
-      const mutex = connections.client(plan.connection).locks.mutex(name, plan.lock);
+      const scoping = scopingOf(connections.options(plan.connection), 'locks', name);
+      const mutex = connections.client(plan.connection).locks.mutex(name, { ...scoping, ...plan.lock });
       const { work } = applicationOf(connections);
       return work.track(new LockedCall(mutex, plan, call, work.stopping).run());
     });
+    if (typeof lock === 'string') declareAtStartup(method, plan.connection, 'locks', lock, plan.lock);
   };
 }
 
 /** The checked options of a lock, with the defaults. */
 export interface LockPlan {
-  readonly lock: { readonly ttl?: Duration; readonly raw?: boolean };
+  readonly lock: { readonly ttl?: Duration; readonly raw?: boolean } & MigrationOptions;
   readonly run: { readonly wait: Duration | 'forever'; readonly abortGrace?: Duration };
   readonly onBusy: 'throw' | 'skip';
   readonly onUnavailable: 'throw' | 'run';
@@ -106,7 +110,11 @@ function lockPlan(options: WithLockOptions): LockPlan {
     );
   }
   return {
-    lock: { ...(ttl === undefined ? {} : { ttl }), ...(raw === undefined ? {} : { raw }) },
+    lock: {
+      ...(ttl === undefined ? {} : { ttl }),
+      ...(raw === undefined ? {} : { raw }),
+      ...scopeOptionsIn(options),
+    },
     run: { wait, ...(abortGrace === undefined ? {} : { abortGrace }) },
     onBusy: onBusy === 'skip' ? 'skip' : 'throw',
     onUnavailable,

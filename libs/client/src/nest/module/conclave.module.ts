@@ -11,6 +11,7 @@ import {
   type FeatureOptions,
 } from './options.js';
 import { fromClient } from './from-client.js';
+import { declareName } from './named-scopes.js';
 import { startedClient } from './started-client.js';
 import {
   defaultConnection,
@@ -98,14 +99,14 @@ export class ConclaveModule {
         provide: getLockToken(lock, name),
         ...fromClient(name, (client, connections) => {
           connections.addFeature({ kind: 'lock', feature: lock, name });
-          return client.locks.mutex(lock);
+          return client.locks.mutex(lock, declareName(connections, name, 'locks', lock));
         }),
       })),
       ...(options.elections ?? []).map((election) => ({
         provide: getElectionToken(election, name),
         ...fromClient(name, (client, connections) => {
           connections.addFeature({ kind: 'election', feature: election, name });
-          return client.elections.election(election);
+          return client.elections.election(election, declareName(connections, name, 'elections', election));
         }),
       })),
       ...configProviders(configClasses, name),

@@ -1,6 +1,7 @@
 import { type InjectionToken, type ModuleMetadata, type OptionalFactoryDependency } from '@nestjs/common';
 import { type Duration } from '../../base/duration.js';
 import { type ClientOptions, type ConclaveClient } from '../../client.js';
+import { type MigrationOptions } from '../../concurrency/scopes.js';
 import { type ConfigOptions } from '../../config/config-options.js';
 import { type MetricsOptions } from '../metrics/metrics-options.js';
 
@@ -26,6 +27,11 @@ export interface ConclaveModuleOptions extends Omit<ClientOptions, 'config'>, Pa
   /** Options for every election that decorators and guards of this connection name. */
   readonly elections?: RoleOptions;
   /**
+   * Scopes of single locks and elections by name, where they differ from the connection's `scope`.
+   * They apply to every decorator, guard and injected lock or election with that name.
+   */
+  readonly scopes?: NamedScopes;
+  /**
    * The namespaces that `ConfigService` of @nestjs/config reads live; default: those of the config classes in
    * `forFeature`.
    */
@@ -37,6 +43,11 @@ export interface ConclaveModuleOptions extends Omit<ClientOptions, 'config'>, Pa
   readonly metrics?: MetricsOptions | boolean;
   /** Makes the client, for tests; default {@link createClient}. */
   readonly clientFactory?: (options: ConclaveModuleOptions) => ConclaveClient;
+}
+
+export interface NamedScopes {
+  readonly locks?: Readonly<Record<string, MigrationOptions>>;
+  readonly elections?: Readonly<Record<string, MigrationOptions>>;
 }
 
 export interface RoleOptions {

@@ -60,6 +60,7 @@ export function clientOptionsOf(options: ConclaveModuleOptions): ClientOptions {
     shutdown: _shutdown,
     configService: _configService,
     elections: _elections,
+    scopes: _scopes,
     metrics: _metrics,
     ...rest
   } = options;

@@ -2,10 +2,12 @@ import { type Duration, durationMs } from '../../base/duration.js';
 import { InvalidArgumentError } from '../../base/errors.js';
 import { type Clock, dateAt } from '../../base/runtime.js';
 import { type ConclaveClient } from '../../client.js';
+import { type MigrationOptions } from '../../concurrency/scopes.js';
 import { leaseTimes } from '../../lease/leases.js';
 import { logFailure } from '../methods/log-failure.js';
 import { type AsyncMethod, type Skippable, wrapMethod } from '../methods/wrapped-method.js';
 import { connectionsOf } from '../module/connections.js';
+import { declareAtStartup, scopeOptionsIn } from '../module/named-scopes.js';
 import { clockOf, logger } from '../module/started-client.js';
 import { applicationOf } from '../shutdown/application.js';
 import { counted } from './counted-run.js';
@@ -14,7 +16,7 @@ import { latestDue } from './due-time.js';
 import { addJob } from './job-feature.js';
 import { type RunOutcome, type ScheduledJobs } from './scheduled-jobs.js';
 
-export interface CronOnceOptions extends CronOptions {
+export interface CronOnceOptions extends CronOptions, MigrationOptions {
   /**
    * The name of the schedule. It must be the same in every instance, and is also the name of the job in the
    * SchedulerRegistry.
@@ -43,11 +45,12 @@ export interface CronOnceOptions extends CronOptions {
  * and for a method that returns no promise.
  */
 export function CronOnce(expression: string, options: CronOnceOptions) {
-  const { ttl = '1m', connection, ...cron } = options;
+  const { ttl = '1m', connection, scope: _scope, migrateFrom: _migrateFrom, ...cron } = options;
+  const scoping = scopeOptionsIn(options);
   leaseTimes({ ttl });
   if (cron.name === '')
     throw new InvalidArgumentError('@CronOnce: the name is empty; it needs at least one character');
-  const schedule: Schedule = { name: cron.name, zone: zoneOf(cron), ttlMs: durationMs(ttl, 'ttl') };
+  const schedule: Schedule = { name: cron.name, zone: zoneOf(cron), ttlMs: durationMs(ttl, 'ttl'), scoping };
   return <M extends AsyncMethod>(
     target: object,
     key: string | symbol,
@@ -65,6 +68,7 @@ export function CronOnce(expression: string, options: CronOnceOptions) {
       return work.track(counted(jobs, schedule.name, call.proceed({ stopSignal: work.stopping })));
     });
     addJob(method);
+    declareAtStartup(method, connection, 'schedules', schedule.name, scoping);
     scheduleMethod(expression, cron, target, key, descriptor);
   };
 }
@@ -73,6 +77,7 @@ interface Schedule {
   readonly name: string;
   readonly zone: string;
   readonly ttlMs: number;
+  readonly scoping: MigrationOptions;
 }
 
 /** Claims a due time for one tick of the schedule. */
@@ -90,7 +95,7 @@ class RunClaim {
   }
 
   async take(): Promise<'mine' | Extract<RunOutcome, 'taken' | 'missed' | 'unavailable'>> {
-    const { name, zone, ttlMs } = this.schedule;
+    const { name, zone, ttlMs, scoping } = this.schedule;
     const dueMs = latestDue(this.jobs.timesOf(name), this.clock.wall(), this.latestMs, zone);
     if (dueMs === undefined) {
       logger.warn(`${this.title()} was not run: this process was more than ${this.latestMs} ms late`);
@@ -98,7 +103,7 @@ class RunClaim {
     }
     const dueAt = dateAt(dueMs);
     try {
-      if (!(await this.client.schedules.claim(name, dueAt, { ttl: ttlMs }))) return 'taken';
+      if (!(await this.client.schedules.claim(name, dueAt, { ...scoping, ttl: ttlMs }))) return 'taken';
     } catch (error) {
       logFailure(
         `${this.title(dueAt)} was not run here, and perhaps nowhere: it could not be claimed`,
