@@ -94,6 +94,7 @@ export {
   type EnvRow,
   type NamespaceRow,
 } from './rows/catalogue-rows.js';
+export { type Coordination, type DeclaredName } from './rows/coordination.js';
 export { type CurrentRow, decodeCurrent, encodeCurrent } from './rows/current-row.js';
 export { type DocumentHead } from './rows/document-head.js';
 export { decodeDraft, type DraftRow, encodeDraft } from './rows/draft-row.js';

@@ -1,4 +1,4 @@
-import { type AppliedRelease } from '@conclave/config-model';
+import { type AppliedRelease, type Coordination } from '@conclave/config-model';
 import {
   defer,
   distinctUntilChanged,
@@ -47,6 +47,9 @@ export interface ConfigContext extends ReaderDependencies {
   readonly telemetry?: Telemetry | undefined;
   /** Keeps the process running while a caller waits. Reading in the background does not. */
   readonly holder: Holder;
+  /** The part of the instance report about locks, elections and schedules, and its changes. */
+  readonly coordination: () => Coordination | undefined;
+  readonly coordinationChanges$: Observable<void>;
 }
 
 type AnyRef = LiveConfigRef<object>;
@@ -75,6 +78,13 @@ export class Configs {
     options: ConfigOptions | undefined,
   ) {
     this.settings = options && settingsOf(options, context.warn);
+    if (this.settings?.report !== true) return;
+    // An instance that only takes locks reports too, so that the center can name it as their holder.
+    const report = (): void => {
+      this.use();
+      this.report?.due();
+    };
+    this.subscriptions.add(context.coordinationChanges$.subscribe(report));
   }
 
   /**

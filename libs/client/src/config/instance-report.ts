@@ -1,4 +1,4 @@
-import { type AppliedRelease, encodeInstance, instanceKey } from '@conclave/config-model';
+import { type AppliedRelease, type Coordination, encodeInstance, instanceKey } from '@conclave/config-model';
 import { type Backoff } from '../base/backoff.js';
 import { pause } from '../base/cancellation.js';
 import { asConclaveError } from '../base/error-mapping.js';
@@ -16,6 +16,8 @@ export interface ReportDependencies {
   readonly random: () => number;
   readonly newBackoff: () => Backoff;
   readonly settings: ConfigSettings;
+  /** Returns the scope, lock leases and declared names, if the instance has any. */
+  readonly coordination: () => Coordination | undefined;
   /** Returns the releases that are applied now, keyed by `app/namespace`. */
   readonly collect: () => ReadonlyMap<string, AppliedRelease>;
   /**
@@ -104,9 +106,10 @@ export class InstanceReport {
     const { kv, settings, collect } = this.context;
     const { labels, address } = settings.traits;
     const namespaces = collect();
-    if (namespaces.size === 0) return;
+    const coordination = this.context.coordination();
+    if (namespaces.size === 0 && coordination === undefined) return;
     const { startedAt } = this;
-    const row = encodeInstance({ sdk: sdkVersion, labels, address, namespaces, startedAt });
+    const row = encodeInstance({ sdk: sdkVersion, labels, address, namespaces, startedAt, coordination });
     const lease = await this.leaseToUse();
     if (row === this.told) return;
     const { signal } = this.stopping;

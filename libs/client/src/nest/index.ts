@@ -31,6 +31,7 @@ export {
   type ConclaveModuleOptions,
   type ConfigServiceOptions,
   type FeatureOptions,
+  type NamedScopes,
   type RoleOptions,
 } from './module/options.js';
 export { getConclaveToken, getConfigToken, getElectionToken, getLockToken } from './module/tokens.js';

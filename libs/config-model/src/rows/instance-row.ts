@@ -1,5 +1,6 @@
 import { ConfigModelError } from '../error.js';
 import { type ConfigTree, type ConfigValue, isTree } from '../value.js';
+import { type Coordination, coordinationField, coordinationOf } from './coordination.js';
 import { RowReader, rowVersion } from './row-reader.js';
 
 /** The source of an instance's configuration. */
@@ -46,6 +47,8 @@ export interface InstanceRow {
    * extended releases and overridden paths.
    */
   readonly startedAt?: number;
+  /** Scope, lock leases and declared names. Absent for older SDKs, and for instances that use none. */
+  readonly coordination?: Coordination | undefined;
 }
 
 export function encodeInstance(row: InstanceRow): string {
@@ -61,6 +64,7 @@ export function encodeInstance(row: InstanceRow): string {
     ...(address === undefined ? {} : { address }),
     namespaces: Object.fromEntries(namespaces) as object,
     startedAt,
+    coordination: coordinationField(row.coordination),
   });
 }
 
@@ -88,12 +92,14 @@ export function decodeInstance(text: string): InstanceRow {
       ...detailsOf(applied),
     });
   }
+  const coordination = coordinationOf(row.raw('coordination'));
   return {
     sdk: row.string('sdk'),
     labels: Object.fromEntries(labels) as Record<string, string>,
     address: row.optionalString('address'),
     namespaces,
     ...(row.has('startedAt') ? { startedAt: row.integer('startedAt') } : {}),
+    ...(coordination === undefined ? {} : { coordination }),
   };
 }
 

@@ -90,6 +90,11 @@ export class RowReader {
     return value;
   }
 
+  /** Reads a field without checking it. */
+  raw(field: string): ConfigValue | undefined {
+    return this.fields[field];
+  }
+
   has(field: string): boolean {
     return this.fields[field] !== undefined && this.fields[field] !== null;
   }
