@@ -16,6 +16,9 @@ import { clockOf } from './started-client.js';
 /** A decorated method, on an instance that Nest made. */
 export interface FeatureTarget<M = unknown> {
   readonly instance: object;
+  /** The provider's token, and the class of the module that provides it. */
+  readonly token: unknown;
+  readonly module: unknown;
   readonly methodName: string;
   /** The data that the decorator stored. */
   readonly metadata: M;
@@ -70,7 +73,7 @@ export class ConclaveExplorer
         if (seen.has(instance)) continue;
         seen.add(instance);
         bindInstance(instance, this.connections);
-        this.bindMethods(instance);
+        this.bindMethods(instance, wrapper);
       }
       if (!wrapper.isDependencyTreeStatic()) this.refuse(wrapper);
     }
@@ -96,12 +99,13 @@ export class ConclaveExplorer
     setRunning(this.connections, false);
   }
 
-  private bindMethods(instance: object): void {
+  private bindMethods(instance: object, { token, host }: Wrapper): void {
+    const provider = { instance, token, module: host?.metatype, connections: this.connections };
     for (const [methodName, method] of this.methodsOf(Object.getPrototypeOf(instance) as object | null)) {
       for (const feature of features().values()) {
         const metadata: unknown = Reflect.getMetadata(feature.key, method);
         if (metadata === undefined) continue;
-        feature.bind({ instance, methodName, metadata, connections: this.connections });
+        feature.bind({ ...provider, methodName, metadata });
       }
     }
   }

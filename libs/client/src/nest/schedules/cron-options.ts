@@ -31,7 +31,7 @@ type Cron = (
  */
 export function scheduleMethod(
   expression: string,
-  options: CronOptions & { readonly name?: string },
+  options: CronOptions & { readonly name?: string; readonly context?: object },
   target: object,
   key: string | symbol,
   descriptor: PropertyDescriptor,

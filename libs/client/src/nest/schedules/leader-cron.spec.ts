@@ -1,7 +1,8 @@
-import { Injectable } from '@nestjs/common';
+import { Injectable, Module, type ModuleMetadata } from '@nestjs/common';
 import { ScheduleModule, SchedulerRegistry } from '@nestjs/schedule';
 import { type TestingModule } from '@nestjs/testing';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { nodeRuntime } from '../../base/runtime.js';
 import { type RunOutcome } from './scheduled-jobs.js';
 import { LeaderSignal } from '../methods/marked-parameters.js';
 import { NestWorld } from '../methods/testing/nest-world.js';
@@ -101,5 +102,73 @@ describe('@LeaderCron', () => {
     const registry = a.get(SchedulerRegistry, { strict: false });
     expect([...registry.getCronJobs().values()].map((job) => job.isActive).sort()).toEqual([false, true]);
     expect(registry.getCronJob('nightly').nextDate().toUTC().toISO()).toBe('2026-03-01T18:00:00.000Z');
+  });
+});
+
+describe('@LeaderCron that is registered twice', () => {
+  let runs: string[];
+  let waitsFor: Promise<void>;
+
+  @Injectable()
+  class Report {
+    @LeaderCron('* * * * *', { election: 'reports', timeZone: 'UTC', waitForCompletion: true })
+    async send(): Promise<void> {
+      runs.push(this.constructor.name);
+      await waitsFor;
+    }
+  }
+  class OtherReport extends Report {}
+
+  function moduleOf(metadata: ModuleMetadata): new () => object {
+    class Part {}
+    Module(metadata)(Part);
+    return Part;
+  }
+  const scheduler = () => moduleOf({ imports: [ScheduleModule.forRoot()] });
+  const owner = () => moduleOf({ providers: [Report] });
+
+  async function startAtJobTime(metadata: ModuleMetadata): Promise<TestingModule> {
+    runs = [];
+    waitsFor = Promise.resolve();
+    const clock = {
+      ...nodeRuntime.clock,
+      wall: () => Date.now(),
+      setTimer: world.clock.setTimer.bind(world.clock),
+    };
+    return world.start(metadata, { clock });
+  }
+
+  it.each([
+    ['two schedulers', () => ({ imports: [scheduler(), scheduler(), owner()] })],
+    ['two modules that provide the class', () => ({ imports: [scheduler(), owner(), owner()] })],
+    ['both', () => ({ imports: [scheduler(), scheduler(), owner(), owner()] })],
+    [
+      'an alias',
+      () => ({ imports: [scheduler()], providers: [Report, { provide: 'r', useExisting: Report }] }),
+    ],
+  ])('runs once per due time with %s, without a write, and on each direct call', async (_, metadata) => {
+    const application = await startAtJobTime(metadata());
+    const { revision } = world.store;
+    await pass(120_000);
+    expect([runs.length, world.store.revision]).toEqual([2, revision]);
+    await application.get(Report).send();
+    await application.get(Report).send();
+    expect(runs).toHaveLength(4);
+  });
+
+  it('still runs a subclass and a provider with another token', async () => {
+    const providers = [Report, OtherReport, { provide: 'tenant', useClass: Report }];
+    await startAtJobTime({ imports: [scheduler(), scheduler()], providers });
+    await pass(60_000);
+    expect(runs.sort()).toEqual(['OtherReport', 'Report', 'Report']);
+  });
+
+  it('does not overlap a run with waitForCompletion', async () => {
+    await startAtJobTime({ imports: [scheduler(), scheduler(), owner()] });
+    let end = (): void => undefined;
+    waitsFor = new Promise((resolve) => (end = resolve));
+    await pass(180_000);
+    expect(runs).toHaveLength(1);
+    end();
   });
 });

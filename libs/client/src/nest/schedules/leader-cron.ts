@@ -1,9 +1,12 @@
 import { joinElection } from '../leadership/join-election.js';
 import { underLeadership } from '../leadership/leader-only.js';
 import { type AsyncMethod, type Skippable, wrapMethod } from '../methods/wrapped-method.js';
-import { connectionsOf } from '../module/connections.js';
+import { type Connections, connectionsOf } from '../module/connections.js';
+import { registerFeature } from '../module/explorer.js';
+import { clockOf } from '../module/started-client.js';
 import { applicationOf } from '../shutdown/application.js';
-import { type CronOptions, scheduleMethod } from './cron-options.js';
+import { type CronOptions, scheduleMethod, zoneOf } from './cron-options.js';
+import { DuplicateTicks } from './duplicate-ticks.js';
 import { addJob } from './job-feature.js';
 import { counted } from './counted-run.js';
 
@@ -21,6 +24,8 @@ export interface LeaderCronOptions extends CronOptions {
  * the leadership changes at a due time, no instance may run the job, or the old and the new leader may both
  * run it, one after the other. If each due time must have one run at most, use {@link CronOnce}.
  *
+ * The job runs once per due time even if several modules import `ScheduleModule.forRoot()` or provide its class.
+ *
  * Needs `ScheduleModule.forRoot()` of @nestjs/schedule.
  *
  * @param expression as for `@Cron`.
@@ -34,16 +39,39 @@ export function LeaderCron(expression: string, options: LeaderCronOptions) {
     key: string | symbol,
     descriptor: TypedPropertyDescriptor<M> & Skippable<M>,
   ): void => {
+    const ticks: TicksByApplication = new WeakMap();
     const method = wrapMethod('@LeaderCron', target, key, descriptor, async (call, { title }) => {
-      const { roles, work, jobs } = applicationOf(connectionsOf(call.instance));
+      const connections = connectionsOf(call.instance);
+      const { roles, work, jobs } = applicationOf(connections);
       const job = cron.name ?? title;
-      if (!work.takesRuns) return jobs.count(job, 'stopping');
-      const { leadership } = roles.join(election, connection);
-      if (leadership === undefined) return jobs.count(job, 'following');
-      return work.track(counted(jobs, job, underLeadership(leadership, call)));
+      const run = async (): Promise<unknown> => {
+        if (!work.takesRuns) return jobs.count(job, 'stopping');
+        const { leadership } = roles.join(election, connection);
+        if (leadership === undefined) return jobs.count(job, 'following');
+        return work.track(counted(jobs, job, underLeadership(leadership, call)));
+      };
+      const clock = clockOf(connections.options(connection));
+      return ticks.get(connections)?.once(call.instance, clock, zoneOf(cron), run) ?? run();
     });
+    Reflect.defineMetadata(ticksKey, ticks, method);
     joinElection({ election, connection }, method);
     addJob(method);
-    scheduleMethod(expression, cron, target, key, descriptor);
+    // The context identifies the timers of this method, whose names may be random.
+    scheduleMethod(expression, { ...cron, context: ticks }, target, key, descriptor);
   };
 }
+
+type TicksByApplication = WeakMap<Connections, DuplicateTicks>;
+
+const ticksKey = Symbol.for('@conclave/client/nest/leader-cron');
+
+registerFeature<TicksByApplication>({
+  key: ticksKey,
+  bind: (target) => {
+    const { metadata: ticks, connections } = target;
+    const { jobs } = applicationOf(connections);
+    const own = ticks.get(connections) ?? new DuplicateTicks(() => jobs.withContext(ticks));
+    ticks.set(connections, own);
+    own.add(target);
+  },
+});

@@ -8,8 +8,17 @@ export interface CronTimes {
   getNextDateFrom(start: Date, timeZone?: string): { toMillis(): number };
 }
 
+/** The part of the package cron's CronJob that is used. Version 4 renamed `running` to `isActive`. */
+export interface CronJobLike {
+  readonly cronTime: CronTimes;
+  readonly context?: unknown;
+  readonly isActive?: boolean;
+  readonly running?: boolean;
+}
+
 interface Registry {
-  getCronJob(name: string): { readonly cronTime: CronTimes };
+  getCronJob(name: string): CronJobLike;
+  getCronJobs(): ReadonlyMap<string, CronJobLike>;
 }
 
 /** The outcome of a due time in this process. */
@@ -32,6 +41,8 @@ export class ScheduledJobs {
   private readonly titles: string[] = [];
   private readonly counts = new Map<string, Map<RunOutcome, number>>();
   private registry: Registry | undefined;
+  /** One for each `ScheduleModule.forRoot()`. */
+  private registries: readonly Registry[] = [];
   private settle: () => void = () => undefined;
 
   /**
@@ -56,6 +67,7 @@ export class ScheduledJobs {
     const { SchedulerRegistry } = schedulePackage<{ SchedulerRegistry: new () => Registry }>();
     try {
       this.registry = moduleRef.get(SchedulerRegistry, { strict: false });
+      this.registries = moduleRef.get(SchedulerRegistry, { strict: false, each: true });
     } catch (cause) {
       throw new InvalidArgumentError(
         `nothing would run ${title}: import ScheduleModule.forRoot() of @nestjs/schedule in the root module`,
@@ -80,6 +92,12 @@ export class ScheduledJobs {
     throw new InvalidArgumentError(
       `the cron job '${name}' is not scheduled yet: the application has not started`,
     );
+  }
+
+  /** The jobs of all schedulers that were created with this `context` option. */
+  withContext(context: object): readonly CronJobLike[] {
+    const all = [...new Set(this.registries)].flatMap((registry) => [...registry.getCronJobs().values()]);
+    return all.filter((job) => job.context === context);
   }
 
   count(job: string, outcome: RunOutcome): void {
