@@ -196,7 +196,8 @@ export class StoreClient implements ConclaveClient {
     { scope, migrateFrom }: MigrationOptions = {},
   ) {
     checkArgumentsOfMethods();
-    const scopes = new Scopes({ scope, migrateFrom, keyPrefix, app: config?.app, env: config?.env }, host);
+    const identity = { app: config?.app, env: config?.env, username: network.username };
+    const scopes = new Scopes({ scope, migrateFrom, keyPrefix, ...identity }, host);
     const { hold, ...unheld } = host;
     this.holds = new CountedHold(() => hold?.() ?? (() => undefined));
     this.host = hold === undefined ? unheld : { ...unheld, hold: () => this.holds.hold() };

@@ -5,9 +5,11 @@ import { type Value } from '../base/key-range.js';
 import { heldUntil } from '../base/process-hold.js';
 import { AcquisitionStop } from './acquisition-stop.js';
 import { Claim, StandBack } from './claim.js';
+import { claimKeys } from './claim-keys.js';
 import { type ConcurrencyContext } from './context.js';
 import { holdsAlready } from './held-chain.js';
 import { type QueueTicket, type Turn } from './local-queue.js';
+import { withGrant } from './permission-error.js';
 import { type Location } from './scopes.js';
 import { type Session } from './session.js';
 
@@ -164,7 +166,10 @@ async function takeTurn(
  * client are recognised.
  */
 function refuseDeadlock(context: ConcurrencyContext, target: Target, clusterId: bigint | undefined): void {
-  if (target.reentry === 'wait' || !holdsAlready(context, target.prefix, clusterId)) return;
+  const { prefix, former } = target.location;
+  const holds = (queue: string | undefined): boolean =>
+    queue !== undefined && holdsAlready(context, queue, clusterId);
+  if (target.reentry === 'wait' || !(holds(prefix) || holds(former))) return;
   throw new DeadlockError(
     `${target.what} is already held by the call chain that requests it, which would deadlock: ` +
       "reuse the handle (see currentLock()), or set reentry: 'wait' if other code releases it",
@@ -225,14 +230,19 @@ class Acquisition {
     place: QueueTicket,
     take: (claim: Claim) => Promise<boolean>,
   ): Promise<Acquired | null> {
-    const { session: own, prefix, blockers, value, cession } = this.target;
+    const { session: own, location, prefix, blockers, value, cession } = this.target;
     let claim: Claim;
     try {
       const session =
         own ?? (await this.context.sessions.get(this.target.ttlMs, this.target.marginMs, this.stop));
       session.use();
       const key = this.target.keyFor(session);
-      claim = new Claim(this.context, session, { prefix, blockers, key, value, cession });
+      claim = new Claim(
+        this.context,
+        session,
+        claimKeys(location, { prefix, blockers, key, cession }),
+        value,
+      );
     } catch (error) {
       place.leave();
       throw error;
@@ -250,7 +260,7 @@ class Acquisition {
       return { claim, done };
     } catch (error) {
       await this.cleanUp(claim, done);
-      throw error;
+      throw withGrant(error, this.context.scopes, location);
     }
   }
 

@@ -5,9 +5,9 @@ import { asConclaveError } from '../base/error-mapping.js';
 import { ConclaveError, LeaseExpiredError } from '../base/errors.js';
 import { type Value } from '../base/key-range.js';
 import { type StopSignal } from '../base/stop.js';
-import { compare, op } from '../kv/operations.js';
 import { rangeResult, type TxnResult } from '../kv/txn.js';
 import { aborted$ } from '../watch/aborted.js';
+import { type ClaimKeys, enqueueIfFreeTxn, enqueueTxn, standingTxn, withdrawTxn } from './claim-keys.js';
 import { type ConcurrencyContext } from './context.js';
 import { type Ahead, queuePosition } from './queue-position.js';
 import { type Session } from './session.js';
@@ -23,21 +23,6 @@ type Standing =
  */
 export class StandBack extends Error {}
 
-/** Describes a claim: its queue, its key and value, and the keys that it waits for. */
-export interface Contention {
-  /** The prefix of all keys of the queue. */
-  readonly prefix: string;
-  /**
-   * The prefix of the keys that block this claim if they are older: the whole queue, or for a reader only the
-   * writers.
-   */
-  readonly blockers: string;
-  readonly key: string;
-  readonly value: Value;
-  /** The key that names the candidate in whose favour a leader resigned, for queues that have one. */
-  readonly cession?: string | undefined;
-}
-
 /**
  * One key `<prefix><lease in hex>` in the queue of a lock or an election. This is etcd's recipe, so etcdctl
  * and every other client stand in the same queue. The key with the lowest create revision owns. Every other
@@ -47,7 +32,10 @@ export interface Contention {
  * The name of the key depends only on the lease. So when the answer to a transaction was lost, the same
  * transaction can be sent again, and finds the key of the first attempt.
  *
- * Invariants: `created` is the create revision of the key, once known. After `withdraw` no attempt is made
+ * During a migration the claim has a key in each of two queues, and owns when it is first in both. The keys
+ * are created at one revision. So the claim has one token, and waits only for lower ones, which cannot deadlock.
+ *
+ * Invariants: `created` is the create revision of the keys, once known. After `withdraw` no attempt is made
  * any more.
  */
 export class Claim {
@@ -64,9 +52,10 @@ export class Claim {
   constructor(
     private readonly context: ConcurrencyContext,
     readonly session: Session,
-    private readonly contention: Contention,
+    readonly keys: ClaimKeys,
+    private readonly value: Value,
   ) {
-    this.key = contention.key;
+    this.key = keys[0].key;
   }
 
   /**
@@ -76,19 +65,14 @@ export class Claim {
   static async resumed(
     context: ConcurrencyContext,
     session: Session,
-    contention: Contention,
+    keys: ClaimKeys,
     token: bigint,
     stop: StopSignal,
   ): Promise<Claim> {
-    const claim = new Claim(context, session, contention);
+    const claim = new Claim(context, session, keys, '');
     claim.created = token;
     await claim.standing(stop);
     return claim;
-  }
-
-  /** The prefix of the queue. */
-  get prefix(): string {
-    return this.contention.prefix;
   }
 
   /** The cluster that holds the key; 0n before the first answer. */
@@ -108,16 +92,9 @@ export class Claim {
 
   /** Puts the key into the queue, or finds it there. Returns true when the claim owns at once. */
   async enqueue(stop: StopSignal): Promise<boolean> {
-    const { kv } = this.context;
-    const { blockers, value } = this.contention;
-    const owner = op.range(blockers, firstOfQueue);
+    const { context, keys, value, session } = this;
     const result = await this.repeat(stop, true, () =>
-      kv
-        .txn()
-        .if(compare.missing(this.key))
-        .do(op.put(this.key, value, { lease: this.session.leaseId }), owner)
-        .else(op.get(this.key), owner)
-        .commit(),
+      enqueueTxn(context.kv.txn(), keys, value, session.leaseId).commit(),
     );
     return this.learn(result);
   }
@@ -127,15 +104,9 @@ export class Claim {
    * then.
    */
   async enqueueIfFree(stop: StopSignal): Promise<boolean> {
-    const { kv } = this.context;
-    const { blockers, value } = this.contention;
+    const { context, keys, value, session } = this;
     const result = await this.repeat(stop, true, () =>
-      kv
-        .txn()
-        .if(compare.missing(blockers, { prefix: true }), compare.missing(this.key))
-        .do(op.put(this.key, value, { lease: this.session.leaseId }))
-        .else(op.get(this.key), op.range(blockers, firstOfQueue))
-        .commit(),
+      enqueueIfFreeTxn(context.kv.txn(), keys, value, session.leaseId).commit(),
     );
     this.cluster = result.clusterId;
     if (result.succeeded) {
@@ -143,7 +114,7 @@ export class Claim {
       this.confirmed = result.revision;
       return true;
     }
-    return rangeResult(result, 0).length > 0 && this.learn(result);
+    return this.found(result, 0).some((own) => own !== undefined) && this.learn(result);
   }
 
   /**
@@ -171,29 +142,14 @@ export class Claim {
    * session.
    */
   async standing(stop: StopSignal): Promise<Standing> {
-    const { kv } = this.context;
-    const { blockers, cession } = this.contention;
-    const before = op.range(blockers, {
-      prefix: true,
-      sort: { by: 'create', order: 'descend' },
-      limit: 1,
-      maxCreateRevision: this.created - 1n,
-    });
-    const reads = [op.get(this.key), before, ...(cession === undefined ? [] : [op.get(cession)])];
     const result = await this.repeat(stop, false, () =>
-      kv
-        .txn()
-        .do(...reads)
-        .commit(),
+      standingTxn(this.context.kv.txn(), this.keys, this.created).commit(),
     );
     this.cluster = result.clusterId;
-    const [own] = rangeResult(result, 0);
-    if (own?.createRevision !== this.created) {
-      throw new LeaseExpiredError(`${this.key} was deleted while it waited`, 'key-deleted');
-    }
-    const [predecessor] = rangeResult(result, 1);
+    this.checkOwn(this.found(result, 0));
+    const predecessor = this.found(result, 1).reduce(newer);
     if (predecessor === undefined) {
-      if (cession !== undefined) await this.standBackFor(rangeResult(result, 2)[0], stop);
+      if (this.keys[0].cession !== undefined) await this.standBackFor(this.found(result, 2), stop);
       this.confirmed = result.revision;
       return { kind: 'owner', revision: result.revision };
     }
@@ -215,14 +171,12 @@ export class Claim {
     if (this.unknownPuts > 0) this.session.retire();
     const { kv, clock } = this.context;
     const backoff = this.context.newBackoff();
-    const mine =
-      this.created > 0n
-        ? compare.createRevision(this.key).equals(this.created)
-        : compare.lease(this.key).equals(this.session.leaseId);
     while (this.session.isAlive()) {
       try {
         const timeoutMs = Math.max(1, this.session.remainingMs());
-        await kv.txn().if(mine).do(op.delete(this.key)).commit({ timeoutMs });
+        await withdrawTxn(() => kv.txn(), this.keys, this.created, this.session.leaseId).commit({
+          timeoutMs,
+        });
         return;
       } catch {
         // Deleting again does no harm: the condition names the create revision of this claim's key.
@@ -238,15 +192,28 @@ export class Claim {
     } else {
       // An earlier attempt has put the key although its answer was lost. Its outcome is known now.
       this.unknownPuts = Math.max(0, this.unknownPuts - 1);
-      const [own] = rangeResult(result, 0);
+      const found = this.found(result, 0);
+      const own = found.reduce(newer);
       if (own === undefined) throw new ConclaveError('server', `${this.key} exists and cannot be read`, true);
       this.created = own.createRevision;
+      this.checkOwn(found);
     }
-    const oldest = rangeResult(result, 1)[0];
     // A reader's own key is not among the keys that block it. It owns when none of those is older.
-    const isOwner = oldest === undefined || oldest.createRevision >= this.created;
+    const isOwner = this.found(result, 1).every(
+      (oldest) => oldest === undefined || oldest.createRevision >= this.created,
+    );
     if (isOwner) this.confirmed = result.revision;
     return isOwner;
+  }
+
+  /** One entry per key, from a transaction whose results come in groups with one result per key. */
+  private found(result: TxnResult, group: number): readonly (Entry | undefined)[] {
+    return this.keys.map((_, at) => rangeResult(result, group * this.keys.length + at)[0]);
+  }
+
+  private checkOwn(found: readonly (Entry | undefined)[]): void {
+    if (found.every((own) => own?.createRevision === this.created)) return;
+    throw new LeaseExpiredError(`${this.key} was deleted while it waited`, 'key-deleted');
   }
 
   /**
@@ -285,26 +252,34 @@ export class Claim {
     );
   }
 
-  /** Reads the keys ahead of this claim, at revision `since` or later. */
+  /**
+   * Reads the keys ahead of this claim, at revision `since` or later. Of two queues it takes the longer one: in
+   * each deployment of a migration, one of them has all claims.
+   */
   private async ahead(since: bigint, stop: StopSignal): Promise<Ahead> {
-    const prefix = this.contention.blockers;
     const reading = { prefix: true, keysOnly: true, maxCreateRevision: this.created - 1n } as const;
-    const { entries, revision } = await abortable(this.context.kv.range(prefix, reading), stop);
-    return { prefix, keys: entries.map((entry) => entry.key), revision: revision > since ? revision : since };
+    const read = async (prefix: string): Promise<Ahead> => {
+      const { entries, revision } = await this.context.kv.range(prefix, reading);
+      return {
+        prefix,
+        keys: entries.map((entry) => entry.key),
+        revision: revision > since ? revision : since,
+      };
+    };
+    const queues = await abortable(Promise.all(this.keys.map(({ blockers }) => read(blockers))), stop);
+    return queues.reduce((a, b) => (b.keys.length > a.keys.length ? b : a));
   }
 
   /** Throws StandBack when the last leader resigned in favour of a candidate further behind in the queue. */
-  private async standBackFor(cession: Entry | undefined, stop: StopSignal): Promise<void> {
-    const favoured = cession === undefined || !/^[0-9]+$/.test(cession.text) ? 0n : BigInt(cession.text);
-    if (favoured <= this.created) return;
-    const that = {
-      prefix: true,
-      keysOnly: true,
-      minCreateRevision: favoured,
-      maxCreateRevision: favoured,
-    } as const;
-    const { entries } = await abortable(this.context.kv.range(this.prefix, that), stop);
-    if (entries.length > 0) throw new StandBack();
+  private async standBackFor(cessions: readonly (Entry | undefined)[], stop: StopSignal): Promise<void> {
+    for (const [at, { prefix }] of this.keys.entries()) {
+      const text = cessions[at]?.text ?? '';
+      const favoured = /^[0-9]+$/.test(text) ? BigInt(text) : 0n;
+      if (favoured <= this.created) continue;
+      const that = { prefix: true, keysOnly: true, minCreateRevision: favoured, maxCreateRevision: favoured };
+      const { entries } = await abortable(this.context.kv.range(prefix, that), stop);
+      if (entries.length > 0) throw new StandBack();
+    }
   }
 
   /**
@@ -323,7 +298,7 @@ export class Claim {
       watches.events(key, { fromRevision, filter: ['delete'], trackKeys: false });
     const lost = this.session.signal;
     await firstValueFrom(
-      merge(news(standing.predecessor.keyBytes), news(this.key), position$).pipe(
+      merge(news(standing.predecessor.keyBytes), ...this.keys.map(({ key }) => news(key)), position$).pipe(
         takeUntil(merge(aborted$(stop), aborted$(lost))),
       ),
       { defaultValue: undefined },
@@ -348,4 +323,6 @@ function onChange(tell: (count: number) => void): (count: number) => void {
   };
 }
 
-const firstOfQueue = { prefix: true, sort: { by: 'create', order: 'ascend' }, limit: 1 } as const;
+function newer(a: Entry | undefined, b: Entry | undefined): Entry | undefined {
+  return a === undefined || (b !== undefined && b.createRevision > a.createRevision) ? b : a;
+}

@@ -12,14 +12,17 @@ import { type CallOptions } from '../base/kv-store.js';
 import { heldUntil, heldWhileSubscribed } from '../base/process-hold.js';
 import { acquirer, type AcquireOptions, type Target } from './acquisition.js';
 import { Claim } from './claim.js';
+import { claimKeys } from './claim-keys.js';
 import { type ConcurrencyContext } from './context.js';
 import { type FencingToken } from './fence.js';
 import { LeaderTask, type RunAsLeaderOptions } from './leader-task.js';
 import { Leadership, LeadershipKind, type LeadershipRecord } from './leadership.js';
+import { readMergedQueue, rereadMergedQueue } from './merged-queues.js';
 import { type LockOptions } from './mutex.js';
 import { observeHeld, tracedAcquiring } from './observed-holding.js';
 import { type ElectionState, participation, type ParticipateOptions } from './participation.js';
-import { type QueueEntry, queueLengthOf, readQueue } from './queue-entries.js';
+import { explain, explained } from './permission-error.js';
+import { type QueueEntry, queueLengthOf, type QueueReading } from './queue-entries.js';
 import { Session } from './session.js';
 
 export type ElectionOptions = Omit<LockOptions, 'value'> & {
@@ -125,7 +128,9 @@ export class Election {
 
   private async takeUp(record: LeadershipRecord, options: ResumeOptions): Promise<Leadership> {
     const { leaseId, key, token } = record;
-    const { prefix, blockers, value, cession } = this.target;
+    const { location, prefix, blockers, cession } = this.target;
+    // A leadership from before the migration has no key in the new scope, and can never get one with its token.
+    if (location.former !== undefined && key.startsWith(location.former)) throw this.gone(key);
     if (!key.startsWith(prefix)) {
       throw new InvalidArgumentError(
         `record: ${key} is not a key of ${this.target.what}, whose prefix is ${prefix}`,
@@ -138,8 +143,8 @@ export class Election {
     if (found?.createRevision !== token || found.lease !== leaseId) throw this.gone(key);
     const session = await this.adopted(record, { ...options, signal: stop });
     try {
-      const contention = { prefix, blockers, key, value, cession };
-      const claim = await Claim.resumed(this.context, session, contention, token, stop);
+      const keys = claimKeys(location, { prefix, blockers, key, cession });
+      const claim = await Claim.resumed(this.context, session, keys, token, stop);
       return this.begun(claim, () => session.unuse());
     } catch (error) {
       session.unuse();
@@ -148,7 +153,7 @@ export class Election {
   }
 
   private begun(claim: Claim, done: () => void): Leadership {
-    const leadership = new Leadership(this.context, claim, this.target, this.kind, done).begin();
+    const leadership = new Leadership(this.context, claim, this.kind, done).begin();
     const holding = { kind: 'leadership', name: this.name } as const;
     observeHeld(this.context.host.telemetry, leadership, holding, false);
     return leadership;
@@ -168,13 +173,13 @@ export class Election {
 
   /** The current leader, or null when there is none. Linearizable by default. */
   async leader(options: { readonly linearizable?: boolean } & CallOptions = {}): Promise<LeaderInfo | null> {
-    const [first] = await readQueue(this.context.kv, this.target.prefix, { ...options, limit: 1 });
+    const [first] = await this.read({ ...options, limit: 1 });
     return first === undefined ? null : toLeaderInfo(first);
   }
 
   /** All candidates in the order of the queue, the leader first. */
   async candidates(options: CallOptions = {}): Promise<readonly LeaderInfo[]> {
-    return (await readQueue(this.context.kv, this.target.prefix, options)).map(toLeaderInfo);
+    return (await this.read(options)).map(toLeaderInfo);
   }
 
   /**
@@ -183,10 +188,25 @@ export class Election {
    * the newest one never is.
    */
   observe(): Observable<LeaderInfo | null> {
-    return this.context.heads.observe(this.context, this.target.prefix).pipe(
+    return this.head$().pipe(
+      explain(this.context.scopes, this.target.location),
       map((first) => (first === null ? null : toLeaderInfo(first))),
       distinctUntilChanged((a, b) => a?.key === b?.key && a?.revision === b?.revision && a?.term === b?.term),
     );
+  }
+
+  private read(reading: QueueReading): Promise<readonly QueueEntry[]> {
+    const { location } = this.target;
+    return explained(readMergedQueue(this.context.kv, location, reading), this.context.scopes, location);
+  }
+
+  private head$(): Observable<QueueEntry | null> {
+    const { context } = this;
+    const { location } = this.target;
+    const headOf = (prefix: string): Observable<QueueEntry | null> => context.heads.observe(context, prefix);
+    if (location.former === undefined) return headOf(location.prefix);
+    const heads = [location.prefix, location.former].map(headOf);
+    return rereadMergedQueue(context, location, heads, { limit: 1 }).pipe(map(([first]) => first ?? null));
   }
 
   private gone(key: string): LeadershipLostError {

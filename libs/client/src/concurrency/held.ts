@@ -1,4 +1,4 @@
-import { type Observable, ReplaySubject, type Subscription } from 'rxjs';
+import { merge, type Observable, ReplaySubject, type Subscription } from 'rxjs';
 import { type Duration, durationMs } from '../base/duration.js';
 import { type LeaseId, type Revision } from '../base/entry.js';
 import { asConclaveError } from '../base/error-mapping.js';
@@ -7,7 +7,7 @@ import { type ClientWarning } from '../base/host.js';
 import { type CallOptions } from '../base/kv-store.js';
 import { heldUntil } from '../base/process-hold.js';
 import { type Timer } from '../base/runtime.js';
-import { compare, op } from '../kv/operations.js';
+import { compare, type Comparison, op } from '../kv/operations.js';
 import { type TxnBuilder, type TxnResult } from '../kv/txn.js';
 import { type WatchSignal } from '../watch/resuming-watch.js';
 import { type Claim } from './claim.js';
@@ -104,8 +104,11 @@ export abstract class Held implements AsyncDisposable {
 
   /** Watches the own key from the revision of the ownership on, so that no earlier deletion is missed. */
   private watchOwnKey(): void {
-    const { key, confirmedAt } = this.claim;
-    const signals$ = this.context.watches.open(key, { fromRevision: confirmedAt + 1n, baseline: [key] });
+    const { keys, confirmedAt } = this.claim;
+    const fromRevision = confirmedAt + 1n;
+    const signals$ = merge(
+      ...keys.map(({ key }) => this.context.watches.open(key, { fromRevision, baseline: [key] })),
+    );
     this.ownKeyWatch = signals$.subscribe({
       next: (signal) => this.onOwnKey(signal),
       error: (error: unknown) => this.onWatchRefused(error),
@@ -128,7 +131,7 @@ export abstract class Held implements AsyncDisposable {
     return this.claim.token;
   }
 
-  /** The owner's key in the store, with the client's key prefix. */
+  /** The owner's key in the store, with its scope or key prefix. */
   get key(): string {
     return this.claim.key;
   }
@@ -148,9 +151,12 @@ export abstract class Held implements AsyncDisposable {
    * calls. Acquiring the same lock again from there is refused as a deadlock.
    */
   runWithin<T>(fn: () => T): T {
-    const { prefix, clusterId } = this.claim;
+    const { keys, clusterId } = this.claim;
+    const [{ prefix }, former] = keys;
     const { type, name } = this.kind;
-    return runHolding({ type, name, prefix, clusterId, owner: this.context, held: this }, fn);
+    const link = { type, name, prefix, clusterId, owner: this.context, held: this };
+    if (former === undefined) return runHolding(link, fn);
+    return runHolding({ ...link, prefix: former.prefix }, () => runHolding(link, fn));
   }
 
   get leaseId(): LeaseId {
@@ -205,7 +211,11 @@ export abstract class Held implements AsyncDisposable {
 
   private async guard(inner: TxnBuilder, options: CallOptions | undefined): Promise<TxnResult> {
     this.assertHeld();
-    const outer = await this.context.kv.txn().if(this.isMine()).do(op.txn(inner)).commit(options);
+    const outer = await this.context.kv
+      .txn()
+      .if(...this.isMine())
+      .do(op.txn(inner))
+      .commit(options);
     const [result] = outer.results;
     if (outer.succeeded && result?.kind === 'txn') {
       const { revision, clusterId } = outer;
@@ -223,8 +233,8 @@ export abstract class Held implements AsyncDisposable {
    */
   async verify(options?: CallOptions): Promise<void> {
     this.assertHeld();
-    const entry = await this.context.kv.get(this.claim.key, options);
-    if (entry?.createRevision !== this.token) this.lose('key-deleted');
+    const entries = await Promise.all(this.claim.keys.map(({ key }) => this.context.kv.get(key, options)));
+    if (entries.some((entry) => entry?.createRevision !== this.token)) this.lose('key-deleted');
     this.assertHeld();
   }
 
@@ -261,8 +271,8 @@ export abstract class Held implements AsyncDisposable {
 
   protected ended(_how: 'released' | LossReason): void {}
 
-  protected isMine() {
-    return compare.createRevision(this.claim.key).equals(this.token);
+  protected isMine(): readonly Comparison[] {
+    return this.claim.keys.map(({ key }) => compare.createRevision(key).equals(this.token));
   }
 
   protected lose(reason: LossReason): void {
@@ -273,7 +283,10 @@ export abstract class Held implements AsyncDisposable {
     this.validity.complete();
     this.abort.abort(this.lossError(reason));
     this.ended(reason);
-    this.onOver();
+    // When one of two keys was deleted, the other would block its queue for as long as the session lives. The
+    // next local caller uses the same keys, so it has to wait for their deletion.
+    if (this.claim.keys.length > 1) void this.claim.withdraw().then(this.onOver);
+    else this.onOver();
   }
 
   private async finish(): Promise<void> {

@@ -11,11 +11,9 @@ import { type Value } from '../base/key-range.js';
 import { type CallOptions } from '../base/kv-store.js';
 import { heldUntil } from '../base/process-hold.js';
 import { op } from '../kv/operations.js';
-import { type Claim } from './claim.js';
-import { type ConcurrencyContext } from './context.js';
 import { type FencingToken } from './fence.js';
 import { Held, type HeldKind } from './held.js';
-import { readQueue } from './queue-entries.js';
+import { readQueuesAtOnce } from './queue-entries.js';
 
 /** The words for messages about a leadership. */
 export class LeadershipKind implements HeldKind {
@@ -76,16 +74,6 @@ export class Leadership extends Held {
    */
   readonly stopping: AbortSignal = this.stop.signal;
 
-  constructor(
-    context: ConcurrencyContext,
-    claim: Claim,
-    private readonly election: { readonly prefix: string; readonly cession?: string },
-    kind: LeadershipKind,
-    onOver: () => void,
-  ) {
-    super(context, claim, kind, onOver);
-  }
-
   /** The fencing token under its usual name in consensus. Later leaders have higher terms. */
   get term(): FencingToken {
     return this.token;
@@ -99,7 +87,8 @@ export class Leadership extends Held {
    * lost.
    */
   async proclaim(value: Value, options?: CallOptions): Promise<void> {
-    await this.guardOwn((txn) => txn.do(op.put(this.claim.key, value, { lease: this.leaseId })), options);
+    const puts = this.claim.keys.map(({ key }) => op.put(key, value, { lease: this.leaseId }));
+    await this.guardOwn((txn) => txn.do(...puts), options);
   }
 
   /** Makes `resign` wait until this work has settled, within its limits. */
@@ -166,13 +155,18 @@ export class Leadership extends Held {
    * it disappears together with the candidate.
    */
   private async cede(to: string): Promise<void> {
-    const { prefix, cession } = this.election;
+    const { keys } = this.claim;
     const timeoutMs = Math.max(1, this.remainingMs());
-    const candidates = await readQueue(this.context.kv, prefix, { timeoutMs });
-    const heir = candidates.find(({ key, text }) => key !== this.key && (key === to || text === to));
-    if (heir === undefined || cession === undefined) return;
-    const told = op.put(cession, String(heir.token), { lease: heir.leaseId });
-    await this.guardOwn((txn) => txn.do(told), { timeoutMs });
+    const prefixes = keys.map(({ prefix }) => prefix);
+    const candidates = await readQueuesAtOnce(this.context.kv, prefixes, { timeoutMs });
+    const heir = candidates.find(
+      ({ key, text, token }) => token !== this.token && (key === to || text === to),
+    );
+    if (heir === undefined) return;
+    const notes = keys.flatMap(({ cession }) =>
+      cession === undefined ? [] : [op.put(cession, String(heir.token), { lease: heir.leaseId })],
+    );
+    await this.guardOwn((txn) => txn.do(...notes), { timeoutMs });
   }
 
   protected override ended(how: 'released' | LossReason): void {

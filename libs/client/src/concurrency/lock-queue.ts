@@ -1,9 +1,11 @@
 import { map, type Observable } from 'rxjs';
 import { type LeaseId } from '../base/entry.js';
-import { type Kv } from '../kv/kv.js';
-import { type Watches } from '../watch/watches.js';
+import { type ConcurrencyContext } from './context.js';
 import { type FencingToken } from './fence.js';
-import { observeQueue, type QueueEntry, type QueueReading, readQueue } from './queue-entries.js';
+import { readMergedQueue, rereadMergedQueue } from './merged-queues.js';
+import { explain, explained } from './permission-error.js';
+import { observeQueue, type QueueEntry, type QueueReading } from './queue-entries.js';
+import { type Location } from './scopes.js';
 
 /** One entry in the queue of a lock. */
 export interface Waiter {
@@ -19,26 +21,39 @@ export interface Waiter {
 
 /** Describes the queue to read. */
 export interface LockQueue {
-  readonly prefix: string;
+  readonly location: Location;
   /** The prefix of readers' keys; undefined for a mutex. */
   readonly readers?: string;
 }
 
 export async function readWaiters(
-  kv: Kv,
+  { kv, scopes }: ConcurrencyContext,
   queue: LockQueue,
   reading: QueueReading,
 ): Promise<readonly Waiter[]> {
-  return waitersOf(queue, await readQueue(kv, queue.prefix, reading));
+  const { location } = queue;
+  return waitersOf(queue, await explained(readMergedQueue(kv, location, reading), scopes, location));
 }
 
-export function observeWaiters(watches: Watches, queue: LockQueue): Observable<readonly Waiter[]> {
-  return observeQueue(watches, queue.prefix).pipe(map((entries) => waitersOf(queue, entries)));
+export function observeWaiters(context: ConcurrencyContext, queue: LockQueue): Observable<readonly Waiter[]> {
+  const { location } = queue;
+  const { prefix, former } = location;
+  const current$ = observeQueue(context.watches, prefix);
+  const entries$ =
+    former === undefined
+      ? current$
+      : rereadMergedQueue(context, location, [current$, observeQueue(context.watches, former)], {});
+  return entries$.pipe(
+    explain(context.scopes, location),
+    map((entries) => waitersOf(queue, entries)),
+  );
 }
 
 function waitersOf(queue: LockQueue, entries: readonly QueueEntry[]): readonly Waiter[] {
   const { readers } = queue;
-  const isReader = (entry: QueueEntry): boolean => readers !== undefined && entry.key.startsWith(readers);
+  const { prefix, former = prefix } = queue.location;
+  const folders = readers === undefined ? [] : [readers, former + readers.slice(prefix.length)];
+  const isReader = (entry: QueueEntry): boolean => folders.some((folder) => entry.key.startsWith(folder));
   const firstWriter = entries.findIndex((entry) => !isReader(entry));
   return entries.map((entry, at) => {
     const { key, leaseId, token, text } = entry;

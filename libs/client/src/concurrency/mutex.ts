@@ -172,12 +172,12 @@ export class DistributedMutex {
    * locally.
    */
   queue(options: Omit<QueueReading, 'limit'> = {}): Promise<readonly Waiter[]> {
-    return readWaiters(this.context.kv, this.target, options);
+    return readWaiters(this.context, this.target, options);
   }
 
   /** Emits the queue now, and after each change. */
   queue$(): Observable<readonly Waiter[]> {
-    return observeWaiters(this.context.watches, this.target);
+    return observeWaiters(this.context, this.target);
   }
 
   private handleAcquirer(span: boolean): HandleAcquirer {

@@ -3,6 +3,8 @@ import { map, type Observable, scan } from 'rxjs';
 import { type Entry, type LeaseId, type Revision } from '../base/entry.js';
 import { type CallOptions } from '../base/kv-store.js';
 import { type Kv } from '../kv/kv.js';
+import { op } from '../kv/operations.js';
+import { rangeResult } from '../kv/txn.js';
 import { type KeyChange, type RevisionBatch } from '../watch/revision-batch.js';
 import { type Watches } from '../watch/watches.js';
 import { type FencingToken } from './fence.js';
@@ -42,6 +44,23 @@ export async function readQueue(
   const { linearizable = true, ...rest } = reading;
   const { entries } = await kv.range(prefix, { ...oldestFirst, serializable: !linearizable, ...rest });
   return entries.map(toQueueEntry);
+}
+
+/** The entries of several queues at one revision, queue after queue. `limit` applies to each. */
+export async function readQueuesAtOnce(
+  kv: Kv,
+  prefixes: readonly string[],
+  reading: QueueReading,
+): Promise<readonly QueueEntry[]> {
+  const { linearizable = true, limit = 0, ...call } = reading;
+  const ranges = prefixes.map((prefix) =>
+    op.range(prefix, { ...oldestFirst, limit, serializable: !linearizable }),
+  );
+  const result = await kv
+    .txn()
+    .do(...ranges)
+    .commit(call);
+  return prefixes.flatMap((_, at) => rangeResult(result, at).map(toQueueEntry));
 }
 
 /** Reads the first entry of the queue, now or at a revision. */

@@ -46,11 +46,11 @@ export class ReadWriteLock {
 
   /** The holders first, then the waiters in order. */
   queue(options: Omit<QueueReading, 'limit'> = {}): Promise<readonly Waiter[]> {
-    return readWaiters(this.context.kv, this.targets.write, options);
+    return readWaiters(this.context, this.targets.write, options);
   }
 
   /** Emits the queue now, and after each change. */
   queue$(): Observable<readonly Waiter[]> {
-    return observeWaiters(this.context.watches, this.targets.write);
+    return observeWaiters(this.context, this.targets.write);
   }
 }

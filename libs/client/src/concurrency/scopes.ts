@@ -35,6 +35,8 @@ export interface ScopeSettings {
   readonly app: string | undefined;
   /** Undefined unless the application named an environment. */
   readonly env: string | undefined;
+  /** The user that the client logs in as, if it knows. */
+  readonly username: string | undefined;
 }
 
 /** Where the keys of one name are stored. */
@@ -143,8 +145,14 @@ export class Scopes {
     });
   }
 
+  /** The prefix of this client's app scope, if the key is in it. */
+  appPrefixOf(key: string): string | undefined {
+    const prefix = this.prefixes.get('app');
+    return prefix !== undefined && key.startsWith(prefix) ? prefix : undefined;
+  }
+
   /** @throws InvalidArgumentError for a scope that this client cannot use. */
-  prefixOf(kind: ScopeKind, option: keyof MigrationOptions): string {
+  private prefixOf(kind: ScopeKind, option: keyof MigrationOptions): string {
     const known = this.prefixes.get(kind);
     if (known !== undefined) return known;
     const scope = this.scopeOf(kind, option);

@@ -7,6 +7,8 @@ export interface ClientNetwork {
   readonly connection$: Observable<ConnectionState>;
   /** The members of the cluster; absent when the store has none. */
   readonly cluster?: ClusterApi;
+  /** The user that the client logs in as; absent for tokens and certificates. */
+  readonly username?: string | undefined;
   ready(signal: AbortSignal | undefined): Promise<void>;
   close(): void;
 }

@@ -133,6 +133,7 @@ export function remoteNetwork(
   const network: ClientNetwork = {
     connection$: connection.state$,
     cluster,
+    username: credentials !== undefined && 'username' in credentials ? credentials.username : undefined,
     ready: async (signal) => {
       await abortable(connection.acquire(), signal);
     },

@@ -10,6 +10,8 @@ import { type ServiceContext } from './context.js';
 /** Describes a key that is written once. */
 export interface OwnPut {
   readonly key: string;
+  /** A second key with the same value. Both are written, or neither. */
+  readonly twin?: string | undefined;
   /** Different for every call, so that a repeated call recognises its own earlier put. */
   readonly value: string | Uint8Array;
   readonly lease?: LeaseId;
@@ -36,14 +38,15 @@ export async function putOnce(
   const { kv, clock, newBackoff, closing } = context;
   const backoff = newBackoff();
   const value = typeof put.value === 'string' ? Buffer.from(put.value, 'utf8') : put.value;
-  const written = op.put(put.key, value, put.lease === undefined ? {} : { lease: put.lease });
+  const keys = put.twin === undefined ? [put.key] : [put.key, put.twin];
+  const written = keys.map((key) => op.put(key, value, put.lease === undefined ? {} : { lease: put.lease }));
   for (let left = attempts; ; left -= 1) {
     throwIfCancelled(closing);
     try {
       const result = await kv
         .txn()
-        .if(compare.missing(put.key))
-        .do(written)
+        .if(...keys.map((key) => compare.missing(key)))
+        .do(...written)
         .else(op.get(put.key))
         .commit(options);
       return outcomeOf(result, value);

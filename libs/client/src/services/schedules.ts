@@ -1,7 +1,8 @@
 import { type Duration } from '../base/duration.js';
 import { InvalidArgumentError } from '../base/errors.js';
 import { heldUntil } from '../base/process-hold.js';
-import { type MigrationOptions } from '../concurrency/scopes.js';
+import { explained } from '../concurrency/permission-error.js';
+import { type Location, type MigrationOptions } from '../concurrency/scopes.js';
 import { leaseTimes } from '../lease/leases.js';
 import { type ServiceContext } from './context.js';
 import { putOnce, randomName } from './own-put.js';
@@ -29,21 +30,27 @@ export class Schedules {
    * (rejects).
    */
   async claim(name: string, dueAt: Date, options: OnceOptions = {}): Promise<boolean> {
-    const { kv, leases, host, random, scopes } = this.context;
+    const { scopes, log } = this.context;
     const location = scopes.locate('schedules', name, options);
     if (Number.isNaN(dueAt.getTime()))
       throw new InvalidArgumentError(`schedule '${name}': dueAt is not a valid date`);
     const { ttl = '1m' } = options;
     leaseTimes({ ttl });
     scopes.warnIfShared(location);
-    this.context.log.declare('schedules', name, options);
-    const key = location.prefix + dueAt.toISOString();
+    log.declare('schedules', name, options);
+    return explained(this.claimAt(location, dueAt.toISOString(), ttl), scopes, location);
+  }
+
+  private async claimAt({ prefix, former }: Location, due: string, ttl: Duration): Promise<boolean> {
+    const { kv, leases, host, random } = this.context;
+    const key = prefix + due;
+    const twin = former === undefined ? undefined : former + due;
     // Most instances come too late. This read spares them a lease.
     if ((await kv.get(key)) !== null) return false;
     const lease = await leases.grantOnce(ttl);
     this.claims += 1;
     const value = JSON.stringify({ by: host.identity, claim: `${this.claims}-${randomName(random)}` });
-    const outcome = await heldUntil(host, () => putOnce(this.context, { key, value, lease }));
+    const outcome = await heldUntil(host, () => putOnce(this.context, { key, twin, value, lease }));
     if (outcome.kind === 'put') return true;
     await leases.revoke(lease).catch(() => undefined);
     return false;

@@ -1,4 +1,5 @@
 import { defer, filter, finalize, map, type Observable, ReplaySubject, share } from 'rxjs';
+import { explain, explained } from '../concurrency/permission-error.js';
 import { type Location, type ScopeOptions } from '../concurrency/scopes.js';
 import { type ServiceContext } from './context.js';
 import { InstanceList } from './instance-list.js';
@@ -24,7 +25,7 @@ export class Services {
     const { host, random, scopes } = this.context;
     const location = scopes.locateInOneScope('services', service, options);
     const id = options.id ?? `${host.identity}:${randomName(random)}`;
-    return new Registration(this.context, location, id, options).begin();
+    return explained(new Registration(this.context, location, id, options).begin(), scopes, location);
   }
 
   /**
@@ -52,6 +53,7 @@ export class Services {
     };
     const list = new InstanceList(all);
     return this.context.watches.state(service.prefix, { codec, keepWarm: 0 }).pipe(
+      explain(this.context.scopes, service),
       map((view) => list.after(view)),
       filter((instances) => instances !== undefined),
       finalize(left),

@@ -3,6 +3,7 @@ import { type Duration, durationMs } from '../base/duration.js';
 import { type Entry } from '../base/entry.js';
 import { bytesOf } from '../base/key-range.js';
 import { heldUntil, heldWhileSubscribed } from '../base/process-hold.js';
+import { explain, explained } from '../concurrency/permission-error.js';
 import { type ScopeOptions } from '../concurrency/scopes.js';
 import { compare, op } from '../kv/operations.js';
 import { type ServiceContext } from './context.js';
@@ -60,13 +61,14 @@ export class Topics {
   async publish(topic: string, body: string | Uint8Array, options: PublishOptions = {}): Promise<Cursor> {
     const location = this.context.scopes.locateInOneScope('topics', topic, options);
     const keys = topicKeys(location.prefix);
-    const { clock, host, random } = this.context;
+    const { clock, host, random, scopes } = this.context;
     const keepUntilMs = clock.wall() + durationMs(options.keep ?? '1h', 'keep');
     const value = encodeMessage(keepUntilMs, bytesOf(body));
     for (;;) {
       this.published += 1;
       const key = `${keys.messages}${host.identity}-${this.published}-${randomName(random)}`;
-      const outcome = await heldUntil(host, () => putOnce(this.context, { key, value }));
+      const put = heldUntil(host, () => putOnce(this.context, { key, value }));
+      const outcome = await explained(put, scopes, location);
       if (outcome.kind !== 'put') continue;
       this.tidyNowAndThen(keys);
       return outcome.revision as bigint;
@@ -89,7 +91,7 @@ export class Topics {
       subscriber.add(() => reader.end());
       reader.begin();
     });
-    return heldWhileSubscribed(this.context.host, message$);
+    return heldWhileSubscribed(this.context.host, message$.pipe(explain(this.context.scopes, location)));
   }
 
   private tidyNowAndThen(keys: TopicKeys): void {
