@@ -124,3 +124,26 @@ function pretend(
   const first = { response: { $case: 'response_range' as const, value } };
   return { ...response, responses: [first, ...response.responses.slice(1)] };
 }
+
+/** Planted mistake: a claim with two keys overlooks the claims ahead of it in the former scope. */
+export function formerQueueIgnored(transports: TransportFactory): TransportFactory {
+  const startOf = ({ request }: etcdserverpb.RequestOp): string =>
+    request?.$case === 'request_range' && request.value.range_end.length > 0
+      ? request.value.key.toString()
+      : '';
+  return wrap(transports, (inner) => ({
+    unary: async (path, bytes, options) => {
+      const answer = await inner.unary(path, bytes, options);
+      if (!path.endsWith('/Txn')) return answer;
+      const response = TxnResponse.decode(answer);
+      const starts = TxnRequest.decode(bytes)[response.succeeded ? 'success' : 'failure'].map(startOf);
+      if (!starts.some((start) => start.startsWith('/conclave/scopes/'))) return answer;
+      const responses = response.responses.map((one, at) =>
+        starts[at].startsWith('locks/') && one.response?.$case === 'response_range'
+          ? { response: { ...one.response, value: { ...one.response.value, kvs: [] } } }
+          : one,
+      );
+      return TxnResponse.encode({ ...response, responses }).finish();
+    },
+  }));
+}

@@ -1,4 +1,4 @@
-import { believeFromReceipt, ownKeyNotReadAgain } from './client-transports.js';
+import { believeFromReceipt, formerQueueIgnored, ownKeyNotReadAgain } from './client-transports.js';
 import { ForgivingDisk, UnsyncedDisk } from './disk-wrappers.js';
 import { busyQueue, slowWays } from '../workers/worker-profile.js';
 import { type PlantedBug } from './planted-bug.js';
@@ -75,5 +75,12 @@ export const plantedBugs: readonly PlantedBug[] = [
     members: 3,
     profile: { workers: busyQueue },
     transports: (transports) => ownKeyNotReadAgain(transports),
+  },
+  {
+    name: 'former-queue-ignored',
+    story: 'a migrating client creates both keys, and takes the lock when it is first in the new scope alone',
+    members: 3,
+    profile: { workers: { ...busyQueue, deployment: 1 } },
+    transports: (transports) => formerQueueIgnored(transports),
   },
 ];

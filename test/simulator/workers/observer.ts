@@ -1,6 +1,7 @@
 import { type LeaderInfo } from '@conclave/client';
 import { type ObserverCheck } from '../checks/observer-check.js';
 import { type Member } from '../world/member.js';
+import { namingOf } from './migration.js';
 import { WorkerProcess, type WorkerMachine, type WorkerParts } from './worker-process.js';
 
 /** Observes who leads, whatever happens to its connections. */
@@ -16,7 +17,10 @@ export class Observer {
   start(): void {
     const process = new WorkerProcess(this.parts, this.machine, 1);
     this.process = process;
-    const election = process.client.elections.election('/election', { raw: true });
+    const election = process.client.elections.election(
+      '/election',
+      namingOf(this.parts.profile.deployment, true),
+    );
     const fail = (error: unknown): void => this.parts.schedule.fail(error);
     const next = (leader: LeaderInfo | null): void => {
       try {

@@ -6,7 +6,9 @@ import { numberOfClientUrl } from '../world/identity.js';
 import { SimulatedClock, type ClockError } from '../world/simulated-clock.js';
 import { type ClientPath } from './client-path.js';
 import { MemberTransport } from './member-transport.js';
+import { workerConfig } from './migration.js';
 import { type SdkLeases } from './sdk-leases.js';
+import { type WorkerProfile } from './worker-profile.js';
 
 /** What the connections of a worker's process share. */
 export interface ProcessParts extends ClientParts {
@@ -29,6 +31,7 @@ export interface WorkerMachine {
 /** What the processes of workers need from their world. */
 export interface WorkerParts extends ClientParts {
   readonly leases: SdkLeases;
+  readonly profile: WorkerProfile;
   /** The addresses of all members that have a machine. */
   readonly endpoints: Observable<readonly string[]>;
   /** Changes the transport between the client and the network. */
@@ -66,6 +69,7 @@ export class WorkerProcess {
       onWarning: () => {},
       retry: { base: '50ms', max: '1s' },
       requestTimeout: '3s',
+      ...(parts.profile.deployment === undefined ? {} : { config: workerConfig }),
     });
   }
 

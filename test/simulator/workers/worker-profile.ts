@@ -1,4 +1,5 @@
 import { type Fate } from '../world/fate.js';
+import { type Deployment } from './migration.js';
 
 /** What workers do, and what goes wrong for them. */
 export interface WorkerProfile {
@@ -14,6 +15,8 @@ export interface WorkerProfile {
   readonly clogMs: number;
   /** The mean time between two troubles of workers; 0 for none. */
   readonly troubleEveryMs: number;
+  /** When set, the workers are in the middle of a scope migration. */
+  readonly deployment?: Deployment;
 }
 
 export const noWorkers: WorkerProfile = {

@@ -1,7 +1,8 @@
-import { compare, isConclaveError, op, type Held, type Validity } from '@conclave/client';
+import { compare, isConclaveError, op, type Held, type LockOptions, type Validity } from '@conclave/client';
 import { type Holder, type HolderCheck } from '../checks/holder-check.js';
 import { type Draw } from '../world/fate.js';
 import { type Member } from '../world/member.js';
+import { namingOf } from './migration.js';
 import { WorkerProcess, type WorkerMachine, type WorkerParts } from './worker-process.js';
 import { type WorkerProfile } from './worker-profile.js';
 
@@ -90,8 +91,11 @@ export class Worker {
 
   private async lock(process: WorkerProcess, draw: Draw): Promise<void> {
     const { ttl } = this.share.profile;
-    const mutex = process.client.locks.mutex('/lock', { raw: true, ttl, value: this.name });
-    if (!this.isDone && draw.chance(0.15)) await this.removeWaiter(process, await mutex.queue());
+    const naming = this.naming(draw);
+    const mutex = process.client.locks.mutex('/lock', { ...naming, ttl, value: this.name });
+    // Only the complete queue shows for certain that a key belongs to a waiter.
+    const mayRemove = !this.isDone && naming.migrateFrom === undefined;
+    if (mayRemove && draw.chance(0.15)) await this.removeWaiter(process, await mutex.queue());
     const wait = !this.isDone && draw.chance(0.2) ? 1_500 : 'forever';
     const handle = await mutex.acquire({ wait });
     const holder = this.holds(process, handle, this.share.lock);
@@ -110,7 +114,7 @@ export class Worker {
 
   private async lead(process: WorkerProcess, draw: Draw): Promise<void> {
     const { ttl, holdMs } = this.share.profile;
-    const election = process.client.elections.election('/election', { raw: true, ttl });
+    const election = process.client.elections.election('/election', { ...this.naming(draw), ttl });
     const leadership = await election.campaign({ value: this.name });
     const holder = this.holds(process, leadership, this.share.election);
     try {
@@ -123,6 +127,11 @@ export class Worker {
       holder.letGo();
       await leadership.resign();
     }
+  }
+
+  private naming(draw: Draw): LockOptions {
+    const { deployment } = this.share.profile;
+    return namingOf(deployment, deployment !== undefined && draw.chance(0.6));
   }
 
   private get name(): string {

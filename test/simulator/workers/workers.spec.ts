@@ -28,6 +28,20 @@ describe('locks and elections of the production client in the simulator', () => 
     expect(sum('holderTurns')).toBeGreaterThanOrEqual(8 * results.length);
   });
 
+  it.each([1, 2] as const)(
+    'keep them with two keys in deployment %i of a migration',
+    async (deployment) => {
+      const workers = { ...profile.workers, deployment };
+      const seeds = process.env.CONCLAVE_FULL === '1' ? 100 : 3;
+      for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
+        const result = await runSeed(seed, { members: 3, profile: { workers } });
+        if (result.violation !== undefined) expect.fail(reportOf(result));
+        expect(result.workers.holderTurns).toBeGreaterThanOrEqual(8);
+      }
+    },
+    900_000,
+  );
+
   it('do the same for the same seed', async () => {
     const [{ seed, hash }] = results;
     expect((await runSeed(seed, { members: 3, profile })).hash).toBe(hash);

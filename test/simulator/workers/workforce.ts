@@ -3,10 +3,10 @@ import { HolderCheck } from '../checks/holder-check.js';
 import { type Draw } from '../world/fate.js';
 import { type Member } from '../world/member.js';
 import { ClientPath, type PathCounts } from './client-path.js';
+import { completeQueue } from './migration.js';
 import { Observer } from './observer.js';
 import { guardedKey, Worker } from './worker.js';
 import { type WorkerMachine, type WorkerParts } from './worker-process.js';
-import { type WorkerProfile } from './worker-profile.js';
 
 /** How often each event happened to workers, and what they did. */
 export interface WorkerCounts extends PathCounts {
@@ -31,7 +31,6 @@ export function noWork(): WorkerCounts {
 }
 
 export interface WorkforceParts extends WorkerParts {
-  readonly profile: WorkerProfile;
   /** How fast or slow clocks may be, as a share of time. */
   readonly clockDrift: number;
   readonly counts: WorkerCounts;
@@ -49,8 +48,13 @@ export class Workforce {
 
   constructor(private readonly parts: WorkforceParts) {
     const { log, profile } = parts;
-    this.lock = new HolderCheck(log, 'the lock', '/lock/', guardedKey);
-    this.election = new HolderCheck(log, 'the election', '/election/', undefined);
+    this.lock = new HolderCheck(log, 'the lock', completeQueue(profile.deployment, 'lock'), guardedKey);
+    this.election = new HolderCheck(
+      log,
+      'the election',
+      completeQueue(profile.deployment, 'election'),
+      undefined,
+    );
     const { lock, election } = this;
     const numbers = Array.from({ length: profile.workers }, (_, at) => 51 + at);
     this.workers = numbers.map(
