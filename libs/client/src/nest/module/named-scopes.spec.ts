@@ -1,0 +1,84 @@
+import { decodeInstance, instanceKey } from '@conclave/config-model';
+import { Injectable } from '@nestjs/common';
+import { ScheduleModule } from '@nestjs/schedule';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { type DistributedMutex } from '../../concurrency/mutex.js';
+import { LeaderOnly } from '../leadership/leader-only.js';
+import { WithLock } from '../locks/with-lock.js';
+import { NestWorld } from '../methods/testing/nest-world.js';
+import { CronOnce } from '../schedules/cron-once.js';
+import { ConclaveModule } from './conclave.module.js';
+import { type ConclaveModuleOptions } from './options.js';
+import { clientOptionsOf } from './started-client.js';
+import { getLockToken } from './tokens.js';
+
+let world: NestWorld;
+beforeEach(() => void (world = new NestWorld()));
+afterEach(() => world.closeAll());
+
+const queues = (): Promise<string[]> =>
+  Promise.resolve(world.store.keys().filter((key) => key.includes('locks/')));
+
+@Injectable()
+class Billing {
+  @WithLock('ledger', { scope: 'env', migrateFrom: 'global' })
+  book(): Promise<string[]> {
+    return queues();
+  }
+
+  @WithLock((name: string) => name)
+  pay(_name: string): Promise<string[]> {
+    return queues();
+  }
+
+  @LeaderOnly('jobs')
+  async lead(): Promise<void> {}
+
+  @CronOnce('0 3 1 1 *', { name: 'yearly', scope: 'global', disabled: true })
+  async yearly(): Promise<void> {}
+}
+
+function start(options: Partial<ConclaveModuleOptions>) {
+  const imports = [ScheduleModule.forRoot(), ConclaveModule.forFeature([], { locks: ['printer'] })];
+  const clientFactory = (all: ConclaveModuleOptions) => {
+    const client = clientOptionsOf(all);
+    return world.client('', world.clock, client.config, client);
+  };
+  const identity = { app: 'shop', instanceId: 'pod-1', cache: false } as const;
+  return world.start({ imports, providers: [Billing] }, { ...identity, clientFactory, ...options });
+}
+
+const [app, env] = ['/conclave/scopes/prod/shop/', '/conclave/scopes/prod/_env/'];
+const folderOf = (key: string): string => key.replace(/[^/]+$/, '');
+const scopes = { locks: { printer: { scope: 'env' } }, elections: { jobs: { migrateFrom: 'env' } } } as const;
+
+describe('scopes in a Nest application', () => {
+  it('come from the decorator, the entry of the name, or the connection', async () => {
+    const application = await start({ env: 'prod', scope: 'app', scopes, report: false });
+    expect(world.store.keys().map(folderOf)).toEqual([`${env}elections/jobs/`, `${app}elections/jobs/`]);
+    const billing = application.get(Billing);
+    expect((await billing.book()).map(folderOf)).toEqual([`${env}locks/ledger/`, 'locks/ledger/']);
+    expect((await billing.pay('printer')).map(folderOf)).toEqual([`${env}locks/printer/`]);
+    expect((await billing.pay('constructor')).map(folderOf)).toEqual([`${app}locks/constructor/`]);
+    const injected = application.get<DistributedMutex>(getLockToken('printer'), { strict: false });
+    expect((await injected.run(queues)).map(folderOf)).toEqual([`${env}locks/printer/`]);
+  });
+
+  it('are reported with every fixed name before its first use', async () => {
+    await start({ env: 'prod', scope: 'app', scopes });
+    await world.clock.advance(2_000);
+    const entry = await world.client().kv.get(instanceKey({ env: 'prod', app: 'shop', instance: 'pod-1' }));
+    expect(decodeInstance(entry?.text ?? '').coordination?.declared).toEqual([
+      { folder: 'locks', name: 'printer', prefixes: [`${env}locks/printer/`] },
+      { folder: 'locks', name: 'ledger', prefixes: [`${env}locks/ledger/`, 'locks/ledger/'] },
+      { folder: 'elections', name: 'jobs', prefixes: [`${app}elections/jobs/`, `${env}elections/jobs/`] },
+      { folder: 'schedules', name: 'yearly', prefixes: ['schedules/yearly/'] },
+    ]);
+  });
+
+  it('fail the startup when a decorator needs an environment that the connection lacks', async () => {
+    await expect(start({})).rejects.toThrow('requires an explicit app and env');
+    // Nest repeats the failed initialization when it closes the module.
+    await world.closeAll().catch(() => undefined);
+  });
+});
