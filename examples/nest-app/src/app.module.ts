@@ -9,6 +9,7 @@ import { BillingModule } from './billing.module.js';
       endpoints: (process.env['CONCLAVE_ENDPOINTS'] ?? '127.0.0.1:2379').split(','),
       app: 'shop',
       env: 'dev',
+      scope: 'app',
     }),
     ScheduleModule.forRoot(),
     BillingModule,

@@ -5,6 +5,8 @@ import { setTimeout as pause } from 'node:timers/promises';
 
 const client = createClient({
   endpoints: (process.env['CONCLAVE_ENDPOINTS'] ?? '127.0.0.1:2379').split(','),
+  config: { app: 'worker', env: 'dev' },
+  scope: 'app', // other apps and environments have their own locks and leaders
 });
 const ending = new AbortController();
 for (const name of ['SIGINT', 'SIGTERM'] as const) process.once(name, () => ending.abort());

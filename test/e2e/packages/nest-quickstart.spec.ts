@@ -39,7 +39,7 @@ export class Billing {
 @Module({
   imports: [
     ScheduleModule.forRoot(),
-    ConclaveModule.forRoot({ endpoints: ['127.0.0.1:2379'], app: 'shop', env: 'dev' }),
+    ConclaveModule.forRoot({ endpoints: ['127.0.0.1:2379'], app: 'shop', env: 'dev', scope: 'app' }),
     ConclaveModule.forFeature([BillingConfig]),
   ],
   providers: [Billing],

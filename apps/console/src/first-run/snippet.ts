@@ -72,7 +72,7 @@ export class ${name}Service {
 
 @Module({
   imports: [
-    ConclaveModule.forRoot({ endpoints: [${quoted(endpoint)}], app: ${quoted(app)}, env: ${quoted(env)} }),
+    ConclaveModule.forRoot({ endpoints: [${quoted(endpoint)}], app: ${quoted(app)}, env: ${quoted(env)}, scope: 'app' }),
     ConclaveModule.forFeature([${name}Config]),
   ],
   providers: [${name}Service],
