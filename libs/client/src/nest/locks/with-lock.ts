@@ -4,7 +4,8 @@ import { type MigrationOptions } from '../../concurrency/scopes.js';
 import { leaseTimes } from '../../lease/leases.js';
 import { type Skippable, wrapMethod } from '../methods/wrapped-method.js';
 import { connectionsOf } from '../module/connections.js';
-import { declareAtStartup, scopeOptionsIn, scopingOf } from '../module/named-scopes.js';
+import { declareAtStartup } from '../module/declared-names.js';
+import { scopeOptionsIn, scopingOf } from '../module/named-scopes.js';
 import { applicationOf } from '../shutdown/application.js';
 import { LockedCall } from './locked-call.js';
 

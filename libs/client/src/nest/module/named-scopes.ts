@@ -1,12 +1,9 @@
 import { coordinationLogOf } from '../../concurrency/coordination-log.js';
 import { checkScopeOptions, type MigrationOptions } from '../../concurrency/scopes.js';
-import { addToMethod } from '../methods/wrapped-method.js';
 import { type Connections } from './connections.js';
-import { registerFeature } from './explorer.js';
 import { type ConclaveModuleOptions } from './options.js';
-import { defaultConnection } from './tokens.js';
 
-type Folder = 'locks' | 'elections' | 'schedules';
+export type Folder = 'locks' | 'elections' | 'schedules';
 
 /** The entry of a name in the connection's `scopes` option. */
 export function scopingOf(options: ConclaveModuleOptions, folder: Folder, name: string): MigrationOptions {
@@ -38,27 +35,3 @@ export function declareName(
   coordinationLogOf(connections.client(connection))?.declare(folder, name, scoping);
   return scoping;
 }
-
-type Declaration = readonly [connection: string, folder: Folder, name: string, own: MigrationOptions];
-
-const key = Symbol.for('@conclave/client/nest/declared-names');
-
-/** Declares the name in a decorator when the application starts. */
-export function declareAtStartup(
-  method: object,
-  connection: string | undefined,
-  folder: Folder,
-  name: string,
-  own: MigrationOptions,
-): void {
-  addToMethod<Declaration>(key, [connection ?? defaultConnection, folder, name, own], method);
-}
-
-registerFeature<readonly Declaration[]>({
-  key,
-  bind: ({ metadata, connections }) => {
-    // An unknown connection or an empty name fails the call of the method, not the startup.
-    for (const [connection, folder, name, own] of metadata)
-      if (connections.has(connection) && name !== '') declareName(connections, connection, folder, name, own);
-  },
-});
