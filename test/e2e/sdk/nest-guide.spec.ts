@@ -40,7 +40,8 @@ describe('docs/guides/nest-locks.md', () => {
     while (answer.statusCode === 503) answer = await app.inject({ method: 'POST', url: '/index/rebuild' });
     expect([answer.statusCode, answer.body]).toEqual([201, 'rebuilt']);
     expect(await app.get(Indexer).rebuild()).toBe('rebuilt');
-    const leader = await fixture.client().elections.election('indexer').leader();
+    const config = { app: 'shop', env: 'prod', cache: false } as const;
+    const leader = await fixture.client({ config, scope: 'app' }).elections.election('indexer').leader();
     expect(leader?.text).toBe('http://127.0.0.1:3000');
   });
 });

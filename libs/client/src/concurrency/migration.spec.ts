@@ -117,10 +117,9 @@ describe.each(['global', 'app'] as const)('migrateFrom next to instances in the 
 
   it('elects one leader, whom both sides observe, and lets it resign in favour of a candidate', async () => {
     const world = new Deployments();
-    const [single, both, between] = [world.only(scope), world.migrating(), world.migrating()].map((client) =>
-      client.elections.election('e'),
-    );
-    if (single === undefined || both === undefined || between === undefined) return expect.unreachable();
+    const single = world.only(scope).elections.election('e');
+    const both = world.migrating().elections.election('e');
+    const between = world.migrating().elections.election('e');
     const seen = [single, both].map((election) => {
       const texts: (string | undefined)[] = [];
       election.observe().subscribe((leader) => texts.push(leader?.text));
