@@ -6,6 +6,7 @@ import {
   type TransportStream,
 } from '@conclave/client';
 import { etcdserverpb, mvccpb } from '@conclave/protocol';
+import { oldKeyPrefix } from '../workers/migration.js';
 
 const { LeaseGrantResponse, LeaseKeepAliveResponse, TxnRequest, TxnResponse } = etcdserverpb;
 
@@ -139,7 +140,7 @@ export function formerQueueIgnored(transports: TransportFactory): TransportFacto
       const starts = TxnRequest.decode(bytes)[response.succeeded ? 'success' : 'failure'].map(startOf);
       if (!starts.some((start) => start.startsWith('/conclave/scopes/'))) return answer;
       const responses = response.responses.map((one, at) =>
-        starts[at].startsWith('locks/') && one.response?.$case === 'response_range'
+        starts[at].startsWith(`${oldKeyPrefix}locks/`) && one.response?.$case === 'response_range'
           ? { response: { ...one.response, value: { ...one.response.value, kvs: [] } } }
           : one,
       );

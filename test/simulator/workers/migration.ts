@@ -3,6 +3,9 @@ import { type LockOptions } from '@conclave/client';
 /** The deployment of a migration from the scope `global` to `app`; undefined for workers with raw names. */
 export type Deployment = 1 | 2 | undefined;
 
+/** Keeps the old queues out of the ranges that other clients sort by value, where the model allows no ties. */
+export const oldKeyPrefix = '/old/';
+
 export const workerConfig = {
   app: 'shop',
   env: 'prod',
@@ -24,5 +27,5 @@ export function namingOf(deployment: Deployment, hasTwoKeys: boolean): LockOptio
 /** The queue that has a key of every claim, and so decides who the rightful holder is. */
 export function completeQueue(deployment: Deployment, kind: 'lock' | 'election'): string {
   if (deployment === undefined) return `/${kind}/`;
-  return `${deployment === 1 ? '' : '/conclave/scopes/prod/shop/'}${kind}s/%2F${kind}/`;
+  return `${deployment === 1 ? oldKeyPrefix : '/conclave/scopes/prod/shop/'}${kind}s/%2F${kind}/`;
 }

@@ -6,7 +6,7 @@ import { numberOfClientUrl } from '../world/identity.js';
 import { SimulatedClock, type ClockError } from '../world/simulated-clock.js';
 import { type ClientPath } from './client-path.js';
 import { MemberTransport } from './member-transport.js';
-import { workerConfig } from './migration.js';
+import { oldKeyPrefix, workerConfig } from './migration.js';
 import { type SdkLeases } from './sdk-leases.js';
 import { type WorkerProfile } from './worker-profile.js';
 
@@ -69,7 +69,7 @@ export class WorkerProcess {
       onWarning: () => {},
       retry: { base: '50ms', max: '1s' },
       requestTimeout: '3s',
-      ...(parts.profile.deployment === undefined ? {} : { config: workerConfig }),
+      ...(parts.profile.deployment === undefined ? {} : { config: workerConfig, keyPrefix: oldKeyPrefix }),
     });
   }
 

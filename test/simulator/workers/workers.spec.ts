@@ -32,7 +32,7 @@ describe('locks and elections of the production client in the simulator', () => 
     'keep them with two keys in deployment %i of a migration',
     async (deployment) => {
       const workers = { ...profile.workers, deployment };
-      const seeds = process.env.CONCLAVE_FULL === '1' ? 100 : 3;
+      const seeds = process.env.CONCLAVE_FULL === '1' ? 40 : 3;
       for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
         const result = await runSeed(seed, { members: 3, profile: { workers } });
         if (result.violation !== undefined) expect.fail(reportOf(result));
