@@ -26,6 +26,10 @@ export type FailureReason =
   | 'unknown-name'
   /** The rollback includes the first release of a namespace. */
   | 'no-earlier-release'
+  /** The environment, app or namespace was deleted, and has not been purged yet. */
+  | 'deleted'
+  /** Instances or other namespaces use what was to be deleted. */
+  | 'in-use'
   /** The store has reached its quota. */
   | 'store-full'
   /** Set by the client, with any code: the response came from another server, such as a proxy. */

@@ -53,9 +53,20 @@ export {
   draftKey,
   envKey,
   namespaceKey,
+  objectKey,
   parseCenterKey,
+  purgedKey,
+  tombstoneKey,
   trialKey,
 } from './keyspace/center-keys.js';
+export {
+  type CatalogueObject,
+  isWithin,
+  objectName,
+  objectsAround,
+  objectScope,
+  type Place,
+} from './keyspace/catalogue-object.js';
 export { checkedName, decodeSegment, encodeSegment, isImportableName, isName } from './keyspace/names.js';
 export { formatRef, type NamespaceRef, parseRef, refText } from './keyspace/namespace-ref.js';
 export { decodeNumber, encodeNumber } from './keyspace/number.js';
@@ -75,6 +86,7 @@ export {
   type EnvRow,
   type NamespaceRow,
 } from './rows/catalogue-rows.js';
+export { decodeTombstone, encodeTombstone, type TombstoneRow, type Usage } from './rows/tombstone-row.js';
 export { type CurrentRow, decodeCurrent, encodeCurrent } from './rows/current-row.js';
 export { type DocumentHead } from './rows/document-head.js';
 export { decodeDraft, type DraftRow, encodeDraft } from './rows/draft-row.js';

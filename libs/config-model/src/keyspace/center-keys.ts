@@ -1,7 +1,8 @@
 import { ConfigModelError } from '../error.js';
+import { type CatalogueObject } from './catalogue-object.js';
 import { type NamespaceId } from './keys.js';
 import { decodeSegment, encodeSegment } from './names.js';
-import { type NamespaceRef } from './namespace-ref.js';
+import { formatRef, type NamespaceRef } from './namespace-ref.js';
 import { encodeNumber } from './number.js';
 
 /** Keys that only the config center uses. Applications need no access to them. */
@@ -11,6 +12,8 @@ const envRoot = '/conclave/meta/envs/';
 const namespaceRoot = '/conclave/meta/namespaces/';
 const auditRoot = '/conclave/audit/';
 const trialRoot = '/conclave/trials/';
+const deletedRoot = '/conclave/meta/deleted/';
+const purgedRoot = '/conclave/meta/purged/';
 
 /** The prefixes of the keys, by kind. */
 export const centerPrefixes = {
@@ -20,6 +23,8 @@ export const centerPrefixes = {
   namespaces: namespaceRoot,
   audit: auditRoot,
   trials: trialRoot,
+  deleted: deletedRoot,
+  purged: purgedRoot,
 } as const;
 
 export function draftKey({ env, app, namespace }: NamespaceId): string {
@@ -36,6 +41,34 @@ export function envKey(env: string): string {
 
 export function namespaceKey({ app, namespace }: NamespaceRef): string {
   return `${namespaceRoot}${encodeSegment(app, 'app')}/${encodeSegment(namespace, 'namespace')}`;
+}
+
+/** The key of the row that declares an object. */
+export function objectKey(object: CatalogueObject): string {
+  if (object.kind === 'env') return envKey(object.env);
+  return object.kind === 'app' ? appKey(object.app) : namespaceKey(object);
+}
+
+export function tombstoneKey(object: CatalogueObject): string {
+  return deletedRoot + objectPath(object);
+}
+
+/** The key that records the last purge of a name. It outlives the purge, because the audit log does. */
+export function purgedKey(object: CatalogueObject): string {
+  return purgedRoot + objectPath(object);
+}
+
+function objectPath(object: CatalogueObject): string {
+  if (object.kind === 'env') return `env/${encodeSegment(object.env, 'env')}`;
+  return object.kind === 'app' ? `app/${encodeSegment(object.app, 'app')}` : `namespace/${formatRef(object)}`;
+}
+
+function parseObject(key: string, [kind, ...segments]: readonly string[]): CatalogueObject {
+  const [first = '', second = ''] = segments.map(decodeSegment);
+  if (kind === 'env' && segments.length === 1) return { kind, env: first };
+  if (kind === 'app' && segments.length === 1) return { kind, app: first };
+  if (kind === 'namespace' && segments.length === 2) return { kind, app: first, namespace: second };
+  throw new ConfigModelError('invalid-key', `the key '${key}' names no environment, app or namespace`);
 }
 
 /** The key of a trial: drafts that one instance tries. */
@@ -62,6 +95,7 @@ export type CenterKey =
   | { readonly kind: 'app'; readonly app: string }
   | { readonly kind: 'env'; readonly env: string }
   | { readonly kind: 'namespace'; readonly ref: NamespaceRef }
+  | { readonly kind: 'tombstone'; readonly object: CatalogueObject; readonly isPurged: boolean }
   | { readonly kind: 'audit'; readonly entry: string }
   | { readonly kind: 'trial'; readonly env: string; readonly trial: string };
 
@@ -74,6 +108,9 @@ export function parseCenterKey(key: string): CenterKey | undefined {
   const root = Object.values(centerPrefixes).find((prefix) => key.startsWith(prefix));
   if (root === undefined) return undefined;
   const names = key.slice(root.length).split('/');
+  if (root === deletedRoot || root === purgedRoot) {
+    return { kind: 'tombstone', object: parseObject(key, names), isPurged: root === purgedRoot };
+  }
   const [first = '', second = '', third = ''] = names;
   const length = root === draftRoot ? 3 : root === namespaceRoot || root === trialRoot ? 2 : 1;
   if (names.length !== length) {

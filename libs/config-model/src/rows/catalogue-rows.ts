@@ -7,6 +7,8 @@ interface Made {
   /** Milliseconds since the Unix epoch. */
   readonly createdAt: number;
   readonly createdBy: Actor;
+  /** The name of the object that this one is a clone of. Only that clone may be repeated. */
+  readonly clonedFrom?: string;
 }
 
 export interface AppRow extends Made {
@@ -17,6 +19,7 @@ export interface EnvRow extends Made {
   /** Lists are sorted by this number, then by name. */
   readonly order: number;
   readonly production: boolean;
+  readonly description?: string;
 }
 
 /** A namespace of an app. The row applies to all environments. */
@@ -36,7 +39,12 @@ export function decodeApp(text: string): AppRow {
 /** @throws ConfigModelError `invalid-row`, `newer-format`. */
 export function decodeEnv(text: string): EnvRow {
   const row = RowReader.open(text, 'the environment');
-  return { ...made(row), order: row.integer('order'), production: row.boolean('production') };
+  return {
+    ...made(row),
+    ...described(row),
+    order: row.integer('order'),
+    production: row.boolean('production'),
+  };
 }
 
 /** @throws ConfigModelError `invalid-row`, `newer-format`. */
@@ -56,7 +64,12 @@ export function encodeCatalogueRow(row: AppRow | EnvRow | NamespaceRow): string 
 }
 
 function made(row: RowReader): Made {
-  return { createdAt: row.integer('createdAt'), createdBy: readActor(row, 'createdBy') };
+  const clonedFrom = row.optionalString('clonedFrom');
+  return {
+    createdAt: row.integer('createdAt'),
+    createdBy: readActor(row, 'createdBy'),
+    ...(clonedFrom === undefined ? {} : { clonedFrom }),
+  };
 }
 
 function described(row: RowReader): { readonly description?: string } {

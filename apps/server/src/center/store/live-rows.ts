@@ -13,6 +13,7 @@ import {
   decodeGray,
   decodeInstance,
   decodeNamespace,
+  decodeTombstone,
   decodeTrial,
   type DraftRow,
   type EnvRow,
@@ -21,10 +22,11 @@ import {
   type NamespaceRow,
   parseCenterKey,
   parseKey,
+  type TombstoneRow,
   type TrialRow,
 } from '@conclave/config-model';
 import { Injectable, type OnApplicationShutdown, type OnModuleInit } from '@nestjs/common';
-import { filter, firstValueFrom, map, type Observable, Subscription, timeout } from 'rxjs';
+import { filter, firstValueFrom, type Observable, Subscription, timeout } from 'rxjs';
 import { StoreClient } from '../runtime/runtime.js';
 import { storeAway } from './store-away.js';
 
@@ -39,6 +41,7 @@ export type LiveRow =
   | { readonly key: KeyOf<'app'>; readonly row: AppRow }
   | { readonly key: KeyOf<'env'>; readonly row: EnvRow }
   | { readonly key: KeyOf<'namespace'>; readonly row: NamespaceRow }
+  | { readonly key: KeyOf<'tombstone'>; readonly row: TombstoneRow }
   | { readonly key: KeyOf<'trial'>; readonly row: TrialRow };
 
 /** The prefixes of the rows that are kept in memory. Releases and the audit are read on request. */
@@ -97,9 +100,14 @@ export class LiveRows implements OnModuleInit, OnApplicationShutdown {
    * @throws CenterError `unavailable` (rejects) when the rows do not arrive in time.
    */
   async read(family: RowFamily, atLeast: Revision = 0n): Promise<readonly LiveRow[]> {
+    const { entries } = await this.view(family, atLeast);
+    return [...entries.values()].map(({ value }) => value);
+  }
+
+  /** Like {@link read}, with keys and revisions, and without a copy. */
+  async view(family: RowFamily, atLeast: Revision = 0n): Promise<StateView<LiveRow>> {
     const rows$ = this.views$(family).pipe(
       filter(({ revision }) => revision >= atLeast),
-      map(({ entries }) => [...entries.values()].map(({ value }) => value)),
       timeout({
         first: patienceMs,
         with: () => {
@@ -128,6 +136,8 @@ function rowOf(key: string, text: string): LiveRow {
       return { key: parsed, row: decodeEnv(text) };
     case 'namespace':
       return { key: parsed, row: decodeNamespace(text) };
+    case 'tombstone':
+      return { key: parsed, row: decodeTombstone(text) };
     case 'trial':
       return { key: parsed, row: decodeTrial(text) };
     case 'release':
