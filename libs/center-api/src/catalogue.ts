@@ -4,6 +4,7 @@ import { type Int64 } from './namespace.js';
 export interface Env {
   readonly name: string;
   readonly isProduction: boolean;
+  readonly description?: string;
   /** False when the name was never declared, and is known only because configuration exists under it. */
   readonly isDeclared: boolean;
 }
@@ -41,6 +42,21 @@ export interface NewName {
 
 export interface CreateEnv extends NewName {
   readonly isProduction?: boolean;
+  readonly description?: string;
+}
+
+/** The fields to change. All others stay as they are. */
+export interface ChangeEnv {
+  readonly isProduction?: boolean;
+  /** An empty string removes the description. */
+  readonly description?: string;
+  /** The place in the list of environments, from 1. A larger number than the list has moves it to the end. */
+  readonly position?: number;
+}
+
+export interface ChangeApp {
+  /** An empty string removes the description. */
+  readonly description?: string;
 }
 
 export interface CreateApp extends NewName {

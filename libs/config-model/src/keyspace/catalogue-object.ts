@@ -37,3 +37,9 @@ export function objectScope(object: CatalogueObject): Readonly<Record<keyof Plac
   const { env = '*', app = '*', namespace = '*' }: Place = object;
   return { env, app, namespace };
 }
+
+/** The names of an object without its kind. */
+export function objectPlace(object: CatalogueObject): Place {
+  if (object.kind === 'env') return { env: object.env };
+  return object.kind === 'app' ? { app: object.app } : { app: object.app, namespace: object.namespace };
+}

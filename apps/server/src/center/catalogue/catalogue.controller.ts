@@ -3,7 +3,14 @@ import { Body, Controller, Get, Param, Patch, Post, Query } from '@nestjs/common
 import { ApiQuery, ApiTags } from '@nestjs/swagger';
 import { Author, Caller } from '../access/decorators.js';
 import { Principal } from '../access/principal.js';
-import { ChangeNamespaceDto, CreateAppDto, CreateEnvDto, CreateNamespaceDto } from './catalogue.dto.js';
+import {
+  ChangeAppDto,
+  ChangeEnvDto,
+  ChangeNamespaceDto,
+  CreateAppDto,
+  CreateEnvDto,
+  CreateNamespaceDto,
+} from './catalogue.dto.js';
 import { CatalogueService } from './catalogue.service.js';
 
 /** The names of apps, environments and namespaces. */
@@ -22,6 +29,15 @@ export class CatalogueController {
     return this.catalogue.createEnv(principal, env);
   }
 
+  @Patch('envs/:env')
+  changeEnv(
+    @Author() principal: Principal,
+    @Param('env') env: string,
+    @Body() change: ChangeEnvDto,
+  ): Promise<Env> {
+    return this.catalogue.changeEnv(principal, env, change);
+  }
+
   @Get('apps')
   apps(@Caller() principal: Principal): Promise<readonly App[]> {
     return this.catalogue.apps(principal);
@@ -30,6 +46,15 @@ export class CatalogueController {
   @Post('apps')
   createApp(@Author() principal: Principal, @Body() app: CreateAppDto): Promise<App> {
     return this.catalogue.createApp(principal, app);
+  }
+
+  @Patch('apps/:app')
+  changeApp(
+    @Author() principal: Principal,
+    @Param('app') app: string,
+    @Body() change: ChangeAppDto,
+  ): Promise<App> {
+    return this.catalogue.changeApp(principal, app, change);
   }
 
   @Get('namespaces')

@@ -1,4 +1,6 @@
 import {
+  type ChangeApp,
+  type ChangeEnv,
   type ChangeNamespace,
   type CreateApp,
   type CreateEnv,
@@ -6,11 +8,19 @@ import {
 } from '@conclave/center-api';
 import { type DocumentFormat, documentFormats } from '@conclave/config-model';
 import { ApiProperty, ApiPropertyOptional } from '@nestjs/swagger';
-import { IsBoolean, IsIn, IsOptional, IsString, MaxLength } from 'class-validator';
+import { IsBoolean, IsIn, IsInt, IsOptional, IsString, MaxLength, Min } from 'class-validator';
 
 const descriptionMax = 1_000;
 
-class NamedDto {
+class DescribedDto {
+  @ApiPropertyOptional({ description: 'An empty string removes it.' })
+  @IsOptional()
+  @IsString()
+  @MaxLength(descriptionMax)
+  readonly description?: string;
+}
+
+class NamedDto extends DescribedDto {
   @ApiProperty({ example: 'shop' })
   @IsString()
   readonly name!: string;
@@ -31,13 +41,7 @@ export class CreateEnvDto extends NamedDto implements CreateEnv {
   readonly isProduction?: boolean;
 }
 
-export class CreateAppDto extends NamedDto implements CreateApp {
-  @ApiPropertyOptional()
-  @IsOptional()
-  @IsString()
-  @MaxLength(descriptionMax)
-  readonly description?: string;
-}
+export class CreateAppDto extends NamedDto implements CreateApp {}
 
 export class CreateNamespaceDto extends NamedDto implements CreateNamespace {
   @ApiPropertyOptional({ enum: documentFormats, default: 'yaml' })
@@ -49,23 +53,26 @@ export class CreateNamespaceDto extends NamedDto implements CreateNamespace {
   @IsOptional()
   @IsBoolean()
   readonly isPublic?: boolean;
-
-  @ApiPropertyOptional()
-  @IsOptional()
-  @IsString()
-  @MaxLength(descriptionMax)
-  readonly description?: string;
 }
 
-export class ChangeNamespaceDto implements ChangeNamespace {
+export class ChangeEnvDto extends DescribedDto implements ChangeEnv {
+  @ApiPropertyOptional()
+  @IsOptional()
+  @IsBoolean()
+  readonly isProduction?: boolean;
+
+  @ApiPropertyOptional({ description: 'The place in the list of environments, from 1.' })
+  @IsOptional()
+  @IsInt()
+  @Min(1)
+  readonly position?: number;
+}
+
+export class ChangeAppDto extends DescribedDto implements ChangeApp {}
+
+export class ChangeNamespaceDto extends DescribedDto implements ChangeNamespace {
   @ApiPropertyOptional({ description: 'Whether other apps may extend it.' })
   @IsOptional()
   @IsBoolean()
   readonly isPublic?: boolean;
-
-  @ApiPropertyOptional({ description: 'An empty string removes it.' })
-  @IsOptional()
-  @IsString()
-  @MaxLength(descriptionMax)
-  readonly description?: string;
 }

@@ -1,5 +1,7 @@
 import {
   type App,
+  type ChangeApp,
+  type ChangeEnv,
   type ChangeNamespace,
   type CreateApp,
   type CreateEnv,
@@ -12,20 +14,24 @@ import { type NamespaceRef } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../access/principal.js';
 import { Catalogue } from './catalogue.js';
+import { CatalogueWriter } from './catalogue-writer.js';
 
 /** Lists, creates and changes environments, apps and namespaces. */
 @Injectable()
 export class CatalogueService {
-  constructor(private readonly catalogue: Catalogue) {}
+  constructor(
+    private readonly catalogue: Catalogue,
+    private readonly writer: CatalogueWriter,
+  ) {}
 
   async envs(principal: Principal): Promise<readonly Env[]> {
     principal.checkAnyRole();
-    return this.catalogue.envs();
+    return this.catalogue.envs(principal);
   }
 
   async apps(principal: Principal): Promise<readonly App[]> {
     principal.checkAnyRole();
-    return (await this.catalogue.apps()).filter(({ name }) => principal.may('viewer', { app: name }));
+    return this.catalogue.apps(principal);
   }
 
   /** @param app default: all apps. */
@@ -37,12 +43,12 @@ export class CatalogueService {
 
   async createEnv(principal: Principal, create: CreateEnv): Promise<Env> {
     principal.check('admin', [wholeApp('*')]);
-    return this.catalogue.createEnv(create, principal.actor);
+    return this.writer.createEnv(create, principal.actor);
   }
 
   async createApp(principal: Principal, create: CreateApp): Promise<App> {
     principal.check('admin', [wholeApp(create.name)]);
-    return this.catalogue.createApp(create, principal.actor);
+    return this.writer.createApp(create, principal.actor);
   }
 
   async createNamespace(
@@ -51,7 +57,21 @@ export class CatalogueService {
     create: CreateNamespace,
   ): Promise<NamespaceSummary> {
     principal.check('admin', [wholeApp(app)]);
-    return this.catalogue.createNamespace(app, create, principal.actor);
+    await this.catalogue.require({ kind: 'app', app }, principal);
+    return this.writer.createNamespace(app, create, principal.actor);
+  }
+
+  async changeEnv(principal: Principal, env: string, change: ChangeEnv): Promise<Env> {
+    // The order belongs to all environments.
+    principal.check('admin', [{ ...wholeApp('*'), env: change.position === undefined ? env : '*' }]);
+    await this.catalogue.require({ kind: 'env', env }, principal);
+    return this.writer.changeEnv(env, change, principal.actor);
+  }
+
+  async changeApp(principal: Principal, app: string, change: ChangeApp): Promise<App> {
+    principal.check('admin', [wholeApp(app)]);
+    await this.catalogue.require({ kind: 'app', app }, principal);
+    return this.writer.changeApp(app, change, principal.actor);
   }
 
   async changeNamespace(
@@ -60,7 +80,7 @@ export class CatalogueService {
     change: ChangeNamespace,
   ): Promise<NamespaceSummary> {
     principal.check('admin', [wholeApp(ref.app)]);
-    return this.catalogue.changeNamespace(ref, change, principal.actor);
+    return this.writer.changeNamespace(ref, change, principal.actor);
   }
 }
 
