@@ -18,7 +18,7 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   audit: ['activity', 'index'],
 
-  catalogue: [],
+  catalogue: ['namespace'],
 
   cluster: [],
 
@@ -31,6 +31,8 @@ const features: Readonly<Record<string, readonly string[]>> = {
   info: ['publishing'],
 
   instance: [],
+
+  lifecycle: ['catalogue', 'draft', 'namespace', 'token'],
 
   live: [],
 

@@ -16,6 +16,7 @@ import {
 import { type ClusterMetrics, type ClusterStatus } from './cluster.js';
 import { CenterError, type Failure } from './failure.js';
 import { type Instance, type Progress } from './instance.js';
+import { LifecycleClient } from './lifecycle-client.js';
 import {
   type DraftDocument,
   type EditDraft,
@@ -61,6 +62,12 @@ type Query = Readonly<Record<string, string | number | undefined>>;
  * {@link CenterError}.
  */
 export class CenterClient {
+  /** Changes, clones, deletes and restores environments, apps and namespaces. */
+  readonly lifecycle = new LifecycleClient({
+    get: (path) => this.get(path),
+    send: (...call) => this.send(...call),
+  });
+
   constructor(private readonly options: CenterClientOptions) {}
 
   /** Tells whether a login is needed, and who is logged in. */

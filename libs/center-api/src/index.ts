@@ -8,6 +8,8 @@ export * from './cluster.js';
 export { changeCount, changedSettings, type ChangedSetting, editsOf } from './draft-changes.js';
 export * from './failure.js';
 export * from './instance.js';
+export * from './lifecycle.js';
+export { LifecycleClient } from './lifecycle-client.js';
 export * from './live.js';
 export * from './namespace.js';
 export * from './release.js';

@@ -63,6 +63,7 @@ export {
   type CatalogueObject,
   isWithin,
   objectName,
+  objectPlace,
   objectsAround,
   objectScope,
   type Place,

@@ -81,7 +81,8 @@ async function made(known: Set<string>, name: string, make: () => Promise<unknow
   if (known.has(name)) return;
   await make().catch((error: unknown) => {
     // Another user may have created the name in the meantime.
-    if (!(error instanceof CenterError) || error.code !== 'already-exists') throw error;
+    if (!(error instanceof CenterError) || error.code !== 'already-exists' || error.reason === 'deleted')
+      throw error;
   });
   known.add(name);
 }

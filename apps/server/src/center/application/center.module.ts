@@ -9,6 +9,7 @@ import { DraftModule } from '../draft/draft.module.js';
 import { HistoryModule } from '../history/history.module.js';
 import { InfoModule } from '../info/info.module.js';
 import { InstanceModule } from '../instance/instance.module.js';
+import { LifecycleModule } from '../lifecycle/lifecycle.module.js';
 import { LiveModule } from '../live/live.module.js';
 import { ReleaseModule } from '../release/release.module.js';
 import { type CenterOptions } from '../runtime/center-options.js';
@@ -31,6 +32,7 @@ const features: readonly Type[] = [
   HistoryModule,
   InfoModule,
   InstanceModule,
+  LifecycleModule,
   LiveModule,
   ReleaseModule,
   SearchModule,

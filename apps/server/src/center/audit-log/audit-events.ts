@@ -1,4 +1,4 @@
-import { type AuditRow } from '@conclave/config-model';
+import { type AuditRow, type Place } from '@conclave/config-model';
 
 interface Namespace {
   readonly app: string;
@@ -33,6 +33,14 @@ interface AuditFields {
   readonly 'app-created': { readonly app: string };
   readonly 'namespace-created': Namespace;
   readonly 'namespace-changed': Namespace;
+  readonly 'env-changed': { readonly env: string };
+  readonly 'app-changed': { readonly app: string };
+  // These apply to an environment, an app or a namespace. `detail` is the source of a clone.
+  readonly cloned: Place & { readonly detail: string };
+  readonly deleted: Place;
+  readonly undeleted: Place;
+  readonly 'purge-suspended': Place;
+  readonly purged: Place;
 
   // Tokens. `subject` is the token's name.
   readonly 'token-created': { readonly env: string; readonly app: string; readonly subject: string };

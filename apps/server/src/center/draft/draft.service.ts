@@ -35,6 +35,7 @@ import { type Principal } from '../access/principal.js';
 import { AuditWriter } from '../audit-log/audit-writer.js';
 import { Catalogue } from '../catalogue/catalogue.js';
 import { changedValues, shownChange } from '../namespace/changed-values.js';
+import { checkNotDeleted, notDeleted } from '../namespace/deleted.js';
 import { lastChanges } from '../namespace/last-changes.js';
 import { checkExtends } from '../namespace/sharing.js';
 import { type InForceDocument, readNamespace, type StoredNamespace } from '../namespace/stored-namespace.js';
@@ -96,7 +97,7 @@ export class DraftService {
    */
   async save(principal: Principal, id: NamespaceId, save: SaveDraft): Promise<DraftDocument> {
     principal.check('editor', [id]);
-    const stored = await this.writable(id);
+    const stored = await this.writable(principal, id);
     if ((stored.draft?.revision ?? 0n).toString() !== save.seen) throw draftMoved(id);
     const before = (await effectiveDraft(this.client, stored)) ?? inForceText(stored);
     const { format = before.format, content } = save;
@@ -120,21 +121,21 @@ export class DraftService {
   async edit(principal: Principal, id: NamespaceId, edit: EditDraft): Promise<DraftDocument> {
     principal.check('editor', [id]);
     const edits = editsOf(edit);
-    return this.editQueue.run(draftKey(id), () => this.applyEdits(id, edits, principal.actor));
+    return this.editQueue.run(draftKey(id), () => this.applyEdits(id, edits, principal));
   }
 
   private async applyEdits(
     id: NamespaceId,
     edits: ReadonlyMap<string, ConfigValue | undefined>,
-    by: Actor,
+    principal: Principal,
   ): Promise<DraftDocument> {
     for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
-      const stored = await this.writable(id);
+      const stored = await this.writable(principal, id);
       const draft = await effectiveDraft(this.client, stored);
       const before = draft ?? inForceText(stored);
       const { format, extends: below } = before;
       const next = { format, extends: below, content: editedContent(before, edits) };
-      const written = await this.write(stored, next, by);
+      const written = await this.write(stored, next, principal.actor);
       if (written !== undefined) return written;
     }
     throw draftMoved(id);
@@ -147,16 +148,22 @@ export class DraftService {
     const audit = this.audit.operation(principal.actor, { action: 'draft-discarded', env, app, namespace });
     const { succeeded } = await this.client.kv
       .txn()
-      .if(compare.modRevision(draftKey(id)).equals(BigInt(seen)), compare.exists(draftKey(id)))
+      .if(
+        compare.modRevision(draftKey(id)).equals(BigInt(seen)),
+        compare.exists(draftKey(id)),
+        ...notDeleted(id),
+      )
       .do(op.delete(draftKey(id)), audit)
       .commit();
-    if (!succeeded) throw draftMoved(id);
+    if (succeeded) return;
+    await checkNotDeleted(this.client, [id]);
+    throw draftMoved(id);
   }
 
-  private async writable(id: NamespaceId): Promise<StoredNamespace> {
+  private async writable(principal: Principal, id: NamespaceId): Promise<StoredNamespace> {
     const stored = await readNamespace(this.client, id);
     if (stored.current === undefined && stored.draft === undefined) {
-      await this.catalogue.requireEnv(id.env);
+      await this.catalogue.require({ kind: 'env', env: id.env }, principal);
       if (stored.declared === undefined) throw noNamespace(id);
     }
     return stored;
@@ -189,6 +196,7 @@ export class DraftService {
       .if(
         compare.modRevision(key).equals(draft?.revision ?? 0n),
         compare.modRevision(currentKey(id)).equals(current?.revision ?? 0n),
+        ...notDeleted(id),
       )
       .do(op.put(key, value))
       .commit();
@@ -293,7 +301,7 @@ function checkSize(content: string): void {
 }
 
 /** Notes per path can be several times larger than the document. One note for the whole draft replaces them then. */
-function fittedRow(key: string, noted: DraftRow, note: ChangeNote): { row: DraftRow; value: string } {
+export function fittedRow(key: string, noted: DraftRow, note: ChangeNote): { row: DraftRow; value: string } {
   for (const row of [noted, { ...noted, changes: new Map([[wholeDocument, note]]) }]) {
     const value = encodeDraft(row);
     if (bytesOf([{ key, value }]) <= draftBytesMax) return { row, value };

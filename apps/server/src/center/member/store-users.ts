@@ -36,6 +36,10 @@ export class StoreUsers {
     await this.call('UserGrantRole', pb.AuthUserGrantRoleRequest.encode({ user, role }).finish());
   }
 
+  async roles(): Promise<readonly string[]> {
+    return pb.AuthRoleListResponse.decode(await this.call('RoleList', new Uint8Array(0))).roles;
+  }
+
   async addRole(name: string): Promise<void> {
     await this.call('RoleAdd', pb.AuthRoleAddRequest.encode({ name }).finish());
   }
