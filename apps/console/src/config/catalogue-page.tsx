@@ -51,7 +51,11 @@ export function CataloguePage() {
         >
           {say('export')}
         </button>
-        <WriteButton className="button" onClick={() => setOpened('new')}>
+        <WriteButton
+          needs={{ role: 'admin', scope: { env: '*', namespace: '*' } }}
+          className="button"
+          onClick={() => setOpened('new')}
+        >
           {say('newApp')}
         </WriteButton>
       </div>

@@ -3,8 +3,9 @@ import { useMutation } from '@tanstack/react-query';
 import { useNavigate } from '@tanstack/react-router';
 import { type FormEvent, type ReactNode, useState } from 'react';
 import { center, queries } from '../center.js';
+import { ownerOf } from '../lifecycle/lifecycle-queries.js';
 import { Ask } from '../parts/ask.js';
-import { WriteButton } from '../parts/write-button.js';
+import { type Needs, WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
 
 export function NewApp({ env, onClose }: { readonly env: string; readonly onClose: () => void }) {
@@ -13,6 +14,7 @@ export function NewApp({ env, onClose }: { readonly env: string; readonly onClos
   return (
     <NameForm
       title={say('newApp')}
+      needs={(app) => ({ role: 'admin', scope: { env: '*', app: app || undefined, namespace: '*' } })}
       onClose={onClose}
       create={async (name) => {
         await center().createApp({ name });
@@ -38,6 +40,7 @@ export function NewNamespace({
   return (
     <NameForm
       title={say('newNamespace')}
+      needs={() => ownerOf({ kind: 'app', app })}
       onClose={onClose}
       create={async (namespace) => {
         await center().createNamespace(app, { name: namespace, format });
@@ -59,13 +62,15 @@ export function NewNamespace({
   );
 }
 
-function NameForm({
+export function NameForm({
   title,
+  needs,
   onClose,
   create,
   children,
 }: {
   readonly title: string;
+  readonly needs: (name: string) => Needs;
   readonly onClose: () => void;
   readonly create: (name: string) => Promise<void>;
   readonly children?: ReactNode;
@@ -88,7 +93,12 @@ function NameForm({
           onChange={(event) => setName(event.target.value)}
         />
         {children}
-        <WriteButton type="submit" className="button primary" disabled={name === '' || making.isPending}>
+        <WriteButton
+          needs={needs(name)}
+          type="submit"
+          className="button primary"
+          disabled={name === '' || making.isPending}
+        >
           {say('create')}
         </WriteButton>
       </form>

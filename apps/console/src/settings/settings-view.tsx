@@ -1,10 +1,13 @@
 import { type NamespaceName, type NamespaceState, type SaveDraft } from '@conclave/center-api';
 import { familyOf, formatRef } from '@conclave/config-model';
 import { useMutation, useQuery } from '@tanstack/react-query';
-import { useState } from 'react';
 import { center, queries, read } from '../center.js';
+import { DescriptionForm } from '../lifecycle/description-form.js';
+import { ownerOf } from '../lifecycle/lifecycle-queries.js';
+import { ObjectPanel } from '../lifecycle/object-actions.js';
 import { useConnection } from '../parts/connection.js';
 import { Failure } from '../parts/failure.js';
+import { useDenial } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
 import { ExtendsList } from './extends-list.js';
 import { converted, FormatChoice } from './format-choice.js';
@@ -23,6 +26,7 @@ export default function SettingsView({
   const { say } = useTexts();
   const { isLost } = useConnection();
   const { data: all = [] } = useQuery(read.namespaces(name.env));
+  const denial = useDenial({ role: 'editor', scope: name });
   const own = formatRef(name);
   const { draft, current } = state;
   const content = draft?.content ?? current?.content ?? '';
@@ -54,18 +58,21 @@ export default function SettingsView({
         state={state}
         description={all.find((each) => formatRef(each) === own)?.description}
       />
-      <section className="panel">
-        <h2>{say('extendsTitle')}</h2>
-        <div className="body">
-          <p className="dim">{say('extendsText')}</p>
-          <ExtendsList
-            chosen={below}
-            there={extendable.map(formatRef)}
-            choose={(refs) => saving.mutate({ extends: refs })}
-          />
-        </div>
-      </section>
-      <FormatChoice format={state.format} choose={(format) => saving.mutate({ format })} />
+      <fieldset className="settings" disabled={denial !== undefined} title={denial}>
+        <section className="panel">
+          <h2>{say('extendsTitle')}</h2>
+          <div className="body">
+            <p className="dim">{say('extendsText')}</p>
+            <ExtendsList
+              chosen={below}
+              there={extendable.map(formatRef)}
+              choose={(refs) => saving.mutate({ extends: refs })}
+            />
+          </div>
+        </section>
+        <FormatChoice format={state.format} choose={(format) => saving.mutate({ format })} />
+      </fieldset>
+      <ObjectPanel env={name.env} object={{ kind: 'namespace', app: name.app, namespace: name.namespace }} />
     </fieldset>
   );
 }
@@ -80,40 +87,28 @@ function About({
   readonly description: string | undefined;
 }) {
   const { say } = useTexts();
-  const [typed, setTyped] = useState<string>();
+  const needs = ownerOf({ kind: 'app', app });
+  const denial = useDenial(needs);
   const changing = useMutation({
     mutationFn: (change: { readonly isPublic?: boolean; readonly description?: string }) =>
       center().changeNamespace(app, namespace, change),
     onSuccess: () => queries.invalidateQueries({ queryKey: ['config'] }),
   });
-  const text = typed ?? description;
   return (
     <section className="panel">
       <h2>{say('aboutTitle')}</h2>
       <div className="body">
         <Failure error={changing.error} />
-        <form
-          className="row"
-          onSubmit={(event) => {
-            event.preventDefault();
-            changing.mutate({ description: text });
-          }}
-        >
-          <input
-            className="field grow"
-            aria-label={say('description')}
-            placeholder={say('descriptionHint')}
-            maxLength={1_000}
-            value={text}
-            onChange={({ target }) => setTyped(target.value)}
-          />
-          <button type="submit" className="button" disabled={text === description || changing.isPending}>
-            {say('save')}
-          </button>
-        </form>
-        <label className="row" style={{ marginTop: 12 }}>
+        <DescriptionForm
+          description={description}
+          needs={needs}
+          isSaving={changing.isPending}
+          save={(text) => changing.mutate({ description: text })}
+        />
+        <label className="row" style={{ marginTop: 12 }} title={denial}>
           <input
             type="checkbox"
+            disabled={denial !== undefined}
             checked={state.isPublic}
             onChange={({ target }) => changing.mutate({ isPublic: target.checked })}
           />

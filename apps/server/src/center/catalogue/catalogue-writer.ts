@@ -162,7 +162,9 @@ export class CatalogueWriter {
     clonedFrom?: string,
   ): Promise<void> {
     const event: AuditEvent =
-      clonedFrom === undefined ? created : { action: 'cloned', ...objectPlace(object), detail: clonedFrom };
+      clonedFrom === undefined
+        ? created
+        : { action: `${object.kind}-cloned`, ...objectPlace(object), detail: clonedFrom };
     if (await this.write(object, 0n, { ...row, clonedFrom }, row.createdBy, event)) return;
     const tombstone = await this.client.kv.get(tombstoneKey(object));
     if (tombstone !== null) throw deletedError(object, decodeTombstone(tombstone.text), 'already-exists');

@@ -14,7 +14,7 @@ import { Injectable } from '@nestjs/common';
 import { type Principal } from '../access/principal.js';
 import { AuditWriter } from '../audit-log/audit-writer.js';
 import { Catalogue } from '../catalogue/catalogue.js';
-import { checkNotDeleted, deletedError, objectText } from '../namespace/deleted.js';
+import { checkNotDeleted, deletedError, notDeleted, objectText } from '../namespace/deleted.js';
 import { CenterClock, StoreClient } from '../runtime/runtime.js';
 import { LiveRows } from '../store/live-rows.js';
 import { Tombstones } from '../store/tombstones.js';
@@ -67,7 +67,7 @@ export class DeletionService {
       const isWritten = await this.commit(
         [compare.modRevision(key).equals(stored?.modRevision ?? 0n), noNewLinks],
         op.put(key, encodeTombstone(row)),
-        this.audit.operation(principal.actor, { action: 'deleted', ...objectPlace(object) }),
+        this.audit.operation(principal.actor, { action: `${object.kind}-deleted`, ...objectPlace(object) }),
       );
       if (isWritten) return shown(object, row, names);
     }
@@ -78,17 +78,17 @@ export class DeletionService {
   async restore(principal: Principal, object: CatalogueObject): Promise<void> {
     checkOwner(principal, object);
     const key = tombstoneKey(object);
+    const parent = object.kind === 'namespace' ? { app: object.app } : {};
     for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
       const stored = await this.client.kv.get(key);
-      const parents = object.kind === 'namespace' ? [{ app: object.app }] : [];
-      const noNewTombstones = await checkNotDeleted(this.client, parents);
+      await checkNotDeleted(this.client, [parent]);
       if (stored === null) throw notRestorable(object);
       const row = decodeTombstone(stored.text);
       if (row.isPurging) throw deletedError(object, row);
       const isWritten = await this.commit(
-        [compare.modRevision(key).equals(stored.modRevision), noNewTombstones],
+        [compare.modRevision(key).equals(stored.modRevision), ...notDeleted(parent)],
         op.delete(key),
-        this.audit.operation(principal.actor, { action: 'undeleted', ...objectPlace(object) }),
+        this.audit.operation(principal.actor, { action: `${object.kind}-restored`, ...objectPlace(object) }),
       );
       if (isWritten) return;
     }

@@ -33,6 +33,7 @@ import {
 } from './object-keys.js';
 
 const byCenter: Actor = { kind: 'program', name: 'conclave center', verified: true };
+const decisionRoot = '/conclave/sharing/decisions/';
 const keysPerStep = 200;
 
 /**
@@ -52,7 +53,7 @@ export class PurgeSteps {
 
   /** @param revision the revision of the use. One from before the deletion is ignored. */
   async suspend(object: CatalogueObject, usage: Usage, revision: Revision): Promise<void> {
-    const event = { action: 'purge-suspended', ...objectPlace(object) } as const;
+    const event = { action: `${object.kind}-purge-suspended`, ...objectPlace(object) } as const;
     await this.update(
       object,
       (row) =>
@@ -81,7 +82,7 @@ export class PurgeSteps {
         if (!isAlreadyGone(error)) throw error;
       });
     }
-    const event = { action: 'purged', ...objectPlace(object) } as const;
+    const event = { action: `${object.kind}-purged`, ...objectPlace(object) } as const;
     // The audit entry is built first, so that the record's time covers it.
     const entry = this.audit.operation(byCenter, event);
     const record = op.put(purgedKey(object), encodeTombstone({ ...row, purgeAt: this.clock.wall() }));
@@ -98,7 +99,7 @@ export class PurgeSteps {
 
   private async rowsOf(object: CatalogueObject): Promise<readonly KeyRange[]> {
     const ranges: KeyRange[] = [];
-    for (const root of [configRoot, centerPrefixes.drafts, releaseRoot]) {
+    for (const root of [configRoot, centerPrefixes.drafts, releaseRoot, decisionRoot]) {
       ranges.push(...(await rangesOf(this.client, root, object)));
     }
     if (object.kind !== 'app') return ranges;

@@ -109,7 +109,7 @@ export class RowCopier {
   ): Promise<readonly NamespaceRef[]> {
     const deletions = await this.tombstones.read();
     const foreign = bases.filter(({ app }) => app !== id.app);
-    const shared = new Set((await publicOnly(this.client, foreign)).map(refText));
+    const shared = new Set((await publicOnly(this.client.kv, foreign)).map(refText));
     return bases.filter(
       (base) => !deletions.hides(base) && (base.app === id.app || shared.has(refText(base))),
     );

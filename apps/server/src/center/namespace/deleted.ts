@@ -1,8 +1,7 @@
 import { CenterError } from '@conclave/center-api';
-import { compare, type Comparison, type ConclaveClient, op } from '@conclave/client';
+import { compare, type Comparison, type Entry } from '@conclave/client';
 import {
   type CatalogueObject,
-  centerPrefixes,
   decodeTombstone,
   objectName,
   objectsAround,
@@ -10,9 +9,7 @@ import {
   tombstoneKey,
   type TombstoneRow,
 } from '@conclave/config-model';
-
-/** etcd allows 128 operations in a transaction by default. */
-const keysPerRead = 100;
+import { type RowSource } from './sharing.js';
 
 /** `the app 'shop'` */
 export function objectText(object: CatalogueObject): string {
@@ -37,28 +34,29 @@ export function deletedError(
  * Rejects places in a deleted environment, app or namespace. Authorize the caller first, because the error names
  * the object.
  *
- * @returns (resolves) the condition that makes a write atomic with this check. It is a single comparison for any
- * number of places, so it also fails when something else was deleted meanwhile: check again and retry.
  * @throws CenterError `not-found` (rejects).
  */
 export async function checkNotDeleted(
-  { kv }: Pick<ConclaveClient, 'kv'>,
+  { kv }: { readonly kv: RowSource },
   places: readonly Place[],
-): Promise<Comparison> {
-  const objects = new Map(places.flatMap(objectsAround).map((object) => [tombstoneKey(object), object]));
-  const keys = [...objects.keys()];
-  let checkedAt: bigint | undefined;
-  do {
-    const gets = keys.splice(0, keysPerRead).map((key) => op.get(key));
-    const { results, revision } = await kv
-      .txn()
-      .do(...gets)
-      .commit();
-    checkedAt ??= revision;
-    const [found] = results.flatMap((result) => (result.kind === 'range' ? result.entries : []));
-    if (found !== undefined) throw deletedError(objects.get(found.key)!, decodeTombstone(found.text));
-  } while (keys.length > 0);
-  return compare.modRevision(centerPrefixes.deleted, { prefix: true }).lessThan(checkedAt + 1n);
+): Promise<void> {
+  const objects = places.flatMap(objectsAround);
+  const entries = await Promise.all(objects.map((object) => kv.get(tombstoneKey(object))));
+  rejectDeleted(objects, entries);
+}
+
+/** @param entries the tombstone of each object, if it has one. */
+export function rejectDeleted(
+  objects: readonly CatalogueObject[],
+  entries: readonly (Entry | null | undefined)[],
+): void {
+  for (const [at, entry] of entries.entries()) {
+    if (entry !== null && entry !== undefined) throw deletedError(objects[at]!, decodeTombstone(entry.text));
+  }
+}
+
+export function isDeletedError(error: unknown): boolean {
+  return error instanceof CenterError && error.reason === 'deleted';
 }
 
 /** The conditions for a write to one place. If the write fails, {@link checkNotDeleted} gives the error. */

@@ -1,0 +1,99 @@
+import { type DeletedObject, restorableDays } from '@conclave/center-api';
+import { objectName, tombstoneKey } from '@conclave/config-model';
+import { useMutation, useQuery } from '@tanstack/react-query';
+import { useState } from 'react';
+import { center } from '../center.js';
+import { Failure, Skeleton } from '../parts/failure.js';
+import { When } from '../parts/when.js';
+import { WriteButton } from '../parts/write-button.js';
+import { useTexts } from '../texts/texts.js';
+import { exact } from '../texts/time.js';
+import { deletedQuery, ownerOf, reloadNames } from './lifecycle-queries.js';
+import { DeleteDialog } from './object-actions.js';
+import { useSuspensionText } from './suspended-purges.js';
+
+export function DeletedPage() {
+  const { say } = useTexts();
+  const { data, error, isPending, refetch } = useQuery(deletedQuery());
+  const restoring = useMutation({
+    mutationFn: ({ object }: DeletedObject) => center().lifecycle.restore(object),
+    onSuccess: reloadNames,
+  });
+  return (
+    <>
+      <div className="title">
+        <div className="grow">
+          <h1>{say('deletedItems')}</h1>
+          <p>{say('deletedText', { days: restorableDays })}</p>
+        </div>
+      </div>
+      <Failure error={error} retry={() => void refetch()} />
+      <Failure error={restoring.error} />
+      {restoring.isSuccess && (
+        <p className="lifecycle-done" role="status">
+          {say('restoredObject', { name: objectName(restoring.variables.object) })}
+        </p>
+      )}
+      {isPending && <Skeleton />}
+      {data?.length === 0 && <div className="sheet empty">{say('nothingDeleted')}</div>}
+      {data !== undefined && data.length > 0 && (
+        <div className="panel">
+          <ul className="list">
+            {data.map((each) => (
+              <DeletedRow
+                key={tombstoneKey(each.object)}
+                deleted={each}
+                isBusy={restoring.isPending}
+                restore={() => restoring.mutate(each)}
+              />
+            ))}
+          </ul>
+        </div>
+      )}
+    </>
+  );
+}
+
+function DeletedRow({
+  deleted: { object, deletedAt, deletedBy, state, purgeAt = 0, suspension },
+  isBusy,
+  restore,
+}: {
+  readonly deleted: DeletedObject;
+  readonly isBusy: boolean;
+  readonly restore: () => void;
+}) {
+  const { say, language } = useTexts();
+  const suspensionText = useSuspensionText();
+  const [isDeleting, setIsDeleting] = useState(false);
+  const purge =
+    state === 'purging' ? say('purgeRunning') : say('purgeAfter', { time: exact(purgeAt, language) });
+  return (
+    <li className="deleted-row">
+      <div className="grow">
+        <strong>{objectName(object)}</strong> <span className="chip">{say(`object_${object.kind}`)}</span>
+        <div className="small dim">
+          {say('deletedBy', { name: deletedBy.name })} · <When at={deletedAt} />
+        </div>
+      </div>
+      <span className="row">
+        {suspension !== undefined && <span className="dot warn" />}
+        {suspension === undefined ? purge : suspensionText(suspension)}
+      </span>
+      {state === 'suspended' && (
+        <WriteButton className="button danger" needs={ownerOf(object)} onClick={() => setIsDeleting(true)}>
+          {say('deleteAgain')}
+        </WriteButton>
+      )}
+      <WriteButton
+        className="button"
+        needs={ownerOf(object)}
+        disabled={isBusy || state === 'purging'}
+        onClick={restore}
+      >
+        {say('restoreObject')}
+      </WriteButton>
+      {isDeleting && <DeleteDialog object={object} onClose={() => setIsDeleting(false)} />}
+    </li>
+  );
+}
