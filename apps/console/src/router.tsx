@@ -51,6 +51,16 @@ const cluster = createRoute({
   path: '/-/cluster',
   component: lazyRouteComponent(() => import('./cluster/cluster-page.js'), 'ClusterPage'),
 });
+const environments = createRoute({
+  getParentRoute: () => frame,
+  path: '/-/environments',
+  component: lazyRouteComponent(() => import('./lifecycle/environments-page.js'), 'EnvironmentsPage'),
+});
+const deleted = createRoute({
+  getParentRoute: () => frame,
+  path: '/-/deleted',
+  component: lazyRouteComponent(() => import('./lifecycle/deleted-page.js'), 'DeletedPage'),
+});
 const env = createRoute({ getParentRoute: () => frame, path: '/$env' });
 const overview = createRoute({ getParentRoute: () => env, path: '/', component: OverviewPage });
 const catalogue = createRoute({
@@ -113,6 +123,8 @@ export const router = createRouter({
       frame.addChildren([
         access,
         cluster,
+        environments,
+        deleted,
         env.addChildren([overview, catalogue, instances, audit, app, release, released, namespace]),
       ]),
     ]),

@@ -6,6 +6,7 @@ import { diff, edit, get, set } from './edit-commands.js';
 import { exportArguments, exportFolder } from './export-command.js';
 import { errorLines, exitCodeOf } from './failures.js';
 import { importArguments, importFiles } from './import-command.js';
+import { addLifecycle } from './lifecycle-arguments.js';
 import { release, rollback } from './release-commands.js';
 import { type ConfigFlags, ConfigSession } from './session.js';
 import { history, instances, watch } from './status-commands.js';
@@ -19,10 +20,12 @@ type Run<Arguments extends readonly unknown[]> = (
 const namespaceHelp = 'app/namespace';
 
 /** Makes a command with the common flags, and runs it. */
-type MakeCommand = <Arguments extends readonly unknown[]>(
+export type MakeCommand = <Arguments extends readonly unknown[]>(
   name: string,
   text: string,
   run: Run<Arguments>,
+  /** Commands in a group span all environments, so they have no `--env`. */
+  group?: Command,
 ) => Command;
 
 /**
@@ -33,10 +36,18 @@ type MakeCommand = <Arguments extends readonly unknown[]>(
 export function configCommand(terminal: InteractiveTerminal, done: (exitCode: number) => void): Command {
   const config = new Command('config').description('read, change and release configuration');
   const { environment } = terminal;
-  const make: MakeCommand = (name, text, run) =>
-    addSharedOptions(config.command(name))
+  const withEnv = (command: Command): Command =>
+    command.option(
+      '--env <env>',
+      'environment name, or set CONCLAVE_ENV',
+      environment['CONCLAVE_ENV'] ?? 'dev',
+    );
+  const make: MakeCommand = (name, text, run, group) =>
+    (group === undefined
+      ? withEnv(addSharedOptions(config.command(name)))
+      : addSharedOptions(group.command(name))
+    )
       .description(text)
-      .option('--env <env>', 'environment name, or set CONCLAVE_ENV', environment['CONCLAVE_ENV'] ?? 'dev')
       .option('--center <url>', 'config center URL, or set CONCLAVE_CENTER_URL (default: 127.0.0.1:2379)')
       .option(
         '--author <name>',
@@ -58,6 +69,7 @@ export function configCommand(terminal: InteractiveTerminal, done: (exitCode: nu
   addReading(make);
   addEditing(make);
   addReleasing(make);
+  addLifecycle(config, make, withEnv);
   return config;
 }
 

@@ -1,6 +1,7 @@
 import { type ActivityEntry } from '@conclave/center-api';
 import { Link } from '@tanstack/react-router';
 import { type ReactNode } from 'react';
+import { isLifecycleAction, LifecycleAction } from '../lifecycle/lifecycle-action.js';
 import { useTexts } from '../texts/texts.js';
 import { TrialDeed } from '../trial/trial-deed.js';
 
@@ -11,6 +12,8 @@ const known = [
   'action_env-created',
   'action_namespace-created',
   'action_namespace-changed',
+  'action_app-changed',
+  'action_env-changed',
 ] as const;
 
 /**
@@ -19,6 +22,7 @@ const known = [
 export function Deed({ env, entry }: { readonly env: string; readonly entry: ActivityEntry }) {
   const { say } = useTexts();
   const { action, app, namespace, instance } = entry;
+  if (isLifecycleAction(action)) return <LifecycleAction entry={entry} />;
   const name = [app, namespace].filter((part) => part !== undefined).join(' / ') || (entry.env ?? '');
   const key = known.find((each) => each === `action_${action}`);
   return (

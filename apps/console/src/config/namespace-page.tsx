@@ -3,6 +3,7 @@ import { useQuery } from '@tanstack/react-query';
 import { Link, useParams, useSearch } from '@tanstack/react-router';
 import { lazy, Suspense, useState } from 'react';
 import { read } from '../center.js';
+import { AppSettings } from '../lifecycle/app-settings.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { When } from '../parts/when.js';
 import { type NamespaceView, namespaceViews } from '../router.js';
@@ -18,14 +19,13 @@ const SettingsView = lazy(() => import('../settings/settings-view.js'));
 
 /** One namespace with its values, text and history, beside a list of all namespaces of the app. */
 export function NamespacePage() {
-  const { say } = useTexts();
   const { env = '', app = '', namespace } = useParams({ strict: false });
   const { data: namespaces = [] } = useQuery(read.namespaces(env, app));
   return (
     <div className="beside">
       <NamespaceList env={env} app={app} namespaces={namespaces} />
       {namespace === undefined ? (
-        <div className="empty">{say('chooseNamespace')}</div>
+        <AppSettings key={app} env={env} app={app} />
       ) : (
         <Namespace key={`${env}/${app}/${namespace}`} env={env} app={app} namespace={namespace} />
       )}

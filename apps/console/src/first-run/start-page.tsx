@@ -2,6 +2,7 @@ import { useQuery } from '@tanstack/react-query';
 import { Link, Navigate } from '@tanstack/react-router';
 import { useState } from 'react';
 import { read } from '../center.js';
+import { deletedQuery } from '../lifecycle/lifecycle-queries.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { useTexts } from '../texts/texts.js';
 import { FirstValue } from './first-value.js';
@@ -14,6 +15,7 @@ export function StartPage() {
   const { say } = useTexts();
   const envs = useQuery(read.envs());
   const apps = useQuery(read.apps());
+  const deleted = useQuery(deletedQuery());
   // The first run creates an environment and an app. It must stay open until the user leaves it.
   const [isFirstRun, setIsFirstRun] = useState(false);
   if (isFirstRun) return <FirstValue />;
@@ -34,6 +36,9 @@ export function StartPage() {
   const [first] = envs.data;
   if (first !== undefined && apps.data.length > 0)
     return <Navigate to="/$env" params={{ env: first.name }} replace />;
+  // Deleting the last app or environment must not hide the way to restore it.
+  if (deleted.isPending) return null;
+  if (deleted.isSuccess && deleted.data.length > 0) return <Navigate to="/-/deleted" replace />;
   setIsFirstRun(true);
   return null;
 }

@@ -3,6 +3,7 @@ import { bringingEn } from './bringing.js';
 import { clusterEn } from './cluster.js';
 import { findingEn } from './finding.js';
 import { importEn } from './import-export.js';
+import { lifecycleEn } from './lifecycle.js';
 import { loginEn } from './login.js';
 import { restoreEn } from './restore.js';
 import { trialEn } from './trial.js';
@@ -172,6 +173,7 @@ export const en = {
   ...bringingEn,
   ...clusterEn,
   ...findingEn,
+  ...lifecycleEn,
   ...trialEn,
   ...restoreEn,
   ...importEn,

@@ -4,6 +4,7 @@ import { clusterZh } from './cluster.js';
 import { type Texts } from './en.js';
 import { findingZh } from './finding.js';
 import { importZh } from './import-export.js';
+import { lifecycleZh } from './lifecycle.js';
 import { loginZh } from './login.js';
 import { restoreZh } from './restore.js';
 import { trialZh } from './trial.js';
@@ -158,6 +159,7 @@ export const zh: Texts = {
   ...bringingZh,
   ...clusterZh,
   ...findingZh,
+  ...lifecycleZh,
   ...trialZh,
   ...restoreZh,
   ...importZh,

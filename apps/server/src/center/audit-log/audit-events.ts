@@ -1,4 +1,4 @@
-import { type AuditRow, type Place } from '@conclave/config-model';
+import { type AuditRow, type CatalogueObject, type Place } from '@conclave/config-model';
 
 interface Namespace {
   readonly app: string;
@@ -19,8 +19,15 @@ interface Trial {
   readonly drafts: readonly string[];
 }
 
+type LifecycleStep = 'cloned' | 'deleted' | 'restored' | 'purge-suspended' | 'purged';
+/** `detail` is the source of a clone. */
+type LifecycleFields = Record<
+  `${CatalogueObject['kind']}-${LifecycleStep}`,
+  Place & { readonly detail?: string }
+>;
+
 /** The fields of each audited action. Its `env`, `app`, `namespace` and `releases` decide who can read the entry. */
-interface AuditFields {
+interface AuditFields extends LifecycleFields {
   // Releases
   readonly released: Release;
   readonly 'rolled-back': Release;
@@ -35,12 +42,6 @@ interface AuditFields {
   readonly 'namespace-changed': Namespace;
   readonly 'env-changed': { readonly env: string };
   readonly 'app-changed': { readonly app: string };
-  // These apply to an environment, an app or a namespace. `detail` is the source of a clone.
-  readonly cloned: Place & { readonly detail: string };
-  readonly deleted: Place;
-  readonly undeleted: Place;
-  readonly 'purge-suspended': Place;
-  readonly purged: Place;
 
   // Tokens. `subject` is the token's name.
   readonly 'token-created': { readonly env: string; readonly app: string; readonly subject: string };

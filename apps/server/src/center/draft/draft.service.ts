@@ -36,6 +36,7 @@ import { AuditWriter } from '../audit-log/audit-writer.js';
 import { Catalogue } from '../catalogue/catalogue.js';
 import { changedValues, shownChange } from '../namespace/changed-values.js';
 import { checkNotDeleted, notDeleted } from '../namespace/deleted.js';
+import { includesRef } from '../namespace/dependents.js';
 import { lastChanges } from '../namespace/last-changes.js';
 import { checkShared } from '../namespace/sharing.js';
 import { type InForceDocument, readNamespace, type StoredNamespace } from '../namespace/stored-namespace.js';
@@ -104,14 +105,19 @@ export class DraftService {
     checkLimits(format, content);
     const below = save.extends?.map(parseRef) ?? before.extends;
     if (save.extends !== undefined) await checkShared(this.client.kv, id, below, stored.current?.row.extends);
+    await checkNotDeleted(
+      this.client,
+      below.filter((base) => !includesRef(before.extends, base)),
+    );
     const basedOn = save.basedOn === undefined ? {} : { basedOn: BigInt(save.basedOn) };
     const written = await this.write(
       stored,
       { format, content, extends: below, ...basedOn },
       principal.actor,
     );
-    if (written === undefined) throw draftMoved(id);
-    return written;
+    if (written !== undefined) return written;
+    await checkNotDeleted(this.client, [id]);
+    throw draftMoved(id);
   }
 
   /**

@@ -11,9 +11,12 @@ import {
   type NamespaceId,
   namespaceKey,
   type NamespaceRow,
+  objectsAround,
   releaseKey,
   type ReleaseRow,
+  tombstoneKey,
 } from '@conclave/config-model';
+import { rejectDeleted } from './deleted.js';
 
 /** The document in force in a namespace. */
 export interface InForceDocument {
@@ -32,18 +35,25 @@ export interface StoredNamespace {
   readonly draft: { readonly row: DraftRow; readonly revision: Revision } | undefined;
 }
 
-/** @throws ConfigModelError (rejects) when a row cannot be read. */
+/** @throws ConfigModelError (rejects) when a row cannot be read; CenterError `not-found` for a deleted namespace. */
 export async function readNamespace(
   { kv }: Pick<ConclaveClient, 'kv'>,
   id: NamespaceId,
 ): Promise<StoredNamespace> {
+  const objects = objectsAround(id);
   const { results, revision } = await kv
     .txn()
-    .do(op.get(currentKey(id)), op.get(draftKey(id)), op.get(namespaceKey(id)))
+    .do(
+      op.get(currentKey(id)),
+      op.get(draftKey(id)),
+      op.get(namespaceKey(id)),
+      ...objects.map((object) => op.get(tombstoneKey(object))),
+    )
     .commit();
-  const [current, draft, declared] = results.map((result) =>
+  const [current, draft, declared, ...tombstones] = results.map((result) =>
     result.kind === 'range' ? result.entries[0] : undefined,
   );
+  rejectDeleted(objects, tombstones);
   const row = current === undefined ? undefined : decodeCurrent(current.text);
   const release = row === undefined ? undefined : await readRelease({ kv }, id, row.release, revision);
   return {

@@ -1,4 +1,5 @@
 import { Module } from '@nestjs/common';
+import { deletionCheck } from '../publishing/deletion-check.js';
 import { ReleasePipeline } from '../publishing/release-pipeline.js';
 import { type CenterOptions, centerOptionsToken } from '../runtime/center-options.js';
 import { CenterClock, StoreClient } from '../runtime/runtime.js';
@@ -21,6 +22,7 @@ import { SharingModule } from '../sharing/sharing.module.js';
         new ReleasePipeline(client, {
           wall: () => clock.wall(),
           history,
+          checks: [deletionCheck],
           preparations: [({ proposal }) => grants.letReadExtended(proposal.documents)],
         }),
     },

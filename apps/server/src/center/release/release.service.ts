@@ -55,7 +55,7 @@ export class ReleaseService {
       document === undefined ? [] : [{ stored, document }],
     );
     const unchanged = planned.filter(({ document }) => document === undefined).map(({ stored }) => stored);
-    for (const stored of unchanged) await this.checkExists(stored);
+    for (const stored of unchanged) await this.checkExists(caller, stored);
     const names = unchanged.map(({ id: { app, namespace } }) => ({ app, namespace }));
     if (names.length > 0 && create.skipUnchanged !== true) throw unchangedError(names, changed.length > 0);
     const skipped = names.length === 0 ? {} : { skipped: names };
@@ -75,9 +75,9 @@ export class ReleaseService {
   }
 
   /** A mistyped name has no draft either, and must not pass as unchanged. */
-  private async checkExists({ id, declared, current }: StoredNamespace): Promise<void> {
+  private async checkExists(caller: Principal, { id, declared, current }: StoredNamespace): Promise<void> {
     if (current !== undefined) return;
-    const hasEnv = (await this.catalogue.envs()).some(({ name }) => name === id.env);
+    const hasEnv = (await this.catalogue.envs(caller)).some(({ name }) => name === id.env);
     if (hasEnv && declared !== undefined) return;
     const name = hasEnv ? `namespace '${refText(id)}'` : `environment '${id.env}'`;
     const message = `${name} does not exist; nothing was released; check the name`;

@@ -16,6 +16,7 @@ import { Injectable } from '@nestjs/common';
 import { type Principal } from '../access/principal.js';
 import { Instances } from '../instance/instances.js';
 import { changedValues } from '../namespace/changed-values.js';
+import { isDeletedError } from '../namespace/deleted.js';
 import {
   type InForceDocument,
   readNamespace,
@@ -102,7 +103,11 @@ export class RollbackService {
       const scope = { env: id.env, ...member };
       // Checked before it is read, so that the response does not depend on a namespace that the caller cannot view.
       if (!principal.may('viewer', scope)) throw foreignGroup(id, release);
-      const stored = await readNamespace(this.client, scope);
+      const stored = await readNamespace(this.client, scope).catch((error: unknown) => {
+        if (!isDeletedError(error)) throw error;
+      });
+      // A deleted member must not block the rollback of the others.
+      if (stored === undefined) continue;
       const now = stored.current?.row.release ?? 0n;
       const previous = stored.current?.release?.basedOn ?? 0n;
       if (now !== number) movedOn.push({ ...member, release: now.toString() });

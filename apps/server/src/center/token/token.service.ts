@@ -12,6 +12,8 @@ import { type Principal } from '../access/principal.js';
 import { AuditWriter } from '../audit-log/audit-writer.js';
 import { StoreClients } from '../member/store-clients.js';
 import { StoreUsers } from '../member/store-users.js';
+import { checkNotDeleted } from '../namespace/deleted.js';
+import { StoreClient } from '../runtime/runtime.js';
 import { type AppPlace, AppRightsFinder } from './app-rights.js';
 import { placeOf } from './token-names.js';
 import { withCededKeys } from './used-rights.js';
@@ -33,6 +35,7 @@ export class TokenService {
     private readonly rights: AppRightsFinder,
     private readonly clients: StoreClients,
     private readonly audit: AuditWriter,
+    private readonly client: StoreClient,
   ) {}
 
   async list(principal: Principal): Promise<readonly AppToken[]> {
@@ -60,6 +63,7 @@ export class TokenService {
 
   async create(principal: Principal, { app, env, rights }: CreateAppToken): Promise<NewAppToken> {
     principal.checkAdministrator();
+    await checkNotDeleted(this.client, [{ env, app }]);
     const place = `${encodeSegment(app, 'app')}@${encodeSegment(env, 'env')}`;
     const suffix = Array.from({ length: suffixLetters }, () => letters[randomInt(letters.length)]).join('');
     const name = `${place}/${suffix}`;
@@ -70,6 +74,8 @@ export class TokenService {
       for (const right of all) await this.users.grantRight(name, right);
       await this.users.addUser(name, password);
       await this.users.grantRole(name, name);
+      // Users cannot be part of a transaction, so a concurrent delete undoes the token.
+      await checkNotDeleted(this.client, [{ env, app }]);
     } catch (error) {
       await this.remove(name).catch(() => undefined);
       throw error;
