@@ -40,12 +40,12 @@ const sdkDirections: readonly Direction[] = [
   {
     folder: `${sdk}/concurrency`,
     mayImport: sdkFolders('base', 'kv', 'lease', 'watch'),
-    packages: ['rxjs', 'node:async_hooks', buffer],
+    packages: [model, 'rxjs', 'node:async_hooks', buffer],
   },
   {
     folder: `${sdk}/services`,
     mayImport: sdkFolders('base', 'kv', 'lease', 'watch', 'concurrency'),
-    packages: ['rxjs', buffer],
+    packages: [model, 'rxjs', buffer],
   },
   {
     folder: `${sdk}/config`,
@@ -190,7 +190,7 @@ export const directions: readonly Direction[] = [
   {
     folder: 'libs/center-api/src',
     mayImport: [],
-    packages: ['@conclave/config-model', '@zip.js/zip.js', 'fflate', 'strip-json-comments', 'yaml'],
+    packages: ['@conclave/config-model', '@zip.js/zip.js', 'diff', 'fflate', 'strip-json-comments', 'yaml'],
   },
   ...centerDirections,
   ...sdkDirections,

@@ -71,7 +71,26 @@ export {
 export { checkedName, decodeSegment, encodeSegment, isImportableName, isName } from './keyspace/names.js';
 export { formatRef, type NamespaceRef, parseRef, refText } from './keyspace/namespace-ref.js';
 export { decodeNumber, encodeNumber } from './keyspace/number.js';
-export { byteLength, documentBytesMax, LimitError } from './limits.js';
+export {
+  escapeScopedName,
+  etcdElectionName,
+  etcdLockName,
+  parseScopedKey,
+  type Scope,
+  type ScopedKey,
+  type ScopedName,
+  scopedNamePrefix,
+  type ScopeFolder,
+  scopeFolderPrefix,
+  scopeFolders,
+  type ScopeKind,
+  scopeKinds,
+  scopeOfKey,
+  scopePrefix,
+  scopesRoot,
+  unescapeScopedName,
+} from './keyspace/scopes.js';
+export { byteLength, checkDepth, documentBytesMax, LimitError } from './limits.js';
 export { merge, mergeTrees } from './merge.js';
 export { type EffectiveDocument, overlay, type OverlayLayer } from './overlay.js';
 export { kindOfPasted, type PastedKind, pastedKinds, readPasted } from './pasted/pasted-values.js';
@@ -98,7 +117,9 @@ export {
   encodeInstance,
   type ExtendedRelease,
   type InstanceRow,
+  type KeptRelease,
   type ReleaseSource,
+  reportedTraits,
 } from './rows/instance-row.js';
 export {
   bytesOf,
@@ -111,7 +132,7 @@ export {
   requestBytesMax,
   type Row,
 } from './rows/publication.js';
-export { decodeRelease, encodeRelease, type ReleaseRow } from './rows/release-row.js';
+export { decodeRelease, encodeRelease, type ReleaseDiff, type ReleaseRow } from './rows/release-row.js';
 export { type ReleaseNumbers } from './rows/release-numbers.js';
 export { rowVersion } from './rows/row-reader.js';
 export { decodeTrial, encodeTrial, type TrialRow } from './rows/trial-row.js';

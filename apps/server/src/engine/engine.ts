@@ -14,12 +14,12 @@ import { LeaseExpiry } from './replica/lease-expiry.js';
 import { type PeerTransport } from './replica/peer-transport.js';
 import { type Replica } from './replica/replica.js';
 import { RestoreCompletion } from './replica/restore-completion.js';
-import { AutoPromotion } from './requests/auto-promotion.js';
+import { AutoPromotion } from './requests/cluster/auto-promotion.js';
 import { answerMember } from './requests/clients/list-clients.js';
 import { leaderAnswers } from './requests/leader-answers.js';
 import { type MethodTable } from './requests/method.js';
 import { createMethods } from './requests/methods.js';
-import { SpaceQuota } from './requests/space-quota.js';
+import { SpaceQuota } from './requests/maintenance/space-quota.js';
 import { clusterVersion, storageVersion } from './requests/version.js';
 
 /** When publishing name and URLs failed, the member tries again after this time. */
@@ -144,6 +144,9 @@ class RunningEngine implements Engine {
 
   async drain(): Promise<void> {
     this.parts.early.failAll(ProtocolError.of('Stopped'));
+    const { waiting } = this.parts;
+    waiting.stop();
+    if (waiting.count > 0) await waiting.cleanedUp(2 * this.options.electionMs);
     if (!this.replica.leads) return;
     const candidate = this.parts.transfer.candidate();
     if (candidate === undefined) return;
@@ -289,6 +292,7 @@ class RunningEngine implements Engine {
 
   private async shutDown(): Promise<void> {
     this.parts.early.failAll(ProtocolError.of('Stopped'));
+    this.parts.waiting.stop();
     this.expiry.stop();
     const compactionStopped = this.autoCompaction.stop();
     this.parts.compactor.stop();
