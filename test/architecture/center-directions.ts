@@ -9,7 +9,7 @@ const foundation: Readonly<Record<string, readonly string[]>> = {
   store: ['runtime'],
   member: ['runtime', 'store'],
   access: ['runtime', 'member'],
-  'audit-log': ['runtime', 'access/principal.ts'],
+  'audit-log': ['runtime', 'access/principal.ts', 'store/tombstones.ts'],
 };
 
 /** The other features that each feature can import. */
@@ -30,7 +30,7 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   info: ['publishing'],
 
-  instance: [],
+  instance: ['namespace'],
 
   lifecycle: ['catalogue', 'draft', 'namespace', 'token'],
 

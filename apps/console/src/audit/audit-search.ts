@@ -9,6 +9,9 @@ export const auditActions = [
   'namespace-created',
   'app-created',
   'env-created',
+  'namespace-deleted',
+  'app-deleted',
+  'env-deleted',
   'trial-started',
   'trial-ended',
   'restored',
@@ -60,6 +63,9 @@ export function minuteOf(at: number): string {
 
 /** Actions that affect all environments. */
 const everywhere: readonly (AuditAction | undefined)[] = [
+  'namespace-deleted',
+  'app-deleted',
+  'env-deleted',
   'app-created',
   'namespace-created',
   'namespace-changed',

@@ -9,10 +9,11 @@ import {
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../access/principal.js';
-import { canRead } from '../audit-log/audit-readers.js';
+import { canRead, couldView } from '../audit-log/audit-readers.js';
 import { ReleaseDigests } from '../history/release-digests.js';
 import { CenterIndex } from '../index/center-index.js';
 import { StoreClient } from '../runtime/runtime.js';
+import { Tombstones } from '../store/tombstones.js';
 
 const pageDefault = 20;
 const pageMax = 100;
@@ -29,6 +30,7 @@ export class ActivityService {
     private readonly client: StoreClient,
     private readonly digests: ReleaseDigests,
     private readonly index: CenterIndex,
+    private readonly tombstones: Tombstones,
   ) {}
 
   /**
@@ -44,6 +46,7 @@ export class ActivityService {
   ): Promise<readonly ActivityEntry[]> {
     principal.checkAnyRole();
     const wanted = Math.min(limit, pageMax);
+    const deletions = await this.tombstones.read();
     const found: StoredEntry[] = [];
     for (let page = 0; found.length < wanted; page += 1) {
       const { entries, more } = await this.client.kv.range(centerPrefixes.audit, {
@@ -52,7 +55,9 @@ export class ActivityService {
         sort: { by: 'key', order: 'descend' },
       });
       found.push(
-        ...entries.flatMap(entryOf).filter(({ row }) => (row.env ?? env) === env && canRead(principal, row)),
+        ...entries
+          .flatMap(entryOf)
+          .filter(({ row }) => (row.env ?? env) === env && canRead(principal, row, deletions)),
       );
       const last = entries.at(-1);
       if (!more || last === undefined || found.length >= wanted) break;
@@ -82,7 +87,10 @@ export class ActivityService {
     try {
       const queries = await this.index.queries();
       if (!(await this.index.has(revision))) return undefined;
-      return await this.stored(principal, await queries.auditKeys(principal, query, limit));
+      return await this.stored(
+        principal,
+        await queries.auditKeys(principal, await this.tombstones.read(), query, limit),
+      );
     } catch (error) {
       if (error instanceof CenterError) return undefined;
       throw error;
@@ -96,21 +104,31 @@ export class ActivityService {
       .do(...keys.map((key) => op.get(key)))
       .commit();
     const entries = results.flatMap((result) => (result.kind === 'range' ? result.entries : []));
-    return entries.flatMap(entryOf).filter(({ row }) => canRead(principal, row));
+    const deletions = await this.tombstones.read();
+    return entries.flatMap(entryOf).filter(({ row }) => canRead(principal, row, deletions));
   }
 
   private async shown(
     principal: Principal,
     entries: readonly StoredEntry[],
   ): Promise<readonly ActivityEntry[]> {
+    const deletions = await this.tombstones.read();
     const shown: ActivityEntry[] = [];
     // One at a time, which bounds the memory for large documents.
     for (const { id, row } of entries) {
       const { releases, drafts, paths: _, comment = '', ...fields } = row;
       const { env = '' } = row;
-      const canView = (name: string): boolean => principal.may('viewer', { env, ...parseRef(name) });
+      const canView = (name: string): boolean =>
+        couldView(principal, { env, ...parseRef(name) }, row.at, deletions);
+      // A purged name reuses its release numbers.
+      const isKept = ([name]: readonly [string, bigint]): boolean => {
+        const id = { env, ...parseRef(name) };
+        return !deletions.hides(id) && row.at > deletions.lastPurge(id);
+      };
       const visible = [...(releases ?? [])].filter(([name]) => canView(name));
-      const released = await Promise.all(visible.map(([name, number]) => this.releaseOf(env, name, number)));
+      const released = await Promise.all(
+        visible.filter(isKept).map(([name, number]) => this.releaseOf(env, name, number)),
+      );
       shown.push({
         id,
         comment,

@@ -1,6 +1,7 @@
-import { type Scope } from '@conclave/center-api';
+import { allows, type Scope } from '@conclave/center-api';
 import { type AuditRow, parseRef } from '@conclave/config-model';
 import { type Principal } from '../access/principal.js';
+import { type Deletions } from '../store/tombstones.js';
 
 /** What an audit entry is about. An absent name means that the entry is not limited to one. */
 export interface AuditPlace extends Scope {
@@ -22,11 +23,19 @@ export function placesOf({ env, app, namespace, releases, drafts = [] }: AuditRo
   return isCovered ? places : [...places, { env, app, namespace }];
 }
 
+/** True when the principal's roles covered the place at that time, and not only a later owner of its name. */
+export function couldView(principal: Principal, place: Scope, at: number, deletions: Deletions): boolean {
+  const grants = principal.grants.filter((grant) => at > deletions.lastPurge(grant));
+  return allows(grants, 'viewer', place);
+}
+
 /** `index/index-scope.ts` has the same rule in SQL. */
-export function canRead(principal: Principal, row: AuditRow): boolean {
+export function canRead(principal: Principal, row: AuditRow, deletions: Deletions): boolean {
   const isShared = row.action === restoreAction || row.action.startsWith(envActionPrefix);
   return (
     principal.isAdministrator ||
-    placesOf(row).some((place) => (place.app !== undefined || isShared) && principal.may('viewer', place))
+    placesOf(row).some(
+      (place) => (place.app !== undefined || isShared) && couldView(principal, place, row.at, deletions),
+    )
   );
 }

@@ -4,6 +4,7 @@ import { type Principal } from '../access/principal.js';
 import { ActivityService } from '../activity/activity.service.js';
 import { CenterIndex } from '../index/center-index.js';
 import { NewestAudit } from '../index/newest-audit.js';
+import { Tombstones } from '../store/tombstones.js';
 
 const limitDefault = 50;
 
@@ -14,6 +15,7 @@ export class AuditService {
     private readonly activity: ActivityService,
     private readonly index: CenterIndex,
     private readonly newest: NewestAudit,
+    private readonly tombstones: Tombstones,
   ) {}
 
   /** @throws CenterError `unavailable` (rejects) while there is no index. */
@@ -21,7 +23,7 @@ export class AuditService {
     principal.checkAnyRole();
     const queries = await this.index.queries();
     const isIndexing = !(await this.index.has(await this.newest.revision()));
-    const keys = await queries.auditKeys(principal, asked, limit + 1);
+    const keys = await queries.auditKeys(principal, await this.tombstones.read(), asked, limit + 1);
     const entries = await this.activity.read(principal, keys.slice(0, limit));
     return { entries, hasMore: keys.length > limit, isIndexing };
   }

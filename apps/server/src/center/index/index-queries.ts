@@ -1,11 +1,12 @@
 import { type AuditQuery, CenterError, type Grant } from '@conclave/center-api';
-import { encodeNumber } from '@conclave/config-model';
+import { centerPrefixes, encodeNumber, type Place } from '@conclave/config-model';
 import { type DataSource, type SelectQueryBuilder } from 'typeorm';
 import { type Principal } from '../access/principal.js';
+import { type Deletions } from '../store/tombstones.js';
 import { IndexedAudit } from './entities/indexed-audit.js';
 import { IndexedChange } from './entities/indexed-change.js';
 import { IndexedText } from './entities/indexed-text.js';
-import { readableAudit, withinPlaces } from './index-scope.js';
+import { outside, readableAudit, withinPlaces } from './index-scope.js';
 import { storable } from './indexed-rows.js';
 
 export interface TextQuery {
@@ -15,6 +16,8 @@ export interface TextQuery {
   readonly env?: string;
   /** The namespaces to search. `*` stands for every name. */
   readonly places: readonly Pick<Grant, 'env' | 'app' | 'namespace'>[];
+  /** The deleted objects, which are not searched. */
+  readonly deleted?: readonly Place[];
   readonly limit: number;
 }
 
@@ -34,14 +37,15 @@ export class IndexQueries {
    * Searches texts. Rows whose path equals the input come first, then the shortest paths that contain it,
    * then all other matches.
    */
-  async texts({ kind, words, env, places, limit }: TextQuery): Promise<readonly IndexedText[]> {
+  async texts({ kind, words, env, places, deleted = [], limit }: TextQuery): Promise<readonly IndexedText[]> {
     const typed = words.join(' ');
     const asked = (): SelectQueryBuilder<IndexedText> => {
       const query = this.database
         .getRepository(IndexedText)
         .createQueryBuilder('t')
         .where({ kind })
-        .andWhere(...withinPlaces('t', places));
+        .andWhere(...withinPlaces('t', places))
+        .andWhere(...outside('t', deleted));
       return env === undefined ? query : query.andWhere({ env: storable(env) });
     };
     const named = await orUnavailable(
@@ -69,6 +73,7 @@ export class IndexQueries {
   /** The keys of the matching audit entries that the principal can read, newest first. */
   async auditKeys(
     principal: Principal,
+    deletions: Deletions,
     asked: Omit<AuditQuery, 'limit'>,
     limit: number,
   ): Promise<readonly string[]> {
@@ -79,7 +84,7 @@ export class IndexQueries {
       .select('a.source', 'source')
       .addSelect('a.entry', 'entry')
       .distinct(true)
-      .where(...readableAudit('a', principal));
+      .where(...readableAudit('a', principal, deletions));
     for (const [column, value] of Object.entries(exact)) {
       if (value !== undefined) query.andWhere(`a.${column} = :${column}`, { [column]: storable(value) });
     }
@@ -102,6 +107,8 @@ export class IndexQueries {
       .select('1')
       .from(IndexedChange, 'c')
       .where('c.env = a.env AND c.app = a.app AND c.namespace = a.namespace AND c.release = a.release')
+      // A purged name reuses its release numbers, so another entry's paths must not match.
+      .andWhere(`(c.source = a.source OR c.source NOT LIKE '${centerPrefixes.audit}%')`)
       .andWhere(`c.path LIKE :changed ESCAPE '!'`);
     query.andWhere(`EXISTS ${paths.getQuery()}`, { changed: pattern(changed.toLowerCase()) });
   }

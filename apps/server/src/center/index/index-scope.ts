@@ -1,6 +1,8 @@
 import { type Grant } from '@conclave/center-api';
+import { encodeNumber, type Place as Names } from '@conclave/config-model';
 import { type Principal } from '../access/principal.js';
 import { envActionPrefix, restoreAction } from '../audit-log/audit-readers.js';
+import { type Deletions } from '../store/tombstones.js';
 import { storable } from './indexed-rows.js';
 
 /** A condition with its parameters. */
@@ -11,20 +13,41 @@ type Place = Pick<Grant, 'env' | 'app' | 'namespace'>;
 const columns = ['env', 'app', 'namespace'] as const;
 
 /** Matches the rows of a table that lie in one of the places. An empty column matches every place. */
-export function withinPlaces(table: string, places: readonly Place[]): Condition {
+export function withinPlaces(
+  table: string,
+  places: readonly Place[],
+  also: (place: Place) => string = () => '1 = 1',
+): Condition {
   const parameters: Record<string, string> = {};
   const terms = places.map((place, at) => {
     const named = columns.filter((column) => place[column] !== '*');
     for (const column of named) parameters[`${column}${at}`] = storable(place[column]);
-    return ['1 = 1', ...named.map((column) => `${table}.${column} IN (:${column}${at}, '')`)].join(' AND ');
+    return [also(place), ...named.map((column) => `${table}.${column} IN (:${column}${at}, '')`)].join(
+      ' AND ',
+    );
   });
   return [anyOf(terms), parameters];
 }
 
+/** Matches the rows that lie in none of the deleted objects. */
+export function outside(table: string, deleted: readonly Names[]): Condition {
+  const parameters: Record<string, string> = {};
+  const terms = deleted.map((object, at) => {
+    const named = columns.filter((column) => object[column] !== undefined);
+    for (const column of named) parameters[`deleted_${column}${at}`] = storable(object[column]!);
+    return named.map((column) => `${table}.${column} = :deleted_${column}${at}`).join(' AND ');
+  });
+  return [`NOT ${anyOf(terms)}`, parameters];
+}
+
 /** The rule of `canRead` in `audit-log/audit-readers.ts`. */
-export function readableAudit(table: string, principal: Principal): Condition {
+export function readableAudit(table: string, principal: Principal, deletions: Deletions): Condition {
   if (principal.isAdministrator) return ['1 = 1', {}];
-  const [within, parameters] = withinPlaces(table, principal.grants);
+  const [within, parameters] = withinPlaces(
+    table,
+    principal.grants,
+    (grant) => `${table}.entry >= '${encodeNumber(BigInt(deletions.lastPurge(grant) + 1))}'`,
+  );
   const shared = `${table}.action = '${restoreAction}' OR ${table}.action LIKE '${envActionPrefix}%'`;
   return [`(${table}.app <> '' OR ${shared}) AND ${within}`, parameters];
 }

@@ -1,3 +1,6 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { type NamespaceName } from '@conclave/center-api';
 import { type ConclaveClient } from '@conclave/client';
 import { type FakeConclave, fakeConclave } from '@conclave/client/testing';
@@ -8,7 +11,7 @@ import {
   instanceKey,
   publicationRows,
 } from '@conclave/config-model';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { ReleasePipeline } from '../publishing/release-pipeline.js';
 import { openTestCenter, person, type TestCenter, userWith } from '../testing/test-center.js';
 import { CloneService } from './clone.service.js';
@@ -34,8 +37,10 @@ let now: number;
 let opened: TestCenter[];
 let defects: unknown[];
 
-async function open(): Promise<TestCenter> {
-  opened.push(await openTestCenter(client, { wall: () => now, onDefect: (error) => defects.push(error) }));
+async function open(index?: string): Promise<TestCenter> {
+  opened.push(
+    await openTestCenter(client, { index, wall: () => now, onDefect: (error) => defects.push(error) }),
+  );
   return opened.at(-1)!;
 }
 
@@ -445,8 +450,15 @@ describe('purging', () => {
   });
 
   it('shows the next owner of a name nothing of the previous one', async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'conclave-lifecycle-'));
+    onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+    center = await open(join(folder, 'index.db'));
+    const found = async (): Promise<unknown> => (await center.search.find(owner, { text: 'rate' })).found;
+    await expect.poll(found, { timeout: 20_000 }).toHaveLength(1);
     await deletions().delete(owner, shopApp);
+    expect(await found()).toEqual([]);
     await after(30);
+    await expect.poll(states).toEqual([]);
     now += 1;
     const next = userWith('bo', 'config:admin:*/shop/*');
     await center.catalogue.createApp(next, { name: 'shop' });
@@ -458,5 +470,11 @@ describe('purging', () => {
       'bo',
     ]);
     expect((await center.activity.list(root, 'prod')).map(({ action }) => action)).toContain('released');
+    await release(billing, 'fresh: 1\n');
+    await expect
+      .poll(() => center.audit.find(next, { app: 'shop', limit: 3 }))
+      .toMatchObject({ entries: { length: 3 }, hasMore: false, isIndexing: false });
+    expect((await center.audit.find(next, { changed: 'rate' })).entries).toEqual([]);
+    expect((await center.audit.find(root, { changed: 'rate' })).entries).toMatchObject([{ releases: [] }]);
   });
 });

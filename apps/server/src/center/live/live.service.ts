@@ -71,5 +71,7 @@ function eventOf(principal: Principal, env: string, { key, row }: LiveRow): Live
       return when({ app: key.app }, { kind: 'names' });
     case 'namespace':
       return when(key.ref, { kind: 'names' });
+    case 'tombstone':
+      return when(key.object, { kind: 'names' });
   }
 }

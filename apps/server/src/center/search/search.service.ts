@@ -7,6 +7,7 @@ import { CenterIndex } from '../index/center-index.js';
 import { type IndexedText } from '../index/entities/indexed-text.js';
 import { NewestAudit } from '../index/newest-audit.js';
 import { InstanceService } from '../instance/instance.service.js';
+import { Tombstones } from '../store/tombstones.js';
 import { excerpt } from './excerpt.js';
 import { fitting, foundApp, foundInstance, foundNamespace } from './found-names.js';
 
@@ -23,6 +24,7 @@ export class SearchService {
     private readonly instances: InstanceService,
     private readonly index: CenterIndex,
     private readonly newest: NewestAudit,
+    private readonly tombstones: Tombstones,
   ) {}
 
   async find(principal: Principal, { text, env, limit = limitDefault }: SearchQuery): Promise<SearchResult> {
@@ -34,7 +36,16 @@ export class SearchService {
       const { index, newest } = this;
       const queries = await index.queries();
       const isIndexing = !(await index.has(await newest.revision()));
-      const asked = { words, limit, places: principal.grants, ...(env === undefined ? {} : { env }) };
+      const deleted = (await this.tombstones.read()).all
+        .map(({ object }) => object)
+        .filter((object) => principal.may('viewer', object));
+      const asked = {
+        words,
+        limit,
+        deleted,
+        places: principal.grants,
+        ...(env === undefined ? {} : { env }),
+      };
       const texts = [
         ...(await queries.texts({ ...asked, kind: 'value' })),
         ...(await queries.texts({ ...asked, kind: 'release' })),

@@ -1,4 +1,3 @@
-import { type Scope } from '@conclave/center-api';
 import { type Revision } from '@conclave/client';
 import {
   type CatalogueObject,
@@ -48,15 +47,11 @@ export class Deletions {
   }
 
   /**
-   * The scope that a caller must be able to view to read a record from the time `at`, such as an audit entry.
-   * A name that was purged since then may have a new owner, so only a role for all names covers the record.
+   * The time of the last purge of a name in a place; -1 when there was none. The name may have a new owner, so a
+   * role that names it covers only later audit entries.
    */
-  scopeAt({ env, app, namespace }: Place, at: number): Scope {
-    const scope = { env, app, namespace };
-    for (const object of objectsAround(scope)) {
-      if (at <= (this.purgedAt.get(idOf(object)) ?? -1)) scope[object.kind] = '*';
-    }
-    return scope;
+  lastPurge(place: Place): number {
+    return Math.max(-1, ...objectsAround(place).map((object) => this.purgedAt.get(idOf(object)) ?? -1));
   }
 }
 
