@@ -100,7 +100,7 @@ describe('a center with authentication', () => {
       await conclave(`user grant-role ann ${role}`);
     }
     await conclave('auth enable');
-    root = new CenterClient({ url: fixture.url, user: { name: 'root', password } });
+    root = new CenterClient({ url: fixture.url, author, user: { name: 'root', password } });
   }, 120_000);
   afterAll(() => fixture.end());
 

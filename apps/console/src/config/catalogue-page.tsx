@@ -40,6 +40,9 @@ export function CataloguePage() {
           value={filter}
           onChange={({ target }) => go(catalogueSearch({ filter: target.value, open: opened }))}
         />
+        <Link to="/-/deleted" className="button quiet">
+          {say('deletedItems')}
+        </Link>
         <WriteButton className="button quiet" onClick={() => setOpened('import')}>
           {say('import')}
         </WriteButton>

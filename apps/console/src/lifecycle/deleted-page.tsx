@@ -72,14 +72,14 @@ function DeletedRow({
     <li className="deleted-row">
       <div className="grow">
         <strong>{objectName(object)}</strong> <span className="chip">{say(`object_${object.kind}`)}</span>
+        <div className="row">
+          {suspension !== undefined && <span className="dot warn" />}
+          {suspension === undefined ? purge : suspensionText(suspension)}
+        </div>
         <div className="small dim">
           {say('deletedBy', { name: deletedBy.name })} · <When at={deletedAt} />
         </div>
       </div>
-      <span className="row">
-        {suspension !== undefined && <span className="dot warn" />}
-        {suspension === undefined ? purge : suspensionText(suspension)}
-      </span>
       {state === 'suspended' && (
         <WriteButton className="button danger" needs={ownerOf(object)} onClick={() => setIsDeleting(true)}>
           {say('deleteAgain')}

@@ -24,6 +24,9 @@ export function EnvironmentsPage() {
           <h1>{say('environments')}</h1>
           <p>{say('environmentsText')}</p>
         </div>
+        <Link to="/-/deleted" className="button quiet">
+          {say('deletedItems')}
+        </Link>
         <WriteButton className="button" needs={allEnvs} onClick={() => setIsCreating(true)}>
           {say('newEnv')}
         </WriteButton>

@@ -20,7 +20,7 @@ export function LifecycleAction({
 }) {
   const { say } = useTexts();
   const { kind, step } = actions.get(action)!;
-  const name = [app, namespace].filter((part) => part !== undefined).join(' / ') || env;
+  const name = [app, namespace].filter((part) => part !== undefined).join('/') || env;
   const text = say(`lifecycle_${step}`, { kind: say(`object_${kind}`), name, source: detail });
   const isListed = step === 'deleted' || step === 'purge-suspended';
   return (

@@ -4,7 +4,6 @@ export const lifecycleEn = {
   environmentsText:
     'Lists show environments in this order. The console marks production environments with a color and a label.',
   environmentsHit: 'Environments: create, order, clone, delete',
-  deletedItemsHit: 'Deleted items: restore, purge dates',
   newEnv: 'New environment',
   noEnvs: 'There are no environments.',
   moveEnvUp: 'Move up',
@@ -74,7 +73,6 @@ export const lifecycleZh: Readonly<Record<keyof typeof lifecycleEn, string>> = {
   environments: '环境',
   environmentsText: '列表按此顺序显示环境。控制台会用颜色和标签标记生产环境。',
   environmentsHit: '环境：新建、排序、克隆、删除',
-  deletedItemsHit: '已删除项：恢复、清除日期',
   newEnv: '新建环境',
   noEnvs: '暂无环境。',
   moveEnvUp: '上移',

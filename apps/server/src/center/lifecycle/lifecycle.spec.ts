@@ -449,6 +449,17 @@ describe('purging', () => {
     expect(await deletions().list(owner)).toMatchObject([{ suspension: { namespace: 'limits' } }]);
   });
 
+  it('keeps the base of a dependent whose own purge is suspended', async () => {
+    await release(limits, 'max: 1\n', ['shop/billing']);
+    for (const namespace of ['limits', 'billing'])
+      await deletions().delete(owner, { ...billingNamespace, namespace });
+    await (
+      await report('shop', 'shop/limits')
+    )();
+    await after(30);
+    await expect.poll(states).toEqual(['suspended', 'suspended']);
+  });
+
   it('shows the next owner of a name nothing of the previous one', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'conclave-lifecycle-'));
     onTestFinished(() => rmSync(folder, { recursive: true, force: true }));

@@ -71,16 +71,20 @@ export class Purger implements OnModuleInit, OnModuleDestroy {
     // A tombstone that `catchUp` has changed has a newer revision, so its purge does not begin.
     for (const tombstone of pending) {
       const { object, row } = tombstone;
-      // A dependent can return by being restored, or through a center of an earlier version.
+      // A dependent can return by being restored or suspended, or through a center of an earlier version.
       const [dependent] = row.isPurging ? [] : usagesOf(object, links);
       if (dependent !== undefined) await this.steps.suspend(object, dependent, row.unusedAt + 1n);
-      else if (row.isPurging || row.purgeAt <= this.clock.wall()) await this.steps.purge(tombstone);
+      else if (row.isPurging || row.purgeAt <= this.clock.wall()) {
+        // One failing purge must not hold up the others.
+        await this.steps.purge(tombstone).catch((error: unknown) => this.failed(error));
+      }
     }
     return true;
   }
 
   private failed(error: unknown): true {
-    const isOutage = (error instanceof CenterError && error.code === 'unavailable') || isConclaveError(error);
+    const isOutage =
+      error instanceof CenterError ? error.code === 'unavailable' : isConclaveError(error) && error.retryable;
     if (!isOutage && !this.isStopped) this.defects.report(error);
     return true;
   }

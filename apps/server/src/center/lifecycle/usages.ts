@@ -50,10 +50,12 @@ export function readsOfReport(key: string, text: string): readonly PlacedUsage[]
   return reads ?? [];
 }
 
-/** The links of all current and gray releases, except those of deleted namespaces. */
+/** The links of all current and gray releases, except those that will be purged. */
 export function linksOf(config: StateView<LiveRow>, deletions: Deletions): readonly PlacedUsage[] {
+  const awaitsPurge = (id: Place): boolean =>
+    deletions.around(id).some(({ row }) => row.suspended === undefined);
   return [...config.entries.values()].flatMap(({ value: { key, row } }) => {
-    if ((key.kind !== 'current' && key.kind !== 'gray') || !('extends' in row) || deletions.hides(key.id))
+    if ((key.kind !== 'current' && key.kind !== 'gray') || !('extends' in row) || awaitsPurge(key.id))
       return [];
     return row.extends.map((base) => ({
       usage: { ...key.id, uses: formatRef(base) },
