@@ -4,7 +4,6 @@ const shapes = {
   instances: 'M2.5 3.5h11v4h-11zM2.5 9h11v4h-11z',
   audit: 'M8 2.5a5.5 5.5 0 1 0 0 11 5.5 5.5 0 0 0 0-11M8 5v3l2 1.5',
   environments: 'M8 2.5 14 5.5 8 8.5 2 5.5zM2 8.2l6 3 6-3M2 10.8l6 3 6-3',
-  deletedItems: 'M3 4.5h10M6 4.5v-2h4v2M4.5 4.5l.5 9h6l.5-9',
   cluster: 'M6.2 2.2h3.6v3.6H6.2zM2 10h3.6v3.6H2zM10.4 10H14v3.6h-3.6zM8 5.8V8M3.8 10V8h8.4v2',
   access: 'M3.5 7.5h9v6h-9zM5.5 7.5v-2a2.5 2.5 0 0 1 5 0v2',
   search: 'M7 2.5a4.5 4.5 0 1 0 0 9 4.5 4.5 0 0 0 0-9M10.5 10.5l3 3',

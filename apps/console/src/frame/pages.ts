@@ -9,7 +9,6 @@ export const pages = [
 /** The pages that belong to no environment. */
 export const storePages = [
   { name: 'environments', to: '/-/environments', letter: 'e' },
-  { name: 'deletedItems', to: '/-/deleted', letter: 'd' },
   { name: 'cluster', to: '/-/cluster', letter: 'm' },
   { name: 'access', to: '/-/access', letter: 's' },
 ] as const;
