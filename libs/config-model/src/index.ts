@@ -107,6 +107,7 @@ export {
   type NamespaceRow,
 } from './rows/catalogue-rows.js';
 export { decodeTombstone, encodeTombstone, type TombstoneRow, type Usage } from './rows/tombstone-row.js';
+export { type Coordination, type DeclaredName } from './rows/coordination.js';
 export { type CurrentRow, decodeCurrent, encodeCurrent } from './rows/current-row.js';
 export { type DocumentHead } from './rows/document-head.js';
 export { decodeDraft, type DraftRow, encodeDraft } from './rows/draft-row.js';
