@@ -165,7 +165,6 @@ describe('a center with authentication', () => {
     expect((await conclave('role list')).trim().split('\n').sort()).toEqual([
       'config:viewer:*/pay/*',
       other.name,
-      'root',
     ]);
   }, 60_000);
 });

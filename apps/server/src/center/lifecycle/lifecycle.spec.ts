@@ -1,127 +1,34 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { type NamespaceName } from '@conclave/center-api';
-import { type ConclaveClient } from '@conclave/client';
-import { type FakeConclave, fakeConclave } from '@conclave/client/testing';
-import {
-  type AppliedRelease,
-  type CatalogueObject,
-  encodeInstance,
-  instanceKey,
-  publicationRows,
-} from '@conclave/config-model';
-import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { ReleasePipeline } from '../publishing/release-pipeline.js';
-import { openTestCenter, person, type TestCenter, userWith } from '../testing/test-center.js';
-import { CloneService } from './clone.service.js';
-import { dayMs, DeletionService } from './deletion.service.js';
-import { PurgeSteps } from './purge-steps.js';
-import { Purger } from './purger.js';
 import { Tombstones } from '../store/tombstones.js';
+import {
+  billing,
+  billingNamespace,
+  center,
+  clones,
+  deletions,
+  failure,
+  keysWith,
+  limits,
+  names,
+  now,
+  other,
+  owner,
+  pay,
+  prodEnv,
+  publish,
+  release,
+  report,
+  root,
+  save,
+  share,
+  shopApp,
+  useCenter,
+} from '../testing/lifecycle.fixture.js';
+import { userWith } from '../testing/test-center.js';
+import { dayMs } from './deletion.service.js';
 
-const root = person('Root');
-const owner = userWith('ann', 'config:admin:*/shop/*', 'config:admin:*/shop2/*');
-const other = userWith('li', 'config:admin:*/pay/*');
-const billing: NamespaceName = { env: 'prod', app: 'shop', namespace: 'billing' };
-const limits: NamespaceName = { ...billing, namespace: 'limits' };
-const pay: NamespaceName = { env: 'prod', app: 'pay', namespace: 'main' };
-const shopApp: CatalogueObject = { kind: 'app', app: 'shop' };
-const billingNamespace: CatalogueObject = { kind: 'namespace', app: 'shop', namespace: 'billing' };
-const prodEnv: CatalogueObject = { kind: 'env', env: 'prod' };
-
-let conclave: FakeConclave;
-let client: ConclaveClient;
-let center: TestCenter;
-let now: number;
-let opened: TestCenter[];
-let defects: unknown[];
-
-async function open(index?: string): Promise<TestCenter> {
-  opened.push(
-    await openTestCenter(client, { index, wall: () => now, onDefect: (error) => defects.push(error) }),
-  );
-  return opened.at(-1)!;
-}
-
-async function closeAll(): Promise<void> {
-  for (const each of opened.splice(0)) await each.close();
-}
-
-beforeEach(async () => {
-  conclave = fakeConclave();
-  client = conclave.client();
-  [now, opened, defects] = [1_800_000_000_000, [], []];
-  center = await open();
-  for (const name of ['dev', 'prod']) await center.catalogue.createEnv(root, { name });
-  for (const name of ['shop', 'pay']) await center.catalogue.createApp(root, { name });
-  for (const { app, namespace } of [billing, limits, pay])
-    await center.catalogue.createNamespace(root, app, { name: namespace });
-  await release(billing, 'rate: 1\n');
-});
-
-afterEach(async () => {
-  vi.restoreAllMocks();
-  await closeAll();
-  await client.close();
-  expect(defects).toEqual([]);
-});
-
-const deletions = (): DeletionService => center.app.get(DeletionService);
-const clones = (): CloneService => center.app.get(CloneService);
-const failure = (code: string, message: RegExp): unknown =>
-  expect.objectContaining({ code, message: expect.stringMatching(message) as string });
-const names = (list: readonly { name: string }[]): string[] => list.map(({ name }) => name);
-const share = (isPublic: boolean): Promise<unknown> =>
-  center.catalogue.changeNamespace(root, billing, { isPublic });
-const states = async (): Promise<string[]> => (await deletions().list(root)).map(({ state }) => state);
-
-async function save(name: NamespaceName, content: string, bases?: string[]): Promise<void> {
-  const { draft } = await center.drafts.read(root, name);
-  await center.drafts.save(root, name, { content, extends: bases, seen: draft?.revision ?? '0' });
-}
-
-async function release(name: NamespaceName, content: string, bases?: string[]): Promise<void> {
-  await save(name, content, bases);
-  await center.releases.release(root, { env: name.env, documents: [name] });
-}
-
-/** @returns a function that ends the instance. */
-async function report(
-  app: string,
-  reads: string,
-  state: AppliedRelease['state'] = 'applied',
-): Promise<() => Promise<unknown>> {
-  const key = instanceKey({ env: 'prod', app, instance: `${app}-1` });
-  const namespaces = new Map([[reads, { state, release: 1n, sha256: '' }]]);
-  await client.kv.put(key, encodeInstance({ sdk: '1', labels: {}, address: undefined, namespaces }));
-  return () => client.kv.delete(key);
-}
-
-async function after(days: number): Promise<void> {
-  now += days * dayMs;
-  await Promise.all(opened.map(({ app }) => app.get(Purger).run()));
-}
-
-async function keysWith(part: string): Promise<string[]> {
-  const { entries } = await client.kv.range('/conclave/', { prefix: true, keysOnly: true });
-  return entries.map(({ key }) => key).filter((key) => key.includes(part));
-}
-
-/** Writes an undeclared namespace, as another program would. */
-async function publish(id: NamespaceName): Promise<void> {
-  const document = {
-    id,
-    number: 1n,
-    basedOn: 0n,
-    format: 'yaml',
-    content: 'a: 1\n',
-    sha256: '0'.repeat(64),
-    extends: [],
-  } as const;
-  const rows = publicationRows([document], { author: 'job', comment: '', createdAt: now });
-  for (const { key, value } of rows) await client.kv.put(key, value);
-}
+useCenter();
 
 describe('editing', () => {
   it('changes the production flag, descriptions and the order of environments', async () => {
@@ -337,155 +244,5 @@ describe('deleting', () => {
     expect((await center.rollbacks.rollback(owner, limits)).documents).toMatchObject([
       { namespace: 'limits' },
     ]);
-  });
-});
-
-describe('purging', () => {
-  it.each([
-    [shopApp, '/shop', '/conclave/meta/purged/app/shop'],
-    [billingNamespace, '/billing', '/conclave/meta/purged/namespace/shop/billing'],
-    [prodEnv, '/prod', '/conclave/meta/purged/env/prod'],
-  ])('removes the rows of %o after 30 days, once among three centers', async (object, part, record) => {
-    await Promise.all([open(), open()]);
-    await save(billing, 'rate: 2\n');
-    const neighbor = { env: 'prod-eu', app: 'shop-eu', namespace: 'billing-eu' };
-    await publish(neighbor);
-    await deletions().delete(root, object);
-    await after(29.9);
-    expect(await states()).toEqual(['waiting']);
-    await after(0.1);
-    await expect.poll(states).toEqual([]);
-    expect((await keysWith(part)).filter((key) => !key.includes('-eu'))).toEqual([record]);
-    expect(await keysWith('-eu')).toHaveLength(2);
-    const actions = (await center.activity.list(root, 'prod')).map(({ action }) => action);
-    expect(actions.filter((action) => action === `${object.kind}-purged`)).toHaveLength(1);
-    expect(actions).toContain('app-created');
-    await expect(deletions().restore(root, object)).rejects.toEqual(
-      failure('not-found', /already been purged/),
-    );
-  });
-
-  it('resumes an interrupted purge of an undeclared app, which cannot be restored any more', async () => {
-    for (let at = 0; at < 210; at += 1) await publish({ env: 'prod', app: 'old', namespace: `n${at}` });
-    const object = { kind: 'app', app: 'old' } as const;
-    await expect.poll(async () => names(await center.catalogue.apps(root))).toContain('old');
-    await deletions().delete(root, object);
-    const range = client.kv.range.bind(client.kv);
-    const crash = vi.spyOn(client.kv, 'range').mockImplementation(async (key, options) => {
-      const result = await range(key, options);
-      if (key === '/conclave/config/prod/old/' && result.entries.length === 10) throw new Error('crash');
-      return result;
-    });
-    await after(30);
-    expect(await keysWith('/config/prod/old/')).toHaveLength(10);
-    await expect(deletions().restore(root, object)).rejects.toEqual(failure('not-found', /being purged/));
-    await closeAll();
-    crash.mockRestore();
-    expect(defects.splice(0)).toContainEqual(new Error('crash'));
-    center = await open();
-    await expect.poll(() => keysWith('/old')).toEqual(['/conclave/meta/purged/app/old']);
-  });
-
-  it('does nothing when a restore came first', async () => {
-    await deletions().delete(owner, shopApp);
-    const [stale] = (await center.app.get(Tombstones).read()).all;
-    await deletions().restore(owner, shopApp);
-    await center.app.get(PurgeSteps).purge(stale!);
-    expect((await center.drafts.read(owner, billing)).current?.content).toBe('rate: 1\n');
-  });
-
-  it('is suspended by a short job until the object is deleted again', async () => {
-    await deletions().delete(owner, billingNamespace);
-    await after(3);
-    await (
-      await report('shop', 'shop/billing')
-    )();
-    await expect
-      .poll(() => deletions().list(owner))
-      .toMatchObject([{ state: 'suspended', suspension: { app: 'shop', instance: 'shop-1', at: now } }]);
-    await after(100);
-    expect(await states()).toEqual(['suspended']);
-    await deletions().delete(owner, billingNamespace);
-    await after(29);
-    expect(await states()).toEqual(['waiting']);
-    await after(1);
-    expect(await states()).toEqual([]);
-  });
-
-  it('is suspended by a job that ran while no center did', async () => {
-    await deletions().delete(owner, shopApp);
-    await closeAll();
-    await (
-      await report('pay', 'shop/billing')
-    )();
-    now += 31 * dayMs;
-    center = await open();
-    await after(0);
-    const [{ state, suspension } = {}] = await deletions().list(owner);
-    expect({ state, suspension }).toEqual({ state: 'suspended', suspension: { at: now } });
-  });
-
-  it('waits eight more days when reports were lost to compaction', async () => {
-    await deletions().delete(owner, shopApp);
-    await closeAll();
-    await (
-      await report('shop', 'shop/billing')
-    )();
-    await client.kv.compact((await client.kv.put('later', '')).revision);
-    now += 31 * dayMs;
-    center = await open();
-    await after(0);
-    expect(await deletions().list(owner)).toMatchObject([{ state: 'waiting', purgeAt: now + 8 * dayMs }]);
-    await after(8);
-    expect(await states()).toEqual([]);
-  });
-
-  it('is suspended by a restored dependent', async () => {
-    await release(limits, 'max: 1\n', ['shop/billing']);
-    const dependent = { ...billingNamespace, namespace: 'limits' };
-    for (const object of [dependent, billingNamespace]) await deletions().delete(owner, object);
-    await deletions().restore(owner, dependent);
-    await after(30);
-    expect(await deletions().list(owner)).toMatchObject([{ suspension: { namespace: 'limits' } }]);
-  });
-
-  it('keeps the base of a dependent whose own purge is suspended', async () => {
-    await release(limits, 'max: 1\n', ['shop/billing']);
-    for (const namespace of ['limits', 'billing'])
-      await deletions().delete(owner, { ...billingNamespace, namespace });
-    await (
-      await report('shop', 'shop/limits')
-    )();
-    await after(30);
-    await expect.poll(states).toEqual(['suspended', 'suspended']);
-  });
-
-  it('shows the next owner of a name nothing of the previous one', async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'conclave-lifecycle-'));
-    onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-    center = await open(join(folder, 'index.db'));
-    const found = async (): Promise<unknown> => (await center.search.find(owner, { text: 'rate' })).found;
-    await expect.poll(found, { timeout: 20_000 }).toHaveLength(1);
-    await deletions().delete(owner, shopApp);
-    expect(await found()).toEqual([]);
-    await after(30);
-    await expect.poll(states).toEqual([]);
-    now += 1;
-    const next = userWith('bo', 'config:admin:*/shop/*');
-    await center.catalogue.createApp(next, { name: 'shop' });
-    await center.catalogue.createNamespace(next, 'shop', { name: 'billing' });
-    expect(await center.drafts.read(next, billing)).toMatchObject({ current: null, draft: null });
-    const entries = await center.activity.list(next, 'prod');
-    expect(entries.filter(({ action }) => action !== 'env-created').map(({ by }) => by.name)).toEqual([
-      'bo',
-      'bo',
-    ]);
-    expect((await center.activity.list(root, 'prod')).map(({ action }) => action)).toContain('released');
-    await release(billing, 'fresh: 1\n');
-    await expect
-      .poll(() => center.audit.find(next, { app: 'shop', limit: 3 }))
-      .toMatchObject({ entries: { length: 3 }, hasMore: false, isIndexing: false });
-    expect((await center.audit.find(next, { changed: 'rate' })).entries).toEqual([]);
-    expect((await center.audit.find(root, { changed: 'rate' })).entries).toMatchObject([{ releases: [] }]);
   });
 });

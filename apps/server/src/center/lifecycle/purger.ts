@@ -66,6 +66,8 @@ export class Purger implements OnModuleInit, OnModuleDestroy {
   private async pass(): Promise<boolean> {
     const pending = (await this.tombstones.read()).all.filter(({ row }) => row.suspended === undefined);
     if (pending.length === 0) return false;
+    // Only what was due before the reports were checked can be purged.
+    const now = this.clock.wall();
     await this.readers.catchUp(pending.map(({ row }) => row.unusedAt).reduce((a, b) => (a < b ? a : b)));
     const links = linksOf(await this.rows.view('config'), await this.tombstones.read());
     // A tombstone that `catchUp` has changed has a newer revision, so its purge does not begin.
@@ -74,7 +76,7 @@ export class Purger implements OnModuleInit, OnModuleDestroy {
       // A dependent can return by being restored or suspended, or through a center of an earlier version.
       const [dependent] = row.isPurging ? [] : usagesOf(object, links);
       if (dependent !== undefined) await this.steps.suspend(object, dependent, row.unusedAt + 1n);
-      else if (row.isPurging || row.purgeAt <= this.clock.wall()) {
+      else if (row.isPurging || row.purgeAt <= now) {
         // One failing purge must not hold up the others.
         await this.steps.purge(tombstone).catch((error: unknown) => this.failed(error));
       }
