@@ -124,6 +124,19 @@ describe('the HTTP API', () => {
       (method) => !['constructor', 'get', 'send', 'call'].includes(method),
     );
     expect(asked.size).toBe(methods.length);
+    const { lifecycle } = spied;
+    await Promise.allSettled([
+      lifecycle.deleted(),
+      lifecycle.changeEnv('~env', {}),
+      lifecycle.changeApp('~app', {}),
+      ...(['env', 'app', 'namespace'] as const)
+        .map((kind) => ({ ...name, kind }))
+        .flatMap((object) => [
+          lifecycle.clone(object, { name: '' }),
+          lifecycle.delete(object),
+          lifecycle.restore(object),
+        ]),
+    ]);
     const described = Object.entries(center.openApi.paths).flatMap(([path, item]) =>
       Object.keys(item).map((method) => `${method.toUpperCase()} ${path}`),
     );
