@@ -148,7 +148,7 @@ describe('purging', () => {
   it('keeps the base of a dependent whose own purge is suspended', async () => {
     await release(limits, 'max: 1\n', ['shop/billing']);
     for (const namespace of ['limits', 'billing'])
-      await deletions().delete(owner, { ...billingNamespace, namespace });
+      await deletions().delete(owner, { kind: 'namespace', app: 'shop', namespace });
     await (
       await report('shop', 'shop/limits')
     )();
