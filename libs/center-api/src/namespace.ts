@@ -23,6 +23,12 @@ export interface ChangedValue {
   readonly at?: number;
 }
 
+/** A change of the extended namespaces, each as `app/namespace`. */
+export interface ExtendsChange {
+  readonly before: readonly string[];
+  readonly after: readonly string[];
+}
+
 /** The document in force. */
 export interface CurrentDocument {
   readonly release: Int64;
@@ -55,6 +61,8 @@ export interface DraftDocument {
   readonly savedBy: Actor;
   /** The differences from the document in force. */
   readonly changes: readonly ChangedValue[];
+  /** Present when the extended namespaces change. */
+  readonly extendsChange?: ExtendsChange;
   /** The reason why the draft cannot be released, with line and column. */
   readonly problem?: string;
   /**
@@ -67,6 +75,8 @@ export interface DraftDocument {
 export interface NamespaceState extends NamespaceName {
   readonly format: DocumentFormat;
   readonly isPublic: boolean;
+  /** True for a public namespace in which the caller has no role. Its draft, comment and private bases are left out. */
+  readonly isReadOnly?: true;
   readonly current: CurrentDocument | null;
   readonly draft: DraftDocument | null;
 }

@@ -58,9 +58,9 @@ describe("an override of another team's public namespace", () => {
   };
   const north = { env, app: 'shop', namespace: 'PUB.db+north' };
 
-  it('names the missing permission, and keeps the links that an administrator imported', async () => {
-    expect((await run('ann', files)).documents[0]?.notices.join()).toMatch(/permission to view.*viewer role/);
-    await run('root', files);
+  it('is linked without a role in that team, and keeps its links', async () => {
+    expect((await run('ann', files)).rejected).toEqual([]);
+    expect((await plan('root', files)).documents).toMatchObject([{ outcome: 'same' }, { outcome: 'same' }]);
     const unchanged = {
       outcome: 'same',
       notices: expect.not.arrayContaining([expect.stringMatching(/public/)]) as unknown,
@@ -83,14 +83,18 @@ describe("an override of another team's public namespace", () => {
     expect((await as('ann').namespace(cluster)).draft?.extends).toEqual(['shop/base']);
   });
 
-  it('reports a base that only the config center can check', async () => {
+  it('rejects a private base before it creates the namespace', async () => {
     const document = { file: 'f', app: 'shop', namespace: 'a', format: 'yaml', content: '' } as const;
     const planned = await planImport(as('ann'), [{ ...document, extends: ['pay/main'] }], {
       env,
       create: true,
     });
-    expect(planned.documents[0]?.notices.join()).toMatch(/pay\/main, which you cannot view/);
-    expect((await writeImport(as('ann'), planned)).rejected[0]?.reason).toMatch(/not a public.*stays empty/);
+    expect((await writeImport(as('ann'), planned)).rejected[0]?.reason).toMatch(
+      /pay\/main, which is not public/,
+    );
+    expect(await as('ann').namespaces(env, 'shop')).not.toContainEqual(
+      expect.objectContaining({ namespace: 'a' }),
+    );
   });
 });
 

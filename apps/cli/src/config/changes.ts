@@ -1,5 +1,10 @@
-import { type ChangedValue, changedSettings, type NamespaceState } from '@conclave/center-api';
-import { type ConfigValue } from '@conclave/config-model';
+import {
+  type ChangedValue,
+  changedSettings,
+  type ExtendsChange,
+  type NamespaceState,
+} from '@conclave/center-api';
+import { type ConfigValue, parseRef, refText } from '@conclave/config-model';
 import { visible } from '../table.js';
 
 const longestValue = 60;
@@ -21,6 +26,16 @@ export function settingLines(state: NamespaceState): readonly string[] {
   return changedSettings(state).map(
     ({ setting, before, after }) => `  ~ ${setting}  ${before || 'none'} → ${after || 'none'}`,
   );
+}
+
+export function extendsLines({
+  extendsChange,
+}: {
+  readonly extendsChange?: ExtendsChange;
+}): readonly string[] {
+  const list = (refs: readonly string[]): string =>
+    visible(refs.map(parseRef).map(refText).join(', ')) || 'none';
+  return extendsChange ? [`  ~ extends  ${list(extendsChange.before)} → ${list(extendsChange.after)}`] : [];
 }
 
 function shown(value: ConfigValue | undefined): string {

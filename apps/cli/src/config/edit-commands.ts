@@ -4,61 +4,22 @@ import {
   type DraftDocument,
   editsOf,
   type NamespaceName,
-  type NamespaceState,
 } from '@conclave/center-api';
 import { ExistingNames } from '@conclave/center-api/archive';
 import {
   type ConfigValue,
   type DocumentFormat,
-  type DocumentText,
   differenceOf,
   editDocument,
-  parseRef,
   parseReleased,
-  refText,
-  valueAt,
 } from '@conclave/config-model';
 import { editAndSave } from '../editor.js';
 import { UsageError } from '../exit-codes.js';
-import { changeLines, counted, settingLines } from './changes.js';
+import { changeLines, counted, extendsLines, settingLines } from './changes.js';
+import { valueIn } from './get-command.js';
 import { requireEnv } from './known-names.js';
 import { type ConfigSession } from './session.js';
 import { assignmentOf, namespaceOf } from './words.js';
-
-/** `conclave config get`: prints the document in force, or one of its values. */
-export async function get(
-  session: ConfigSession,
-  ref: string,
-  path: string | undefined,
-  { draft }: { readonly draft?: boolean },
-): Promise<void> {
-  const state = await session.center.namespace(namespaceOf(ref, session.env));
-  const document = draft === true ? state.draft : state.current;
-  if (document === null) {
-    const what = draft === true ? `${ref} has no draft` : `${ref} has no release`;
-    throw new UsageError(`${what} in '${session.env}'${hintFor(state, draft === true)}`);
-  }
-  if (path === undefined) {
-    session.showDocument(state, document.content.replace(/\n$/, ''));
-    return;
-  }
-  const value = valueIn(document, path);
-  if (value === undefined) {
-    const bases = document.extends.map((base) => refText(parseRef(base))).join(', ');
-    const hint = bases === '' ? '' : `; it may inherit one from ${bases}`;
-    throw new UsageError(`${ref} has no value at '${path}'${hint}`);
-  }
-  session.showDocument(value, typeof value === 'string' ? value : JSON.stringify(value));
-}
-
-function valueIn({ format, content }: DocumentText, path: string): ConfigValue | undefined {
-  const { values, tree } = parseReleased(format, content).document;
-  return values.get(path) ?? valueAt(tree, path);
-}
-
-function hintFor({ draft }: NamespaceState, isDraft: boolean): string {
-  return draft === null || isDraft ? '' : '; add --draft to read the draft';
-}
 
 interface SetOptions {
   readonly unset?: readonly string[];
@@ -163,8 +124,9 @@ export async function diff(
 
 function showDraft(session: ConfigSession, ref: string, draft: DraftDocument): void {
   session.show(draft, () => [
-    `drafted  ${ref} in '${session.env}': ${counted(draft.changes.length, 'change')} to release`,
+    `drafted  ${ref} in '${session.env}': ${counted(draft.changes.length + extendsLines(draft).length, 'change')} to release`,
     ...changeLines(draft.changes),
+    ...extendsLines(draft),
     ...(draft.problem === undefined ? [] : [`  it cannot be released yet: ${draft.problem}`]),
     ...(draft.conflicts ?? []).map(({ path }) => `  conflict: a newer release also changed '${path}'`),
   ]);

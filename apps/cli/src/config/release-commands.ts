@@ -7,7 +7,7 @@ import {
 } from '@conclave/center-api';
 import { refText } from '@conclave/config-model';
 import { exitCodes, UsageError } from '../exit-codes.js';
-import { changeLines, counted } from './changes.js';
+import { changeLines, counted, extendsLines } from './changes.js';
 import { hasApplied, progressLines, waitForInstances, type WaitTarget } from './release-progress.js';
 import { type ConfigSession } from './session.js';
 import { namespaceOf, positiveInteger, shareOf, timeOf } from './words.js';
@@ -159,6 +159,7 @@ function documentLines({ env, documents }: ReleaseOutcome, verb: string): readon
   return documents.flatMap((document) => [
     `${verb}  ${refText(document)} in '${env}' as release ${document.release}, for ${counted(document.instances, 'instance')}`,
     ...changeLines(document.changes),
+    ...extendsLines(document),
   ]);
 }
 

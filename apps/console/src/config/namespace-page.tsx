@@ -5,7 +5,9 @@ import { lazy, Suspense, useState } from 'react';
 import { read } from '../center.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { When } from '../parts/when.js';
+import { WriteButton } from '../parts/write-button.js';
 import { type NamespaceView, namespaceViews } from '../router.js';
+import { NamespaceLinks } from '../sharing/private-links.js';
 import { useTexts } from '../texts/texts.js';
 import { TrialNotes, useTrials } from '../trial/trial-notes.js';
 import { NewNamespace } from './new-names.js';
@@ -15,6 +17,9 @@ const TextView = lazy(() => import('./text-view.js'));
 const HistoryView = lazy(() => import('../history/history-view.js'));
 const CompareView = lazy(() => import('../compare/compare-view.js'));
 const SettingsView = lazy(() => import('../settings/settings-view.js'));
+
+/** Other teams can view only the released values of a public namespace. */
+const publicViews: readonly NamespaceView[] = ['table', 'text'];
 
 /** One namespace with its values, text and history, beside a list of all namespaces of the app. */
 export function NamespacePage() {
@@ -52,9 +57,13 @@ function NamespaceList({
           {draftChanges > 0 && <span className="chip">{draftChanges}</span>}
         </Link>
       ))}
-      <button type="button" className="button quiet" onClick={() => setIsMaking(true)}>
+      <WriteButton
+        className="button quiet"
+        needs={{ role: 'admin', scope: { env: '*', app, namespace: '*' } }}
+        onClick={() => setIsMaking(true)}
+      >
         + {say('newNamespace')}
-      </button>
+      </WriteButton>
       {isMaking && <NewNamespace env={env} app={app} onClose={() => setIsMaking(false)} />}
     </nav>
   );
@@ -68,7 +77,7 @@ interface Name {
 
 function Namespace(name: Name) {
   const { say } = useTexts();
-  const { view = 'table' } = useSearch({ strict: false });
+  const { view: requested = 'table' } = useSearch({ strict: false });
   const state = useQuery(read.namespace(name));
   const trials = useTrials(name.env, name.app, [name.namespace]);
   if (state.data === undefined) {
@@ -80,12 +89,17 @@ function Namespace(name: Name) {
       </div>
     );
   }
+  const isReadOnly = state.data.isReadOnly === true;
+  const views = isReadOnly ? publicViews : namespaceViews;
+  const view = views.includes(requested) ? requested : 'table';
   const conflicts = state.data.draft?.conflicts ?? [];
   return (
     <div className="grow">
       <Heading {...name} state={state.data} />
       <TrialNotes trials={trials} states={[state.data]} />
-      <Views {...name} view={view} />
+      <Views {...name} views={views} view={view} />
+      {isReadOnly && <div className="notice">{say('publicReadOnly', { app: name.app })}</div>}
+      {view === 'settings' && <NamespaceLinks {...name} />}
       {conflicts.length > 0 && (
         <div className="notice" role="status">
           <strong>{say('conflictTitle')}</strong>
@@ -143,7 +157,7 @@ function Heading({ env, app, namespace, state }: Name & { readonly state: Namesp
           )}
         </p>
       </div>
-      {changes > 0 ? (
+      {state.isReadOnly === true ? null : changes > 0 ? (
         <Link to="/$env/$app/-/release" params={{ env, app }} className="button primary">
           {say('releaseChanges', { count: changes })}
         </Link>
@@ -157,11 +171,17 @@ function Heading({ env, app, namespace, state }: Name & { readonly state: Namesp
 }
 
 /** The current view is marked here, because the router would also compare the filter in the address. */
-function Views({ env, app, namespace, view }: Name & { readonly view: NamespaceView }) {
+function Views({
+  env,
+  app,
+  namespace,
+  views,
+  view,
+}: Name & { readonly views: readonly NamespaceView[]; readonly view: NamespaceView }) {
   const { say } = useTexts();
   return (
     <nav className="tabs" aria-label={namespace}>
-      {namespaceViews.map((each) => (
+      {views.map((each) => (
         <Link
           key={each}
           to="/$env/$app/$namespace"

@@ -5,10 +5,12 @@ import {
   type NamespaceState,
 } from '@conclave/center-api';
 import { type DocumentFormat, mergeDrafts } from '@conclave/config-model';
+import { EditorState } from '@codemirror/state';
 import { EditorView } from '@codemirror/view';
 import { useEffect, useRef, useState } from 'react';
 import { center, queries } from '../center.js';
 import { Failure } from '../parts/failure.js';
+import { useDenial } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
 import { editorFor } from './editor.js';
 import { isTriedAgain, NotSaved } from './not-saved.js';
@@ -49,6 +51,8 @@ export default function TextView({
   readonly state: NamespaceState;
 }) {
   const { say } = useTexts();
+  const denial = useDenial({ role: 'editor', scope: name });
+  const isReadOnly = denial !== undefined;
   const place = useRef<HTMLDivElement>(null);
   const latest = useRef(state);
   const [error, setError] = useState<unknown>();
@@ -63,6 +67,7 @@ export default function TextView({
       parent: place.current!,
       extensions: [
         ...editorFor(latest.current.format, name.namespace),
+        EditorState.readOnly.of(isReadOnly),
         EditorView.updateListener.of(({ docChanged, state: { doc } }) => {
           if (docChanged) saving.typed(doc.toString());
         }),
@@ -77,7 +82,7 @@ export default function TextView({
       saving.leave();
       view.destroy();
     };
-  }, [name.env, name.app, name.namespace]);
+  }, [name.env, name.app, name.namespace, isReadOnly]);
   return (
     <>
       {isTriedAgain(error) ? <NotSaved /> : <Failure error={error} />}
@@ -88,9 +93,7 @@ export default function TextView({
       )}
       <div ref={place} />
       <p className="small faint" style={{ marginTop: 10 }}>
-        {say('pasteHint')}
-        {say('sentenceGap')}
-        {say('notLive')}
+        {denial ?? say('pasteHint') + say('sentenceGap') + say('notLive')}
       </p>
     </>
   );

@@ -3,12 +3,13 @@ import { type KeyboardEvent, useRef, useState } from 'react';
 import { useConnection } from '../parts/connection.js';
 import { Change, textOf, valueOf } from '../parts/values.js';
 import { When } from '../parts/when.js';
-import { WriteButton } from '../parts/write-button.js';
+import { type Needs, useDenial, WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
 import { type ValueRow } from './value-rows.js';
 
 /** One value in the table. A click or Enter starts editing, Enter saves the draft, and Escape cancels. */
 export function ValueLine({
+  needs,
   row,
   typed,
   measure,
@@ -17,6 +18,7 @@ export function ValueLine({
   set,
   remove,
 }: {
+  readonly needs: Needs;
   readonly row: ValueRow;
   /** The entered value, until the draft has it. */
   readonly typed: ConfigValue | undefined;
@@ -38,7 +40,7 @@ export function ValueLine({
     >
       <td className="mono">{path}</td>
       <td>
-        <ValueCell row={row} typed={typed} set={set} />
+        <ValueCell needs={needs} row={row} typed={typed} set={set} />
       </td>
       <td className="dim">
         <span className="row">
@@ -52,7 +54,14 @@ export function ValueLine({
             )}
           </span>
           {origin === undefined && (
-            <Way change={change} path={path} set={set} remove={remove} isThere={value !== undefined} />
+            <Way
+              needs={needs}
+              change={change}
+              path={path}
+              set={set}
+              remove={remove}
+              isThere={value !== undefined}
+            />
           )}
         </span>
       </td>
@@ -61,10 +70,12 @@ export function ValueLine({
 }
 
 function ValueCell({
+  needs,
   row: { path, value: drafted, change, isSecret, origin },
   typed,
   set,
 }: {
+  readonly needs: Needs;
   readonly row: ValueRow;
   readonly typed: ConfigValue | undefined;
   readonly set: (value: ConfigValue) => void;
@@ -73,7 +84,8 @@ function ValueCell({
   const [text, setText] = useState<string>();
   const isByKey = useRef(false);
   const { isLost } = useConnection();
-  const isFixed = isSecret || isLost;
+  const denial = useDenial(needs);
+  const isFixed = isSecret || isLost || denial !== undefined;
   const value = typed ?? drafted;
   const save = (): void => {
     if (text !== undefined && text !== textOf(value)) set(valueOf(text, value));
@@ -95,7 +107,7 @@ function ValueCell({
         className="cell mono"
         aria-label={say(origin === undefined ? 'edit' : 'override', { path })}
         aria-disabled={isFixed}
-        title={isLost ? say('offline') : undefined}
+        title={denial ?? (isLost ? say('offline') : undefined)}
         data-line
         data-edit
         // After an edit that ended by keyboard, the line keeps the focus.
@@ -133,12 +145,14 @@ function ValueCell({
 
 /** A button that restores the value in force, or removes the value. */
 function Way({
+  needs,
   change,
   path,
   set,
   remove,
   isThere,
 }: Pick<ValueRow, 'change' | 'path'> & {
+  readonly needs: Needs;
   readonly set: (value: ConfigValue) => void;
   readonly remove: () => void;
   readonly isThere: boolean;
@@ -154,6 +168,7 @@ function Way({
   return (
     <WriteButton
       className="way"
+      needs={needs}
       aria-label={say(isRevert ? 'revert' : 'remove', { path })}
       title={say(isRevert ? 'revert' : 'remove', { path })}
       onClick={act}

@@ -1,13 +1,5 @@
-import { type ChangedValue, type NamespaceState } from '@conclave/center-api';
-import {
-  type Actor,
-  type ConfigValue,
-  isSealed,
-  overlay,
-  parseStored,
-  refText,
-  valuesOf,
-} from '@conclave/config-model';
+import { type ChangedValue, type InheritedValue, type NamespaceState } from '@conclave/center-api';
+import { type Actor, type ConfigValue, isSealed, refText, valuesOf } from '@conclave/config-model';
 
 /** One line of the table. */
 export interface ValueRow {
@@ -49,31 +41,24 @@ export function valueRows({ current, draft }: NamespaceState): readonly ValueRow
   return rows;
 }
 
-/**
- * The values that a namespace inherits from the namespaces that it extends. Empty while one of the documents
- * cannot be parsed.
- *
- * @param below the extended namespaces, in their order.
- */
+/** The inherited values are loaded separately, so they may still include a path that the draft has just set. */
 export function inheritedRows(
-  { current, draft }: NamespaceState,
-  below: readonly NamespaceState[],
+  own: readonly ValueRow[],
+  inherited: readonly InheritedValue[],
 ): readonly ValueRow[] {
-  const own = draft ?? current;
-  const layers = below.map((state) => ({ document: state.current, origin: refText(state) }));
-  try {
-    const { values, origins } = overlay(
-      [...layers, { document: own, origin: '' }].flatMap(({ document, origin }) =>
-        document === null ? [] : [{ document: parseStored(document.format, document.content), origin }],
-      ),
-    );
-    return [...values].flatMap(([path, value]) => {
-      const origin = origins.get(path) ?? '';
-      if (origin === '') return [];
+  const paths = new Set(own.filter(({ value }) => value !== undefined).map(({ path }) => path));
+  return inherited
+    .filter(({ path }) => !paths.has(path))
+    .map(({ path, value, origin }) => {
       const isSecret = typeof value === 'string' && isSealed(value);
-      return { path, value, change: undefined, isSecret, by: undefined, at: undefined, origin };
+      return {
+        path,
+        value,
+        change: undefined,
+        isSecret,
+        by: undefined,
+        at: undefined,
+        origin: refText(origin),
+      };
     });
-  } catch {
-    return [];
-  }
 }

@@ -1,13 +1,18 @@
-import { type EditDraft, type NamespaceName, type NamespaceState } from '@conclave/center-api';
-import { type ConfigValue, parseRef } from '@conclave/config-model';
-import { useMutation, useQueries } from '@tanstack/react-query';
+import {
+  type EditDraft,
+  type EffectiveConfig,
+  type NamespaceName,
+  type NamespaceState,
+} from '@conclave/center-api';
+import { type ConfigValue, refText } from '@conclave/config-model';
+import { useMutation, useQuery } from '@tanstack/react-query';
 import { useNavigate, useSearch } from '@tanstack/react-router';
 import { useVirtualizer } from '@tanstack/react-virtual';
 import { useMemo, useRef, useState } from 'react';
-import { center, queries, read } from '../center.js';
+import { center, queries } from '../center.js';
 import { Failure } from '../parts/failure.js';
 import { textOf } from '../parts/values.js';
-import { WriteButton } from '../parts/write-button.js';
+import { type Needs, WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
 import { ago } from '../texts/time.js';
 import { AddKey } from './add-key.js';
@@ -32,9 +37,11 @@ export function ValueTable({
   const { filter = '' } = useSearch({ strict: false });
   const [isChangedOnly, setIsChangedOnly] = useState(false);
   const [opened, setOpened] = useState<'add' | 'paste'>();
-  const below = useExtended(state, name.env);
+  const effective = useEffective(name, state);
+  const hidden = effective?.hiddenBases.map(refText) ?? [];
+  const needs: Needs = { role: 'editor', scope: name };
   const own = useMemo(() => valueRows(state), [state]);
-  const rows = useMemo(() => [...own, ...inheritedRows(state, below)], [own, state, below]);
+  const rows = useMemo(() => [...own, ...inheritedRows(own, effective?.inherited ?? [])], [own, effective]);
   const { edit, typed, isSaving, isWaiting, refusal } = useTableEdits(name);
   const shown = rows.filter(
     (row) => (!isChangedOnly || row.change !== undefined) && isMatch(row, filter.toLowerCase()),
@@ -42,6 +49,7 @@ export function ValueTable({
   return (
     <>
       <Tools
+        needs={needs}
         filter={filter}
         changed={rows.filter(({ change }) => change !== undefined).length}
         isChangedOnly={isChangedOnly}
@@ -49,6 +57,9 @@ export function ValueTable({
         open={state.format === 'text' ? undefined : setOpened}
       />
       <Failure error={refusal} />
+      {hidden.length > 0 && (
+        <div className="notice">{say('hiddenBases', { names: hidden.join(say('listSeparator')) })}</div>
+      )}
       {isWaiting && <NotSaved />}
       {opened === 'add' && (
         <AddKey
@@ -67,35 +78,38 @@ export function ValueTable({
         <div className="sheet empty">{say(rows.length === 0 ? 'emptyNamespace' : 'noMatch')}</div>
       ) : (
         // The table shows the error.
-        <Lines rows={shown} typed={typed} edit={(change) => void edit(change).catch(() => undefined)} />
+        <Lines
+          needs={needs}
+          rows={shown}
+          typed={typed}
+          edit={(change) => void edit(change).catch(() => undefined)}
+        />
       )}
       <Saved state={state} isSaving={isSaving} name={name} />
     </>
   );
 }
 
-/** The extended namespaces, as far as they are loaded. */
-function useExtended({ draft, current }: NamespaceState, env: string): readonly NamespaceState[] {
-  const refs = (draft ?? current)?.extends ?? [];
-  return useQueries({
-    queries: refs.map((ref) => read.namespace({ env, ...parseRef(ref) })),
-    combine: extended,
+/** Undefined without bases, while it loads, and for a draft that cannot be merged. */
+function useEffective(name: NamespaceName, { draft, current }: NamespaceState): EffectiveConfig | undefined {
+  const enabled = ((draft ?? current)?.extends.length ?? 0) > 0;
+  const { data, isError } = useQuery({
+    queryKey: ['config', name.env, name.app, name.namespace, 'effective'],
+    queryFn: () => center().effective(name, 'draft'),
+    enabled,
   });
-}
-
-function extended(
-  results: readonly { readonly data: NamespaceState | undefined }[],
-): readonly NamespaceState[] {
-  return results.flatMap(({ data }) => data ?? []);
+  return enabled && !isError ? data : undefined;
 }
 
 function Tools({
+  needs,
   filter,
   changed,
   isChangedOnly,
   showChangedOnly,
   open,
 }: {
+  readonly needs: Needs;
   readonly filter: string;
   readonly changed: number;
   readonly isChangedOnly: boolean;
@@ -130,10 +144,10 @@ function Tools({
       <span className="grow" />
       {open !== undefined && (
         <>
-          <WriteButton className="button quiet" onClick={() => open('paste')}>
+          <WriteButton className="button quiet" needs={needs} onClick={() => open('paste')}>
             {say('paste')}
           </WriteButton>
-          <WriteButton className="button quiet" onClick={() => open('add')}>
+          <WriteButton className="button quiet" needs={needs} onClick={() => open('add')}>
             + {say('addKey')}
           </WriteButton>
         </>
@@ -143,10 +157,12 @@ function Tools({
 }
 
 function Lines({
+  needs,
   rows,
   typed,
   edit,
 }: {
+  readonly needs: Needs;
   readonly rows: readonly ValueRow[];
   readonly typed: TableEdits['typed'];
   readonly edit: (edit: EditDraft) => void;
@@ -179,7 +195,8 @@ function Lines({
             const row = rows[index];
             return row === undefined ? null : (
               <ValueLine
-                key={row.path}
+                key={`${row.origin ?? ''} ${row.path}`}
+                needs={needs}
                 row={row}
                 typed={typed.get(row.path)}
                 measure={lines.measureElement}
@@ -223,7 +240,11 @@ function Saved({
           {say('notLive')}
         </span>
       )}
-      <WriteButton className="button quiet" onClick={() => discarding.mutate(draft.revision)}>
+      <WriteButton
+        className="button quiet"
+        needs={{ role: 'editor', scope: name }}
+        onClick={() => discarding.mutate(draft.revision)}
+      >
         {say('discard')}
       </WriteButton>
     </p>

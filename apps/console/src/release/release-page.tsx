@@ -13,7 +13,7 @@ import { center, queries, read } from '../center.js';
 import { takenBy } from '../instances/taking.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { Diff } from '../parts/values.js';
-import { WriteButton } from '../parts/write-button.js';
+import { useNeedsAll, WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
 import { TrialNotes, useTrials } from '../trial/trial-notes.js';
 import { TryDialog } from '../trial/try-dialog.js';
@@ -172,6 +172,7 @@ function Confirm({
       await navigate({ to: '/$env/$app/$namespace/released', params: { env, app, namespace } });
     },
   });
+  const needs = useNeedsAll('releaser', states);
   const isWrong = states.length === 0 || states.some(({ draft }) => draft?.problem !== undefined);
   return (
     <>
@@ -191,10 +192,15 @@ function Confirm({
           value={comment}
           onChange={({ target }) => setComment(target.value)}
         />
-        <WriteButton className="button" disabled={isWrong} onClick={() => setIsTrying(true)}>
+        <WriteButton className="button" needs={needs} disabled={isWrong} onClick={() => setIsTrying(true)}>
           {say('tryOnOne')}
         </WriteButton>
-        <WriteButton type="submit" className="button primary" disabled={releasing.isPending || isWrong}>
+        <WriteButton
+          type="submit"
+          className="button primary"
+          needs={needs}
+          disabled={releasing.isPending || isWrong}
+        >
           {say(isTried ? 'releaseToAll' : 'releaseToInstances', { count: takers.length })}
         </WriteButton>
       </form>

@@ -39,7 +39,7 @@ export function ReleasedPage() {
   const current = state.data?.current;
   const { data: detail } = useQuery({
     ...read.release(name, current?.release ?? ''),
-    enabled: current !== undefined && current !== null,
+    enabled: current !== undefined && current !== null && state.data?.isReadOnly !== true,
   });
   const changed = (detail?.changes ?? []).map(({ path }) => path);
   const back = useMutation({
@@ -63,6 +63,7 @@ export function ReleasedPage() {
         </div>
         <WriteButton
           className="button"
+          needs={{ role: 'releaser', scope: name }}
           disabled={back.isPending || current.release === '1'}
           onClick={() => back.mutate()}
         >

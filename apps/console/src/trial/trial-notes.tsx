@@ -1,7 +1,7 @@
 import { type NamespaceState, type Trial, type TriedDraft } from '@conclave/center-api';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { authorName, center, queries, read } from '../center.js';
-import { WriteButton } from '../parts/write-button.js';
+import { useNeedsAll, WriteButton } from '../parts/write-button.js';
 import { stateDots } from '../instances/release-state.js';
 import { useTexts } from '../texts/texts.js';
 import { until } from '../texts/time.js';
@@ -40,6 +40,10 @@ function Note({ trial, states }: { readonly trial: Trial; readonly states: reado
     mutationFn: () => center().takeBack(trial),
     onSuccess: () => queries.invalidateQueries({ queryKey: ['instances'] }),
   });
+  const needs = useNeedsAll(
+    'releaser',
+    documents.map(({ app, namespace }) => ({ env: trial.env, app, namespace })),
+  );
   const isMine = by.kind === 'person' && by.name === authorName();
   const hasMoved = documents.some((tried) => isOutdated(tried, states));
   return (
@@ -50,7 +54,12 @@ function Note({ trial, states }: { readonly trial: Trial; readonly states: reado
           {say(isMine ? 'triedByMe' : 'triedBy', { name: by.name, instance })}
         </strong>
         <span className="small dim">{say('trialEnds', { time: until(end, language) })}</span>
-        <WriteButton className="button" disabled={ending.isPending} onClick={() => ending.mutate()}>
+        <WriteButton
+          className="button"
+          needs={needs}
+          disabled={ending.isPending}
+          onClick={() => ending.mutate()}
+        >
           {say('takeBack')}
         </WriteButton>
       </div>

@@ -184,6 +184,32 @@ describe('a served folder', () => {
   };
   const saved = (file: string): string => readFileSync(join(folder, file), 'utf8');
 
+  it('rejects a format that breaks a dependent, and still releases the other files', async () => {
+    save('shop/base.yaml', 'a: 1\n');
+    await look(true);
+    const bases = [{ app: 'shop', namespace: 'base' }];
+    const document = {
+      id: billing,
+      format: 'yaml',
+      content: 'b: 1\n',
+      extends: bases,
+      seenCurrent: 0n,
+    } as const;
+    const by = { kind: 'person', name: 'Ann', verified: false } as const;
+    await new Publisher(client, { wall: () => 0 }).release({ documents: [document], by, comment: '' });
+    await look();
+    rmSync(join(folder, 'shop/base.yaml'));
+    save('shop/base.txt', 'hello');
+    save('shop/other.yaml', 'c: 1\n');
+    expect(await look()).toEqual([
+      expect.stringMatching(/^published {2}dev\/shop\/other/),
+      expect.stringMatching(
+        /^invalid .*base\.txt: .*extended by shop\/billing.*remove those links.*release 1 stays/,
+      ),
+    ]);
+    expect(await look()).toEqual([]);
+  });
+
   it('writes releases of other clients into its files, and withdraws their namespaces like its own', async () => {
     save('shop/billing.yaml', 'a: 1\n');
     await look(true);

@@ -102,7 +102,7 @@ export async function storedBases(
     // Every Apollo app has its own private `application`.
     wanted.delete('application');
     const storedEnv = names.envNamed(env ?? defaultEnv);
-    isComplete &&= allows(grants, 'viewer', { env: storedEnv, app: '*', namespace: '*' });
+    isComplete &&= allows(grants, 'viewer', { env: storedEnv });
     for (const { app, namespace, isPublic } of await center.namespaces(storedEnv)) {
       if (!isPublic || apps.has(app) || !wanted.has(nameOf({ namespace }))) continue;
       const { draft, current } = await center.namespace({ env: storedEnv, app, namespace });

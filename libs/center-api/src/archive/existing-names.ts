@@ -3,6 +3,7 @@ import { type CreateNamespace, type NamespaceSummary } from '../catalogue.js';
 import { type CenterClient } from '../center-client.js';
 import { CenterError } from '../failure.js';
 import { type NamespaceName } from '../namespace.js';
+import { type PrivateLink } from '../sharing.js';
 import { type ArchivedDocument } from './archived-document.js';
 
 /**
@@ -13,6 +14,7 @@ export class ExistingNames {
   /** The namespaces as `app/namespace`, by environment. */
   private readonly namespaces = new Map<string, Set<string>>();
   private readonly summaries = new Map<string, ReadonlyMap<string, NamespaceSummary>>();
+  private readonly links = new Map<string, readonly PrivateLink[]>();
 
   private constructor(
     private readonly center: CenterClient,
@@ -36,6 +38,15 @@ export class ExistingNames {
   /** A declared namespace exists in every environment, including one that has not been created yet. */
   async find(env: string, ref: NamespaceRef): Promise<NamespaceSummary | undefined> {
     return (await this.summariesOf(env)).get(formatRef(ref));
+  }
+
+  /** True when the owner of a private namespace lets the app extend it. */
+  async isApproved({ env, app }: NamespaceName, base: NamespaceRef): Promise<boolean> {
+    const links = this.links.get(env) ?? (await this.center.privateLinks(env).catch(noLinks));
+    this.links.set(env, links);
+    return links.some(
+      (link) => link.app === app && link.decision === 'approved' && formatRef(link.base) === formatRef(base),
+    );
   }
 
   /** Finds an environment regardless of case, because other config centers write `DEV` instead of `dev`. */
@@ -71,6 +82,12 @@ export class ExistingNames {
     this.summaries.set(env, known);
     return known;
   }
+}
+
+/** An older config center has no approvals. */
+function noLinks(error: unknown): readonly PrivateLink[] {
+  if (error instanceof CenterError && error.code === 'not-found') return [];
+  throw error;
 }
 
 function namesOf(named: readonly { readonly name: string }[]): Set<string> {

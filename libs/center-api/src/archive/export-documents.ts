@@ -9,6 +9,7 @@ import {
 } from '@conclave/config-model';
 import { strToU8, zipSync } from 'fflate';
 import { allows } from '../access.js';
+import { type NamespaceSummary } from '../catalogue.js';
 import { type CenterClient } from '../center-client.js';
 import { CenterError } from '../failure.js';
 import { checkRole } from './permissions.js';
@@ -49,7 +50,7 @@ export async function readExport(center: CenterClient, options: ExportOptions): 
   const [envs, apps, { grants }] = await Promise.all([center.envs(), center.apps(), center.session()]);
   const { isProduction } = findNamed('environment', env, envs);
   if (options.app !== undefined) findNamed('app', options.app, apps);
-  const summaries = await center.namespaces(env, options.app);
+  const summaries = await ownNamespaces(center, env, options.app);
   const released = summaries.filter(({ release }) => release !== undefined);
   const scope = { env, app: options.app ?? '*', namespace: '*' };
   const place = options.app === undefined ? env : `${options.app} in ${env}`;
@@ -89,8 +90,17 @@ export async function exportDocuments(
   app?: string,
 ): Promise<readonly ExportedDocument[]> {
   // Unlike `readExport`, this returns no documents for an unknown name.
-  if ((await center.namespaces(env, app)).every(({ release }) => release === undefined)) return [];
+  if ((await ownNamespaces(center, env, app)).every(({ release }) => release === undefined)) return [];
   return (await readExport(center, { env, app })).documents;
+}
+
+/** Other teams' public namespaces are left out, because the user could not import them again. */
+async function ownNamespaces(
+  center: CenterClient,
+  env: string,
+  app?: string,
+): Promise<readonly NamespaceSummary[]> {
+  return (await center.namespaces(env, app)).filter(({ isReadOnly }) => isReadOnly !== true);
 }
 
 /** All files of an export, including its manifest. */

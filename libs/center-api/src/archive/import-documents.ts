@@ -49,9 +49,7 @@ export async function writeImport(
     for (const [at, document] of pending.entries()) {
       await attempt(document, async () => {
         await createNames(names, document);
-        await saveDraft(center, document).catch((error: unknown) => {
-          throw document.outcome === 'new' ? withEmptyNamespace(error) : error;
-        });
+        await saveDraft(center, document);
         saved += 1;
       });
       onProgress?.(at + 1, pending.length);
@@ -87,13 +85,6 @@ export function outcomeOf({ env, app, namespace, file, outcome }: PlannedDocumen
 function checkAccepted({ rejected: [first] }: ImportPlan): void {
   if (first === undefined) return;
   throw new CenterError({ code: first.code ?? 'invalid', message: `${first.file}: ${first.reason}` });
-}
-
-/** Only the config center can check a base that the user cannot view, and namespaces cannot be deleted. */
-function withEmptyNamespace(error: unknown): unknown {
-  if (!(error instanceof CenterError) || error.code !== 'invalid') return error;
-  const message = `${error.message}; the namespace exists and stays empty until you import it again`;
-  return new CenterError({ code: error.code, message }, { cause: error });
 }
 
 function createNames(names: ExistingNames, document: PlannedDocument): Promise<void> {

@@ -157,7 +157,7 @@ async function planDocument(planning: Planning, given: Located): Promise<Planned
   const saved = { ...document, format, content, ...(format === 'text' ? { extends: [] } : {}) };
   const newBases = (document.extends ?? []).filter((base) => state?.current?.extends.includes(base) !== true);
   notices.push(...converted.notices, ...changeNotices(converted, state));
-  notices.push(...baseNotices(saved, there?.extends ?? [], grants));
+  notices.push(...baseNotices(saved, there?.extends ?? []));
   const outcome = there === undefined ? 'new' : 'changed';
   return withShortDescriptions({ ...saved, ...seen, notices, newBases, outcome });
 }
@@ -214,22 +214,10 @@ function withKeptBases(document: Located, existing: readonly string[]): Located 
   return { ...document, extends: [...new Set([...kept, ...inferred])] };
 }
 
-function baseNotices(
-  { env, app, extends: bases }: Located,
-  existing: readonly string[],
-  grants: readonly Grant[],
-): string[] {
+function baseNotices({ extends: bases }: Located, existing: readonly string[]): string[] {
   if (bases === undefined) return [];
   const removed = existing.filter((base) => !bases.includes(base)).map(parseRef);
-  const added = bases.filter((base) => !existing.includes(base)).map(parseRef);
-  return [
-    ...removed.map((ref) => `no longer extends ${refText(ref)}`),
-    ...added
-      .filter((ref) => ref.app !== app && !allows(grants, 'viewer', { env, ...ref }))
-      .map(
-        (ref) => `extends ${refText(ref)}, which you cannot view; the draft is saved only if that is public`,
-      ),
-  ];
+  return removed.map((ref) => `no longer extends ${refText(ref)}`);
 }
 
 /** An application that reads keys from a namespace would fall back to its defaults if that became text. */
@@ -280,15 +268,17 @@ async function baseProblem(
   grants: readonly Grant[],
 ): Promise<string | undefined> {
   for (const ref of (document.newBases ?? []).map(parseRef)) {
-    // Lists omit what the user cannot view. The config center checks such a base when the draft is saved.
-    if (!allows(grants, 'viewer', { env: document.env, ...ref })) continue;
     const stored = await names.find(document.env, ref);
     const imported = planned.get(keyOf({ env: document.env, ...ref }));
     const format = (imported ?? stored)?.format;
     const base = `it extends ${refText(ref)}, which`;
-    if (format === undefined) return `${base} does not exist and is not imported; import that first`;
-    if (ref.app !== document.app && (stored ?? imported)?.isPublic !== true)
+    // Lists omit private namespaces that the user cannot view, so those look like missing ones.
+    if (format === undefined && allows(grants, 'viewer', { env: document.env, ...ref }))
+      return `${base} does not exist and is not imported; import that first`;
+    const isShared = ref.app === document.app || (stored ?? imported)?.isPublic === true;
+    if (!isShared && !(await names.isApproved(document, ref)))
       return `${base} is not public; ask its owner to make it public`;
+    if (format === undefined) continue;
     if (familyOf(format) !== familyOf(document.format))
       return `${base} is ${format}; ${document.format} cannot extend that format`;
   }

@@ -7,15 +7,30 @@ import {
   LimitError,
   parseDocument,
 } from '@conclave/config-model';
+import { basesMax } from '../namespace/inheritance.js';
+
+/** @throws CenterError `invalid`. */
+export function checkSize(content: string): void {
+  const bytes = byteLength(content);
+  if (bytes <= documentBytesMax) return;
+  const message = `the document has ${bytes} bytes, and the limit is ${documentBytesMax}; nothing was saved; split it into several namespaces`;
+  throw new CenterError({ code: 'invalid', message, field: 'content' });
+}
+
+/** A longer list that an earlier version released can be kept. @throws CenterError `invalid`. */
+export function checkBaseCount(bases: readonly unknown[] = [], released: readonly unknown[] = []): void {
+  if (bases.length <= Math.max(basesMax, released.length)) return;
+  const message = `${bases.length} extended namespaces exceed the limit of ${basesMax}; nothing was saved; extend fewer`;
+  throw new CenterError({ code: 'invalid', message, field: 'extends' });
+}
 
 /**
  * A draft with a syntax error can be saved, because it is work in progress. One that exceeds a limit cannot.
- * The size is checked when the draft is written, so an oversized document is not parsed here.
+ * Call {@link checkSize} first.
  *
  * @throws CenterError `invalid`.
  */
 export function checkLimits(format: DocumentFormat, content: string): void {
-  if (byteLength(content) > documentBytesMax) return;
   try {
     parseDocument(format, content);
   } catch (error) {

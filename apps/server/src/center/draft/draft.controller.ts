@@ -1,10 +1,10 @@
-import { type DraftDocument, type NamespaceState } from '@conclave/center-api';
-import { Body, Controller, Delete, Get, HttpCode, Param, Patch, Put } from '@nestjs/common';
+import { type DraftDocument, type EffectiveConfig, type NamespaceState } from '@conclave/center-api';
+import { Body, Controller, Delete, Get, HttpCode, Param, Patch, Put, Query } from '@nestjs/common';
 import { ApiTags } from '@nestjs/swagger';
 import { Author, Caller } from '../access/decorators.js';
 import { Principal } from '../access/principal.js';
 import { NamespaceParams } from '../dto/namespace-params.js';
-import { DiscardDraftDto, EditDraftDto, SaveDraftDto } from './draft.dto.js';
+import { DiscardDraftDto, EditDraftDto, EffectiveQuery, SaveDraftDto } from './draft.dto.js';
 import { DraftService } from './draft.service.js';
 
 /** One namespace in one environment: its current release and its draft. */
@@ -16,6 +16,15 @@ export class DraftController {
   @Get()
   read(@Caller() principal: Principal, @Param() name: NamespaceParams): Promise<NamespaceState> {
     return this.drafts.read(principal, name);
+  }
+
+  @Get('effective')
+  effective(
+    @Caller() principal: Principal,
+    @Param() name: NamespaceParams,
+    @Query() { of }: EffectiveQuery,
+  ): Promise<EffectiveConfig> {
+    return this.drafts.effective(principal, name, of === 'draft');
   }
 
   @Put('draft')

@@ -42,6 +42,16 @@ export class EditDraftDto implements EditDraft {
   readonly remove?: readonly string[];
 }
 
+export class EffectiveQuery {
+  @ApiPropertyOptional({
+    enum: ['current', 'draft'],
+    description: 'The document to merge; default: current.',
+  })
+  @IsOptional()
+  @IsIn(['current', 'draft'])
+  readonly of?: 'current' | 'draft';
+}
+
 export class DiscardDraftDto {
   @IsInt64('The revision of the draft that was read.')
   readonly seen!: Int64;

@@ -3,6 +3,7 @@ import {
   type CurrentDocument,
   type DraftDocument,
   type EditDraft,
+  type EffectiveConfig,
   editsOf,
   type Int64,
   type NamespaceState,
@@ -16,7 +17,6 @@ import {
   ConfigModelError,
   type ConfigValue,
   currentKey,
-  documentBytesMax,
   type DocumentFormat,
   draftBytesMax,
   draftKey,
@@ -35,11 +35,12 @@ import { type Principal } from '../access/principal.js';
 import { AuditWriter } from '../audit-log/audit-writer.js';
 import { Catalogue } from '../catalogue/catalogue.js';
 import { changedValues, shownChange } from '../namespace/changed-values.js';
+import { extendsChangeOf, mergeBases, viewableBases } from '../namespace/inheritance.js';
 import { lastChanges } from '../namespace/last-changes.js';
-import { checkShared } from '../namespace/sharing.js';
+import { canViewReleased, checkShared } from '../namespace/sharing.js';
 import { type InForceDocument, readNamespace, type StoredNamespace } from '../namespace/stored-namespace.js';
 import { CenterClock, StoreClient } from '../runtime/runtime.js';
-import { checkLimits } from './draft-limits.js';
+import { checkBaseCount, checkLimits, checkSize } from './draft-limits.js';
 import { effectiveDraft, type EffectiveDraft } from './effective-draft.js';
 import { KeyedQueue } from './keyed-queue.js';
 
@@ -75,10 +76,9 @@ export class DraftService {
 
   /** @throws CenterError `not-found` (rejects). */
   async read(principal: Principal, id: NamespaceId): Promise<NamespaceState> {
-    principal.check('viewer', [id]);
-    const stored = await readNamespace(this.client, id);
-    const { declared, current, draft } = stored;
-    if (declared === undefined && current === undefined && draft === undefined) throw noNamespace(id);
+    const stored = await this.viewable(principal, id);
+    const { declared, current } = stored;
+    if (!principal.may('viewer', id)) return publicState(stored);
     const shown = await this.shown(stored);
     return {
       ...id,
@@ -90,13 +90,37 @@ export class DraftService {
     };
   }
 
+  /** The current release or the draft, with the values that it inherits. @throws CenterError `not-found` (rejects). */
+  async effective(principal: Principal, id: NamespaceId, ofDraft = false): Promise<EffectiveConfig> {
+    const stored = await this.viewable(principal, id);
+    const document = (ofDraft ? await effectiveDraft(this.client, stored) : undefined) ?? inForceText(stored);
+    const bases = await viewableBases(this.client, principal, id.env, document.extends);
+    const hiddenBases = document.extends.filter((base) => !bases.includes(base));
+    return { ...(await mergeBases(this.client, id.env, document, bases)), hiddenBases };
+  }
+
+  /** Other teams get a public namespace without its draft and the names of its private bases. */
+  private async viewable(principal: Principal, id: NamespaceId): Promise<StoredNamespace> {
+    if (!canViewReleased(principal, id, true)) principal.check('viewer', [id]);
+    const stored = await readNamespace(this.client, id);
+    const { declared, current, draft } = stored;
+    if (!canViewReleased(principal, id, declared?.public === true)) principal.check('viewer', [id]);
+    if (declared === undefined && current === undefined && draft === undefined) throw noNamespace(id);
+    if (principal.may('viewer', id)) return stored;
+    const bases = await viewableBases(this.client, principal, id.env, current?.row.extends ?? []);
+    const released = current && { ...current, row: { ...current.row, extends: bases } };
+    return { id, declared, current: released, draft: undefined };
+  }
+
   /**
    * @throws CenterError `conflict` (rejects) when another user has saved since then; ConfigModelError for
    * invalid names.
    */
   async save(principal: Principal, id: NamespaceId, save: SaveDraft): Promise<DraftDocument> {
     principal.check('editor', [id]);
+    checkSize(save.content);
     const stored = await this.writable(id);
+    checkBaseCount(save.extends, stored.current?.row.extends);
     if ((stored.draft?.revision ?? 0n).toString() !== save.seen) throw draftMoved(id);
     const before = (await effectiveDraft(this.client, stored)) ?? inForceText(stored);
     const { format = before.format, content } = save;
@@ -204,6 +228,19 @@ export class DraftService {
   }
 }
 
+/** A release comment may describe private namespaces of the same release. */
+function publicState(stored: StoredNamespace): NamespaceState {
+  const current = stored.current && { ...shownCurrent(stored.current, new Map()), comment: '' };
+  return {
+    ...stored.id,
+    format: formatOf(stored),
+    isPublic: true,
+    isReadOnly: true,
+    current: current ?? null,
+    draft: null,
+  };
+}
+
 function shownDraft(
   { current }: StoredNamespace,
   { savedAt, savedBy, basedOn }: DraftRow,
@@ -220,6 +257,7 @@ function shownDraft(
     savedAt,
     savedBy,
     changes: problem === undefined ? changedValues(inForce, draft, draft.changes) : [],
+    ...extendsChangeOf(current?.row.extends, draft.extends),
     ...(problem === undefined ? {} : { problem }),
     ...(draft.conflicts.length === 0
       ? {}
@@ -283,13 +321,6 @@ function inForceText(stored: StoredNamespace): NextDraft {
     content: stored.current?.content ?? '',
     extends: stored.current?.row.extends ?? [],
   };
-}
-
-function checkSize(content: string): void {
-  const bytes = new TextEncoder().encode(content).length;
-  if (bytes <= documentBytesMax) return;
-  const message = `the document has ${bytes} bytes, and the limit is ${documentBytesMax}; nothing was saved; split it into several namespaces`;
-  throw new CenterError({ code: 'invalid', message, field: 'content' });
 }
 
 /** Notes per path can be several times larger than the document. One note for the whole draft replaces them then. */

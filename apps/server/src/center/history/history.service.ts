@@ -3,6 +3,7 @@ import { decodeRelease, type NamespaceId, releaseKey, type ReleaseRow } from '@c
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../access/principal.js';
 import { changedValues } from '../namespace/changed-values.js';
+import { extendsChangeOf } from '../namespace/inheritance.js';
 import { readNamespace, readRelease } from '../namespace/stored-namespace.js';
 import { releasesPrefix } from '../publishing/in-force.js';
 import { StoreClient } from '../runtime/runtime.js';
@@ -79,6 +80,7 @@ export class HistoryService {
       format: release.format,
       content: release.content,
       changes: changedValues(former, release, release.changes),
+      ...extendsChangeOf(former?.extends, release.extends),
     };
   }
 

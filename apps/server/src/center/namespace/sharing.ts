@@ -34,18 +34,13 @@ export async function isPublic(rows: RowSource, ref: NamespaceRef): Promise<bool
   return entry !== null && decodeNamespace(entry.text).public;
 }
 
-export async function publicOnly(
-  rows: RowSource,
-  refs: readonly NamespaceRef[],
-): Promise<readonly NamespaceRef[]> {
-  const found: NamespaceRef[] = [];
-  for (const ref of distinctRefs(refs)) if (await isPublic(rows, ref)) found.push(ref);
-  return found;
+export function decisionsPrefix(env: string): string {
+  return `/conclave/sharing/decisions/${encodeSegment(env, 'env')}/`;
 }
 
 /** The owner decides per app, because all namespaces of an app share its tokens. */
 export function decisionKey(base: NamespaceId, app: string): string {
-  return `/conclave/sharing/decisions/${encodeSegment(base.env, 'env')}/${formatRef(base)}/${encodeSegment(app, 'app')}`;
+  return `${decisionsPrefix(base.env)}${formatRef(base)}/${encodeSegment(app, 'app')}`;
 }
 
 /** The owner's decision on an app's links to a private namespace. */

@@ -21,7 +21,7 @@ import { SharingModule } from '../sharing/sharing.module.js';
         new ReleasePipeline(client, {
           wall: () => clock.wall(),
           history,
-          preparations: [({ proposal }) => grants.letReadExtended(proposal.documents)],
+          preparations: [({ proposal }) => grants.letReadExtended(proposal.documents, proposal.caller.actor)],
         }),
     },
   ],

@@ -16,6 +16,7 @@ import { Injectable } from '@nestjs/common';
 import { type Principal } from '../access/principal.js';
 import { Instances } from '../instance/instances.js';
 import { changedValues } from '../namespace/changed-values.js';
+import { extendsChangeOf } from '../namespace/inheritance.js';
 import {
   type InForceDocument,
   readNamespace,
@@ -128,6 +129,7 @@ export class RollbackService {
       namespace,
       release: ((current?.row.release ?? 0n) + 1n).toString(),
       changes: changedValues(inForce, former),
+      ...extendsChangeOf(current?.row.extends, former.extends),
       instances: (await this.instances.takers(id.env, [id])).length,
     };
     return { shown, document: documentOf(id, current, former) };

@@ -1,10 +1,17 @@
 import { Module } from '@nestjs/common';
+import { AuditLogModule } from '../audit-log/audit-log.module.js';
 import { MemberModule } from '../member/member.module.js';
+import { StoreModule } from '../store/store.module.js';
+import { GrantRecords } from '../token/grant-records.js';
 import { ExtendsGrants } from './extends-grants.js';
+import { GrantRevoker } from './grant-revoker.js';
+import { SharingController } from './sharing.controller.js';
+import { SharingService } from './sharing.service.js';
 
 @Module({
-  imports: [MemberModule],
-  providers: [ExtendsGrants],
+  imports: [AuditLogModule, MemberModule, StoreModule],
+  controllers: [SharingController],
+  providers: [ExtendsGrants, GrantRecords, GrantRevoker, SharingService],
   exports: [ExtendsGrants],
 })
 export class SharingModule {}

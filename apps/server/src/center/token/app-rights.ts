@@ -9,10 +9,13 @@ import {
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { StoreClients } from '../member/store-clients.js';
-import { publicOnly } from '../namespace/sharing.js';
+import { includesRef } from '../namespace/dependents.js';
+import { LinkGraph } from '../namespace/link-graph.js';
+import { isPublic, isSharedWith } from '../namespace/sharing.js';
 import { releasesPrefix } from '../publishing/in-force.js';
 import { StoreClient } from '../runtime/runtime.js';
 import { LiveRows, ofKind } from '../store/live-rows.js';
+import { GrantRecords } from './grant-records.js';
 import { usedRights } from './used-rights.js';
 
 /** An app in one environment. */
@@ -28,6 +31,7 @@ export class AppRightsFinder {
     private readonly client: StoreClient,
     private readonly rows: LiveRows,
     private readonly clients: StoreClients,
+    private readonly records: GrantRecords,
   ) {}
 
   /** @param granted The rights of the app's tokens. What they have may be in use, although nobody saw it lately. */
@@ -41,23 +45,47 @@ export class AppRightsFinder {
 
   /**
    * The rights that every token of an app has. Its own namespaces are one prefix, so that new ones are included.
-   * Namespaces of other apps are those that its own extend and the public ones that its instances read. An
-   * instance writes its own report, so a report must never grant private access.
    */
   async always({ env, app }: AppPlace): Promise<readonly KeyRight[]> {
     const own = `${encodeSegment(env, 'env')}/${encodeSegment(app, 'app')}/`;
-    const documents = await this.rows.read('config');
-    const extended = [...ofKind(documents, 'current'), ...ofKind(documents, 'gray')]
-      .filter(({ key }) => key.id.env === env && key.id.app === app)
-      .flatMap(({ row }) => row.extends);
-    const read = ofKind(await this.rows.read('instances'), 'instance')
-      .filter(({ key }) => key.id.env === env && key.id.app === app)
-      .flatMap(({ row }) => [...row.namespaces.keys()].map(parseRef));
+    const { read, bases } = await this.foreign({ env, app });
     return [
       ...[`/conclave/config/${own}`, `/conclave/releases/${own}`].map(readsPrefix),
       { key: instancesPrefix(env, app), isPrefix: true, access: 'readwrite' },
-      ...foreignRights({ env, app }, [...extended, ...(await publicOnly(this.client.kv, read))]),
+      ...foreignRights({ env, app }, [...read, ...bases]),
     ];
+  }
+
+  /** Records which permissions a new token has only because of `extends`, so that they can be revoked later. */
+  async recordBases(token: string, place: AppPlace, requested: readonly KeyRight[]): Promise<void> {
+    const { read, bases } = await this.foreign(place);
+    for (const base of bases.filter((each) => !includesRef(read, each))) {
+      const prefixes = foreignRights(place, [base])
+        .map(({ key }) => key)
+        .filter((prefix) => !requested.some(({ key }) => key === prefix));
+      if (prefixes.length > 0) await this.records.replace({ token, base, revision: 0n }, { prefixes });
+    }
+  }
+
+  /**
+   * The namespaces that the app's instances read, and the bases of those and of its own namespaces. An instance writes
+   * its own report, so a report grants only public namespaces.
+   */
+  private async foreign({ env, app }: AppPlace): Promise<Record<'read' | 'bases', readonly NamespaceRef[]>> {
+    const { kv } = this.client;
+    const documents = await this.rows.read('config');
+    const graph = new LinkGraph([...ofKind(documents, 'current'), ...ofKind(documents, 'gray')], env);
+    const linked = graph.namespaces(app).flatMap((ref) => graph.basesOf(ref));
+    const reported = ofKind(await this.rows.read('instances'), 'instance')
+      .filter(({ key }) => key.id.env === env && key.id.app === app)
+      .flatMap(({ row }) => [...row.namespaces.keys()]);
+    const read: NamespaceRef[] = [];
+    for (const ref of [...new Set(reported)].map(parseRef)) if (await isPublic(kv, ref)) read.push(ref);
+    const bases = await graph.withBasesWhere(
+      [...linked, ...read],
+      async (ref) => includesRef(linked, ref) || isSharedWith(kv, { ...ref, env }, app),
+    );
+    return { read, bases };
   }
 }
 
@@ -70,6 +98,6 @@ export function foreignRights({ env, app }: AppPlace, refs: readonly NamespaceRe
   });
 }
 
-function readsPrefix(key: string): KeyRight {
+export function readsPrefix(key: string): KeyRight {
   return { key, isPrefix: true, access: 'read' };
 }

@@ -1,0 +1,68 @@
+import { type EffectiveConfig, type ExtendsChange } from '@conclave/center-api';
+import { type ConclaveClient } from '@conclave/client';
+import {
+  type DocumentText,
+  formatRef,
+  type NamespaceRef,
+  overlay,
+  type OverlayLayer,
+  parseStored,
+  renderDocument,
+} from '@conclave/config-model';
+import { canViewReleased, isPublic, type RoleHolder } from './sharing.js';
+import { readNamespace } from './stored-namespace.js';
+
+/** Each base costs every instance a watch, and every release a read. */
+export const basesMax = 64;
+
+type Client = Pick<ConclaveClient, 'kv'>;
+
+export async function viewableBases(
+  { kv }: Client,
+  caller: RoleHolder,
+  env: string,
+  bases: readonly NamespaceRef[],
+): Promise<readonly NamespaceRef[]> {
+  const viewable = await Promise.all(
+    bases.map(async (base) => canViewReleased(caller, { ...base, env }, await isPublic(kv, base))),
+  );
+  return bases.filter((_, at) => viewable[at]);
+}
+
+/**
+ * Merges a document over its bases as an instance does: one level deep, and without bases that have no release.
+ *
+ * @throws ConfigModelError (rejects) for an invalid draft or incompatible formats.
+ */
+export async function mergeBases(
+  client: Client,
+  env: string,
+  { format, content }: DocumentText,
+  bases: readonly NamespaceRef[],
+): Promise<Omit<EffectiveConfig, 'hiddenBases'>> {
+  const stored = await Promise.all(bases.map((base) => readNamespace(client, { ...base, env })));
+  const layers = stored.flatMap(({ current }, at): OverlayLayer<NamespaceRef | undefined>[] =>
+    current === undefined
+      ? []
+      : [{ document: parseStored(current.row.format, current.content), origin: bases[at] }],
+  );
+  if (layers.length === 0) return { format, content, inherited: [] };
+  const { values, origins, tree } = overlay([
+    ...layers,
+    { document: parseStored(format, content), origin: undefined },
+  ]);
+  const inherited = [...values].flatMap(([path, value]) => {
+    const origin = origins.get(path);
+    return origin === undefined ? [] : [{ path, value, origin }];
+  });
+  return { format, content: renderDocument(format, values, tree), inherited };
+}
+
+/** The optional field of a response; empty when the lists are equal. */
+export function extendsChangeOf(
+  former: readonly NamespaceRef[] | undefined,
+  next: readonly NamespaceRef[],
+): { readonly extendsChange?: ExtendsChange } {
+  const [before, after] = [(former ?? []).map(formatRef), next.map(formatRef)];
+  return before.join() === after.join() ? {} : { extendsChange: { before, after } };
+}
