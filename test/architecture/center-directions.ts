@@ -18,7 +18,7 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   audit: ['activity', 'index'],
 
-  catalogue: [],
+  catalogue: ['namespace'],
 
   cluster: [],
 
@@ -28,7 +28,7 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   index: ['namespace'],
 
-  info: ['publishing'],
+  info: ['namespace', 'publishing'],
 
   instance: [],
 
@@ -40,7 +40,7 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   securing: [],
 
-  sharing: ['namespace', 'token'],
+  sharing: ['namespace', 'publishing', 'token'],
 
   token: ['namespace', 'publishing'],
 

@@ -27,6 +27,8 @@ export interface NamespaceSummary {
   /** The number of paths that the draft changes; 0 without a draft. */
   readonly draftChanges: number;
   readonly draftSavedAt?: number;
+  /** True for a public namespace in which the caller has no role. Its draft is not shown. */
+  readonly isReadOnly?: true;
 }
 
 /** A name is `[a-z0-9][a-z0-9._-]{0,62}`. */
@@ -66,5 +68,14 @@ export interface CenterInfo {
   readonly version: string;
   readonly clusterId: string;
   /** The maximum number of namespaces in one release, and of bytes in one document. */
-  readonly limits: { readonly documents: number; readonly documentBytes: number };
+  readonly limits: {
+    readonly documents: number;
+    readonly documentBytes: number;
+    /** The levels of nesting in a document. */
+    readonly depth?: number;
+    /** The paths in one edit. */
+    readonly editPaths?: number;
+    /** The namespaces that one namespace extends. */
+    readonly bases?: number;
+  };
 }

@@ -41,6 +41,7 @@ import {
   type NewAppToken,
   type Securing,
 } from './securing.js';
+import { type EffectiveConfig, type LinkDecision, type PrivateLink } from './sharing.js';
 import { type CreateTrial, type Trial } from './trial.js';
 
 export interface CenterClientOptions {
@@ -108,6 +109,17 @@ export class CenterClient {
 
   namespace(name: NamespaceName): Promise<NamespaceState> {
     return this.get(pathOf(name));
+  }
+  /** The current release or the draft, with the values that it inherits. */
+  effective(name: NamespaceName, of: 'current' | 'draft' = 'current'): Promise<EffectiveConfig> {
+    return this.get(`${pathOf(name)}/effective`, { of });
+  }
+  privateLinks(env: string): Promise<readonly PrivateLink[]> {
+    return this.get('/private-links', { env });
+  }
+  /** Approves or rejects an app's links to a private namespace. */
+  decideLink(base: NamespaceName, app: string, decision: LinkDecision): Promise<PrivateLink> {
+    return this.send('PUT', `${pathOf(base)}/links/${segment(app)}`, { decision });
   }
   saveDraft(name: NamespaceName, draft: SaveDraft): Promise<DraftDocument> {
     return this.send('PUT', `${pathOf(name)}/draft`, draft);

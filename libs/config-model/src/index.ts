@@ -24,10 +24,11 @@ export {
 export { type DocumentWarning } from './formats/objection.js';
 export { decodeText } from './formats/encoding.js';
 export { flatten, unflatten } from './formats/flatten.js';
+export { editPathsMax } from './limits.js';
 export { valueAt } from './formats/path-resolver.js';
 export { propertyLines } from './formats/properties.js';
 export { typedValue } from './formats/typed-value.js';
-export { joinPath, pathSegment, plainPath, splitPath } from './formats/path.js';
+export { joinPath, mostDepth, pathSegment, plainPath, splitPath } from './formats/path.js';
 export { type AddressBlock, contains, parseBlock } from './gray/address.js';
 export { bucketOf, buckets, isInShare } from './gray/bucket.js';
 export { checkGrayRule, type GrayMatch, type GrayPercentage } from './gray/gray-rule.js';

@@ -2,10 +2,12 @@ import { Command, Option } from 'commander';
 import { documentFormats } from '@conclave/config-model';
 import { addSharedOptions } from '../connection/options.js';
 import { type InteractiveTerminal } from '../terminal.js';
-import { diff, edit, get, set } from './edit-commands.js';
+import { diff, edit, set } from './edit-commands.js';
 import { exportArguments, exportFolder } from './export-command.js';
 import { errorLines, exitCodeOf } from './failures.js';
+import { get } from './get-command.js';
 import { importArguments, importFiles } from './import-command.js';
+import { links, linksArguments } from './link-commands.js';
 import { release, rollback } from './release-commands.js';
 import { type ConfigFlags, ConfigSession } from './session.js';
 import { history, instances, watch } from './status-commands.js';
@@ -65,7 +67,9 @@ function addReading(make: MakeCommand): void {
   make('get', 'print the current configuration or a single value', get)
     .argument('<namespace>', namespaceHelp)
     .argument('[path]', 'path of a value, such as retry.max or hosts.0')
-    .option('--draft', 'read the draft instead of the current release');
+    .option('--draft', 'read the draft instead of the current release')
+    .option('--effective', 'include the values inherited from extended namespaces');
+  linksArguments(make('links', "list, approve or reject other apps' links to private namespaces", links));
   make('diff', 'show what a release would change', diff)
     .argument('<namespace>', namespaceHelp)
     .option('--with <env>', 'compare the current release with that of another environment');

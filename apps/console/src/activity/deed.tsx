@@ -1,6 +1,7 @@
 import { type ActivityEntry } from '@conclave/center-api';
 import { Link } from '@tanstack/react-router';
 import { type ReactNode } from 'react';
+import { sharingSentence } from '../sharing/sharing-sentence.js';
 import { useTexts } from '../texts/texts.js';
 import { TrialDeed } from '../trial/trial-deed.js';
 
@@ -27,7 +28,7 @@ export function Deed({ env, entry }: { readonly env: string; readonly entry: Act
         {instance !== undefined ? (
           <TrialDeed entry={entry} />
         ) : key === undefined ? (
-          `${action} ${name}`
+          (sharingSentence(say, entry) ?? `${action} ${name}`)
         ) : (
           say(key, { name })
         )}

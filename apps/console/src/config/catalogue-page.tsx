@@ -25,6 +25,7 @@ export function CataloguePage() {
   const { data: apps = [] } = useQuery(read.apps());
   const byApp = new Map<string, NamespaceSummary[]>(apps.map(({ name }) => [name, []]));
   for (const each of namespaces.data ?? []) {
+    if (each.isReadOnly === true && !byApp.has(each.app)) byApp.set(each.app, []);
     if (`${each.app}/${each.namespace}`.includes(filter)) byApp.get(each.app)?.push(each);
   }
   const shown = [...byApp].filter(([app, found]) => found.length > 0 || app.includes(filter));

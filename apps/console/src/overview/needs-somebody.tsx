@@ -4,6 +4,7 @@ import { Link } from '@tanstack/react-router';
 import { read } from '../center.js';
 import { clusterQuery } from '../cluster/cluster-queries.js';
 import { isOutage, Problem, problemKey } from '../cluster/problem.js';
+import { LinkLines, useOpenLinks } from '../sharing/private-links.js';
 import { useTexts } from '../texts/texts.js';
 import { ago } from '../texts/time.js';
 
@@ -27,6 +28,7 @@ export function NeedsSomebody({
   const { say, language } = useTexts();
   const namespaces = useQuery(read.namespaces(env));
   const cluster = useQuery(clusterQuery(10_000));
+  const links = useOpenLinks(env);
   const problems = cluster.data?.problems ?? [];
   const isClusterHealthy = cluster.isSuccess && problems.length === 0;
   const isKnown = progress.data !== undefined && namespaces.data !== undefined;
@@ -53,7 +55,7 @@ export function NeedsSomebody({
     <div className="panel">
       <h2>{say('needsSomebody')}</h2>
       <div className="list">
-        {needs.length === 0 && (isKnown ? isClusterHealthy : hasFailed) && (
+        {needs.length + links.length === 0 && (isKnown ? isClusterHealthy : hasFailed) && (
           <div className="dim">{say(isKnown ? 'allGood' : 'notKnown')}</div>
         )}
         {cluster.isError && isKnown && <div className="dim">{say('clusterNotKnown')}</div>}
@@ -63,6 +65,7 @@ export function NeedsSomebody({
             <Problem problem={problem} />
           </Link>
         ))}
+        <LinkLines links={links} />
         {needs.map(({ app, namespace, text, isBad }) => (
           <Link key={text} to="/$env/$app/$namespace/released" params={{ env, app, namespace }}>
             <span className={`dot ${isBad ? 'bad' : 'warn'}`} />

@@ -8,6 +8,12 @@ import { useConnection } from './connection.js';
 /** The permission that a control requires. The center checks it again. */
 export type Needs = 'root' | { readonly role: ConfigRole; readonly scope: Scope };
 
+/** For a control that changes several namespaces: the role in the first one where the user lacks it. */
+export function useNeedsAll(role: ConfigRole, scopes: readonly Scope[]): Needs {
+  const { grants = [] } = useQuery(read.session()).data ?? {};
+  return { role, scope: scopes.find((scope) => !allows(grants, role, scope)) ?? scopes[0] ?? {} };
+}
+
 /** The reason why the user cannot use a control; undefined when they can. */
 export function useDenial(needs: Needs | undefined): string | undefined {
   const { say } = useTexts();

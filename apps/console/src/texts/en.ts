@@ -5,6 +5,7 @@ import { findingEn } from './finding.js';
 import { importEn } from './import-export.js';
 import { loginEn } from './login.js';
 import { restoreEn } from './restore.js';
+import { sharingEn } from './sharing.js';
 import { trialEn } from './trial.js';
 
 /** All texts of the console. `zh.ts` must have the same keys: a missing one is a compile error. */
@@ -174,6 +175,7 @@ export const en = {
   ...findingEn,
   ...trialEn,
   ...restoreEn,
+  ...sharingEn,
   ...importEn,
   ...loginEn,
 } as const;

@@ -6,6 +6,7 @@ import { findingZh } from './finding.js';
 import { importZh } from './import-export.js';
 import { loginZh } from './login.js';
 import { restoreZh } from './restore.js';
+import { sharingZh } from './sharing.js';
 import { trialZh } from './trial.js';
 
 export const zh: Texts = {
@@ -160,6 +161,7 @@ export const zh: Texts = {
   ...findingZh,
   ...trialZh,
   ...restoreZh,
+  ...sharingZh,
   ...importZh,
   ...loginZh,
 };

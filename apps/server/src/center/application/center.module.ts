@@ -16,6 +16,7 @@ import { type CenterRuntime } from '../runtime/runtime.js';
 import { RuntimeModule } from '../runtime/runtime.module.js';
 import { SearchModule } from '../search/search.module.js';
 import { SecuringModule } from '../securing/securing.module.js';
+import { SharingModule } from '../sharing/sharing.module.js';
 import { TokenModule } from '../token/token.module.js';
 import { TrialModule } from '../trial/trial.module.js';
 import { FailureFilter } from './failure.filter.js';
@@ -35,6 +36,7 @@ const features: readonly Type[] = [
   ReleaseModule,
   SearchModule,
   SecuringModule,
+  SharingModule,
   TokenModule,
   TrialModule,
 ];

@@ -28,6 +28,12 @@ interface AuditFields {
   readonly 'trial-started': Trial;
   readonly 'trial-ended': Trial & { readonly reason: string };
 
+  // Sharing. For a link, `subject` is the extending app. For a grant, it is the token, and `detail` is the base.
+  readonly 'link-approved': Namespace & { readonly env: string; readonly subject: string };
+  readonly 'link-rejected': Namespace & { readonly env: string; readonly subject: string };
+  readonly 'grant-added': Record<'env' | 'app' | 'subject' | 'detail', string>;
+  readonly 'grant-revoked': Record<'env' | 'app' | 'subject' | 'detail', string>;
+
   // Environments, apps and namespaces
   readonly 'env-created': { readonly env: string };
   readonly 'app-created': { readonly app: string };

@@ -11,6 +11,7 @@ import {
 import { type NamespaceRef } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../access/principal.js';
+import { canViewReleased } from '../namespace/sharing.js';
 import { Catalogue } from './catalogue.js';
 
 /** Lists, creates and changes environments, apps and namespaces. */
@@ -32,7 +33,11 @@ export class CatalogueService {
   async namespaces(principal: Principal, env: string, app?: string): Promise<readonly NamespaceSummary[]> {
     principal.checkAnyRole();
     const all = await this.catalogue.namespaces(env, app);
-    return all.filter((each) => principal.may('viewer', { env, app: each.app, namespace: each.namespace }));
+    return all.flatMap((each) => {
+      const id = { env, app: each.app, namespace: each.namespace };
+      if (principal.may('viewer', id)) return [each];
+      return canViewReleased(principal, id, each.isPublic) ? [publicSummary(each)] : [];
+    });
   }
 
   async createEnv(principal: Principal, create: CreateEnv): Promise<Env> {
@@ -62,6 +67,12 @@ export class CatalogueService {
     principal.check('admin', [wholeApp(ref.app)]);
     return this.catalogue.changeNamespace(ref, change, principal.actor);
   }
+}
+
+/** Other teams see nothing of a public namespace's draft. */
+function publicSummary(summary: NamespaceSummary): NamespaceSummary {
+  const { draftSavedAt: _hidden, ...released } = summary;
+  return { ...released, draftChanges: 0, isReadOnly: true };
 }
 
 function wholeApp(app: string): Scope {

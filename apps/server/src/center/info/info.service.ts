@@ -1,8 +1,9 @@
 import { type CenterInfo } from '@conclave/center-api';
 import { op } from '@conclave/client';
-import { documentBytesMax } from '@conclave/config-model';
+import { documentBytesMax, editPathsMax, mostDepth } from '@conclave/config-model';
 import { Inject, Injectable } from '@nestjs/common';
 import { type Principal } from '../access/principal.js';
+import { basesMax } from '../namespace/inheritance.js';
 import { documentsPerRelease } from '../publishing/publisher.js';
 import { type CenterOptions, centerOptionsToken } from '../runtime/center-options.js';
 import { StoreClient } from '../runtime/runtime.js';
@@ -21,7 +22,13 @@ export class InfoService {
     return {
       version: this.options.version,
       clusterId: clusterId.toString(16),
-      limits: { documents: documentsPerRelease, documentBytes: documentBytesMax },
+      limits: {
+        documents: documentsPerRelease,
+        documentBytes: documentBytesMax,
+        depth: mostDepth,
+        editPaths: editPathsMax,
+        bases: basesMax,
+      },
     };
   }
 }

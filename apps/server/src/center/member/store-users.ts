@@ -54,6 +54,12 @@ export class StoreUsers {
     await this.call('RoleGrantPermission', request.finish());
   }
 
+  async revokeRight(role: string, right: KeyRight): Promise<void> {
+    const { key, range_end } = permissionOf(right);
+    const request = pb.AuthRoleRevokePermissionRequest.encode({ role, key, range_end });
+    await this.call('RoleRevokePermission', request.finish());
+  }
+
   async enableAuthentication(): Promise<void> {
     await this.call('AuthEnable', new Uint8Array(0));
   }

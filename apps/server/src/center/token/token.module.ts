@@ -3,12 +3,13 @@ import { AuditLogModule } from '../audit-log/audit-log.module.js';
 import { MemberModule } from '../member/member.module.js';
 import { StoreModule } from '../store/store.module.js';
 import { AppRightsFinder } from './app-rights.js';
+import { GrantRecords } from './grant-records.js';
 import { TokenController } from './token.controller.js';
 import { TokenService } from './token.service.js';
 
 @Module({
   imports: [AuditLogModule, MemberModule, StoreModule],
   controllers: [TokenController],
-  providers: [AppRightsFinder, TokenService],
+  providers: [AppRightsFinder, GrantRecords, TokenService],
 })
 export class TokenModule {}

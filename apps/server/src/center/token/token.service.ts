@@ -70,6 +70,7 @@ export class TokenService {
       for (const right of all) await this.users.grantRight(name, right);
       await this.users.addUser(name, password);
       await this.users.grantRole(name, name);
+      await this.rights.recordBases(name, { app, env }, rights);
     } catch (error) {
       await this.remove(name).catch(() => undefined);
       throw error;
