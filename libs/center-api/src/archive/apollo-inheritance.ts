@@ -9,7 +9,7 @@ import { ExistingNames } from './existing-names.js';
 /** What the config center knows about the owners that an export lacks. */
 export interface StoredBases {
   readonly stored: readonly ArchivedDocument[];
-  /** False when the user cannot view every app, so that a public namespace may be missing. */
+  /** False when the user has no role in an environment, so that a public namespace may be missing. */
   readonly isComplete: boolean;
 }
 
@@ -55,7 +55,7 @@ function missingBaseNotice(name: string, isComplete: boolean): string {
     return `no public namespace ${name} was found; if this file overrides one, import the app that owns it, then run this import again`;
   return (
     `no public namespace ${name} was found in the apps that you have permission to view; if this file overrides one, ` +
-    'ask an administrator to run this import, or for the viewer role on the app that owns it'
+    'ask an administrator to run this import, or for the viewer role in that environment'
   );
 }
 

@@ -49,7 +49,9 @@ export async function readExport(center: CenterClient, options: ExportOptions): 
   const { env, previous = new FolderManifest(), onProgress } = options;
   const [envs, apps, { grants }] = await Promise.all([center.envs(), center.apps(), center.session()]);
   const { isProduction } = findNamed('environment', env, envs);
-  if (options.app !== undefined) findNamed('app', options.app, apps);
+  // The list omits apps that the user cannot view. The missing permission is reported below.
+  if (options.app !== undefined && allows(grants, 'viewer', { app: options.app }))
+    findNamed('app', options.app, apps);
   const summaries = await ownNamespaces(center, env, options.app);
   const released = summaries.filter(({ release }) => release !== undefined);
   const scope = { env, app: options.app ?? '*', namespace: '*' };
