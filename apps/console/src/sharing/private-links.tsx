@@ -94,7 +94,7 @@ export function NamespaceLinks({
   );
   if (links.length === 0) return null;
   return (
-    <section className="panel" style={{ marginBottom: 16 }}>
+    <section className="panel" style={{ marginBottom: 16, maxWidth: 720 }}>
       <h2>{say('privateLinks')}</h2>
       <div className="list">
         <LinkLines links={links} />

@@ -1,0 +1,118 @@
+import { CenterClient } from '@conclave/center-api';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { browserPath, obstacles } from './browser.js';
+import { CenterFixture } from './center-fixture.js';
+import { usePage } from './use-page.js';
+
+const env = 'dev';
+const password = 'a-password-for-tests';
+const author = { kind: 'person', name: 'somebody' } as const;
+let fixture: CenterFixture;
+
+async function config(user: string, ...words: readonly string[]) {
+  const result = await fixture.config(...words, '--user', `${user}:${password}`);
+  return { ...result, stdout: result.stdout.toString() };
+}
+
+beforeAll(async () => {
+  fixture = await CenterFixture.start('conclave');
+  const api = new CenterClient({ url: fixture.url, author });
+  await api.createEnv({ name: env });
+  for (const name of ['pay', 'shop']) await api.createApp({ name });
+  for (const [app, namespace, content, bases] of [
+    ['pay', 'Logs', 'level: info\nport: 1\n', []],
+    ['pay', 'db', 'password: only-for-pay\n', []],
+    ['shop', 'main', '# own\nport: 2\n', ['pay/Logs', 'pay/db']],
+  ] as const) {
+    await api.createNamespace(app, { name: namespace, isPublic: app === 'pay', isImported: true });
+    await api.saveDraft({ env, app, namespace }, { content, extends: bases, seen: '0' });
+    await api.release({ env, documents: [{ app, namespace }] });
+  }
+  await api.changeNamespace('pay', 'db', { isPublic: false });
+  const post = async (path: string, body: object): Promise<void> => {
+    const response = await fetch(`${fixture.url}/v3/auth/${path}`, {
+      method: 'POST',
+      body: JSON.stringify(body),
+    });
+    expect(response.status).toBe(200);
+  };
+  await api.createAdministrator({ password });
+  for (const [name, app] of [
+    ['ann', 'shop'],
+    ['bob', 'pay'],
+  ] as const) {
+    const role = `config:admin:*/${app}/*`;
+    await post('user/add', { name, password });
+    await post('role/add', { name: role });
+    await post('user/grant', { user: name, role });
+  }
+  await post('enable', {});
+});
+afterAll(() => fixture.end());
+
+describe.skipIf(browserPath === undefined)('two teams in the console', () => {
+  const openedPage = usePage((complaint) => complaint.includes('401 (Unauthorized)'));
+
+  async function openAs(name: string, path: string): Promise<void> {
+    const page = openedPage();
+    await page.context().clearCookies();
+    await page.goto(`${fixture.url}/console/${env}${path}`);
+    await page.getByLabel('Username').fill(name);
+    await page.getByLabel('Password').fill(password);
+    await page.keyboard.press('Enter');
+  }
+
+  it('see inherited values and public namespaces, but cannot edit those', async () => {
+    const page = openedPage();
+    await openAs('ann', '/shop/main');
+    await page.getByRole('row', { name: /level.*pay\/Logs/ }).waitFor();
+    await page.getByText('Values from pay/db are inherited but not shown').waitFor();
+    await page.getByRole('link', { name: 'Config', exact: true }).click();
+    await page.getByRole('link', { name: /Logs/ }).click();
+    await page.getByText('This public namespace belongs to pay').waitFor();
+    expect(await page.getByRole('button', { name: 'Add key' }).isDisabled()).toBe(true);
+    expect(await obstacles(page)).toEqual([]);
+  });
+
+  it('let the owner approve a private link under "Needs attention"', async () => {
+    const page = openedPage();
+    await openAs('bob', '');
+    await page.getByText('shop extends the private namespace pay / db').waitFor();
+    expect(await obstacles(page)).toEqual([]);
+    await page.getByRole('button', { name: 'Approve' }).click();
+    await page.getByRole('button', { name: 'Approve' }).waitFor({ state: 'detached' });
+    await page.goto(`${fixture.url}/console/${env}/pay/db?view=settings`);
+    await page.getByText('shop is approved to extend').waitFor();
+  });
+});
+
+describe('two teams in the shell', () => {
+  it('read inherited values, while the stored document stays as it is', async () => {
+    const [own, value, merged, json] = await Promise.all(
+      [[], ['level'], ['--effective'], ['--json']].map((words) =>
+        config('ann', 'get', 'shop/main', ...words),
+      ),
+    );
+    expect([own?.stdout, value?.stdout, merged?.stdout]).toEqual([
+      '# own\nport: 2\n',
+      'info\n',
+      'level: info\nport: 2\n',
+    ]);
+    expect(own?.stderr).toMatch(/pay\/db are left out.*inherits 1 value from pay\/Logs; add --effective/s);
+    const logs = { app: 'pay', namespace: 'Logs' };
+    expect(JSON.parse(json!.stdout)).toMatchObject({
+      current: { extends: ['pay/%4Cogs', 'pay/db'] },
+      bases: [logs, { namespace: 'db' }],
+      inherited: [{ path: 'level', value: 'info', origin: logs }],
+    });
+  });
+
+  it('decide on a private link', async () => {
+    expect((await config('bob', 'links', 'pay/db', '--reject', 'shop')).stdout).toBe(
+      "rejected  shop → pay/db in 'dev'\n",
+    );
+    expect((await config('ann', 'links')).stdout).toBe("rejected  shop/main → pay/db in 'dev'\n");
+    expect((await config('bob', 'links', 'pay/db', '--make-public')).code).toBe(0);
+    expect((await config('ann', 'get', 'shop/main', 'password')).stdout).toBe('only-for-pay\n');
+  });
+});
