@@ -7,6 +7,7 @@ import { importEn } from './import-export.js';
 import { lifecycleEn } from './lifecycle.js';
 import { loginEn } from './login.js';
 import { restoreEn } from './restore.js';
+import { sharingEn } from './sharing.js';
 import { trialEn } from './trial.js';
 
 /** All texts of the console. `zh.ts` must have the same keys: a missing one is a compile error. */
@@ -178,6 +179,7 @@ export const en = {
   ...lifecycleEn,
   ...trialEn,
   ...restoreEn,
+  ...sharingEn,
   ...importEn,
   ...loginEn,
 } as const;

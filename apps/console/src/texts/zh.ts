@@ -8,6 +8,7 @@ import { importZh } from './import-export.js';
 import { lifecycleZh } from './lifecycle.js';
 import { loginZh } from './login.js';
 import { restoreZh } from './restore.js';
+import { sharingZh } from './sharing.js';
 import { trialZh } from './trial.js';
 
 export const zh: Texts = {
@@ -164,6 +165,7 @@ export const zh: Texts = {
   ...lifecycleZh,
   ...trialZh,
   ...restoreZh,
+  ...sharingZh,
   ...importZh,
   ...loginZh,
 };

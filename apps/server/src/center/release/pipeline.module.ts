@@ -23,7 +23,7 @@ import { SharingModule } from '../sharing/sharing.module.js';
           wall: () => clock.wall(),
           history,
           checks: [deletionCheck],
-          preparations: [({ proposal }) => grants.letReadExtended(proposal.documents)],
+          preparations: [({ proposal }) => grants.letReadExtended(proposal.documents, proposal.caller.actor)],
         }),
     },
   ],
