@@ -36,7 +36,7 @@ import { AuditWriter } from '../audit-log/audit-writer.js';
 import { Catalogue } from '../catalogue/catalogue.js';
 import { ReleaseDigests } from '../history/release-digests.js';
 import { changedValues, shownChange } from '../namespace/changed-values.js';
-import { checkNotDeleted, notDeleted } from '../namespace/deleted.js';
+import { checkNotDeleted, isDeletedError, notDeleted } from '../namespace/deleted.js';
 import { includesRef } from '../namespace/dependents.js';
 import { extendsChangeOf, mergeBases, viewableBases } from '../namespace/inheritance.js';
 import { canViewReleased, checkShared } from '../namespace/sharing.js';
@@ -107,7 +107,11 @@ export class DraftService {
   /** Other teams get a public namespace without its draft and the names of its private bases. */
   private async viewable(principal: Principal, id: NamespaceId): Promise<StoredNamespace> {
     if (!canViewReleased(principal, id, true)) principal.check('viewer', [id]);
-    const stored = await readNamespace(this.client, id);
+    const stored = await readNamespace(this.client, id).catch((error: unknown) => {
+      // Only those who can view a namespace learn that it was deleted.
+      if (isDeletedError(error)) principal.check('viewer', [id]);
+      throw error;
+    });
     const { declared, current, draft } = stored;
     if (!canViewReleased(principal, id, declared?.public === true)) principal.check('viewer', [id]);
     if (declared === undefined && current === undefined && draft === undefined) throw noNamespace(id);

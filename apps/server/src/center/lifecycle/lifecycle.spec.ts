@@ -159,6 +159,9 @@ describe('deleting', () => {
       purgeAt: now + 30 * dayMs,
     });
     expect(await deletions().list(other)).toEqual([]);
+    await expect(center.drafts.read(other, billing)).rejects.toEqual(
+      failure('forbidden', /needs the role viewer/),
+    );
   });
 
   it.each([shopApp, billingNamespace, prodEnv])(

@@ -40,7 +40,10 @@ export async function mergeBases(
   { format, content }: DocumentText,
   bases: readonly NamespaceRef[],
 ): Promise<Omit<EffectiveConfig, 'hiddenBases'>> {
-  const stored = await Promise.all(bases.map((base) => readNamespace(client, { ...base, env })));
+  // Instances still read a deleted base.
+  const stored = await Promise.all(
+    bases.map((base) => readNamespace(client, { ...base, env }, { includesDeleted: true })),
+  );
   const layers = stored.flatMap(({ current }, at): OverlayLayer<NamespaceRef | undefined>[] =>
     current === undefined
       ? []

@@ -39,8 +39,9 @@ export interface StoredNamespace {
 export async function readNamespace(
   { kv }: Pick<ConclaveClient, 'kv'>,
   id: NamespaceId,
+  { includesDeleted = false } = {},
 ): Promise<StoredNamespace> {
-  const objects = objectsAround(id);
+  const objects = includesDeleted ? [] : objectsAround(id);
   const { results, revision } = await kv
     .txn()
     .do(

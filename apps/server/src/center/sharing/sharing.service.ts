@@ -11,9 +11,11 @@ import { Injectable } from '@nestjs/common';
 import { type Principal } from '../access/principal.js';
 import { AuditWriter } from '../audit-log/audit-writer.js';
 import { dependentsOf } from '../namespace/dependents.js';
+import { checkNotDeleted } from '../namespace/deleted.js';
 import { canViewReleased, decisionKey, decisionOn, decisionsPrefix, isPublic } from '../namespace/sharing.js';
 import { StoreClient } from '../runtime/runtime.js';
 import { LiveRows, ofKind } from '../store/live-rows.js';
+import { Tombstones } from '../store/tombstones.js';
 import { ExtendsGrants } from './extends-grants.js';
 
 interface Link {
@@ -30,6 +32,7 @@ export class SharingService {
     private readonly rows: LiveRows,
     private readonly grants: ExtendsGrants,
     private readonly audit: AuditWriter,
+    private readonly tombstones: Tombstones,
   ) {}
 
   /** The links of which the caller can view either end. */
@@ -61,6 +64,7 @@ export class SharingService {
   ): Promise<PrivateLink> {
     const { env, namespace } = base;
     principal.check('admin', [{ env, app: base.app, namespace }]);
+    await checkNotDeleted(this.client, [base]);
     if (await isPublic(this.client.kv, base)) {
       const message = `${refText(base)} is public, so every app can extend it; nothing was changed; make it private first`;
       throw new CenterError({ code: 'invalid', message });
@@ -95,8 +99,10 @@ export class SharingService {
       return links.get(key)!;
     };
     const rows = await this.rows.read('config');
+    const deletions = await this.tombstones.read();
     for (const { id, base } of dependentsOf([...ofKind(rows, 'current'), ...ofKind(rows, 'gray')], { env })) {
-      if (id.app !== base.app && matches(base)) linkOf(base, id.app).dependents.push(id);
+      if (id.app !== base.app && matches(base) && !deletions.hides(id))
+        linkOf(base, id.app).dependents.push(id);
     }
     const prefix = decisionsPrefix(env);
     for (const { key } of (await this.client.kv.range(prefix, { prefix: true, keysOnly: true })).entries) {
@@ -106,7 +112,10 @@ export class SharingService {
         .map((name) => decodeSegment(name));
       if (matches({ app: owner, namespace })) linkOf({ app: owner, namespace }, app);
     }
-    return [...links].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, link]) => link);
+    return [...links]
+      .filter(([, { base }]) => !deletions.hides(base))
+      .sort(([a], [b]) => (a < b ? -1 : 1))
+      .map(([, link]) => link);
   }
 }
 
