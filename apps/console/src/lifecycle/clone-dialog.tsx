@@ -10,15 +10,13 @@ import { WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
 import { reloadNames } from './lifecycle-queries.js';
 
-export function CloneDialog({
-  env,
-  source,
-  onClose,
-}: {
+interface CloneProps {
   readonly env: string;
   readonly source: CatalogueObject;
   readonly onClose: () => void;
-}) {
+}
+
+export function CloneDialog({ env, source, onClose }: CloneProps) {
   const { say } = useTexts();
   const navigate = useNavigate();
   const [name, setName] = useState('');
@@ -56,18 +54,7 @@ export function CloneDialog({
         <form className="lifecycle-form" onSubmit={submit}>
           <p>{say('cloneText')}</p>
           <fieldset className="row" disabled={cloning.isPending}>
-            {source.kind === 'namespace' && (
-              <select
-                className="field"
-                aria-label={say('cloneIntoApp')}
-                value={app}
-                onChange={({ target }) => setChosen(target.value)}
-              >
-                {owned.map((each) => (
-                  <option key={each}>{each}</option>
-                ))}
-              </select>
-            )}
+            {source.kind === 'namespace' && <AppChoice apps={owned} app={app} choose={setChosen} />}
             <input
               className="field grow"
               aria-label={say('cloneName')}
@@ -91,6 +78,30 @@ export function CloneDialog({
         </form>
       )}
     </Ask>
+  );
+}
+
+function AppChoice({
+  apps,
+  app,
+  choose,
+}: {
+  readonly apps: readonly string[];
+  readonly app: string;
+  readonly choose: (app: string) => void;
+}) {
+  const { say } = useTexts();
+  return (
+    <select
+      className="field"
+      aria-label={say('cloneIntoApp')}
+      value={app}
+      onChange={({ target }) => choose(target.value)}
+    >
+      {apps.map((each) => (
+        <option key={each}>{each}</option>
+      ))}
+    </select>
   );
 }
 
