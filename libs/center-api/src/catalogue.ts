@@ -4,6 +4,7 @@ import { type Int64 } from './namespace.js';
 export interface Env {
   readonly name: string;
   readonly isProduction: boolean;
+  readonly description?: string;
   /** False when the name was never declared, and is known only because configuration exists under it. */
   readonly isDeclared: boolean;
 }
@@ -27,6 +28,8 @@ export interface NamespaceSummary {
   /** The number of paths that the draft changes; 0 without a draft. */
   readonly draftChanges: number;
   readonly draftSavedAt?: number;
+  /** True for a public namespace in which the caller has no role. Its draft is not shown. */
+  readonly isReadOnly?: true;
 }
 
 /** A name is `[a-z0-9][a-z0-9._-]{0,62}`. */
@@ -41,6 +44,21 @@ export interface NewName {
 
 export interface CreateEnv extends NewName {
   readonly isProduction?: boolean;
+  readonly description?: string;
+}
+
+/** The fields to change. All others stay as they are. */
+export interface ChangeEnv {
+  readonly isProduction?: boolean;
+  /** An empty string removes the description. */
+  readonly description?: string;
+  /** The place in the list of environments, from 1. A larger number than the list has moves it to the end. */
+  readonly position?: number;
+}
+
+export interface ChangeApp {
+  /** An empty string removes the description. */
+  readonly description?: string;
 }
 
 export interface CreateApp extends NewName {
@@ -66,5 +84,14 @@ export interface CenterInfo {
   readonly version: string;
   readonly clusterId: string;
   /** The maximum number of namespaces in one release, and of bytes in one document. */
-  readonly limits: { readonly documents: number; readonly documentBytes: number };
+  readonly limits: {
+    readonly documents: number;
+    readonly documentBytes: number;
+    /** The levels of nesting in a document. */
+    readonly depth?: number;
+    /** The paths in one edit. */
+    readonly editPaths?: number;
+    /** The namespaces that one namespace extends. */
+    readonly bases?: number;
+  };
 }
