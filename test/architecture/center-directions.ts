@@ -9,7 +9,7 @@ const foundation: Readonly<Record<string, readonly string[]>> = {
   store: ['runtime'],
   member: ['runtime', 'store'],
   access: ['runtime', 'member'],
-  'audit-log': ['runtime', 'access/principal.ts'],
+  'audit-log': ['runtime', 'access/principal.ts', 'store/tombstones.ts'],
 };
 
 /** The other features that each feature can import. */
@@ -18,7 +18,7 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   audit: ['activity', 'index'],
 
-  catalogue: [],
+  catalogue: ['namespace'],
 
   cluster: [],
 
@@ -28,9 +28,11 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   index: ['namespace'],
 
-  info: ['publishing'],
+  info: ['namespace', 'publishing'],
 
-  instance: [],
+  instance: ['namespace'],
+
+  lifecycle: ['catalogue', 'draft', 'namespace', 'token'],
 
   live: [],
 
@@ -40,7 +42,7 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   securing: [],
 
-  sharing: ['namespace', 'token'],
+  sharing: ['namespace', 'publishing', 'token'],
 
   token: ['namespace', 'publishing'],
 

@@ -1,6 +1,6 @@
 import { type Actor, type DocumentFormat } from '@conclave/config-model';
 import { type ChangedSetting } from './draft-changes.js';
-import { type ChangedValue, type Int64, type NamespaceName } from './namespace.js';
+import { type ChangedValue, type ExtendsChange, type Int64, type NamespaceName } from './namespace.js';
 
 /** A draft to release, identified by what its author saw. */
 export interface DraftToRelease {
@@ -35,6 +35,8 @@ export interface ReleasedDocument {
   readonly changes: readonly ChangedValue[];
   /** Changes of the format and the extended namespaces; absent when the config center does not report them. */
   readonly settings?: readonly ChangedSetting[];
+  /** Present when the extended namespaces change. */
+  readonly extendsChange?: ExtendsChange;
   /** The number of instances that use this namespace, directly or because another one extends it. */
   readonly instances: number;
 }
@@ -100,4 +102,6 @@ export interface ReleaseDetail extends ReleaseSummary {
   readonly changes: readonly ChangedValue[];
   /** Changes of the format and the extended namespaces; absent when the config center does not report them. */
   readonly settings?: readonly ChangedSetting[];
+  /** Present when the extended namespaces change. */
+  readonly extendsChange?: ExtendsChange;
 }

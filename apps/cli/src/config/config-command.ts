@@ -2,11 +2,14 @@ import { Command, Option } from 'commander';
 import { documentFormats } from '@conclave/config-model';
 import { addSharedOptions } from '../connection/options.js';
 import { type InteractiveTerminal } from '../terminal.js';
-import { diff, edit, get, set } from './edit-commands.js';
+import { diff, edit, set } from './edit-commands.js';
 import { exportArguments, exportFolder } from './export-command.js';
 import { errorLines, exitCodeOf } from './failures.js';
+import { get } from './get-command.js';
 import { importArguments, importFiles } from './import-command.js';
+import { addLifecycle } from './lifecycle-arguments.js';
 import { compare, compareArguments, promote, promoteArguments } from './promote-commands.js';
+import { links, linksArguments } from './link-commands.js';
 import { release, rollback } from './release-commands.js';
 import { type ConfigFlags, ConfigSession } from './session.js';
 import { history, instances, watch } from './status-commands.js';
@@ -20,10 +23,12 @@ type Run<Arguments extends readonly unknown[]> = (
 const namespaceHelp = 'app/namespace';
 
 /** Makes a command with the common flags, and runs it. */
-type MakeCommand = <Arguments extends readonly unknown[]>(
+export type MakeCommand = <Arguments extends readonly unknown[]>(
   name: string,
   text: string,
   run: Run<Arguments>,
+  /** Commands in a group span all environments, so they have no `--env`. */
+  group?: Command,
 ) => Command;
 
 /**
@@ -34,10 +39,18 @@ type MakeCommand = <Arguments extends readonly unknown[]>(
 export function configCommand(terminal: InteractiveTerminal, done: (exitCode: number) => void): Command {
   const config = new Command('config').description('read, change and release configuration');
   const { environment } = terminal;
-  const make: MakeCommand = (name, text, run) =>
-    addSharedOptions(config.command(name))
+  const withEnv = (command: Command): Command =>
+    command.option(
+      '--env <env>',
+      'environment name, or set CONCLAVE_ENV',
+      environment['CONCLAVE_ENV'] ?? 'dev',
+    );
+  const make: MakeCommand = (name, text, run, group) =>
+    (group === undefined
+      ? withEnv(addSharedOptions(config.command(name)))
+      : addSharedOptions(group.command(name))
+    )
       .description(text)
-      .option('--env <env>', 'environment name, or set CONCLAVE_ENV', environment['CONCLAVE_ENV'] ?? 'dev')
       .option('--center <url>', 'config center URL, or set CONCLAVE_CENTER_URL (default: 127.0.0.1:2379)')
       .option(
         '--author <name>',
@@ -59,6 +72,7 @@ export function configCommand(terminal: InteractiveTerminal, done: (exitCode: nu
   addReading(make);
   addEditing(make);
   addReleasing(make);
+  addLifecycle(config, make, withEnv);
   return config;
 }
 
@@ -66,7 +80,9 @@ function addReading(make: MakeCommand): void {
   make('get', 'print the current configuration or a single value', get)
     .argument('<namespace>', namespaceHelp)
     .argument('[path]', 'path of a value, such as retry.max or hosts.0')
-    .option('--draft', 'read the draft instead of the current release');
+    .option('--draft', 'read the draft instead of the current release')
+    .option('--effective', 'include the values inherited from extended namespaces');
+  linksArguments(make('links', "list, approve or reject other apps' links to private namespaces", links));
   make('diff', 'show what a release would change', diff)
     .argument('<namespace>', namespaceHelp)
     .option('--with <env>', 'compare the current release with that of another environment');

@@ -4,8 +4,10 @@ import { clusterEn } from './cluster.js';
 import { compareEn } from './compare.js';
 import { findingEn } from './finding.js';
 import { importEn } from './import-export.js';
+import { lifecycleEn } from './lifecycle.js';
 import { loginEn } from './login.js';
 import { restoreEn } from './restore.js';
+import { sharingEn } from './sharing.js';
 import { trialEn } from './trial.js';
 
 /** All texts of the console. `zh.ts` must have the same keys: a missing one is a compile error. */
@@ -174,8 +176,10 @@ export const en = {
   ...compareEn,
   ...clusterEn,
   ...findingEn,
+  ...lifecycleEn,
   ...trialEn,
   ...restoreEn,
+  ...sharingEn,
   ...importEn,
   ...loginEn,
 } as const;

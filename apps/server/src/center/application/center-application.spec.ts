@@ -110,6 +110,9 @@ describe('the HTTP API', () => {
       spied.session(),
       spied.logIn({ name: '', password: '' }),
       spied.logOut(),
+      spied.effective({ env: '~env', app: '~app', namespace: '~namespace' }),
+      spied.privateLinks(''),
+      spied.decideLink({ env: '~env', app: '~app', namespace: '~namespace' }, '~dependent', 'approved'),
       spied.securing(),
       spied.cluster(),
       spied.clusterMetrics(),
@@ -124,6 +127,19 @@ describe('the HTTP API', () => {
       (method) => !['constructor', 'get', 'send', 'call'].includes(method),
     );
     expect(asked.size).toBe(methods.length);
+    const { lifecycle } = spied;
+    await Promise.allSettled([
+      lifecycle.deleted(),
+      lifecycle.changeEnv('~env', {}),
+      lifecycle.changeApp('~app', {}),
+      ...(['env', 'app', 'namespace'] as const)
+        .map((kind) => ({ ...name, kind }))
+        .flatMap((object) => [
+          lifecycle.clone(object, { name: '' }),
+          lifecycle.delete(object),
+          lifecycle.restore(object),
+        ]),
+    ]);
     const described = Object.entries(center.openApi.paths).flatMap(([path, item]) =>
       Object.keys(item).map((method) => `${method.toUpperCase()} ${path}`),
     );
