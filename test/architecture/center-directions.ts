@@ -45,6 +45,8 @@ const features: Readonly<Record<string, readonly string[]>> = {
   token: ['namespace', 'publishing'],
 
   trial: ['instance', 'publishing', 'release', 'sharing'],
+
+  users: ['token'],
 };
 
 const libraries = [

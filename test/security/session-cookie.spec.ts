@@ -16,6 +16,8 @@ const account = { isEnabled: true, exists: true, roles: [], since: 1n, authRevis
 /** The addresses from which passwords were tried. */
 const addresses: string[] = [];
 const accounts: Accounts = {
+  needsPassword: false,
+  isCurrentPassword: () => Promise.resolve(true),
   describe: () => Promise.resolve(account),
   isRightPassword: (_name, _password, address) => Promise.resolve(addresses.push(address) > 0),
 };

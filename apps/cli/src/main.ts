@@ -36,6 +36,7 @@ async function runConfigCommand(words: readonly string[]): Promise<void> {
     .showHelpAfterError('(see `conclave config help`)')
     .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? exitCodes.done : exitCodes.usage));
   const config = configCommand(processTerminal, (exitCode) => (process.exitCode = exitCode));
-  for (const command of [config, ...config.commands]) command.copyInheritedSettings(program);
+  const commands = config.commands.flatMap((command) => [command, ...command.commands]);
+  for (const command of [config, ...commands]) command.copyInheritedSettings(program);
   await program.addCommand(config).parseAsync([...words], { from: 'user' });
 }

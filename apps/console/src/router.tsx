@@ -46,6 +46,11 @@ const access = createRoute({
   validateSearch: accessSearch,
   component: lazyRouteComponent(() => import('./access/access-page.js'), 'AccessPage'),
 });
+const users = createRoute({
+  getParentRoute: () => frame,
+  path: '/-/users',
+  component: lazyRouteComponent(() => import('./users/users-page.js'), 'UsersPage'),
+});
 const cluster = createRoute({
   getParentRoute: () => frame,
   path: '/-/cluster',
@@ -112,6 +117,7 @@ export const router = createRouter({
       start,
       frame.addChildren([
         access,
+        users,
         cluster,
         env.addChildren([overview, catalogue, instances, audit, app, release, released, namespace]),
       ]),

@@ -42,6 +42,7 @@ import {
   type Securing,
 } from './securing.js';
 import { type CreateTrial, type Trial } from './trial.js';
+import { UsersClient } from './users.js';
 
 export interface CenterClientOptions {
   /** The address of the center, such as `http://127.0.0.1:2379`. Pages of the console use the empty text. */
@@ -61,6 +62,9 @@ type Query = Readonly<Record<string, string | number | undefined>>;
  * {@link CenterError}.
  */
 export class CenterClient {
+  /** Users, roles and passwords. */
+  readonly users = new UsersClient({ get: this.get.bind(this), send: this.send.bind(this) });
+
   constructor(private readonly options: CenterClientOptions) {}
 
   /** Tells whether a login is needed, and who is logged in. */

@@ -33,3 +33,4 @@ export * from './search.js';
 export * from './securing.js';
 export * from './trial.js';
 export * from './sharing.js';
+export * from './users.js';

@@ -83,6 +83,8 @@ export interface Securing {
   readonly clients: readonly StoreClient[];
   /** The names of members that could not tell their clients. */
   readonly silentMembers: readonly string[];
+  /** True for a standalone center, which cannot see clients. `clients` is then empty, and tokens count none. */
+  readonly areClientsUnknown?: boolean;
 }
 
 export interface CreateAdministrator {

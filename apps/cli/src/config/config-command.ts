@@ -11,6 +11,7 @@ import { release, rollback } from './release-commands.js';
 import { type ConfigFlags, ConfigSession } from './session.js';
 import { history, instances, watch } from './status-commands.js';
 import { tryOn } from './try-command.js';
+import { addUserCommands } from './user-commands.js';
 
 type Run<Arguments extends readonly unknown[]> = (
   session: ConfigSession,
@@ -20,10 +21,11 @@ type Run<Arguments extends readonly unknown[]> = (
 const namespaceHelp = 'app/namespace';
 
 /** Makes a command with the common flags, and runs it. */
-type MakeCommand = <Arguments extends readonly unknown[]>(
+export type MakeCommand = <Arguments extends readonly unknown[]>(
   name: string,
   text: string,
   run: Run<Arguments>,
+  group?: Command,
 ) => Command;
 
 /**
@@ -34,10 +36,14 @@ type MakeCommand = <Arguments extends readonly unknown[]>(
 export function configCommand(terminal: InteractiveTerminal, done: (exitCode: number) => void): Command {
   const config = new Command('config').description('read, change and release configuration');
   const { environment } = terminal;
-  const make: MakeCommand = (name, text, run) =>
-    addSharedOptions(config.command(name))
+  const make: MakeCommand = (name, text, run, group = config) =>
+    addSharedOptions(group.command(name))
       .description(text)
-      .option('--env <env>', 'environment name, or set CONCLAVE_ENV', environment['CONCLAVE_ENV'] ?? 'dev')
+      .addOption(
+        new Option('--env <env>', 'environment name, or set CONCLAVE_ENV')
+          .default(environment['CONCLAVE_ENV'] ?? 'dev')
+          .hideHelp(group.name() === 'user'),
+      )
       .option('--center <url>', 'config center URL, or set CONCLAVE_CENTER_URL (default: 127.0.0.1:2379)')
       .option(
         '--author <name>',
@@ -59,6 +65,7 @@ export function configCommand(terminal: InteractiveTerminal, done: (exitCode: nu
   addReading(make);
   addEditing(make);
   addReleasing(make);
+  addUserCommands(config, make, terminal);
   return config;
 }
 

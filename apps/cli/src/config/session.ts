@@ -1,5 +1,5 @@
 import { CenterClient } from '@conclave/center-api';
-import { readCredentials } from '../connection/credentials.js';
+import { readCredentials, type UserCredentials } from '../connection/credentials.js';
 import { httpsFetch } from '../connection/https-fetch.js';
 import { type SharedFlags, wantsJson } from '../connection/options.js';
 import { readTls } from '../connection/tls.js';
@@ -21,6 +21,7 @@ export class ConfigSession {
     readonly terminal: Terminal,
     private readonly flags: ConfigFlags,
     readonly center: CenterClient,
+    readonly credentials: UserCredentials | undefined,
   ) {
     this.env = flags.env;
   }
@@ -36,7 +37,7 @@ export class ConfigSession {
       ...(user === undefined ? {} : { user }),
       ...(tls === undefined ? {} : { fetch: httpsFetch(tls) }),
     });
-    return new ConfigSession(terminal, flags, center);
+    return new ConfigSession(terminal, flags, center, user);
   }
 
   /** Prints lines for people, or the result as JSON for programs. */

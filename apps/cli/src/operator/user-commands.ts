@@ -1,7 +1,7 @@
 import { type Command, Option } from 'commander';
-import { splitUser, withoutLineEnd } from '../connection/credentials.js';
+import { splitUser } from '../connection/credentials.js';
 import { UsageError } from '../exit-codes.js';
-import { type InteractiveTerminal } from '../terminal.js';
+import { newPassword } from '../new-password.js';
 import { type DefineCommand } from './define-command.js';
 import { describeRole } from './role-commands.js';
 import { type OperatorSession } from './session.js';
@@ -88,32 +88,6 @@ async function changePassword(session: OperatorSession, name: string): Promise<v
   const password = await newPassword(session.terminal, name, undefined);
   await session.client.cluster.call('userChangePassword', { name, password, hashedPassword: '' });
   session.show({ user: name }, [`password of ${name} changed`]);
-}
-
-async function newPassword(
-  terminal: InteractiveTerminal,
-  name: string,
-  given: string | undefined,
-): Promise<string> {
-  const password = withoutLineEnd(given ?? (await readPassword(terminal, name)));
-  if (password === '') throw new UsageError('the password is empty; nothing was changed');
-  if (/[\r\n]/.test(password)) throw new UsageError('the password has several lines; nothing was changed');
-  return password;
-}
-
-async function readPassword(terminal: InteractiveTerminal, name: string): Promise<string> {
-  if (!terminal.isInputTerminal) {
-    const input = await terminal.readInput();
-    try {
-      // The decoder also drops a byte order mark.
-      return new TextDecoder('utf-8', { fatal: true }).decode(input);
-    } catch {
-      throw new UsageError('the password is not UTF-8 text; nothing was changed');
-    }
-  }
-  const password = await terminal.askSecret(`New password of ${name}: `);
-  if (password === (await terminal.askSecret('Repeat the password: '))) return password;
-  throw new UsageError('the passwords do not match; nothing was changed');
 }
 
 async function get(

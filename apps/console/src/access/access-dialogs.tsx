@@ -1,13 +1,15 @@
-import { type Securing } from '@conclave/center-api';
+import { useTexts } from '../texts/texts.js';
+import { AddUser } from '../users/user-dialogs.js';
 import { useAccessSearch } from './access-search.js';
 import { ChooseApp } from './choose-app.js';
 import { type AppInEnv } from './program-groups.js';
 import { RemoveToken } from './remove-token.js';
+import { userNameOf } from './shell-commands.js';
 import { TokenDialog } from './token-dialog.js';
-import { UserCommands } from './user-commands.js';
 
 /** The dialog that the address names. */
-export function AccessDialogs({ securing: { isEnabled } }: { readonly securing: Securing }) {
+export function AccessDialogs() {
+  const { say } = useTexts();
   const {
     search: { token, user, remove },
     go,
@@ -17,7 +19,14 @@ export function AccessDialogs({ securing: { isEnabled } }: { readonly securing: 
     return <TokenDialog key={token} of={appOf(token)} onClose={() => go({ token: undefined })} />;
   }
   if (user !== undefined) {
-    return <UserCommands program={user} isEnabled={isEnabled} onClose={() => go({ user: undefined })} />;
+    return (
+      <AddUser
+        name={userNameOf(user)}
+        kind="keys"
+        text={say('userText')}
+        onClose={() => go({ user: undefined })}
+      />
+    );
   }
   if (remove === undefined) return null;
   return <RemoveToken key={remove} name={remove} onClose={() => go({ remove: undefined })} />;

@@ -10,7 +10,7 @@ export interface AccessSearch {
   readonly open?: string;
   /** The app that gets a token, as `shop@prod`, or `new` to choose one. */
   readonly token?: string;
-  /** The program for which the page shows how to make a user, as `grpc-go/1.26.0`. */
+  /** The program for which a user is created, as `grpc-go/1.26.0`. */
   readonly user?: string;
   /** The token to take away. */
   readonly remove?: string;

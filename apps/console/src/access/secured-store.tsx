@@ -24,14 +24,19 @@ export function SecuredStore({ securing }: { readonly securing: Securing }) {
           {say('newToken')}
         </WriteButton>
       </div>
+      {securing.areClientsUnknown === true && <div className="notice">{say('clientsUnknown')}</div>}
       <WithDetails securing={securing}>
-        <section aria-label={say('program')}>
-          <h2>{say('programs')}</h2>
-          <p className="dim">{say(refused === 0 ? 'nobodyRefused' : 'refusedLately', { count: refused })}</p>
-          <div className="step-body">
-            <Programs securing={securing} />
-          </div>
-        </section>
+        {securing.areClientsUnknown !== true && (
+          <section aria-label={say('program')}>
+            <h2>{say('programs')}</h2>
+            <p className="dim">
+              {say(refused === 0 ? 'nobodyRefused' : 'refusedLately', { count: refused })}
+            </p>
+            <div className="step-body">
+              <Programs securing={securing} />
+            </div>
+          </section>
+        )}
         <Tokens />
         <section aria-label={say('wayBackTitle')}>
           <h2>{say('wayBackTitle')}</h2>

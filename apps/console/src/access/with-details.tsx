@@ -51,7 +51,7 @@ export function WithDetails({
           {group === undefined && token === undefined && <div className="empty">{say('lineGone')}</div>}
         </SidePanel>
       )}
-      <AccessDialogs securing={securing} />
+      <AccessDialogs />
     </div>
   );
 }

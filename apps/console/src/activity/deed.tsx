@@ -3,6 +3,8 @@ import { Link } from '@tanstack/react-router';
 import { type ReactNode } from 'react';
 import { useTexts } from '../texts/texts.js';
 import { TrialDeed } from '../trial/trial-deed.js';
+import { isAccessAction } from '../users/access-actions.js';
+import { AccessDeed } from '../users/access-deed.js';
 
 const known = [
   'action_released',

@@ -1,4 +1,5 @@
 import { type AuditQuery } from '@conclave/center-api';
+import { accessActions, userActions } from '../users/access-actions.js';
 
 /** All actions in the audit. */
 export const auditActions = [
@@ -12,6 +13,7 @@ export const auditActions = [
   'trial-started',
   'trial-ended',
   'restored',
+  ...accessActions,
 ] as const;
 export type AuditAction = (typeof auditActions)[number];
 
@@ -63,6 +65,7 @@ const everywhere: readonly (AuditAction | undefined)[] = [
   'app-created',
   'namespace-created',
   'namespace-changed',
+  ...userActions,
 ];
 
 export function auditQuery(env: string, { since, until, ...rest }: AuditSearch): AuditQuery {

@@ -88,6 +88,7 @@ export function ImportArchive({ env, onClose }: { readonly env: string; readonly
         {shown !== undefined && count > 0 && !importing.isSuccess && (
           <WriteButton
             className="button primary"
+            needs={{ role: 'editor', scope: { env } }}
             disabled={importing.isPending}
             onClick={() => importing.mutate(shown)}
           >

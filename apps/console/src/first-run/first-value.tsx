@@ -6,6 +6,7 @@ import { authorName, center, read, rememberAuthor } from '../center.js';
 import { Failure } from '../parts/failure.js';
 import { NarrowTitle } from '../parts/narrow-title.js';
 import { valueOf } from '../parts/values.js';
+import { WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
 import { type TextKey } from '../texts/en.js';
 import { FirstInstance } from './first-instance.js';
@@ -43,6 +44,9 @@ export function FirstValue() {
   const { data: session } = useQuery(read.session());
   const [first, setFirst] = useState<First>({ ...suggested, name: authorName() });
   const making = useMutation({ mutationFn: release });
+  const { data: envs = [] } = useQuery(read.envs());
+  // A new environment needs the role for every app.
+  const scope = { env: '*', app: envs.some(({ name }) => name === first.env) ? first.app : '*' };
   if (making.isSuccess) return <FirstInstance first={first} />;
   const submit = (event: FormEvent): void => {
     event.preventDefault();
@@ -68,9 +72,14 @@ export function FirstValue() {
               />
             </label>
           ))}
-        <button type="submit" className="button primary" disabled={making.isPending}>
+        <WriteButton
+          needs={{ role: 'admin', scope }}
+          type="submit"
+          className="button primary"
+          disabled={making.isPending}
+        >
           {say('firstCreate')}
-        </button>
+        </WriteButton>
       </form>
       {session?.needsLogin === false && (
         <p className="small dim" style={{ marginTop: 16 }}>
@@ -87,8 +96,10 @@ export function FirstValue() {
 
 /** An earlier attempt may have failed halfway, so each step accepts that it was already done. */
 async function release({ env, app, namespace, path, value }: First): Promise<void> {
+  // The administrator of one app cannot create environments, but can use an existing one.
+  const hasEnv = (await center().envs()).some(({ name }) => name === env);
   const steps = [
-    () => center().createEnv({ name: env }),
+    ...(hasEnv ? [] : [() => center().createEnv({ name: env })]),
     () => center().createApp({ name: app }),
     () => center().createNamespace(app, { name: namespace }),
   ];

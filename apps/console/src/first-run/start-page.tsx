@@ -2,7 +2,9 @@ import { useQuery } from '@tanstack/react-query';
 import { Link, Navigate } from '@tanstack/react-router';
 import { useState } from 'react';
 import { read } from '../center.js';
+import { NoAccess } from '../frame/no-access.js';
 import { Failure, Skeleton } from '../parts/failure.js';
+import { useDenial } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
 import { FirstValue } from './first-value.js';
 
@@ -14,6 +16,8 @@ export function StartPage() {
   const { say } = useTexts();
   const envs = useQuery(read.envs());
   const apps = useQuery(read.apps());
+  const { data: session } = useQuery(read.session());
+  const cannotCreate = useDenial({ role: 'admin', scope: { env: '*' } }) !== undefined;
   // The first run creates an environment and an app. It must stay open until the user leaves it.
   const [isFirstRun, setIsFirstRun] = useState(false);
   if (isFirstRun) return <FirstValue />;
@@ -34,6 +38,7 @@ export function StartPage() {
   const [first] = envs.data;
   if (first !== undefined && apps.data.length > 0)
     return <Navigate to="/$env" params={{ env: first.name }} replace />;
+  if (cannotCreate && session !== undefined) return <NoAccess session={session} />;
   setIsFirstRun(true);
   return null;
 }

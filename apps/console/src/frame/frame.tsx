@@ -42,7 +42,7 @@ export function Frame() {
   const search = env === undefined ? undefined : (): void => setOpened('search');
   const help = (): void => setOpened('keys');
   const close = (): void => setOpened(undefined);
-  useKeys(env, app, { search, help });
+  const denial = useKeys(env, app, { search, help });
   useKeptFocus();
   return (
     <div className="frame">
@@ -51,6 +51,9 @@ export function Frame() {
       <main key={language} tabIndex={-1}>
         <Outlet />
       </main>
+      <div className="denial" aria-live="polite">
+        {denial}
+      </div>
       {/* Not loaded on demand: text typed before a dialog appears would trigger shortcuts. */}
       {opened === 'search' && env !== undefined && <SearchDialog env={env} showKeys={help} onClose={close} />}
       {opened === 'keys' && <KeysDialog onClose={close} />}

@@ -1,15 +1,20 @@
+import { type Session } from '@conclave/center-api';
 import { useQuery } from '@tanstack/react-query';
 import { Outlet } from '@tanstack/react-router';
-import { read } from '../center.js';
+import { useEffect, useRef } from 'react';
+import { queries, read } from '../center.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { LoginPage } from './login-page.js';
+import { NoAccess } from './no-access.js';
 
 /** Shows the login page when the store has users and this browser has no session, and the pages otherwise. */
 export function Gate() {
   const { data: session, isFetched, failureReason } = useQuery(read.session());
+  useReloadOnRoleChange(session);
   // The pages themselves show that the center does not answer. They ask again, and must not disappear meanwhile.
   if (session === undefined) return isFetched ? <Outlet /> : <Connecting error={failureReason} />;
-  return session.needsLogin && session.user === undefined ? <LoginPage /> : <Outlet />;
+  if (session.needsLogin && session.user === undefined) return <LoginPage />;
+  return session.grants.length === 0 ? <NoAccess session={session} /> : <Outlet />;
 }
 
 /** Without quorum, the session request is retried for a long time, and the page must not stay blank. */
@@ -20,4 +25,15 @@ function Connecting({ error }: { readonly error: Error | null }) {
       <Skeleton />
     </div>
   );
+}
+
+/** What a user can see depends on their roles, so a change outdates every cached response. */
+function useReloadOnRoleChange(session: Session | undefined): void {
+  const roles = session?.user === undefined ? undefined : JSON.stringify(session.grants);
+  const previous = useRef(roles);
+  useEffect(() => {
+    if (previous.current !== undefined && roles !== undefined && previous.current !== roles)
+      void queries.invalidateQueries();
+    previous.current = roles;
+  }, [roles]);
 }

@@ -1,8 +1,10 @@
 import { useQuery } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
 import { read } from '../center.js';
+import { deniedProps } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
 import { Icon } from './icons.js';
+import { usePageDenial } from './page-denial.js';
 import { pages, storePages } from './pages.js';
 
 /** The pages of the environment. The pages of the whole store stand at the foot. */
@@ -62,7 +64,17 @@ function EnvPages({ env, isInApp }: { readonly env: string; readonly isInApp: bo
 function StorePages() {
   const { say } = useTexts();
   const { data: session } = useQuery(read.session());
+  const denialOf = usePageDenial();
   return storePages.map(({ name, to }) => {
+    const denial = denialOf(name);
+    if (denial !== undefined) {
+      return (
+        <a key={name} role="link" aria-label={say(name)} {...deniedProps(denial)}>
+          <Icon shape={name} />
+          <span>{say(name)}</span>
+        </a>
+      );
+    }
     const isOpen = name === 'access' && session?.needsLogin === false;
     return (
       <Link key={name} to={to} title={say(isOpen ? 'storeIsOpen' : name)}>

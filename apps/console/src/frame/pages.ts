@@ -10,4 +10,5 @@ export const pages = [
 export const storePages = [
   { name: 'cluster', to: '/-/cluster', letter: 'm' },
   { name: 'access', to: '/-/access', letter: 's' },
+  { name: 'users', to: '/-/users', letter: 'u' },
 ] as const;

@@ -1,9 +1,11 @@
 import { allows, type Session } from '@conclave/center-api';
 import { useMutation } from '@tanstack/react-query';
+import { useState } from 'react';
 import { center, queries } from '../center.js';
 import { Ask } from '../parts/ask.js';
 import { Failure } from '../parts/failure.js';
 import { useTexts } from '../texts/texts.js';
+import { ChangeOwnPassword } from '../users/user-dialogs.js';
 
 /** Tells who is logged in and what that user may do, and logs out. */
 export function UserDialog({
@@ -20,6 +22,17 @@ export function UserDialog({
     onSuccess: () => queries.resetQueries(),
   });
   const mayAll = allows(grants, 'admin', { env: '*', app: '*', namespace: '*' });
+  const [isChanging, setIsChanging] = useState(false);
+  const [hasChanged, setHasChanged] = useState(false);
+  if (isChanging) {
+    return (
+      <ChangeOwnPassword
+        name={user}
+        onChanged={() => setHasChanged(true)}
+        onClose={() => setIsChanging(false)}
+      />
+    );
+  }
   return (
     <Ask title={say('loggedInAs', { name: user })} onClose={onClose}>
       <p className="dim">{say(mayAll ? 'mayEverything' : grants.length === 0 ? 'mayNothing' : 'mayOnly')}</p>
@@ -29,13 +42,17 @@ export function UserDialog({
             {role} <span className="mono">{`${env}/${app}/${namespace}`}</span>
           </p>
         ))}
+      {hasChanged && <p role="status">{say('usersPasswordChanged')}</p>}
       <Failure error={leaving.error} />
       <div className="row" style={{ marginTop: 16 }}>
         <button type="button" className="button" onClick={() => leaving.mutate()}>
           {say('logOut')}
         </button>
+        <button type="button" className="button" onClick={() => setIsChanging(true)}>
+          {say('usersChangePassword')}
+        </button>
         <button type="button" className="button" onClick={onClose}>
-          {say('cancel')}
+          {say('close')}
         </button>
       </div>
     </Ask>

@@ -151,7 +151,12 @@ function Detail({
         <h2>{say('release', { number: release.release })}</h2>
         <Against name={name} release={release.release} against={against} />
         {!release.isInForce && (
-          <WriteButton className="button" disabled={back.isPending} onClick={() => back.mutate()}>
+          <WriteButton
+            className="button"
+            needs={{ role: 'releaser', scope: name }}
+            disabled={back.isPending}
+            onClick={() => back.mutate()}
+          >
             {say('bringBack')}
           </WriteButton>
         )}

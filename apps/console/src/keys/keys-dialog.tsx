@@ -1,5 +1,6 @@
 import './keys.css';
 import { Fragment, useState } from 'react';
+import { usePageDenial } from '../frame/page-denial.js';
 import { pages, storePages } from '../frame/pages.js';
 import { Ask } from '../parts/ask.js';
 import { searchKey } from '../search/search-field.js';
@@ -14,6 +15,9 @@ export function KeysDialog({ onClose }: { readonly onClose: () => void }) {
     switchSingleKeys(next);
     setIsOn(next);
   };
+  const denialOf = usePageDenial();
+  const pageText = (name: (typeof pages | typeof storePages)[number]['name']): string =>
+    [say('keysPage', { page: say(name) }), denialOf(name)].filter(Boolean).join(' · ');
   const rows: readonly (readonly [keys: readonly string[], between: string, text: string])[] = [
     [[searchKey], '', say('searchTitle')],
     [['/'], '', say('keysFilter')],
@@ -22,8 +26,7 @@ export function KeysDialog({ onClose }: { readonly onClose: () => void }) {
     [['E'], '', say('keysEdit')],
     [['R'], '', say('keysRelease')],
     ...[...pages, ...storePages].map(
-      ({ name, letter }) =>
-        [['G', letter.toUpperCase()], ` ${say('keysThen')} `, say('keysPage', { page: say(name) })] as const,
+      ({ name, letter }) => [['G', letter.toUpperCase()], ` ${say('keysThen')} `, pageText(name)] as const,
     ),
     [['?'], '', say('keysHelp')],
   ];

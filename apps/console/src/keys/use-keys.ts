@@ -1,12 +1,15 @@
 import { useNavigate } from '@tanstack/react-router';
-import { useEffect, useRef } from 'react';
+import { useEffect, useRef, useState } from 'react';
+import { usePageDenial } from '../frame/page-denial.js';
 import { pages, storePages } from '../frame/pages.js';
+import { useDenial } from '../parts/write-button.js';
 import { isMac } from '../search/search-field.js';
 import { editHere, filterPage, isOnLine, stepLine } from './lines.js';
 import { areSingleKeysOn } from './single-keys.js';
 
 /** How long a `G` waits for the second letter, which names the page. */
 const pageKeyMs = 1_500;
+const denialMs = 5_000;
 
 export interface KeyDeeds {
   readonly search: (() => void) | undefined;
@@ -14,11 +17,20 @@ export interface KeyDeeds {
 }
 
 /**
- * The shortcuts that work on every page.
+ * The shortcuts that work on every page. Returns the reason why the user's roles did not allow the last one.
  *
  * @param env undefined in a store without environments, which has only the page of the whole store.
  */
-export function useKeys(env: string | undefined, app: string | undefined, { search, help }: KeyDeeds): void {
+export function useKeys(
+  env: string | undefined,
+  app: string | undefined,
+  { search, help }: KeyDeeds,
+): string | undefined {
+  const [denial, unlessDenied] = useDeniedKey();
+  const pageDenial = usePageDenial();
+  const releaseDenial = useDenial(
+    env === undefined || app === undefined ? undefined : { role: 'releaser', scope: { env, app } },
+  );
   const navigate = useNavigate();
   const leaderAt = useRef(Number.NEGATIVE_INFINITY);
   useEffect(() => {
@@ -29,10 +41,10 @@ export function useKeys(env: string | undefined, app: string | undefined, { sear
       j: () => stepLine(1),
       k: () => stepLine(-1),
       e: editHere,
-      r: () => {
+      r: unlessDenied(releaseDenial, () => {
         if (env !== undefined && app !== undefined)
           void navigate({ to: '/$env/$app/-/release', params: { env, app } });
-      },
+      }),
     };
     const arrows: Readonly<Record<string, () => void>> = {
       ArrowDown: () => stepLine(1),
@@ -40,7 +52,8 @@ export function useKeys(env: string | undefined, app: string | undefined, { sear
     };
     const pageDeed = (key: string): (() => void) | undefined => {
       const storePage = storePages.find(({ letter }) => letter === key);
-      if (storePage !== undefined) return () => void navigate({ to: storePage.to });
+      if (storePage !== undefined)
+        return unlessDenied(pageDenial(storePage.name), () => void navigate({ to: storePage.to }));
       const page = pages.find(({ letter }) => letter === key);
       if (env === undefined || page === undefined) return undefined;
       return () => void navigate({ to: page.to, params: { env } });
@@ -64,6 +77,20 @@ export function useKeys(env: string | undefined, app: string | undefined, { sear
     window.addEventListener('keydown', onKey);
     return () => window.removeEventListener('keydown', onKey);
   });
+  return denial;
+}
+
+/** Keeps the reason of a denied shortcut for a few seconds. */
+function useDeniedKey(): readonly [
+  string | undefined,
+  (reason: string | undefined, run: () => void) => () => void,
+] {
+  const [denied, setDenied] = useState<{ readonly reason: string }>();
+  useEffect(() => {
+    const timer = window.setTimeout(() => setDenied(undefined), denialMs);
+    return () => window.clearTimeout(timer);
+  }, [denied]);
+  return [denied?.reason, (reason, run) => (reason === undefined ? run : () => setDenied({ reason }))];
 }
 
 function isSearchKey({ ctrlKey, metaKey, altKey, shiftKey }: KeyboardEvent, key: string): boolean {

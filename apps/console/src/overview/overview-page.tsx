@@ -1,14 +1,14 @@
-import { type ActivityEntry, type ActivityRelease, type Progress } from '@conclave/center-api';
-import { useMutation, useQuery } from '@tanstack/react-query';
+import { type ActivityEntry, type Progress } from '@conclave/center-api';
+import { useQuery } from '@tanstack/react-query';
 import { useParams } from '@tanstack/react-router';
 import { ActivityLine } from '../activity/activity-line.js';
-import { center, read } from '../center.js';
+import { read } from '../center.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { ProgressBar } from '../parts/progress-bar.js';
-import { WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
 import { FirstSteps } from './first-steps.js';
 import { NeedsSomebody } from './needs-somebody.js';
+import { Undo } from './undo.js';
 
 /** The latest changes, each with a button to undo it, beside a list of everything that needs attention. */
 export function OverviewPage() {
@@ -64,33 +64,12 @@ function Entry({
           </div>
           <div className="undo">
             {/* The first release cannot be undone, because there was nothing before it. */}
-            {first !== undefined && first.release !== '1' && <Undo env={env} release={first} />}
+            {first !== undefined && first.release !== '1' && (
+              <Undo env={env} releases={[first, ...releases.slice(1)]} />
+            )}
           </div>
         </>
       )}
     </ActivityLine>
-  );
-}
-
-/** Restores the previous release, for all namespaces that were released together. */
-function Undo({ env, release }: { readonly env: string; readonly release: ActivityRelease }) {
-  const { say } = useTexts();
-  const { app, namespace, release: seenRelease } = release;
-  const undo = useMutation({ mutationFn: () => center().rollback({ env, app, namespace, seenRelease }) });
-  return (
-    <div>
-      <WriteButton
-        className="button"
-        disabled={undo.isPending || undo.isSuccess}
-        onClick={() => undo.mutate()}
-      >
-        {undo.isSuccess ? say('undone') : say('rollBack')}
-      </WriteButton>
-      {undo.error !== null && (
-        <div className="error" role="alert">
-          {undo.error.message}
-        </div>
-      )}
-    </div>
   );
 }

@@ -1,6 +1,7 @@
+import './denial.css';
 import { allows, type ConfigRole, type Scope } from '@conclave/center-api';
 import { useQuery } from '@tanstack/react-query';
-import { type ComponentProps, type ReactElement } from 'react';
+import { type ComponentProps, type HTMLAttributes, type ReactElement } from 'react';
 import { read } from '../center.js';
 import { useTexts } from '../texts/texts.js';
 import { useConnection } from './connection.js';
@@ -8,28 +9,68 @@ import { useConnection } from './connection.js';
 /** The permission that a control requires. The center checks it again. */
 export type Needs = 'root' | { readonly role: ConfigRole; readonly scope: Scope };
 
-/** The reason why the user cannot use a control; undefined when they can. */
-export function useDenial(needs: Needs | undefined): string | undefined {
+/** Like {@link useDenial}, for any number of controls. */
+export function useDenials(): (needs: Needs | undefined) => string | undefined {
   const { say } = useTexts();
   const { data: session } = useQuery(read.session());
-  if (needs === undefined || session === undefined) return undefined;
-  if (needs === 'root') return session.isAdministrator === true ? undefined : say('needsRoot');
-  if (allows(session.grants, needs.role, needs.scope)) return undefined;
-  const { env = '*', app = '*', namespace = '*' } = needs.scope;
-  return say('needsRole', { role: needs.role, place: `${env}/${app}/${namespace}` });
+  return (needs) => {
+    if (needs === undefined || session === undefined) return undefined;
+    if (needs === 'root') return session.isAdministrator === true ? undefined : say('needsRoot');
+    if (allows(session.grants, needs.role, needs.scope)) return undefined;
+    const { env = '*', app = '*', namespace = '*' } = needs.scope;
+    return say('needsRole', { role: needs.role, place: `${env}/${app}/${namespace}` });
+  };
+}
+
+/** The reason why the user cannot use a control; undefined when they can. */
+export function useDenial(needs: Needs | undefined): string | undefined {
+  return useDenials()(needs);
+}
+
+/**
+ * Disables a button or link with a reason. Unlike with `disabled`, it can still get the focus, which shows the
+ * reason and makes screen readers announce it.
+ */
+export function deniedProps(
+  reason: string,
+): HTMLAttributes<HTMLElement> & { readonly 'data-reason': string } {
+  return {
+    'aria-disabled': true,
+    'aria-description': reason,
+    'data-reason': reason,
+    title: reason,
+    tabIndex: 0,
+    onClick: (event) => {
+      // This also stops a form that Enter submits.
+      event.preventDefault();
+      event.stopPropagation();
+      // Safari does not focus a clicked button.
+      event.currentTarget.focus();
+    },
+  };
+}
+
+/** A button that is disabled while there is a `reason`. */
+export function ReasonButton({
+  reason,
+  ...button
+}: ComponentProps<'button'> & { readonly reason: string | undefined }): ReactElement {
+  return (
+    <button
+      type="button"
+      {...button}
+      {...(reason === undefined ? {} : { ...deniedProps(reason), disabled: false })}
+    />
+  );
 }
 
 /** A button that changes data. It is disabled, with the reason, when the user lacks the role or the center is unreachable. */
 export function WriteButton({
-  disabled = false,
-  title,
   needs,
   ...button
 }: ComponentProps<'button'> & { readonly needs?: Needs }): ReactElement {
   const { say } = useTexts();
   const { isLost } = useConnection();
-  const reason = useDenial(needs) ?? (isLost ? say('offline') : undefined);
-  return (
-    <button type="button" {...button} disabled={disabled || reason !== undefined} title={reason ?? title} />
-  );
+  const offline = isLost ? { disabled: true, title: say('offline') } : {};
+  return <ReasonButton {...button} {...offline} reason={useDenial(needs)} />;
 }

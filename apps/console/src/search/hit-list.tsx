@@ -62,7 +62,7 @@ function Line({
   /** The reference to the selected line; undefined for all others. */
   readonly line: React.RefObject<HTMLElement | null> | undefined;
 }) {
-  const { title, place, text = '', group, go } = hit;
+  const { title, place, denial, text = denial ?? '', group, go } = hit;
   const onClick = (event: MouseEvent): void => {
     // With these keys the browser opens the link in another tab.
     if (event.ctrlKey || event.metaKey || event.shiftKey) return;
@@ -75,7 +75,8 @@ function Line({
       id={`found-${index}`}
       role="option"
       aria-selected={line !== undefined}
-      href={typeof go === 'string' ? go : undefined}
+      aria-disabled={denial === undefined ? undefined : true}
+      href={typeof go === 'string' && denial === undefined ? go : undefined}
       tabIndex={-1}
       onPointerMove={() => choose(hit.id)}
       onClick={onClick}

@@ -15,6 +15,8 @@ export interface Hit {
   readonly place?: string;
   /** A value, comment or description, shown beside the title. */
   readonly text?: string;
+  /** Why the user's roles do not allow this result. It is then listed, but cannot be opened. */
+  readonly denial?: string | undefined;
   /** The address to open, or the action to start, on Enter or a click. */
   readonly go: string | (() => void);
 }

@@ -31,7 +31,8 @@ export function SearchDialog({
     0,
     found.hits.findIndex(({ id }) => id === chosen),
   );
-  const open = ({ go }: Hit): void => {
+  const open = ({ go, denial }: Hit): void => {
+    if (denial !== undefined) return;
     onClose();
     if (typeof go === 'string') router.history.push(go);
     else go();

@@ -1,8 +1,10 @@
 import { useQuery } from '@tanstack/react-query';
 import { useRouter } from '@tanstack/react-router';
 import { read } from '../center.js';
+import { usePageDenial } from '../frame/page-denial.js';
 import { pages, storePages } from '../frame/pages.js';
 import { switchTheme } from '../frame/theme.js';
+import { useDenials } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
 import { type Hit } from './hit.js';
 import { isMatch } from './matching.js';
@@ -15,22 +17,28 @@ export function useActions(env: string, words: readonly string[], showKeys: () =
   const { say, switchLanguage } = useTexts();
   const router = useRouter();
   const { data: namespaces = [] } = useQuery(read.namespaces(env));
+  const denialOf = useDenials();
+  const pageDenial = usePageDenial();
   const drafted = namespaces.filter(({ draftSavedAt }) => draftSavedAt !== undefined);
   const release = [...new Set(drafted.map(({ app }) => app))].map((app) =>
     action(
       say('releaseDrafts', { app }),
       router.buildLocation({ to: '/$env/$app/-/release', params: { env, app } }).publicHref,
+      denialOf({ role: 'releaser', scope: { env, app } }),
     ),
   );
   const catalogue = (open: 'new' | 'import'): string =>
     router.buildLocation({ to: '/$env/-/config', params: { env }, search: { open } }).publicHref;
   const elsewhere = [
     ...pages.map(({ name, to }) => page(name, say(name), router.buildLocation({ to, params: { env } }))),
-    ...storePages.map(({ name, to }) => page(name, say(`${name}Hit`), router.buildLocation({ to }))),
+    ...storePages.map(({ name, to }) => ({
+      ...page(name, say(`${name}Hit`), router.buildLocation({ to })),
+      denial: pageDenial(name),
+    })),
   ];
   const always = [
-    action(say('newApp'), catalogue('new')),
-    action(say('importTitle'), catalogue('import')),
+    action(say('newApp'), catalogue('new'), denialOf({ role: 'admin', scope: { env: '*' } })),
+    action(say('importTitle'), catalogue('import'), denialOf({ role: 'editor', scope: { env } })),
     action(say('theme'), switchTheme),
     action(say('otherLanguage'), switchLanguage),
     action(say('keys'), showKeys),
@@ -43,6 +51,6 @@ function page(name: string, title: string, { publicHref: go }: { readonly public
   return { id: `page/${name}`, group: 'page', title, go };
 }
 
-function action(title: string, go: Hit['go']): Hit {
-  return { id: `action/${title}`, group: 'action', title, go };
+function action(title: string, go: Hit['go'], denial?: string): Hit {
+  return { id: `action/${title}`, group: 'action', title, go, denial };
 }

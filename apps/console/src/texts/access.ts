@@ -117,12 +117,9 @@ export const accessEn = {
   typeApp: 'Type {{app}} to confirm',
   // Users for other programs
   makeUser: 'Create user',
-  userTitle: 'Create a user for {{program}}',
   userText:
-    'Run these commands and enter a password when prompted. Then configure the client with the new credentials. For the SDK, set CONCLAVE_TOKEN=name:password.',
+    'Create a user, then configure the client with its credentials. For the SDK, set CONCLAVE_TOKEN=name:password.',
   allKeys: 'all keys',
-  userEverything: 'Grant the root role (to manage users, members or snapshots)',
-  userNameWrong: 'The username must not be empty or contain a colon.',
   // The one-time link
   linkText:
     'This cluster has no administrator yet. Set a password for the root user, which manages other users.',
@@ -238,12 +235,8 @@ export const accessZh: Readonly<Record<keyof typeof accessEn, string>> = {
   removeUsed_other: '{{count, number}} 个客户端正在使用该令牌，吊销后将立即无法访问。',
   typeApp: '输入 {{app}} 以确认',
   makeUser: '创建用户',
-  userTitle: '为 {{program}} 创建用户',
-  userText:
-    '执行以下命令并按提示设置密码，然后为客户端配置该凭证。使用 SDK 时，请设置 CONCLAVE_TOKEN=name:password。',
+  userText: '创建用户后，请为客户端配置该凭证。使用 SDK 时，请设置 CONCLAVE_TOKEN=name:password。',
   allKeys: '全部键',
-  userEverything: '授予 root 角色（用于管理用户、节点或快照）',
-  userNameWrong: '用户名不能为空，且不能包含冒号。',
   linkText: '该集群还没有管理员。请设置 root 用户的密码，之后可用它为其他用户授权。',
   linkIncomplete: '初始化链接不完整。请打开节点数据目录下 first-administrator 文件中的完整链接。',
 };

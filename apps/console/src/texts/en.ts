@@ -7,6 +7,7 @@ import { importEn } from './import-export.js';
 import { loginEn } from './login.js';
 import { restoreEn } from './restore.js';
 import { trialEn } from './trial.js';
+import { usersEn } from './users.js';
 
 /** All texts of the console. `zh.ts` must have the same keys: a missing one is a compile error. */
 export const en = {
@@ -178,6 +179,7 @@ export const en = {
   ...restoreEn,
   ...importEn,
   ...loginEn,
+  ...usersEn,
 } as const;
 
 export type TextKey = keyof typeof en;

@@ -9,12 +9,21 @@ import { importEn } from './import-export.js';
 import { loginEn } from './login.js';
 import { ago, until } from './time.js';
 import { trialEn } from './trial.js';
+import { usersEn } from './users.js';
 import { zh } from './zh.js';
 
 it('no text takes the place of another one', () => {
-  const keys = [accessEn, bringingEn, clusterEn, compareEn, findingEn, importEn, loginEn, trialEn].flatMap(
-    Object.keys,
-  );
+  const keys = [
+    accessEn,
+    bringingEn,
+    clusterEn,
+    compareEn,
+    findingEn,
+    importEn,
+    loginEn,
+    trialEn,
+    usersEn,
+  ].flatMap(Object.keys);
   expect(keys.filter((key, at) => keys.indexOf(key) !== at)).toEqual([]);
 });
 

@@ -8,6 +8,7 @@ import { importZh } from './import-export.js';
 import { loginZh } from './login.js';
 import { restoreZh } from './restore.js';
 import { trialZh } from './trial.js';
+import { usersZh } from './users.js';
 
 export const zh: Texts = {
   overview: '总览',
@@ -164,4 +165,5 @@ export const zh: Texts = {
   ...restoreZh,
   ...importZh,
   ...loginZh,
+  ...usersZh,
 };

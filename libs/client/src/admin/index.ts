@@ -12,6 +12,7 @@ export {
   type ChangedSetting,
   type ChangedValue,
   type ChangeNamespace,
+  type ChangePassword,
   type ComparedEnvironment,
   type ComparedExtends,
   type ComparedValue,
@@ -23,6 +24,7 @@ export {
   type CreateRelease,
   type CreateRollback,
   type CreateTrial,
+  type CreateUser,
   type CurrentDocument,
   type DraftDocument,
   type DraftMarks,
@@ -59,5 +61,7 @@ export {
   type StoreRestore,
   type Trial,
   type TriedDraft,
+  type User,
+  type UsersClient,
 } from '@conclave/center-api';
 export type { Actor, ConfigValue, DocumentFormat } from '@conclave/config-model';

@@ -1,6 +1,6 @@
 import { Module } from '@nestjs/common';
 import { APP_GUARD, APP_INTERCEPTOR } from '@nestjs/core';
-import { MemberAccounts } from '../member/accounts.js';
+import { Accounts } from '../member/accounts.js';
 import { MemberModule } from '../member/member.module.js';
 import { type CenterOptions, centerOptionsToken } from '../runtime/center-options.js';
 import { Member } from '../runtime/runtime.js';
@@ -18,13 +18,9 @@ import { Sessions } from './sessions.js';
     Sessions,
     {
       provide: Access,
-      inject: [Member, MemberAccounts, Sessions, centerOptionsToken],
-      useFactory: (
-        member: Member,
-        accounts: MemberAccounts,
-        sessions: Sessions,
-        options: CenterOptions,
-      ): Access => new Access(member.isPresent ? accounts : undefined, sessions, options.administratorLink),
+      inject: [Member, Accounts, Sessions, centerOptionsToken],
+      useFactory: (member: Member, accounts: Accounts, sessions: Sessions, options: CenterOptions): Access =>
+        new Access(member.isPresent ? accounts : undefined, sessions, options.administratorLink),
     },
     // Guards run in this order: a request from another site is rejected before its credentials are checked.
     {

@@ -19,7 +19,7 @@ export interface FollowedLogin {
  * authentication there, everybody may do everything here, too.
  */
 export class Access {
-  /** @param accounts Undefined for a center of its own, which has no way to ask a store about its users. */
+  /** @param accounts Undefined for a standalone center without `--login`. */
   constructor(
     private readonly accounts: Accounts | undefined,
     private readonly sessions: Sessions,
@@ -74,10 +74,22 @@ export class Access {
     const found = await this.sessionsOf(headers, isLatest);
     if (found.length === 0) return this.principalFor(await accounts.describe('', isLatest), undefined);
     for (const { login } of found) {
-      const principal = this.principalFor(await accounts.describe(login.user, isLatest), login);
+      const principal = await this.byLogin(accounts, login, isLatest);
       if (principal !== undefined) return principal;
     }
     return undefined;
+  }
+
+  /** Undefined once the user was removed or the password has changed. */
+  private async byLogin(
+    accounts: Accounts,
+    login: LoggedIn,
+    isLatest: boolean,
+  ): Promise<Principal | undefined> {
+    const principal = this.principalFor(await accounts.describe(login.user, isLatest), login);
+    const isCurrent =
+      principal !== undefined && (await accounts.isCurrentPassword(login.user, login.password));
+    return isCurrent ? principal : undefined;
   }
 
   private async byPassword(accounts: Accounts, headers: IncomingHttpHeaders): Promise<Principal | undefined> {
@@ -116,7 +128,11 @@ export class Access {
     }
     // A session from another port of this cluster would otherwise compete with the new one.
     await this.endSessions(headers);
-    const id = await this.sessions.begin({ user: name, authRevision: before.authRevision });
+    const id = await this.sessions.begin({
+      user: name,
+      authRevision: before.authRevision,
+      password: accounts.needsPassword ? password : undefined,
+    });
     return sessionCookie(id, headers);
   }
 
@@ -156,7 +172,7 @@ function noUsersYet(file: string): CenterError {
   return new CenterError({ code: 'login-needed', message });
 }
 
-function addressOf(headers: IncomingHttpHeaders): string {
+export function addressOf(headers: IncomingHttpHeaders): string {
   return String(headers[clientAddressHeader] ?? '');
 }
 

@@ -53,7 +53,7 @@ export class Principal {
     if (this.isAdministrator) return;
     const message =
       `${this.user ?? 'the caller'} needs the role root for this; nothing was changed; ` +
-      `an administrator can grant it: conclave user grant-role ${this.user ?? 'USER'} root`;
+      `an administrator can grant it: conclave config user grant ${this.user ?? 'USER'} root`;
     throw new CenterError({ code: 'forbidden', message });
   }
 
@@ -67,8 +67,7 @@ export class Principal {
     const message =
       `${this.user ?? 'the caller'} needs the role ${role} for ${place}; ` +
       (role === 'viewer' ? '' : 'nothing was changed; ') +
-      `an administrator can grant it: conclave user grant-role ${this.user ?? 'USER'} '${name}' ` +
-      `(if the role is new, first run: conclave role add '${name}')`;
+      `an administrator can grant it: conclave config user grant ${this.user ?? 'USER'} '${name}'`;
     throw new CenterError({ code: 'forbidden', message });
   }
 }

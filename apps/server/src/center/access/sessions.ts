@@ -3,6 +3,7 @@ import { isConclaveError } from '@conclave/client';
 import { Injectable } from '@nestjs/common';
 import { StoreClient } from '../runtime/runtime.js';
 import { LocalSessions } from './local-sessions.js';
+import { decryptPassword, encryptPassword } from './session-password.js';
 
 /** A session ends after this time, however often it is used. */
 const lifetimeMs = 12 * 3_600_000;
@@ -13,12 +14,16 @@ export interface LoggedIn {
   readonly user: string;
   /** The auth revision at which the password was right. */
   readonly authRevision: bigint;
+  /** Only kept by a standalone center, which has no other way to detect a password change. */
+  readonly password?: string | undefined;
 }
 
 interface SessionRow {
   readonly version: 1;
   readonly user: string;
   readonly authRevision: string;
+  /** From `encryptPassword`. */
+  readonly password?: string;
 }
 
 /**
@@ -32,16 +37,21 @@ export class Sessions {
   constructor(private readonly client: StoreClient) {}
 
   /** Returns the id of a new session. */
-  async begin({ user, authRevision }: LoggedIn): Promise<string> {
+  async begin({ user, authRevision, password }: LoggedIn): Promise<string> {
     const id = randomBytes(32).toString('base64url');
-    const row: SessionRow = { version: 1, user, authRevision: authRevision.toString() };
+    const row: SessionRow = {
+      version: 1,
+      user,
+      authRevision: authRevision.toString(),
+      ...(password === undefined ? {} : { password: encryptPassword(password, id) }),
+    };
     try {
       const lease = await this.client.leases.grantOnce(lifetimeMs);
       await this.client.kv.put(keyOf(id), JSON.stringify(row), { lease });
     } catch (error) {
       // Users must be able to log in to see that the store is full.
       if (!isConclaveError(error) || error.reason !== 'NoSpace') throw error;
-      this.local.add(keyOf(id), { user, authRevision });
+      this.local.add(keyOf(id), { user, authRevision, password });
     }
     return id;
   }
@@ -52,8 +62,12 @@ export class Sessions {
     if (local !== undefined) return local;
     const entry = await this.client.kv.get(keyOf(id), { serializable: !isLatest });
     if (entry === null) return undefined;
-    const { user, authRevision } = JSON.parse(entry.text) as SessionRow;
-    return { user, authRevision: BigInt(authRevision) };
+    const { user, authRevision, password } = JSON.parse(entry.text) as SessionRow;
+    return {
+      user,
+      authRevision: BigInt(authRevision),
+      password: password === undefined ? undefined : decryptPassword(password, id),
+    };
   }
 
   async end(id: string): Promise<void> {

@@ -18,6 +18,7 @@ import { SearchModule } from '../search/search.module.js';
 import { SecuringModule } from '../securing/securing.module.js';
 import { TokenModule } from '../token/token.module.js';
 import { TrialModule } from '../trial/trial.module.js';
+import { UsersModule } from '../users/users.module.js';
 import { FailureFilter } from './failure.filter.js';
 import { RequestValidationPipe } from './request-validation.pipe.js';
 
@@ -37,6 +38,7 @@ const features: readonly Type[] = [
   SecuringModule,
   TokenModule,
   TrialModule,
+  UsersModule,
 ];
 
 /** The config center. Each feature is a module, and its imports show what it depends on. */

@@ -42,6 +42,12 @@ interface AuditFields {
 
   // Users. `subject` is the user's name.
   readonly 'user-created': { readonly subject: string };
+  readonly 'user-deleted': { readonly subject: string };
+  readonly 'password-changed': { readonly subject: string };
+  readonly 'password-reset': { readonly subject: string };
+  readonly 'role-granted': { readonly subject: string; readonly detail: string };
+  readonly 'role-revoked': { readonly subject: string; readonly detail: string };
+  readonly 'administrator-created': { readonly subject: string };
   readonly 'authentication-enabled': object;
 }
 

@@ -14,7 +14,9 @@ import { MemberSource } from './member-source.js';
       provide: clusterSourceToken,
       inject: [Member, StoreClient, CenterClock],
       useFactory: (member: Member, client: StoreClient, clock: CenterClock): ClusterSource =>
-        member.isPresent ? new MemberSource(member) : new EndpointSource(client.cluster, () => clock.wall()),
+        member.isPresent && member.remote === undefined
+          ? new MemberSource(member)
+          : new EndpointSource(client.cluster, () => clock.wall()),
     },
   ],
 })

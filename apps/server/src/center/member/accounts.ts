@@ -1,6 +1,5 @@
 import { accountspb, etcdserverpb, GrpcStatus } from '@conclave/protocol';
-import { Injectable } from '@nestjs/common';
-import { Member } from '../runtime/runtime.js';
+import { type Member } from '../runtime/runtime.js';
 import { RefusedCallError } from './member-calls.js';
 
 /** A user, as the store has it now. */
@@ -16,20 +15,30 @@ export interface Account {
 }
 
 /** The users of the store. */
-export interface Accounts {
+export abstract class Accounts {
+  /** True when the store cannot report password changes, so that sessions must keep the password to detect them. */
+  abstract readonly needsPassword: boolean;
   /**
    * @param isLatest False: as far as the member of this center knows. It answers without the others, and may be
    * behind them.
    */
-  describe(name: string, isLatest: boolean): Promise<Account>;
+  abstract describe(name: string, isLatest: boolean): Promise<Account>;
   /** @param address The address of the client. Those with many wrong passwords wait for themselves only. */
-  isRightPassword(name: string, password: string, address: string): Promise<boolean>;
+  abstract isRightPassword(name: string, password: string, address: string): Promise<boolean>;
+  /** Rechecks the password of an existing login. It is not a guess, so it is not throttled. */
+  abstract isCurrentPassword(name: string, password: string | undefined): Promise<boolean>;
 }
 
 /** Asks the member that this config center belongs to. */
-@Injectable()
 export class MemberAccounts implements Accounts {
+  readonly needsPassword = false;
+
   constructor(private readonly member: Member) {}
+
+  /** {@link Account.since} already shows a change. */
+  isCurrentPassword(): Promise<boolean> {
+    return Promise.resolve(true);
+  }
 
   async describe(name: string, isLatest: boolean): Promise<Account> {
     const request = accountspb.DescribeUserRequest.encode({ name, linearizable: isLatest }).finish();

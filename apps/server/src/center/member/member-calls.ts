@@ -57,11 +57,12 @@ export class MemberCalls implements Member {
   }
 }
 
-/** The member of a standalone center. */
+/** The member of a standalone center without `--login`. */
 export const noMember: Member = {
   isPresent: false,
   call: () => {
-    const message = 'a standalone config center cannot manage users; use `conclave user` and `conclave role`';
+    const message =
+      'this standalone config center cannot manage users; start it with --login, or use `conclave user` and `conclave role`';
     return Promise.reject(new CenterError({ code: 'invalid', message }));
   },
 };
@@ -70,7 +71,7 @@ export const noMember: Member = {
 export class RefusedCallError extends CenterError {
   readonly status: GrpcStatus;
 
-  constructor(error: GrpcError) {
+  constructor(error: Pick<GrpcError, 'code' | 'message'>) {
     const text = error.message.replace(/^(?:etcdserver|conclave): /, '');
     super({ code: 'invalid', message: `the store rejected the request: ${text}` }, { cause: error });
     this.status = error.code;

@@ -1,10 +1,23 @@
 import { Module } from '@nestjs/common';
-import { MemberAccounts } from './accounts.js';
+import { CenterClock, Member, StoreClient } from '../runtime/runtime.js';
+import { Accounts, MemberAccounts } from './accounts.js';
+import { RemoteAccounts } from './remote-accounts.js';
 import { StoreClients } from './store-clients.js';
 import { StoreUsers } from './store-users.js';
 
 @Module({
-  providers: [MemberAccounts, StoreClients, StoreUsers],
-  exports: [MemberAccounts, StoreClients, StoreUsers],
+  providers: [
+    {
+      provide: Accounts,
+      inject: [Member, StoreClient, CenterClock],
+      useFactory: (member: Member, client: StoreClient, clock: CenterClock): Accounts =>
+        member.remote === undefined
+          ? new MemberAccounts(member)
+          : new RemoteAccounts(client.cluster, member.remote, clock),
+    },
+    StoreClients,
+    StoreUsers,
+  ],
+  exports: [Accounts, StoreClients, StoreUsers],
 })
 export class MemberModule {}

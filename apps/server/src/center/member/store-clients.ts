@@ -16,6 +16,7 @@ export interface SeenClient {
 export interface SeenClients {
   readonly clients: readonly SeenClient[];
   readonly silentMembers: readonly string[];
+  readonly areClientsUnknown?: boolean;
 }
 
 const { StoreClient_Login } = clientspb;
@@ -26,6 +27,7 @@ export class StoreClients {
   constructor(private readonly member: Member) {}
 
   async list(): Promise<SeenClients> {
+    if (this.member.remote !== undefined) return { clients: [], silentMembers: [], areClientsUnknown: true };
     const request = { only_own: false, note_keys_seconds: noteKeysSeconds };
     const answer = await this.member.call(
       '/conclave.v1.Clients/ListClients',

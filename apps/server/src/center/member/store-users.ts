@@ -3,6 +3,7 @@ import { type KeyRight } from '@conclave/center-api';
 import { authpb, etcdserverpb as pb } from '@conclave/protocol';
 import { Injectable } from '@nestjs/common';
 import { Member } from '../runtime/runtime.js';
+import { RefusedCallError } from './member-calls.js';
 
 const { Permission_Type } = authpb;
 
@@ -34,6 +35,17 @@ export class StoreUsers {
 
   async grantRole(user: string, role: string): Promise<void> {
     await this.call('UserGrantRole', pb.AuthUserGrantRoleRequest.encode({ user, role }).finish());
+  }
+
+  async revokeRole(name: string, role: string): Promise<void> {
+    await this.call('UserRevokeRole', pb.AuthUserRevokeRoleRequest.encode({ name, role }).finish());
+  }
+
+  /** Creates the role unless it exists. */
+  async ensureRole(name: string): Promise<void> {
+    await this.addRole(name).catch((error: unknown) => {
+      if (!(error instanceof RefusedCallError && error.message.includes('already exists'))) throw error;
+    });
   }
 
   async addRole(name: string): Promise<void> {

@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import { type ClientOptions, createClient } from '@conclave/client';
 import { productVersion } from '../../start/product-version.js';
 import { serveCenter } from './serve-center.js';
+import { connectLogin } from './standalone-login.js';
 
 /** The options as text from the command line. */
 export interface CenterCommandOptions {
@@ -12,6 +13,8 @@ export interface CenterCommandOptions {
   readonly listen: string;
   /** `name` or `name:password`. The password may be in CONCLAVE_PASSWORD instead. */
   readonly user?: string;
+  /** Authenticates callers against the users of the store. */
+  readonly login?: boolean;
   readonly cacert?: string;
   readonly cert?: string;
   readonly key?: string;
@@ -38,17 +41,22 @@ export async function runCenter(options: CenterCommandOptions, environment = pro
     return;
   }
   try {
+    const clientOptions = clientOptionsOf(options, environment, tell);
+    const client = createClient(clientOptions);
+    const login = options.login === true ? { member: await connectLogin(client, clientOptions) } : undefined;
     const index = options.database ?? temporaryIndex();
-    const client = createClient(clientOptionsOf(options, environment, tell));
     const [releases = 1, auditDays = 1] = numbers;
     const center = await serveCenter({
       client,
+      ...login,
       listen: { host: host.replace(/^\[(.*)\]$/, '$1'), port: Number(port) },
       version: productVersion,
       history: { releases, auditDays },
       index,
       onDefect: (error) => tell(error instanceof Error ? (error.stack ?? error.message) : String(error)),
     });
+    const warning = exposureWarning(host, login !== undefined);
+    if (warning !== undefined) tell(warning);
     process.stdout.write(`config center  ${center.url}  for ${options.endpoints}\n`);
     const end = async (): Promise<void> => {
       await center.close();
@@ -61,6 +69,15 @@ export async function runCenter(options: CenterCommandOptions, environment = pro
     tell(error instanceof Error ? error.message : String(error));
     process.exitCode = exitFailed;
   }
+}
+
+/** @param host as given in `--listen`. */
+export function exposureWarning(host: string, hasLogin: boolean): string | undefined {
+  if (hasLogin || /^(?:localhost|127(?:\.\d+){3}|\[?::1\]?)$/i.test(host)) return undefined;
+  return (
+    `warning: the config center listens on ${host} without a login, so every client that reaches it can ` +
+    'read and change all configuration; add --login, or listen on 127.0.0.1'
+  );
 }
 
 function temporaryIndex(): string {

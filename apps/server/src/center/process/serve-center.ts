@@ -1,16 +1,18 @@
+import { type IncomingMessage, type Server } from 'node:http';
 import { type ConclaveClient, nodeRuntime } from '@conclave/client';
 import { createCenterApplication } from '../application/center-application.js';
 import { serveConsole } from '../application/console-files.js';
-import { type MemberCalls, noMember } from '../member/member-calls.js';
+import { clientAddressHeader } from '../member/client-address.js';
+import { noMember } from '../member/member-calls.js';
 import { type CenterOptions } from '../runtime/center-options.js';
-import { type CenterClock } from '../runtime/runtime.js';
+import { type CenterClock, type Member } from '../runtime/runtime.js';
 
 /** The address of the config center, and its store. */
 export interface CenterServing extends CenterOptions {
   readonly client: ConclaveClient;
   readonly listen: { readonly path: string } | { readonly host: string; readonly port: number };
-  /** The member that this center belongs to. Undefined: the center asks nobody for a login. */
-  readonly member?: MemberCalls;
+  /** The source of users and roles. Undefined: the center requires no login. */
+  readonly member?: Member & { close?(): Promise<void> };
   /** Receives unexpected errors. The center goes on after them. */
   readonly onDefect: (error: unknown) => void;
 }
@@ -32,9 +34,10 @@ export async function serveCenter(serving: CenterServing): Promise<RunningCenter
   const runtime = { client, clock, defects: { report: onDefect }, member: member ?? noMember };
   const { app } = await createCenterApplication(runtime, options);
   await serveConsole(app.getHttpAdapter().getInstance(), options.version);
+  if (member?.remote !== undefined) setClientAddresses(app.getHttpServer());
   const close = async (): Promise<void> => {
     await app.close();
-    await member?.close();
+    await member?.close?.();
     await client.close();
   };
   try {
@@ -45,4 +48,13 @@ export async function serveCenter(serving: CenterServing): Promise<RunningCenter
     throw error;
   }
   return { url: 'path' in listen ? undefined : await app.getUrl(), close };
+}
+
+/** No member forwards these requests. Login throttling needs the address, so a client must not choose its own. */
+function setClientAddresses(server: Server): void {
+  for (const event of ['request', 'upgrade']) {
+    server.prependListener(event, ({ headers, socket }: IncomingMessage) => {
+      headers[clientAddressHeader] = socket.remoteAddress ?? '';
+    });
+  }
 }

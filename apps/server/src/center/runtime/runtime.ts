@@ -1,4 +1,4 @@
-import { type ConclaveClient, type Timer } from '@conclave/client';
+import { type ClientOptions, type ConclaveClient, type Timer } from '@conclave/client';
 
 // The center's I/O. The classes are abstract so that each is both a type and an injection token.
 
@@ -21,9 +21,20 @@ export abstract class DefectLog {
   abstract report(error: unknown): void;
 }
 
-/** The member that this center belongs to. A standalone center has none, and its calls reject. */
+/** The store of a standalone center with `--login`. */
+export interface RemoteStore {
+  /** The center's own user. */
+  readonly user: string;
+  /** Creates a client with other credentials. */
+  connect(options: Pick<ClientOptions, 'auth' | 'onWarning'>): ConclaveClient;
+}
+
+/** The member that this center belongs to, or the store of a standalone center. */
 export abstract class Member {
+  /** True when the center can manage users and roles. Otherwise all calls reject. */
   abstract readonly isPresent: boolean;
+  /** Set for a standalone center with `--login`, which can call only etcd's user and role methods. */
+  abstract readonly remote?: RemoteStore;
   /** @param address The address of the client for whom the call is made. */
   abstract call(path: string, request: Uint8Array, address?: string): Promise<Uint8Array>;
 }

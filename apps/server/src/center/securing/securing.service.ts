@@ -7,7 +7,7 @@ import {
 import { Inject, Injectable } from '@nestjs/common';
 import { type Principal } from '../access/principal.js';
 import { AuditWriter } from '../audit-log/audit-writer.js';
-import { MemberAccounts } from '../member/accounts.js';
+import { Accounts } from '../member/accounts.js';
 import { StoreClients } from '../member/store-clients.js';
 import { StoreUsers } from '../member/store-users.js';
 import { FirstAdministrator } from './first-administrator.js';
@@ -19,7 +19,7 @@ const root = 'root';
 @Injectable()
 export class SecuringService {
   constructor(
-    private readonly accounts: MemberAccounts,
+    private readonly accounts: Accounts,
     private readonly users: StoreUsers,
     private readonly clients: StoreClients,
     private readonly audit: AuditWriter,
@@ -33,7 +33,7 @@ export class SecuringService {
   }
 
   private async state(): Promise<Secured> {
-    const [{ isEnabled, roles }, { clients, silentMembers }] = await Promise.all([
+    const [{ isEnabled, roles }, { clients, ...coverage }] = await Promise.all([
       this.accounts.describe(root, true),
       this.clients.list(),
     ]);
@@ -41,7 +41,7 @@ export class SecuringService {
       isEnabled,
       hasAdministrator: roles.includes(root),
       clients: clients.map(({ client }) => client),
-      silentMembers,
+      ...coverage,
     };
   }
 
@@ -58,6 +58,10 @@ export class SecuringService {
       else await this.users.addUser(root, password);
       if (!roles.includes(root)) await this.users.grantRole(root, root);
       if (this.first !== undefined) await this.users.enableAuthentication();
+      // The link proves who the caller is. Without one, anybody can make this request.
+      const actor = { kind: 'person', name: root, verified: this.first !== undefined } as const;
+      await this.audit.record(actor, { action: 'administrator-created', subject: root });
+      if (this.first !== undefined) await this.audit.record(actor, { action: 'authentication-enabled' });
     };
     await (this.first === undefined ? make() : this.first.use(link, make));
     return this.state();

@@ -1,0 +1,62 @@
+import { type ActivityRelease } from '@conclave/center-api';
+import { useMutation, useQuery } from '@tanstack/react-query';
+import { type ReactElement, useState } from 'react';
+import { center, read } from '../center.js';
+import { Ask } from '../parts/ask.js';
+import { useDenials, WriteButton } from '../parts/write-button.js';
+import { useTexts } from '../texts/texts.js';
+
+/** Restores the previous release, for all namespaces that were released together. In production it asks first. */
+export function Undo({
+  env,
+  releases,
+}: {
+  readonly env: string;
+  readonly releases: readonly [ActivityRelease, ...ActivityRelease[]];
+}): ReactElement {
+  const { say } = useTexts();
+  const [{ app, namespace, release: seenRelease }] = releases;
+  const [isAsking, setIsAsking] = useState(false);
+  const undo = useMutation({ mutationFn: () => center().rollback({ env, app, namespace, seenRelease }) });
+  // An environment that has not loaded yet may be production.
+  const isProduction = useQuery(read.envs()).data?.find(({ name }) => name === env)?.isProduction ?? true;
+  const denialOf = useDenials();
+  const missing = releases
+    .map((each) => ({ role: 'releaser', scope: { env, app: each.app, namespace: each.namespace } }) as const)
+    .find((needs) => denialOf(needs) !== undefined);
+  const name = releases.map((each) => `${each.app}/${each.namespace}`).join(say('comma'));
+  const run = (): void => {
+    setIsAsking(false);
+    undo.mutate();
+  };
+  return (
+    <div>
+      <WriteButton
+        className="button"
+        {...(missing === undefined ? {} : { needs: missing })}
+        disabled={undo.isPending || undo.isSuccess}
+        onClick={isProduction ? () => setIsAsking(true) : run}
+      >
+        {undo.isSuccess ? say('undone') : say('rollBack')}
+      </WriteButton>
+      {undo.error !== null && (
+        <div className="error" role="alert">
+          {undo.error.message}
+        </div>
+      )}
+      {isAsking && (
+        <Ask title={say('undoConfirmTitle', { name, env })} onClose={() => setIsAsking(false)}>
+          <p className="dim">{say('undoConfirmText')}</p>
+          <div className="row" style={{ marginTop: 16 }}>
+            <button type="button" className="button" onClick={() => setIsAsking(false)}>
+              {say('cancel')}
+            </button>
+            <WriteButton className="button primary" onClick={run}>
+              {say('rollBack')}
+            </WriteButton>
+          </div>
+        </Ask>
+      )}
+    </div>
+  );
+}

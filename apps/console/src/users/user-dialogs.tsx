@@ -1,0 +1,153 @@
+import { type ReactElement, useState } from 'react';
+import { isPossible, NewPassword } from '../access/new-password.js';
+import { center, queries } from '../center.js';
+import { useTexts } from '../texts/texts.js';
+import { FormDialog } from './form-dialog.js';
+import { newRoleChoice, type RoleChoice, roleLabel, roleOf } from './role-choice.js';
+import { RolePicker } from './role-picker.js';
+
+interface UserDialog {
+  readonly name: string;
+  readonly onClose: () => void;
+}
+
+/** `name` and `kind` are suggestions. */
+export function AddUser({
+  name: suggested,
+  kind = 'viewer',
+  text,
+  onClose,
+}: UserDialog & { readonly kind?: RoleChoice['kind']; readonly text?: string }): ReactElement {
+  const { say } = useTexts();
+  const [name, setName] = useState(suggested);
+  const [password, setPassword] = useState('');
+  const [choice, setChoice] = useState(() => newRoleChoice(kind));
+  const create = (): Promise<unknown> => {
+    const role = roleOf(choice);
+    return center().users.create({ name: name.trim(), password, roles: role === undefined ? [] : [role] });
+  };
+  return (
+    <FormDialog
+      title={say('usersAdd')}
+      {...(text === undefined ? {} : { text })}
+      action={say('usersAdd')}
+      isReady={isPossible(password)}
+      run={create}
+      onClose={onClose}
+    >
+      <label>
+        <span className="small dim">{say('loginName')}</span>
+        <input
+          className="field"
+          required
+          autoComplete="off"
+          spellCheck={false}
+          value={name}
+          onChange={({ target }) => setName(target.value)}
+        />
+      </label>
+      <NewPassword label={say('loginPassword')} value={password} set={setPassword} autoFocus={false} />
+      <RolePicker choice={choice} set={setChoice} isOptional />
+    </FormDialog>
+  );
+}
+
+export function GrantRole({ name, onClose }: UserDialog): ReactElement {
+  const { say } = useTexts();
+  const [choice, setChoice] = useState(() => newRoleChoice('viewer'));
+  const grant = (): Promise<unknown> => center().users.grantRole(name, roleOf(choice) ?? '');
+  return (
+    <FormDialog
+      title={say('usersGrantTitle', { name })}
+      action={say('usersGrant')}
+      run={grant}
+      onClose={onClose}
+    >
+      <RolePicker choice={choice} set={setChoice} />
+    </FormDialog>
+  );
+}
+
+export function RevokeRole({ name, role, onClose }: UserDialog & { readonly role: string }): ReactElement {
+  const { say } = useTexts();
+  return (
+    <FormDialog
+      title={say('usersRevokeRole', { name, role: roleLabel(role) })}
+      text={say('usersRevokeText')}
+      action={say('usersRevoke')}
+      run={() => center().users.revokeRole(name, role)}
+      onClose={onClose}
+    />
+  );
+}
+
+export function RemoveUser({ name, onClose }: UserDialog): ReactElement {
+  const { say } = useTexts();
+  return (
+    <FormDialog
+      title={say('usersRemoveTitle', { name })}
+      text={say('usersRemoveText')}
+      action={say('usersRemove')}
+      run={() => center().users.delete(name)}
+      onClose={onClose}
+    />
+  );
+}
+
+export function ResetPassword({ name, onClose }: UserDialog): ReactElement {
+  const { say } = useTexts();
+  const [password, setPassword] = useState('');
+  return (
+    <FormDialog
+      title={say('usersResetTitle', { name })}
+      text={say('usersResetText')}
+      action={say('usersReset')}
+      isReady={isPossible(password)}
+      run={() => center().users.resetPassword(name, password)}
+      onClose={onClose}
+    >
+      <NewPassword label={say('usersNewPassword')} value={password} set={setPassword} autoFocus />
+    </FormDialog>
+  );
+}
+
+export function ChangeOwnPassword({
+  name,
+  onChanged,
+  onClose,
+}: UserDialog & { readonly onChanged?: () => void }): ReactElement {
+  const { say } = useTexts();
+  const [oldPassword, setOldPassword] = useState('');
+  const [password, setPassword] = useState('');
+  const change = async (): Promise<void> => {
+    await center().users.changeOwnPassword({ oldPassword, password });
+    // A request between the change and the new cookie may have found the session ended.
+    await queries.invalidateQueries({ queryKey: ['session'] });
+    onChanged?.();
+  };
+  return (
+    <FormDialog
+      title={say('usersChangePassword')}
+      text={say('usersChangeText')}
+      action={say('usersChangePassword')}
+      isReady={isPossible(password)}
+      run={change}
+      onClose={onClose}
+    >
+      {/* Password managers update the entry with this name. */}
+      <input hidden readOnly autoComplete="username" value={name} />
+      <label>
+        <span className="small dim">{say('usersOldPassword')}</span>
+        <input
+          className="field"
+          type="password"
+          required
+          autoComplete="current-password"
+          value={oldPassword}
+          onChange={({ target }) => setOldPassword(target.value)}
+        />
+      </label>
+      <NewPassword label={say('usersNewPassword')} value={password} set={setPassword} autoFocus={false} />
+    </FormDialog>
+  );
+}

@@ -1,0 +1,47 @@
+import {
+  type ChangePassword,
+  type CreateUser,
+  type GrantRole,
+  type ResetPassword,
+} from '@conclave/center-api';
+import { ApiProperty, ApiPropertyOptional } from '@nestjs/swagger';
+import { ArrayMaxSize, IsArray, IsOptional, IsString, MaxLength } from 'class-validator';
+
+const textMax = 4_096;
+const rolesMax = 200;
+
+export class ResetPasswordDto implements ResetPassword {
+  @ApiProperty({ description: 'The new password, at most 72 bytes in UTF-8.' })
+  @IsString()
+  @MaxLength(textMax)
+  readonly password!: string;
+}
+
+export class ChangePasswordDto extends ResetPasswordDto implements ChangePassword {
+  @ApiProperty()
+  @IsString()
+  @MaxLength(textMax)
+  readonly oldPassword!: string;
+}
+
+export class CreateUserDto extends ResetPasswordDto implements CreateUser {
+  @ApiProperty({ example: 'ann' })
+  @IsString()
+  @MaxLength(textMax)
+  readonly name!: string;
+
+  @ApiPropertyOptional({ type: [String], example: ['config:editor:prod/shop/*'] })
+  @IsOptional()
+  @IsArray()
+  @ArrayMaxSize(rolesMax)
+  @IsString({ each: true })
+  @MaxLength(textMax, { each: true })
+  readonly roles?: readonly string[];
+}
+
+export class RoleDto implements GrantRole {
+  @ApiProperty({ example: 'config:editor:prod/shop/*' })
+  @IsString()
+  @MaxLength(textMax)
+  readonly role!: string;
+}

@@ -1,0 +1,89 @@
+import { type Session } from './access.js';
+
+/** The role with full access, and the name of the user who must have it while authentication is enabled. */
+export const rootRole = 'root';
+
+const keysRolePrefix = 'keys:readwrite:';
+
+/** The role that lets an etcd client read and write the keys with this prefix. An empty prefix means all keys. */
+export function keysRole(prefix: string): string {
+  return keysRolePrefix + prefix;
+}
+
+/** The key prefix of a {@link keysRole}; undefined for other roles. */
+export function prefixOfKeysRole(role: string): string | undefined {
+  return role.startsWith(keysRolePrefix) ? role.slice(keysRolePrefix.length) : undefined;
+}
+
+/** A user of the store. App tokens are not included. */
+export interface User {
+  readonly name: string;
+  /** `root`, config roles such as `config:editor:prod/shop/*`, and any other roles of the store. */
+  readonly roles: readonly string[];
+  /**
+   * Why the caller can neither remove this user nor revoke its root role: it is the user `root`, the caller, or the
+   * user with which a standalone center connects to the store.
+   */
+  readonly protection?: 'root' | 'self' | 'center';
+}
+
+export interface CreateUser {
+  readonly name: string;
+  /** At most 72 bytes in UTF-8. */
+  readonly password: string;
+  /** See {@link GrantRole.role}. */
+  readonly roles?: readonly string[];
+}
+
+export interface GrantRole {
+  /** `root`, `config:ROLE:ENV/APP/NAMESPACE` or `keys:readwrite:PREFIX`. The role is created if necessary. */
+  readonly role: string;
+}
+
+export interface ResetPassword {
+  readonly password: string;
+}
+
+export interface ChangePassword {
+  readonly oldPassword: string;
+  readonly password: string;
+}
+
+/** Users and their roles: `CenterClient.users`. All methods except `changeOwnPassword` require the root role. */
+export class UsersClient {
+  constructor(
+    private readonly http: {
+      get<T>(path: string): Promise<T>;
+      send<T>(method: string, path: string, body: unknown): Promise<T>;
+    },
+  ) {}
+
+  list(): Promise<readonly User[]> {
+    return this.http.get('/users');
+  }
+  create(user: CreateUser): Promise<User> {
+    return this.http.send('POST', '/users', user);
+  }
+  async delete(name: string): Promise<void> {
+    await this.http.send('DELETE', pathOf(name), {});
+  }
+  /** Granting a role that the user already has changes nothing. */
+  grantRole(name: string, role: string): Promise<User> {
+    return this.http.send('POST', `${pathOf(name)}/roles`, { role });
+  }
+  revokeRole(name: string, role: string): Promise<User> {
+    return this.http.send('DELETE', `${pathOf(name)}/roles`, { role });
+  }
+  /** Ends the user's sessions. */
+  async resetPassword(name: string, password: string): Promise<void> {
+    await this.http.send('PUT', `${pathOf(name)}/password`, { password });
+  }
+  /** Ends the caller's sessions. A browser gets a new one. */
+  changeOwnPassword(change: ChangePassword): Promise<Session> {
+    return this.http.send('PUT', '/session/password', change);
+  }
+}
+
+function pathOf(name: string): string {
+  return `/users/${encodeURIComponent(name)}`;
+}
