@@ -181,7 +181,7 @@ describe.each([
       await change(password);
       expect((await here.at(otherUrl).session()).user).toBe('bob');
       for (const each of [url, otherUrl]) await expect(elsewhere.at(each).apps()).rejects.toMatchObject(loginNeeded);
-      const rows = await store.kv.range({ prefix: '/conclave/sessions/' });
+      const rows = await store.kv.range('/conclave/sessions/', { prefix: true });
       expect(rows.entries.map(({ text }) => text).join()).not.toContain(password);
     });
 

@@ -1,5 +1,5 @@
 import { type AuditQuery } from '@conclave/center-api';
-import { accessActions, userActions } from '../users/access-actions.js';
+import { accessActions } from '../users/access-actions.js';
 
 /** All actions in the audit. */
 export const auditActions = [
@@ -65,7 +65,6 @@ const everywhere: readonly (AuditAction | undefined)[] = [
   'app-created',
   'namespace-created',
   'namespace-changed',
-  ...userActions,
 ];
 
 export function auditQuery(env: string, { since, until, ...rest }: AuditSearch): AuditQuery {

@@ -1,5 +1,5 @@
-/** The audit actions on users, roles and authentication. They belong to no environment. */
-export const userActions = [
+/** The audit actions on users, roles, authentication and tokens. */
+export const accessActions = [
   'user-created',
   'user-deleted',
   'role-granted',
@@ -8,9 +8,9 @@ export const userActions = [
   'password-reset',
   'administrator-created',
   'authentication-enabled',
+  'token-created',
+  'token-deleted',
 ] as const;
-
-export const accessActions = [...userActions, 'token-created', 'token-deleted'] as const;
 export type AccessAction = (typeof accessActions)[number];
 
 export function isAccessAction(action: string): action is AccessAction {

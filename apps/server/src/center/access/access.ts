@@ -58,7 +58,7 @@ export class Access {
       return { principal, refresh: () => this.principalOf({ cookie: headers.cookie }, false) };
     }
     const refresh = async (): Promise<Principal> => {
-      const current = this.principalFor(await accounts.describe(user, false), { user, authRevision });
+      const current = await this.byLogin(accounts, { user, authRevision, password: basicOf(headers)?.password }, false);
       if (current === undefined) throw loginNeeded();
       return current;
     };
