@@ -1,4 +1,4 @@
-import { type AppliedRelease, encodeInstance } from '@conclave/config-model';
+import { type AppliedRelease, type Coordination, encodeInstance } from '@conclave/config-model';
 import { type Backoff } from '../base/backoff.js';
 import { pause } from '../base/cancellation.js';
 import { asConclaveError } from '../base/error-mapping.js';
@@ -13,6 +13,8 @@ export interface ReportDependencies extends PlacementDependencies {
   readonly clock: Clock;
   readonly random: () => number;
   readonly newBackoff: () => Backoff;
+  /** Returns the scope, lock leases and declared names, if the instance has any. */
+  readonly coordination: () => Coordination | undefined;
   /** Returns the releases that are applied now, keyed by `app/namespace`. */
   readonly collect: () => ReadonlyMap<string, AppliedRelease>;
   /**
@@ -101,12 +103,21 @@ export class InstanceReport {
     const { settings, collect } = this.context;
     const { labels, address } = settings.traits;
     const namespaces = collect();
-    if (namespaces.size === 0) return;
+    const coordination = this.context.coordination();
+    if (namespaces.size === 0 && coordination === undefined) return;
     const { startedAt } = this;
     const lease = await this.leaseToUse();
     const { instanceId, alias } = settings.traits;
     const shared = alias === undefined ? {} : { sharedId: { instanceId, alias } };
-    const row = encodeInstance({ sdk: sdkVersion, labels, address, namespaces, startedAt, ...shared });
+    const row = encodeInstance({
+      sdk: sdkVersion,
+      labels,
+      address,
+      namespaces,
+      startedAt,
+      coordination,
+      ...shared,
+    });
     if (row === this.told && this.placement.isSettled) return;
     const { signal } = this.stopping;
     await this.placement.write(row, lease.id, signal);

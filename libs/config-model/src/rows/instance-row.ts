@@ -1,6 +1,7 @@
 import { ConfigModelError } from '../error.js';
 import { type InstanceTraits } from '../gray/match.js';
 import { type ConfigTree, type ConfigValue, isTree } from '../value.js';
+import { type Coordination, coordinationField, coordinationOf } from './coordination.js';
 import { RowReader, rowVersion } from './row-reader.js';
 
 /** The source of an instance's configuration. */
@@ -59,6 +60,8 @@ export interface InstanceRow {
    * extended releases and overridden paths.
    */
   readonly startedAt?: number;
+  /** Scope, lock leases and declared names. Absent for older SDKs, and for instances that use none. */
+  readonly coordination?: Coordination | undefined;
   /** Present once the client has shared its id with another one. Its key has one of these two names. */
   readonly sharedId?: { readonly instanceId: string; readonly alias: string };
 }
@@ -82,6 +85,7 @@ export function encodeInstance(row: InstanceRow): string {
     namespaces: Object.fromEntries(namespaces) as object,
     startedAt,
     sharedId,
+    coordination: coordinationField(row.coordination),
   });
 }
 
@@ -112,6 +116,7 @@ export function decodeInstance(text: string): InstanceRow {
       ...detailsOf(name, applied),
     });
   }
+  const coordination = coordinationOf(row.raw('coordination'));
   return {
     sdk: row.string('sdk'),
     labels: Object.fromEntries(labels) as Record<string, string>,
@@ -119,6 +124,7 @@ export function decodeInstance(text: string): InstanceRow {
     namespaces,
     ...(row.has('startedAt') ? { startedAt: row.integer('startedAt') } : {}),
     ...(row.has('sharedId') ? sharedIdOf(row.object('sharedId')) : {}),
+    ...(coordination === undefined ? {} : { coordination }),
   };
 }
 

@@ -1,0 +1,37 @@
+import { coordinationLogOf } from '../../concurrency/coordination-log.js';
+import { checkScopeOptions, type MigrationOptions } from '../../concurrency/scopes.js';
+import { type Connections } from './connections.js';
+import { type ConclaveModuleOptions } from './options.js';
+
+export type Folder = 'locks' | 'elections' | 'schedules';
+
+/** The entry of a name in the connection's `scopes` option. */
+export function scopingOf(options: ConclaveModuleOptions, folder: Folder, name: string): MigrationOptions {
+  const named = folder === 'schedules' ? undefined : options.scopes?.[folder];
+  return (named !== undefined && Object.hasOwn(named, name) ? named[name] : undefined) ?? {};
+}
+
+/** Picks `scope` and `migrateFrom` from a decorator's options. @throws InvalidArgumentError for bad values. */
+export function scopeOptionsIn(options: MigrationOptions): MigrationOptions {
+  checkScopeOptions(options);
+  const { scope, migrateFrom } = options;
+  return { ...(scope === undefined ? {} : { scope }), ...(migrateFrom === undefined ? {} : { migrateFrom }) };
+}
+
+/**
+ * Adds a fixed name to the instance report, so that the center can propose its permission before the first
+ * use. Returns the scope options of the name.
+ *
+ * @throws InvalidArgumentError for an unknown connection, an empty name, or a scope that it cannot use.
+ */
+export function declareName(
+  connections: Connections,
+  connection: string,
+  folder: Folder,
+  name: string,
+  own: MigrationOptions = {},
+): MigrationOptions {
+  const scoping = { ...scopingOf(connections.options(connection), folder, name), ...own };
+  coordinationLogOf(connections.client(connection))?.declare(folder, name, scoping);
+  return scoping;
+}
