@@ -54,7 +54,6 @@ describe.skipIf(browserPath === undefined)('users and roles in the console', () 
     await dialog().getByLabel('Password', { exact: true }).fill('temporary');
     await dialog().getByLabel('App', { exact: true }).fill('shop');
     expect(await obstacles(page)).toEqual([]);
-    //SHOT add
     await submit();
     const bob = page.getByRole('row').filter({ hasText: 'bob' });
     await bob.getByRole('button', { name: 'Grant role' }).click();
@@ -62,7 +61,6 @@ describe.skipIf(browserPath === undefined)('users and roles in the console', () 
     await dialog().getByLabel('Environment').fill('prod');
     await dialog().getByLabel('App', { exact: true }).fill('shop');
     await submit();
-    //SHOT list
     await button('Revoke releaser prod/shop/* from bob').click();
     await submit();
     await bob.getByRole('button', { name: 'Reset password' }).click();
@@ -73,9 +71,12 @@ describe.skipIf(browserPath === undefined)('users and roles in the console', () 
     expect(await obstacles(page)).toEqual([]);
 
     await page.getByRole('link', { name: 'Audit' }).click();
-    for (const text of ['Granted releaser prod/shop/* to bob', 'Enabled authentication', 'first administrator, root'])
+    for (const text of [
+      'Granted releaser prod/shop/* to bob',
+      'Enabled authentication',
+      'first administrator, root',
+    ])
       await page.getByRole('link', { name: text }).waitFor();
-    //SHOT audit
   });
 
   it('disables what a viewer cannot use, and gives the reason to the keyboard', async () => {
@@ -87,7 +88,6 @@ describe.skipIf(browserPath === undefined)('users and roles in the console', () 
     expect(shown).toContain('Requires the releaser role for prod/shop/main');
     expect(await page.getByRole('link', { name: 'Users' }).getAttribute('aria-disabled')).toBe('true');
     expect(await obstacles(page)).toEqual([]);
-    //SHOT viewer
     await rollBack.blur();
     await page.keyboard.type('gu');
     await page.getByText('Requires the root role.').waitFor();
@@ -95,7 +95,6 @@ describe.skipIf(browserPath === undefined)('users and roles in the console', () 
     await page.keyboard.type('import');
     await dialog().getByText('Requires the editor role').waitFor();
     await page.keyboard.press('Enter');
-    //SHOT search
     expect(new URL(page.url()).pathname).toBe('/console/prod');
     await page.keyboard.press('Escape');
   });
@@ -104,7 +103,6 @@ describe.skipIf(browserPath === undefined)('users and roles in the console', () 
     await root.users.grantRole('bob', 'config:releaser:prod/shop/*');
     await button('Roll back').click();
     await page.getByRole('heading', { name: 'Roll back shop/main in prod?' }).waitFor();
-    //SHOT undo
     expect(await root.releases(name)).toHaveLength(2);
     await dialog().getByRole('button', { name: 'Roll back' }).click();
     await expect.poll(() => root.releases(name)).toHaveLength(3);
@@ -114,12 +112,10 @@ describe.skipIf(browserPath === undefined)('users and roles in the console', () 
     await root.users.create({ name: 'new', password });
     await logIn('new');
     await page.getByRole('heading', { name: 'You have no roles yet' }).waitFor();
-    //SHOT none
     await button('My account').click();
     await button('Change password').click();
     await dialog().getByLabel('Current password').fill(password);
     await dialog().getByLabel('New password').fill('second password');
-    //SHOT own
     await dialog().locator('[type=submit]').click();
     await expect
       .poll(async () => (await root.audit({ action: 'password-changed' })).entries)

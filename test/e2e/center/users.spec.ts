@@ -60,7 +60,12 @@ describe.each([
       store = createClient({ endpoints: [member.address], auth, onWarning: () => undefined });
       await store.cluster.call('roleAdd', { name: 'root' }).catch(() => undefined);
       for (const name of ['root', 'center']) {
-        await store.cluster.call('userAdd', { name, password, hashedPassword: '', options: { no_password: false } });
+        await store.cluster.call('userAdd', {
+          name,
+          password,
+          hashedPassword: '',
+          options: { no_password: false },
+        });
         await store.cluster.call('userGrantRole', { user: name, role: 'root' });
       }
       if (kind === 'etcd') startWithoutAuth = await failedStart('--user', `root:${password}`);
@@ -96,7 +101,9 @@ describe.each([
       await root.users.delete(name);
       await expect(as(name).apps()).rejects.toMatchObject(loginNeeded);
       const entries = (await root.audit()).entries.filter(({ subject }) => subject === name);
-      expect(entries.map(({ by, action, detail = '' }) => `${by.name} ${action} ${detail}`.trim()).sort()).toEqual([
+      expect(
+        entries.map(({ by, action, detail = '' }) => `${by.name} ${action} ${detail}`.trim()).sort(),
+      ).toEqual([
         'root password-reset',
         `root role-granted ${editor}`,
         'root role-granted root',
@@ -134,7 +141,8 @@ describe.each([
         await expect(users.delete(name)).rejects.toMatchObject({ code: 'conflict' });
         await expect(users.revokeRole(name, 'root')).rejects.toMatchObject({ code: 'conflict' });
       }
-      if (isStandalone) await expect(users.resetPassword('center', 'x')).rejects.toThrow('restart the center');
+      if (isStandalone)
+        await expect(users.resetPassword('center', 'x')).rejects.toThrow('restart the center');
     });
 
     it('rejects bad input before it changes anything', async () => {
@@ -146,8 +154,12 @@ describe.each([
         ...['editor', 'config:editor:prod/sh*/*', 'config:owner:*/*/*'].map((role) => ({ roles: [role] })),
       ];
       for (const fields of bad)
-        await expect(users.create({ name: 'x', password, ...fields })).rejects.toMatchObject({ code: 'invalid' });
-      await expect(users.create({ name: 'root', password })).rejects.toMatchObject({ code: 'already-exists' });
+        await expect(users.create({ name: 'x', password, ...fields })).rejects.toMatchObject({
+          code: 'invalid',
+        });
+      await expect(users.create({ name: 'root', password })).rejects.toMatchObject({
+        code: 'already-exists',
+      });
       await expect(users.grantRole('missing', editor)).rejects.toMatchObject({ code: 'not-found' });
       await expect(users.revokeRole('root', editor)).rejects.toMatchObject({ code: 'not-found' });
       expect(await users.list()).toEqual(before);
@@ -180,7 +192,8 @@ describe.each([
       await expect(change('wrong')).rejects.toMatchObject({ code: 'invalid', field: 'oldPassword' });
       await change(password);
       expect((await here.at(otherUrl).session()).user).toBe('bob');
-      for (const each of [url, otherUrl]) await expect(elsewhere.at(each).apps()).rejects.toMatchObject(loginNeeded);
+      for (const each of [url, otherUrl])
+        await expect(elsewhere.at(each).apps()).rejects.toMatchObject(loginNeeded);
       const rows = await store.kv.range('/conclave/sessions/', { prefix: true });
       expect(rows.entries.map(({ text }) => text).join()).not.toContain(password);
     });
@@ -191,7 +204,8 @@ describe.each([
         names.map(async (name) => {
           await as('root').users.create({ name, password, roles: [editor] });
           const { cookie } = await loggedIn(name);
-          const headers = name === 'basic' ? { authorization: `Basic ${btoa(`${name}:${password}`)}` } : { cookie };
+          const headers =
+            name === 'basic' ? { authorization: `Basic ${btoa(`${name}:${password}`)}` } : { cookie };
           const socket = new WebSocket(`${url.replace('http', 'ws')}/api/v1/live?env=prod`, { headers });
           await once(socket, 'open');
           return socket;
@@ -217,7 +231,9 @@ describe.each([
         };
         expect(await user('root', 'add cleo editor:prod/shop', `${password}\n`)).toBe(`cleo\n  ${editor}\n`);
         expect(await user('cleo', 'list')).toContain('conclave config user grant cleo root');
-        expect(await user('root', 'grant cleo viewer:*/商店')).toContain('config:viewer:*/%E5%95%86%E5%BA%97/*');
+        expect(await user('root', 'grant cleo viewer:*/商店')).toContain(
+          'config:viewer:*/%E5%95%86%E5%BA%97/*',
+        );
         expect(await user('root', 'revoke cleo viewer:*/商店')).toBe(`cleo\n  ${editor}\n`);
         expect(await user('cleo', 'passwd', 'new\n')).toBe('password of cleo changed\n');
         expect((await as('cleo', 'new').session()).user).toBe('cleo');

@@ -58,7 +58,11 @@ export class Access {
       return { principal, refresh: () => this.principalOf({ cookie: headers.cookie }, false) };
     }
     const refresh = async (): Promise<Principal> => {
-      const current = await this.byLogin(accounts, { user, authRevision, password: basicOf(headers)?.password }, false);
+      const current = await this.byLogin(
+        accounts,
+        { user, authRevision, password: basicOf(headers)?.password },
+        false,
+      );
       if (current === undefined) throw loginNeeded();
       return current;
     };

@@ -3,7 +3,6 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { type ClientOptions, createClient } from '@conclave/client';
 import { productVersion } from '../../start/product-version.js';
-import { serveCenter } from './serve-center.js';
 import { connectLogin } from './standalone-login.js';
 
 /** The options as text from the command line. */
@@ -46,6 +45,8 @@ export async function runCenter(options: CenterCommandOptions, environment = pro
     const login = options.login === true ? { member: await connectLogin(client, clientOptions) } : undefined;
     const index = options.database ?? temporaryIndex();
     const [releases = 1, auditDays = 1] = numbers;
+    // Loading Nest takes a while, so errors in the flags and credentials are reported first.
+    const { serveCenter } = await import('./serve-center.js');
     const center = await serveCenter({
       client,
       ...login,
