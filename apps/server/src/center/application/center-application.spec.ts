@@ -110,6 +110,13 @@ describe('the HTTP API', () => {
       spied.session(),
       spied.logIn({ name: '', password: '' }),
       spied.logOut(),
+      spied.users.list(),
+      spied.users.create({ name: '', password: '' }),
+      spied.users.delete('~name'),
+      spied.users.grantRole('~name', ''),
+      spied.users.revokeRole('~name', ''),
+      spied.users.resetPassword('~name', ''),
+      spied.users.changeOwnPassword({ oldPassword: '', password: '' }),
       spied.securing(),
       spied.cluster(),
       spied.clusterMetrics(),
@@ -120,9 +127,9 @@ describe('the HTTP API', () => {
       spied.createAppToken({ app: '', env: '', rights: [] }),
       spied.deleteAppToken('~name'),
     ]);
-    const methods = Object.getOwnPropertyNames(CenterClient.prototype).filter(
-      (method) => !['constructor', 'get', 'send', 'call'].includes(method),
-    );
+    const methods = [spied, spied.users]
+      .flatMap((client) => Object.getOwnPropertyNames(Object.getPrototypeOf(client)))
+      .filter((method) => !['constructor', 'get', 'send', 'call'].includes(method));
     expect(asked.size).toBe(methods.length);
     const described = Object.entries(center.openApi.paths).flatMap(([path, item]) =>
       Object.keys(item).map((method) => `${method.toUpperCase()} ${path}`),
