@@ -2,7 +2,6 @@ import { type Session, type User } from '@conclave/center-api';
 import { Body, Controller, Delete, Get, HttpCode, Param, Post, Put, Req, Res } from '@nestjs/common';
 import { ApiTags } from '@nestjs/swagger';
 import { type FastifyReply, type FastifyRequest } from 'fastify';
-import { Access, addressOf } from '../access/access.js';
 import { Author, Caller } from '../access/decorators.js';
 import { Principal } from '../access/principal.js';
 import { ChangePasswordDto, CreateUserDto, ResetPasswordDto, RoleDto } from './users.dto.js';
@@ -12,10 +11,7 @@ import { UsersService } from './users.service.js';
 @ApiTags('users')
 @Controller('api/v1')
 export class UsersController {
-  constructor(
-    private readonly service: UsersService,
-    private readonly access: Access,
-  ) {}
+  constructor(private readonly service: UsersService) {}
 
   @Get('users')
   list(@Caller() principal: Principal): Promise<readonly User[]> {
@@ -71,8 +67,7 @@ export class UsersController {
     @Req() { headers }: FastifyRequest,
     @Res({ passthrough: true }) reply: FastifyReply,
   ): Promise<Session> {
-    const name = await this.service.changeOwnPassword(principal, change, addressOf(headers));
-    reply.header('set-cookie', await this.access.logIn({ name, password: change.password }, headers));
+    reply.header('set-cookie', await this.service.changeOwnPassword(principal, change, headers));
     return principal.session;
   }
 }

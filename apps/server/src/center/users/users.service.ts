@@ -1,3 +1,4 @@
+import { type IncomingHttpHeaders } from 'node:http';
 import {
   CenterError,
   type ChangePassword,
@@ -7,6 +8,7 @@ import {
   type User,
 } from '@conclave/center-api';
 import { Injectable } from '@nestjs/common';
+import { Access, addressOf } from '../access/access.js';
 import { type Principal } from '../access/principal.js';
 import { type AuditEvent } from '../audit-log/audit-events.js';
 import { AuditWriter } from '../audit-log/audit-writer.js';
@@ -33,6 +35,7 @@ export class UsersService {
     private readonly accounts: Accounts,
     private readonly member: Member,
     private readonly audit: AuditWriter,
+    private readonly access: Access,
   ) {}
 
   async list(principal: Principal): Promise<readonly User[]> {
@@ -105,21 +108,25 @@ export class UsersService {
     await this.record(principal, { action: 'password-reset', subject: name });
   }
 
-  /** Returns the caller's name. @param address The client's address, for login throttling. */
-  async changeOwnPassword(principal: Principal, change: ChangePassword, address: string): Promise<string> {
+  /** Returns the cookie of a new session. */
+  async changeOwnPassword(
+    principal: Principal,
+    change: ChangePassword,
+    headers: IncomingHttpHeaders,
+  ): Promise<string> {
     const name = principal.user;
     if (name === undefined || placeOf(name) !== undefined) {
       const message = 'only a logged-in user can change their own password; nothing was changed';
       throw new CenterError({ code: 'invalid', message });
     }
     checkPassword(change.password);
-    if (!(await this.accounts.isRightPassword(name, change.oldPassword, address))) {
+    if (!(await this.accounts.isRightPassword(name, change.oldPassword, addressOf(headers)))) {
       const message = 'the current password is incorrect; nothing was changed';
       throw new CenterError({ code: 'invalid', field: 'oldPassword', message });
     }
     await this.setPassword(name, change.password);
     await this.record(principal, { action: 'password-changed', subject: name });
-    return name;
+    return this.access.logIn({ name, password: change.password }, headers);
   }
 
   private async setPassword(name: string, password: string): Promise<void> {
