@@ -3,7 +3,9 @@ import { Link, Navigate } from '@tanstack/react-router';
 import { useState } from 'react';
 import { read } from '../center.js';
 import { deletedQuery } from '../lifecycle/lifecycle-queries.js';
+import { NoAccess } from '../frame/no-access.js';
 import { Failure, Skeleton } from '../parts/failure.js';
+import { useDenial } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
 import { FirstValue } from './first-value.js';
 
@@ -16,6 +18,8 @@ export function StartPage() {
   const envs = useQuery(read.envs());
   const apps = useQuery(read.apps());
   const deleted = useQuery(deletedQuery());
+  const { data: session } = useQuery(read.session());
+  const cannotCreate = useDenial({ role: 'admin', scope: { env: '*' } }) !== undefined;
   // The first run creates an environment and an app. It must stay open until the user leaves it.
   const [isFirstRun, setIsFirstRun] = useState(false);
   if (isFirstRun) return <FirstValue />;
@@ -39,6 +43,7 @@ export function StartPage() {
   // Deleting the last app or environment must not hide the way to restore it.
   if (deleted.isPending) return null;
   if (deleted.isSuccess && deleted.data.length > 0) return <Navigate to="/-/deleted" replace />;
+  if (cannotCreate && session !== undefined) return <NoAccess session={session} />;
   setIsFirstRun(true);
   return null;
 }

@@ -10,6 +10,7 @@ import { loginZh } from './login.js';
 import { restoreZh } from './restore.js';
 import { sharingZh } from './sharing.js';
 import { trialZh } from './trial.js';
+import { usersZh } from './users.js';
 
 export const zh: Texts = {
   overview: '总览',
@@ -168,4 +169,5 @@ export const zh: Texts = {
   ...sharingZh,
   ...importZh,
   ...loginZh,
+  ...usersZh,
 };

@@ -14,6 +14,7 @@ export {
   type ChangedValue,
   type ChangeEnv,
   type ChangeNamespace,
+  type ChangePassword,
   type Clone,
   type CloneResult,
   type CloneWarning,
@@ -28,6 +29,7 @@ export {
   type CreateRelease,
   type CreateRollback,
   type CreateTrial,
+  type CreateUser,
   type CurrentDocument,
   type DeletedObject,
   type DraftDocument,
@@ -72,5 +74,7 @@ export {
   type Suspension,
   type Trial,
   type TriedDraft,
+  type User,
+  type UsersClient,
 } from '@conclave/center-api';
 export type { Actor, CatalogueObject, ConfigValue, DocumentFormat } from '@conclave/config-model';

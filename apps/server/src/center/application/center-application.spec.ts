@@ -113,6 +113,13 @@ describe('the HTTP API', () => {
       spied.effective({ env: '~env', app: '~app', namespace: '~namespace' }),
       spied.privateLinks(''),
       spied.decideLink({ env: '~env', app: '~app', namespace: '~namespace' }, '~dependent', 'approved'),
+      spied.users.list(),
+      spied.users.create({ name: '', password: '' }),
+      spied.users.delete('~name'),
+      spied.users.grantRole('~name', ''),
+      spied.users.revokeRole('~name', ''),
+      spied.users.resetPassword('~name', ''),
+      spied.users.changeOwnPassword({ oldPassword: '', password: '' }),
       spied.securing(),
       spied.cluster(),
       spied.clusterMetrics(),
@@ -123,9 +130,9 @@ describe('the HTTP API', () => {
       spied.createAppToken({ app: '', env: '', rights: [] }),
       spied.deleteAppToken('~name'),
     ]);
-    const methods = Object.getOwnPropertyNames(CenterClient.prototype).filter(
-      (method) => !['constructor', 'get', 'send', 'call'].includes(method),
-    );
+    const methods = [spied, spied.users]
+      .flatMap((client) => Object.getOwnPropertyNames(Object.getPrototypeOf(client)))
+      .filter((method) => !['constructor', 'get', 'send', 'call'].includes(method));
     expect(asked.size).toBe(methods.length);
     const { lifecycle } = spied;
     await Promise.allSettled([
