@@ -84,8 +84,7 @@ function ValueCell({
   const [text, setText] = useState<string>();
   const isByKey = useRef(false);
   const { isLost } = useConnection();
-  const denial = useDenial(needs);
-  const isFixed = isSecret || isLost || denial !== undefined;
+  const denial = useDenial(needs) ?? (isLost ? say('offline') : undefined);
   const value = typed ?? drafted;
   const save = (): void => {
     if (text !== undefined && text !== textOf(value)) set(valueOf(text, value));
@@ -106,15 +105,15 @@ function ValueCell({
         type="button"
         className="cell mono"
         aria-label={say(origin === undefined ? 'edit' : 'override', { path })}
-        aria-disabled={isFixed}
-        title={denial ?? (isLost ? say('offline') : undefined)}
+        aria-disabled={isSecret || denial !== undefined}
+        title={denial}
         data-line
         data-edit
         // After an edit that ended by keyboard, the line keeps the focus.
         autoFocus={isByKey.current}
         onClick={() => {
           isByKey.current = false;
-          if (!isFixed) setText(textOf(value));
+          if (!isSecret && denial === undefined) setText(textOf(value));
         }}
       >
         {isSecret ? (
