@@ -89,7 +89,7 @@ describe.skipIf(browserPath === undefined)('two teams in the console', () => {
 describe('two teams in the shell', () => {
   it('read inherited values, while the stored document stays as it is', async () => {
     const [own, value, merged, json] = await Promise.all(
-      [[], ['level'], ['--effective'], ['--json']].map((words) =>
+      [[], ['level'], ['--effective'], ['--output', 'json']].map((words) =>
         config('ann', 'get', 'shop/main', ...words),
       ),
     );
