@@ -84,19 +84,19 @@ function ValueCell({
   const [text, setText] = useState<string>();
   const isByKey = useRef(false);
   const { isLost } = useConnection();
-  const denial = useDenial(needs) ?? (isLost ? say('offline') : undefined);
+  const roleDenial = useDenial(needs);
+  const denial = roleDenial ?? (isLost ? say('offline') : undefined);
   const value = typed ?? drafted;
   const save = (): void => {
     if (text !== undefined && text !== textOf(value)) set(valueOf(text, value));
     setText(undefined);
   };
   const onKey = (event: KeyboardEvent): void => {
-    const { key } = event;
-    if (key !== 'Enter' && key !== 'Escape') return;
+    if (event.key !== 'Enter' && event.key !== 'Escape') return;
     // Prevents the same Enter from starting another edit.
     event.preventDefault();
     isByKey.current = true;
-    if (key === 'Enter') save();
+    if (event.key === 'Enter') save();
     else setText(undefined);
   };
   if (text === undefined) {
@@ -104,7 +104,7 @@ function ValueCell({
       <button
         type="button"
         className="cell mono"
-        aria-label={say(origin === undefined ? 'edit' : 'override', { path })}
+        aria-label={roleDenial === undefined ? say(actionOf(origin), { path }) : undefined}
         aria-disabled={isSecret || denial !== undefined}
         title={denial}
         data-line
@@ -140,6 +140,10 @@ function ValueCell({
       onBlur={save}
     />
   );
+}
+
+function actionOf(origin: string | undefined): 'edit' | 'override' {
+  return origin === undefined ? 'edit' : 'override';
 }
 
 /** A button that restores the value in force, or removes the value. */
