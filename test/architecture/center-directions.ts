@@ -47,6 +47,8 @@ const features: Readonly<Record<string, readonly string[]>> = {
   token: ['namespace', 'publishing'],
 
   trial: ['instance', 'publishing', 'release', 'sharing'],
+
+  users: ['token'],
 };
 
 const libraries = [

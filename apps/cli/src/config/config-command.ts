@@ -14,6 +14,7 @@ import { release, rollback } from './release-commands.js';
 import { type ConfigFlags, ConfigSession } from './session.js';
 import { history, instances, watch } from './status-commands.js';
 import { tryOn } from './try-command.js';
+import { addUserCommands } from './user-commands.js';
 
 type Run<Arguments extends readonly unknown[]> = (
   session: ConfigSession,
@@ -73,6 +74,7 @@ export function configCommand(terminal: InteractiveTerminal, done: (exitCode: nu
   addEditing(make);
   addReleasing(make);
   addLifecycle(config, make, withEnv);
+  addUserCommands(config, make, terminal);
   return config;
 }
 

@@ -5,6 +5,8 @@ import { isLifecycleAction, LifecycleAction } from '../lifecycle/lifecycle-actio
 import { sharingSentence } from '../sharing/sharing-sentence.js';
 import { useTexts } from '../texts/texts.js';
 import { TrialDeed } from '../trial/trial-deed.js';
+import { isAccessAction } from '../users/access-actions.js';
+import { AccessDeed } from '../users/access-deed.js';
 
 const known = [
   'action_released',
@@ -24,6 +26,7 @@ export function Deed({ env, entry }: { readonly env: string; readonly entry: Act
   const { say } = useTexts();
   const { action, app, namespace, instance } = entry;
   if (isLifecycleAction(action)) return <LifecycleAction entry={entry} />;
+  if (isAccessAction(action)) return <AccessDeed action={action} entry={entry} />;
   const names = (entry.namespaces ?? [{ app, namespace }]).map((ref) =>
     [ref.app, ref.namespace].filter((part) => part !== undefined).join(' / '),
   );

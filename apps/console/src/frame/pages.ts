@@ -11,4 +11,5 @@ export const storePages = [
   { name: 'environments', to: '/-/environments', letter: 'e' },
   { name: 'cluster', to: '/-/cluster', letter: 'm' },
   { name: 'access', to: '/-/access', letter: 's' },
+  { name: 'users', to: '/-/users', letter: 'u' },
 ] as const;

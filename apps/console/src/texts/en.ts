@@ -9,6 +9,7 @@ import { loginEn } from './login.js';
 import { restoreEn } from './restore.js';
 import { sharingEn } from './sharing.js';
 import { trialEn } from './trial.js';
+import { usersEn } from './users.js';
 
 /** All texts of the console. `zh.ts` must have the same keys: a missing one is a compile error. */
 export const en = {
@@ -182,6 +183,7 @@ export const en = {
   ...sharingEn,
   ...importEn,
   ...loginEn,
+  ...usersEn,
 } as const;
 
 export type TextKey = keyof typeof en;

@@ -20,6 +20,7 @@ import { SecuringModule } from '../securing/securing.module.js';
 import { SharingModule } from '../sharing/sharing.module.js';
 import { TokenModule } from '../token/token.module.js';
 import { TrialModule } from '../trial/trial.module.js';
+import { UsersModule } from '../users/users.module.js';
 import { FailureFilter } from './failure.filter.js';
 import { RequestValidationPipe } from './request-validation.pipe.js';
 
@@ -41,6 +42,7 @@ const features: readonly Type[] = [
   SharingModule,
   TokenModule,
   TrialModule,
+  UsersModule,
 ];
 
 /** The config center. Each feature is a module, and its imports show what it depends on. */
