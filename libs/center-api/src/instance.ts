@@ -32,8 +32,10 @@ export interface InstanceNamespace {
   readonly state: 'applied' | 'pending' | 'rejected' | 'missing';
   /** The release that the instance reported. */
   readonly release: Int64;
+  /** The release that the instance still runs after a rejection; absent when its SDK does not report this. */
+  readonly keptRelease?: Int64;
   readonly gray?: string;
-  /** The reason of a rejection. */
+  /** The reason of a rejection. In the state `applied`, it names the inherited values that are missing. */
   readonly error?: string;
   /** The releases that caused a rejection, unless it is only the release of this namespace. */
   readonly causes?: readonly NumberedRelease[];

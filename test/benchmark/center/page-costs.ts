@@ -29,7 +29,11 @@ export async function measurePageCosts(isQuick: boolean): Promise<Limit[]> {
     await member.start();
     const center = new CenterClient({ url: member.url, author: { kind: 'program', name: 'benchmark' } });
     process.stderr.write('filling the center\n');
-    await fillLargeCenter(center, client, { apps: isQuick ? 20 : 1_000, instancesPerApp: 5, releases: isQuick ? 3 : 100 });
+    await fillLargeCenter(center, client, {
+      apps: isQuick ? 20 : 1_000,
+      instancesPerApp: 5,
+      releases: isQuick ? 3 : 100,
+    });
     const requests = await requestsOfPages(member.url);
     const afterFilling = peakMegabytes(centerPid(member));
     // A restart empties the center's caches.
@@ -39,7 +43,10 @@ export async function measurePageCosts(isQuick: boolean): Promise<Limit[]> {
     const pid = centerPid(member);
     const limits: Limit[] = [];
     for (const [page, urls] of requests) limits.push(await costOf(pid, page, urls));
-    const [value, note] = [Math.max(afterFilling, peakMegabytes(pid)), `${peakMegabytes(pid).toFixed(0)} MB since the restart`];
+    const [value, note] = [
+      Math.max(afterFilling, peakMegabytes(pid)),
+      `${peakMegabytes(pid).toFixed(0)} MB since the restart`,
+    ];
     return [...limits, { name: 'peak resident memory', unit: 'MB', value, atMost: 300, note }];
   } finally {
     await client.close();
@@ -58,7 +65,10 @@ async function requestsOfPages(url: string): Promise<ReadonlyMap<string, readonl
       page.on('request', (request) => {
         if (request.method() === 'GET' && request.url().includes('/api/v1/')) urls.add(request.url());
       });
-      await page.goto(`${url}/console${path}`, { waitUntil: 'networkidle' });
+      await page.goto(`${url}/console${path}`);
+      await page.getByRole('heading').first().waitFor();
+      // A page sends its requests in waves, each after the responses to the previous one.
+      for (let known = -1; known < urls.size; await delay(2_000)) known = urls.size;
       await page.context().close();
       requests.set(name, [...urls]);
     }
@@ -92,7 +102,8 @@ function centerPid({ pid }: MemberProcess): number {
 
 /** Of all threads, so garbage collection and compilation count. */
 function cpuMs(pid: number): number {
-  const threadNs = (thread: string): number => parseInt(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8'), 10);
+  const threadNs = (thread: string): number =>
+    parseInt(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8'), 10);
   return readdirSync(`/proc/${pid}/task`).reduce((sum, thread) => sum + threadNs(thread), 0) / 1e6;
 }
 

@@ -101,6 +101,9 @@ function Running({
         <dd>
           {say(stateWords[state])}
           {error !== undefined && say('colon') + error} <Causes running={running} />
+          {running.keptRelease !== undefined && (
+            <div>{say('stillRuns', { number: running.keptRelease })}</div>
+          )}
         </dd>
         <dt>{say('source')}</dt>
         <dd>{source === undefined ? say(isTold ? 'missing' : 'notReported') : say(`source_${source}`)}</dd>

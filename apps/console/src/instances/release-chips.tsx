@@ -8,11 +8,22 @@ export function ReleaseChips({ namespaces }: { readonly namespaces: readonly Ins
   const { say } = useTexts();
   return namespaces.map((running) => {
     const { app, namespace, release, state, error, trial } = running;
-    const word = state === 'rejected' ? say('refused') : state === 'pending' ? say('pending') : '';
+    const lacksBase = state === 'applied' && error !== undefined;
+    const kept =
+      running.keptRelease === undefined
+        ? ''
+        : say('comma') + say('stillRuns', { number: running.keptRelease });
+    const word = lacksBase
+      ? say('lacksBase')
+      : state === 'rejected'
+        ? say('refused') + kept
+        : state === 'pending'
+          ? say('pending')
+          : '';
     return (
       <span
         key={`${app}/${namespace}`}
-        className={`chip ${chips[state]}`}
+        className={`chip ${lacksBase ? 'warn' : chips[state]}`}
         style={{ marginRight: 4 }}
         title={error}
       >

@@ -47,6 +47,8 @@ export const en = {
   allApps: 'All apps in {{env}}',
   nothingChanged: 'No releases yet',
   release: 'release {{number}}',
+  stillRuns: 'still runs release {{number}}',
+  lacksBase: 'inherited values missing',
   andMore_one: 'and {{count, number}} more',
   andMore_other: 'and {{count, number}} more',
   undone: 'Rolled back',

@@ -43,6 +43,8 @@ export const zh: Texts = {
   allApps: '{{env}} 环境的全部应用',
   nothingChanged: '暂无发布记录',
   release: '版本 {{number}}',
+  stillRuns: '仍在运行版本 {{number}}',
+  lacksBase: '缺少继承的值',
   andMore_one: '另有 {{count, number}} 项',
   andMore_other: '另有 {{count, number}} 项',
   undone: '已回滚',

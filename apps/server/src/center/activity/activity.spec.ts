@@ -78,6 +78,16 @@ describe("a team's pages", () => {
     expect(found).toMatchObject([{ app: 'shop', path: 'request-timeout' }]);
   });
 
+  it("find another team's values only while their namespace is public, and never its comments", async () => {
+    await open();
+    await release(pay, 'timeout: 1\n', 'timeout raised');
+    await indexed();
+    const found = async () => (await center.search.find(ann, { text: 'timeout' })).found;
+    expect(await found()).toEqual([]);
+    await center.catalogue.changeNamespace(root, pay, { isPublic: true });
+    expect(await found()).toMatchObject([{ kind: 'value', app: 'pay' }]);
+  });
+
   it('work for a user with thousands of roles', async () => {
     await open();
     await release(shop, 'a: 1\n', 'ours');

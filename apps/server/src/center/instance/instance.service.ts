@@ -1,8 +1,10 @@
-import { type Instance, type Progress } from '@conclave/center-api';
-import { type NamespaceId, type NamespaceRef } from '@conclave/config-model';
+import { type Instance, type InstanceNamespace, type Progress } from '@conclave/center-api';
+import { formatRef, type NamespaceId, type NamespaceRef } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../access/principal.js';
 import { deletedError } from '../namespace/deleted.js';
+import { canViewReleased } from '../namespace/sharing.js';
+import { PublicNamespaces } from '../store/public-namespaces.js';
 import { Tombstones } from '../store/tombstones.js';
 import { Instances } from './instances.js';
 
@@ -12,48 +14,59 @@ export class InstanceService {
   constructor(
     private readonly instances: Instances,
     private readonly tombstones: Tombstones,
+    private readonly publics: PublicNamespaces,
   ) {}
 
   /** @param app default: all apps. */
   async list(principal: Principal, env: string, app?: string): Promise<readonly Instance[]> {
     principal.checkAnyRole();
-    const deletions = await this.tombstones.read();
-    return (await this.instances.list(env, app))
-      .filter(
-        (instance) =>
-          !deletions.hides({ env, app: instance.app }) && principal.may('viewer', { env, app: instance.app }),
-      )
-      .map((instance) => ({
-        ...instance,
-        namespaces: instance.namespaces.filter((ref) => canView(principal, env, ref)),
-      }));
+    const [deletions, publics] = await Promise.all([this.tombstones.read(), this.publics.read()]);
+    const isListed = (name: string): boolean =>
+      (app === undefined || name === app) &&
+      !deletions.hides({ env, app: name }) &&
+      principal.may('viewer', { env, app: name });
+    const instances = await this.instances.list(env, isListed);
+    if (principal.may('viewer', { env, app: '*', namespace: '*' })) return instances;
+    const canView = ({ app: owner, namespace }: NamespaceRef): boolean =>
+      canViewReleased(
+        principal,
+        { env, app: owner, namespace },
+        publics.has(formatRef({ app: owner, namespace })),
+      );
+    return instances.map((instance) => ({
+      ...instance,
+      namespaces: instance.namespaces.filter(canView).map((running) => withVisibleBases(running, canView)),
+    }));
   }
 
   async progress(principal: Principal, id: NamespaceId): Promise<Progress> {
     principal.check('viewer', [id]);
     const [deleted] = (await this.tombstones.read()).around(id);
     if (deleted !== undefined) throw deletedError(deleted.object, deleted.row);
-    return withVisibleLaggards(principal, id.env, await this.instances.progress(id));
+    return this.instances.progress(id, (app) => principal.may('viewer', { env: id.env, app }));
   }
 
   /** @param app default: all apps. */
   async allProgress(principal: Principal, env: string, app?: string): Promise<readonly Progress[]> {
     principal.checkAnyRole();
     const deletions = await this.tombstones.read();
-    return (await this.instances.allProgress(env, app))
-      .filter((ref) => canView(principal, env, ref) && !deletions.hides({ env, ...ref }))
-      .map((progress) => withVisibleLaggards(principal, env, progress));
+    const isListed = (ref: NamespaceRef): boolean =>
+      (app === undefined || ref.app === app) &&
+      principal.may('viewer', { env, ...ref }) &&
+      !deletions.hides({ env, ...ref });
+    return this.instances.allProgress(env, isListed, (name) => principal.may('viewer', { env, app: name }));
   }
 }
 
-function canView(principal: Principal, env: string, { app, namespace }: NamespaceRef): boolean {
-  return principal.may('viewer', { env, app, namespace });
-}
-
-/** The instances of other teams count toward the totals, but their names and errors are private. */
-function withVisibleLaggards(principal: Principal, env: string, progress: Progress): Progress {
-  const laggards = progress.laggards.filter(
-    ({ app }) => app === undefined || principal.may('viewer', { env, app }),
-  );
-  return { ...progress, laggards };
+/** The state of a base reveals its releases, so it is shown only for bases that the caller can view. */
+function withVisibleBases(
+  running: InstanceNamespace,
+  canView: (ref: NamespaceRef) => boolean,
+): InstanceNamespace {
+  const { extends: bases, causes } = running;
+  return {
+    ...running,
+    ...(bases === undefined ? {} : { extends: bases.filter(canView) }),
+    ...(causes === undefined ? {} : { causes: causes.filter(canView) }),
+  };
 }

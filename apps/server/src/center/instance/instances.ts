@@ -9,7 +9,7 @@ import {
   parseRef,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
-import { LiveRows, ofKind } from '../store/live-rows.js';
+import { type LiveRow, LiveRows, ofKind } from '../store/live-rows.js';
 import {
   type InForceByName,
   isTaker,
@@ -28,17 +28,24 @@ interface Taker {
   readonly taken: TakenRelease;
 }
 
+/** Selects apps by name. */
+type AppFilter = (app: string) => boolean;
+
+const everyApp: AppFilter = () => true;
+
 /** The running instances, with the releases that they report. */
 @Injectable()
 export class Instances {
+  /** Grouping the current rows is most of the cost of a small request, so it is done once for each view. */
+  private readonly inForceByView = new WeakMap<object, ReadonlyMap<string, InForceByName>>();
+
   constructor(private readonly rows: LiveRows) {}
 
-  /** @param app default: all apps. */
-  async list(env: string, app?: string): Promise<readonly Instance[]> {
+  async list(env: string, isListed = everyApp): Promise<readonly Instance[]> {
     const reports = await this.reports(env);
     const inForce = await this.inForce(env);
     return reports
-      .filter(({ id }) => app === undefined || id.app === app)
+      .filter(({ id }) => isListed(id.app))
       .map((report) => {
         const { sdk, labels, address, startedAt } = report.row;
         return {
@@ -69,8 +76,8 @@ export class Instances {
     return report && takenReleases(report, await this.inForce(env));
   }
 
-  /** The progress of the release in force in one namespace. */
-  async progress(id: NamespaceId): Promise<Progress> {
+  /** @param isNamed the apps whose lagging instances are named. The others only count toward the totals. */
+  async progress(id: NamespaceId, isNamed = everyApp): Promise<Progress> {
     const name = formatRef(id);
     const inForce = await this.inForce(id.env);
     const takers = (await this.reports(id.env))
@@ -79,11 +86,15 @@ export class Instances {
         const taken = takenReleases(report, inForce).get(name);
         return taken === undefined ? [] : [{ id: report.id, taken }];
       });
-    return progressOf(name, inForce.get(name)?.current, takers);
+    return progressOf(name, inForce.get(name)?.current, takers, isNamed);
   }
 
-  /** The progress for every namespace with a release in force. @param app default: all apps. */
-  async allProgress(env: string, app?: string): Promise<readonly Progress[]> {
+  /** The progress for every namespace with a release in force. */
+  async allProgress(
+    env: string,
+    isListed: (ref: NamespaceRef) => boolean,
+    isNamed: AppFilter,
+  ): Promise<readonly Progress[]> {
     const inForce = await this.inForce(env);
     const takers = new Map<string, Taker[]>();
     for (const report of await this.reports(env)) {
@@ -94,8 +105,8 @@ export class Instances {
       }
     }
     return [...inForce]
-      .filter(([name]) => app === undefined || parseRef(name).app === app)
-      .map(([name, { current }]) => progressOf(name, current, takers.get(name) ?? []));
+      .filter(([name]) => isListed(parseRef(name)))
+      .map(([name, { current }]) => progressOf(name, current, takers.get(name) ?? [], isNamed));
   }
 
   private async reports(env: string): Promise<readonly Report[]> {
@@ -104,40 +115,65 @@ export class Instances {
   }
 
   private async inForce(env: string): Promise<InForceByName> {
-    const found = new Map<string, { current: CurrentRow | undefined; gray: Map<string, GrayRow> }>();
-    for (const { key, row } of await this.rows.read('config')) {
-      if ((key.kind !== 'current' && key.kind !== 'gray') || key.id.env !== env) continue;
-      const name = formatRef(key.id);
-      const rows = found.get(name) ?? { current: undefined, gray: new Map<string, GrayRow>() };
-      found.set(name, rows);
-      if (key.kind === 'current') rows.current = row as CurrentRow;
-      else rows.gray.set(key.rule, row as GrayRow);
-    }
-    return found;
+    const { entries } = await this.rows.view('config');
+    const byEnv = this.inForceByView.get(entries) ?? inForceByEnv(entries.values());
+    this.inForceByView.set(entries, byEnv);
+    return byEnv.get(env) ?? new Map();
   }
 }
 
-function progressOf(name: string, current: CurrentRow | undefined, takers: readonly Taker[]): Progress {
+function inForceByEnv(entries: Iterable<{ readonly value: LiveRow }>): ReadonlyMap<string, InForceByName> {
+  const byEnv = new Map<
+    string,
+    Map<string, { current: CurrentRow | undefined; gray: Map<string, GrayRow> }>
+  >();
+  for (const {
+    value: { key, row },
+  } of entries) {
+    if (key.kind !== 'current' && key.kind !== 'gray') continue;
+    if (!byEnv.has(key.id.env)) byEnv.set(key.id.env, new Map());
+    const found = byEnv.get(key.id.env)!;
+    const name = formatRef(key.id);
+    const rows = found.get(name) ?? { current: undefined, gray: new Map<string, GrayRow>() };
+    found.set(name, rows);
+    if (key.kind === 'current') rows.current = row as CurrentRow;
+    else rows.gray.set(key.rule, row as GrayRow);
+  }
+  return byEnv;
+}
+
+function progressOf(
+  name: string,
+  current: CurrentRow | undefined,
+  readers: readonly Taker[],
+  isNamed: AppFilter,
+): Progress {
+  const ref = parseRef(name);
+  // Any app can ask for any namespace. One that was denied it must not show up in the owner's numbers.
+  const takers = readers.filter(({ id, taken }) => id.app === ref.app || taken.state !== 'missing');
   const count = (...wanted: readonly TakenRelease['state'][]): number =>
     takers.filter(({ taken }) => wanted.includes(taken.state)).length;
   const unknown = count('unknown');
   return {
-    ...parseRef(name),
+    ...ref,
     release: (current?.release ?? 0n).toString(),
     applied: count('applied'),
     pending: count('pending', 'missing'),
     rejected: count('rejected'),
     ...(unknown === 0 ? {} : { unknown }),
-    laggards: takers.flatMap((taker) => laggardOf(name, taker)).slice(0, laggardsMax),
+    laggards: takers
+      .filter(({ id }) => id.app === ref.app || isNamed(id.app))
+      .flatMap((taker) => laggardOf(ref, taker))
+      .slice(0, laggardsMax),
   };
 }
 
 function laggardOf(
-  name: string,
+  ref: NamespaceRef,
   { id: { app, instance }, taken: { state, error } }: Taker,
 ): Progress['laggards'] {
   if (state === 'applied' || state === 'unknown') return [];
   const told = state === 'rejected' ? state : 'pending';
-  const of = app === parseRef(name).app ? {} : { app };
+  const of = app === ref.app ? {} : { app };
   return [{ ...of, instance, state: told, ...(error === undefined ? {} : { error }) }];
 }

@@ -56,6 +56,7 @@ function runningNamespace(
     ...parseRef(name),
     state: state === 'missing' || isOfExpected(applied, expected) ? state : 'pending',
     release: release.toString(),
+    ...(applied.running === undefined ? {} : { keptRelease: applied.running.release.toString() }),
     ...(gray === undefined ? {} : { gray }),
     ...(error === undefined ? {} : { error }),
     ...(applied.causes === undefined ? {} : { causes: causesOf(name, applied) }),

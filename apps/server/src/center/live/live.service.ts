@@ -1,9 +1,16 @@
 import { type LiveEvent, type Scope } from '@conclave/center-api';
-import { type InstanceRow, parseRef, type TrialRow } from '@conclave/config-model';
+import {
+  formatRef,
+  type InstanceRow,
+  type NamespaceRow,
+  parseRef,
+  type TrialRow,
+} from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
-import { merge, mergeMap, type Observable, pairwise } from 'rxjs';
+import { merge, mergeMap, type Observable, pairwise, withLatestFrom } from 'rxjs';
 import { type Principal } from '../access/principal.js';
 import { type LiveRow, LiveRows, rowFamilies } from '../store/live-rows.js';
+import { PublicNamespaces, type PublicRefs } from '../store/public-namespaces.js';
 
 /** More changes than this at once are reported as one, about everything of their kind. */
 const singleMax = 20;
@@ -11,7 +18,10 @@ const singleMax = 20;
 /** Tells open pages what has changed, without any values. */
 @Injectable()
 export class LiveService {
-  constructor(private readonly rows: LiveRows) {}
+  constructor(
+    private readonly rows: LiveRows,
+    private readonly publics: PublicNamespaces,
+  ) {}
 
   /** Emits the changes in an environment that the principal can view, from now on. */
   events(principal: Principal, env: string): Observable<LiveEvent> {
@@ -19,12 +29,17 @@ export class LiveService {
     const changes = rowFamilies.map((family) =>
       this.rows.views$(family).pipe(
         pairwise(),
-        mergeMap(([before, after]) => {
+        withLatestFrom(this.rows.views$('catalogue')),
+        mergeMap(([[before, after], catalogue]) => {
           // A deleted row is only in the earlier view.
           const rows = [...after.changed].flatMap((key) =>
             [before, after].flatMap(({ entries }) => entries.get(key)?.value ?? []),
           );
-          return condensed(rows.flatMap((row) => eventOf(principal, env, row) ?? []));
+          const publics = this.publics.of(catalogue);
+          const eventsOf = (row: LiveRow): LiveEvent | undefined =>
+            eventOf(principal, env, row) ??
+            (principal.may('viewer', { env }) ? publicEventOf(publics, env, row) : undefined);
+          return condensed(rows.flatMap((row) => eventsOf(row) ?? []));
         }),
       ),
     );
@@ -36,6 +51,13 @@ function condensed(all: readonly LiveEvent[]): readonly LiveEvent[] {
   const events = [...new Map(all.map((event) => [JSON.stringify(event), event])).values()];
   if (events.length <= singleMax) return events;
   return [...new Set(events.map(({ kind }) => kind))].map((kind) => ({ kind }));
+}
+
+/** Other teams hear of a public namespace's releases and settings, but not of its drafts or gray releases. */
+function publicEventOf(publics: PublicRefs, env: string, { key, row }: LiveRow): LiveEvent | undefined {
+  if (key.kind === 'namespace') return (row as NamespaceRow).public ? { kind: 'names' } : undefined;
+  if (key.kind !== 'current' || key.id.env !== env || !publics.has(formatRef(key.id))) return undefined;
+  return { kind: 'config', app: key.id.app, namespace: key.id.namespace };
 }
 
 /** Each kind of row names who can hear of it. A kind without a rule here does not compile, and reaches nobody. */

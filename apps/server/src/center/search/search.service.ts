@@ -1,5 +1,5 @@
 import { CenterError, type Found, type SearchQuery, type SearchResult } from '@conclave/center-api';
-import { decodeNumber } from '@conclave/config-model';
+import { decodeNumber, isWithin, type NamespaceId } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../access/principal.js';
 import { CatalogueService } from '../catalogue/catalogue.service.js';
@@ -7,6 +7,7 @@ import { CenterIndex } from '../index/center-index.js';
 import { type IndexedText } from '../index/entities/indexed-text.js';
 import { NewestAudit } from '../index/newest-audit.js';
 import { InstanceService } from '../instance/instance.service.js';
+import { PublicNamespaces } from '../store/public-namespaces.js';
 import { Tombstones } from '../store/tombstones.js';
 import { excerpt } from './excerpt.js';
 import { fitting, foundApp, foundInstance, foundNamespace } from './found-names.js';
@@ -25,6 +26,7 @@ export class SearchService {
     private readonly index: CenterIndex,
     private readonly newest: NewestAudit,
     private readonly tombstones: Tombstones,
+    private readonly publics: PublicNamespaces,
   ) {}
 
   async find(principal: Principal, { text, env, limit = limitDefault }: SearchQuery): Promise<SearchResult> {
@@ -33,28 +35,33 @@ export class SearchService {
     if (words.length === 0) return { found: [], isIndexing: false };
     const names = await this.names(principal, words, env, limit);
     try {
-      const { index, newest } = this;
-      const queries = await index.queries();
-      const isIndexing = !(await index.has(await newest.revision()));
+      const queries = await this.index.queries();
+      const isIndexing = !(await this.index.has(await this.newest.revision()));
+      const shared = await this.publicPlaces(principal);
       const deleted = (await this.tombstones.read()).all
         .map(({ object }) => object)
-        .filter((object) => principal.may('viewer', object));
-      const asked = {
-        words,
-        limit,
-        deleted,
-        places: principal.grants,
-        ...(env === undefined ? {} : { env }),
-      };
+        .filter(
+          (object) => principal.may('viewer', object) || shared.some((place) => isWithin(object, place)),
+        );
+      const asked = { words, limit, deleted, ...(env === undefined ? {} : { env }) };
       const texts = [
-        ...(await queries.texts({ ...asked, kind: 'value' })),
-        ...(await queries.texts({ ...asked, kind: 'release' })),
+        ...(await queries.texts({ ...asked, kind: 'value', places: [...principal.grants, ...shared] })),
+        ...(await queries.texts({ ...asked, kind: 'release', places: principal.grants })),
       ];
       return { found: [...names, ...texts.map((row) => foundText(row, words))], isIndexing };
     } catch (error) {
       if (!(error instanceof CenterError)) throw error;
       return { found: names, isIndexing: false, missing: error.message };
     }
+  }
+
+  /** The public namespaces of other teams, in the environments where the principal has a role. */
+  private async publicPlaces(principal: Principal): Promise<readonly NamespaceId[]> {
+    const envs = new Set(principal.grants.map(({ env }) => env));
+    const refs = [...(await this.publics.read()).values()];
+    return (envs.has('*') ? ['*'] : [...envs])
+      .flatMap((env) => refs.map((ref) => ({ env, ...ref })))
+      .filter((place) => !principal.may('viewer', place));
   }
 
   /** Searches apps, namespaces and instances, with a limit for each kind. */

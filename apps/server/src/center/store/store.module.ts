@@ -1,9 +1,10 @@
 import { Module } from '@nestjs/common';
 import { LiveRows } from './live-rows.js';
+import { PublicNamespaces } from './public-namespaces.js';
 import { Tombstones } from './tombstones.js';
 
 @Module({
-  providers: [LiveRows, Tombstones],
-  exports: [LiveRows, Tombstones],
+  providers: [LiveRows, PublicNamespaces, Tombstones],
+  exports: [LiveRows, PublicNamespaces, Tombstones],
 })
 export class StoreModule {}
