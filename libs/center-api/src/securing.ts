@@ -12,7 +12,7 @@ export type KeyUse = (typeof keyUses)[number];
 /** A right that an app needs for something that it uses today. */
 export interface UsedRight extends KeyRight {
   readonly use: KeyUse;
-  /** The name of the lock, election, topic, schedule or service; the key for `keys`. */
+  /** The name of the lock, election, topic, schedule or service; the key for `keys`. A family ends with `*`. */
   readonly name: string;
 }
 
@@ -20,7 +20,7 @@ export interface UsedRight extends KeyRight {
 export interface AppRights {
   /**
    * Every token of the app has these rights: to read its configuration, its releases and the public namespaces that
-   * it extends, and to report its instances.
+   * it extends, to report its instances, and to use the names in its app scope.
    */
   readonly always: readonly KeyRight[];
   /** What it was seen using, or has in the store. Each can be given to a token. */
@@ -36,6 +36,14 @@ export interface AppToken {
   readonly rights: readonly KeyRight[];
   /** How many clients log in with it now. */
   readonly clients: number;
+  /** True for a token without permission for its app scope. Clients with `scope: 'app'` need an upgrade first. */
+  readonly needsUpgrade?: boolean;
+}
+
+export interface TokenUpgrade {
+  readonly name: string;
+  /** The added permissions. Empty when the token needed no upgrade. */
+  readonly granted: readonly KeyRight[];
 }
 
 export interface CreateAppToken {

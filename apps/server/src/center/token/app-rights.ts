@@ -6,6 +6,7 @@ import {
   namespacePrefix,
   type NamespaceRef,
   parseRef,
+  scopePrefix,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { StoreClients } from '../member/store-clients.js';
@@ -13,6 +14,7 @@ import { publicOnly } from '../namespace/sharing.js';
 import { releasesPrefix } from '../publishing/in-force.js';
 import { StoreClient } from '../runtime/runtime.js';
 import { LiveRows, ofKind } from '../store/live-rows.js';
+import { declaredRights, withFamily } from './proposed-rights.js';
 import { usedRights } from './used-rights.js';
 
 /** An app in one environment. */
@@ -36,7 +38,15 @@ export class AppRightsFinder {
     const seen = clients
       .filter(({ client }) => client.app === place.app && client.env === place.env)
       .flatMap(({ keys }) => keys);
-    return { always: await this.always(place), used: usedRights([...seen, ...granted]) };
+    const declared = declaredRights(
+      ofKind(await this.rows.read('instances'), 'instance')
+        .filter(({ key }) => key.id.env === place.env && key.id.app === place.app)
+        .flatMap(({ row }) => row.coordination ?? []),
+    );
+    const fixed = new Set(declared.map(({ key }) => key));
+    const computed = seen.map((right) => (fixed.has(right.key) ? right : withFamily(right)));
+    const used = usedRights([...computed, ...declared, ...granted], place.env);
+    return { always: await this.always(place), used };
   }
 
   /**
@@ -56,9 +66,15 @@ export class AppRightsFinder {
     return [
       ...[`/conclave/config/${own}`, `/conclave/releases/${own}`].map(readsPrefix),
       { key: instancesPrefix(env, app), isPrefix: true, access: 'readwrite' },
+      appScopeRight({ env, app }),
       ...foreignRights({ env, app }, [...extended, ...(await publicOnly(this.client, read))]),
     ];
   }
+}
+
+/** The permission for the app's own locks, elections, topics, services and schedules. */
+export function appScopeRight({ env, app }: AppPlace): KeyRight {
+  return { key: scopePrefix({ kind: 'app', env, app }), isPrefix: true, access: 'readwrite' };
 }
 
 /** The rights to read namespaces of other apps. */

@@ -1,4 +1,4 @@
-import { type AppRights, type AppToken, type NewAppToken } from '@conclave/center-api';
+import { type AppRights, type AppToken, type NewAppToken, type TokenUpgrade } from '@conclave/center-api';
 import { Body, Controller, Delete, Get, HttpCode, Param, Post } from '@nestjs/common';
 import { ApiTags } from '@nestjs/swagger';
 import { Caller } from '../access/decorators.js';
@@ -29,6 +29,12 @@ export class TokenController {
   @Post('tokens')
   createToken(@Caller() principal: Principal, @Body() token: CreateAppTokenDto): Promise<NewAppToken> {
     return this.service.create(principal, token);
+  }
+
+  @Post('tokens/:name/upgrade')
+  @HttpCode(200)
+  upgradeToken(@Caller() principal: Principal, @Param('name') name: string): Promise<TokenUpgrade> {
+    return this.service.upgrade(principal, name);
   }
 
   @Delete('tokens/:name')

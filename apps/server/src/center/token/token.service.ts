@@ -4,7 +4,9 @@ import {
   type AppToken,
   CenterError,
   type CreateAppToken,
+  type KeyRight,
   type NewAppToken,
+  type TokenUpgrade,
 } from '@conclave/center-api';
 import { encodeSegment } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
@@ -12,9 +14,9 @@ import { type Principal } from '../access/principal.js';
 import { AuditWriter } from '../audit-log/audit-writer.js';
 import { StoreClients } from '../member/store-clients.js';
 import { StoreUsers } from '../member/store-users.js';
-import { type AppPlace, AppRightsFinder } from './app-rights.js';
+import { type AppPlace, AppRightsFinder, appScopeRight } from './app-rights.js';
 import { placeOf } from './token-names.js';
-import { withCededKeys } from './used-rights.js';
+import { includesRight, withCededKeys } from './used-rights.js';
 
 /** Without letters and digits that look alike. */
 const letters = 'abcdefghjkmnpqrstuvwxyz23456789';
@@ -43,11 +45,15 @@ export class TokenService {
       return place === undefined ? [] : [{ name, ...place }];
     });
     return Promise.all(
-      places.map(async (token) => ({
-        ...token,
-        rights: await this.users.rights(token.name),
-        clients: clients.filter(({ client }) => client.isConnected && client.user === token.name).length,
-      })),
+      places.map(async (token) => {
+        const rights = await this.users.rights(token.name);
+        return {
+          ...token,
+          rights,
+          clients: clients.filter(({ client }) => client.isConnected && client.user === token.name).length,
+          ...(coversAppScope(rights, token) ? {} : { needsUpgrade: true }),
+        };
+      }),
     );
   }
 
@@ -78,15 +84,31 @@ export class TokenService {
     return { name, app, env, rights: all, clients: 0, token: `${name}:${password}` };
   }
 
+  /** Grants an older token its app scope. The secret stays valid. @throws CenterError (rejects) `not-found` */
+  async upgrade(principal: Principal, name: string): Promise<TokenUpgrade> {
+    principal.checkAdministrator();
+    const place = await this.existingPlace(name);
+    const right = appScopeRight(place);
+    if (coversAppScope(await this.users.rights(name), place)) return { name, granted: [] };
+    await this.users.grantRight(name, right);
+    await this.audit.record(principal.actor, { action: 'token-upgraded', ...place, subject: name });
+    return { name, granted: [right] };
+  }
+
   /** @throws CenterError (rejects) `not-found` */
   async delete(principal: Principal, name: string): Promise<void> {
     principal.checkAdministrator();
+    const place = await this.existingPlace(name);
+    await this.remove(name);
+    await this.audit.record(principal.actor, { action: 'token-deleted', ...place, subject: name });
+  }
+
+  private async existingPlace(name: string): Promise<AppPlace> {
     const place = placeOf(name);
     if (place === undefined || !(await this.users.users()).includes(name)) {
       throw new CenterError({ code: 'not-found', message: `there is no token '${name}'` });
     }
-    await this.remove(name);
-    await this.audit.record(principal.actor, { action: 'token-deleted', ...place, subject: name });
+    return place;
   }
 
   private async namesOf({ app, env }: AppPlace): Promise<readonly string[]> {
@@ -101,4 +123,9 @@ export class TokenService {
     if ((await this.users.users()).includes(name)) await this.users.deleteUser(name);
     await this.users.deleteRole(name);
   }
+}
+
+function coversAppScope(rights: readonly KeyRight[], place: AppPlace): boolean {
+  const needed = appScopeRight(place);
+  return rights.some((right) => includesRight(right, needed));
 }

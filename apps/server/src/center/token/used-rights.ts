@@ -1,4 +1,5 @@
 import { type KeyRight, type KeyUse, type UsedRight } from '@conclave/center-api';
+import { scopeOfKey, unescapeScopedName } from '@conclave/config-model';
 
 /** The folders in which the SDK keeps the keys of each use. */
 const uses: Readonly<Record<string, KeyUse>> = {
@@ -11,6 +12,8 @@ const uses: Readonly<Record<string, KeyUse>> = {
 };
 /** `<key prefix>locks/<name>/` */
 const sdkFolder = /(?:^|\/)(locks|rwlocks|elections|topics|schedules|services)\/([^/]+)\/$/;
+/** `<key prefix>locks/<start of names>` */
+const sdkFamily = /(?:^|\/)(locks|rwlocks|elections)\/([^/]*)$/;
 /** A key beside the folder of an election, which goes with it: see {@link withCededKeys}. */
 const cededKey = /(?:^|\/)elections\/[^/]+\.ceded$/;
 /** The keys of the config center. */
@@ -19,11 +22,15 @@ const centerKeys = '/conclave/';
 /**
  * Says what each right is used for. Of several rights to the same keys, one with all accesses remains. Rights to keys
  * of the config center are left out, because every token has those that it needs.
+ *
+ * @param env The environment whose environment-wide names can be proposed.
  */
-export function usedRights(rights: readonly KeyRight[]): readonly UsedRight[] {
+export function usedRights(rights: readonly KeyRight[], env?: string): readonly UsedRight[] {
   const byKeys = new Map<string, UsedRight>();
   for (const right of rights) {
-    if (right.key.startsWith(centerKeys) || (right.isPrefix && centerKeys.startsWith(right.key))) continue;
+    const scope = scopeOfKey(right.key);
+    const isCenter = right.key.startsWith(centerKeys) || (right.isPrefix && centerKeys.startsWith(right.key));
+    if (isCenter && !(scope?.kind === 'env' && scope.env === env)) continue;
     if (cededKey.test(right.key)) continue;
     const place = `${right.isPrefix ? 'prefix' : 'key'} ${right.key}`;
     const known = byKeys.get(place);
@@ -36,11 +43,10 @@ export function usedRights(rights: readonly KeyRight[]): readonly UsedRight[] {
 }
 
 function useOf({ key, isPrefix }: KeyRight): Pick<UsedRight, 'use' | 'name'> {
-  const [, folder = '', name = ''] = (isPrefix ? sdkFolder.exec(key) : null) ?? [];
+  const [, folder = '', name = ''] = (isPrefix ? (sdkFolder.exec(key) ?? sdkFamily.exec(key)) : null) ?? [];
   const use = uses[folder];
-  return use === undefined
-    ? { use: 'keys', name: key }
-    : { use, name: name.replaceAll('%2F', '/').replaceAll('%25', '%') };
+  if (use === undefined) return { use: 'keys', name: key };
+  return { use, name: unescapeScopedName(name) + (sdkFolder.test(key) ? '' : '*') };
 }
 
 /** True when the right to a prefix allows everything that the other right allows. */
