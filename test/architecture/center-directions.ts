@@ -22,6 +22,8 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   cluster: [],
 
+  coordination: [],
+
   draft: ['catalogue', 'namespace'],
 
   history: ['namespace', 'publishing'],

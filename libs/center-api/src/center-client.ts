@@ -14,6 +14,7 @@ import {
   type NamespaceSummary,
 } from './catalogue.js';
 import { type ClusterMetrics, type ClusterStatus } from './cluster.js';
+import { CoordinationClient } from './coordination.js';
 import { CenterError, type Failure } from './failure.js';
 import { type Instance, type Progress } from './instance.js';
 import {
@@ -40,6 +41,7 @@ import {
   type EnableAuthentication,
   type NewAppToken,
   type Securing,
+  type TokenUpgrade,
 } from './securing.js';
 import { type CreateTrial, type Trial } from './trial.js';
 
@@ -54,13 +56,16 @@ export interface CenterClientOptions {
   readonly fetch?: typeof fetch;
 }
 
-type Query = Readonly<Record<string, string | number | undefined>>;
+type Query = Readonly<Record<string, string | number | boolean | undefined>>;
 
 /**
  * A client for the HTTP API of the config center, with one method per operation. Every rejection is a
  * {@link CenterError}.
  */
 export class CenterClient {
+  /** Locks, elections and services. */
+  readonly coordination = new CoordinationClient({ get: this.get.bind(this), send: this.send.bind(this) });
+
   constructor(private readonly options: CenterClientOptions) {}
 
   /** Tells whether a login is needed, and who is logged in. */
@@ -218,6 +223,10 @@ export class CenterClient {
     // Proposed rights also say what they are used for.
     const keys = rights.map(({ key, isPrefix, access }) => ({ key, isPrefix, access }));
     return this.send('POST', '/tokens', { app, env, rights: keys });
+  }
+  /** Grants an older token its app scope. */
+  upgradeAppToken(name: string): Promise<TokenUpgrade> {
+    return this.send('POST', `/tokens/${segment(name)}/upgrade`, {});
   }
   /** Whoever uses the token is refused from now on. */
   async deleteAppToken(name: string): Promise<void> {

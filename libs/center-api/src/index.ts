@@ -5,6 +5,7 @@ export { authorHeader, formatAuthor, parseAuthor } from './author.js';
 export * from './catalogue.js';
 export { CenterClient, type CenterClientOptions } from './center-client.js';
 export * from './cluster.js';
+export * from './coordination.js';
 export { changeCount, changedSettings, type ChangedSetting, editsOf } from './draft-changes.js';
 export * from './failure.js';
 export * from './instance.js';

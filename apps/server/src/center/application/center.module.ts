@@ -5,6 +5,7 @@ import { ActivityModule } from '../activity/activity.module.js';
 import { AuditModule } from '../audit/audit.module.js';
 import { CatalogueModule } from '../catalogue/catalogue.module.js';
 import { ClusterModule } from '../cluster/cluster.module.js';
+import { CoordinationModule } from '../coordination/coordination.module.js';
 import { DraftModule } from '../draft/draft.module.js';
 import { HistoryModule } from '../history/history.module.js';
 import { InfoModule } from '../info/info.module.js';
@@ -27,6 +28,7 @@ const features: readonly Type[] = [
   AuditModule,
   CatalogueModule,
   ClusterModule,
+  CoordinationModule,
   DraftModule,
   HistoryModule,
   InfoModule,

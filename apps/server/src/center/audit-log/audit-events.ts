@@ -19,6 +19,15 @@ interface Trial {
   readonly drafts: readonly string[];
 }
 
+/** `subject` is the name, and `detail` the holder's token. Wider names have no `app`, so only root reads them. */
+interface RemovedHolder {
+  readonly env?: string;
+  readonly app?: string;
+  readonly subject: string;
+  readonly detail: string;
+  readonly comment: string;
+}
+
 /** The fields of each audited action. Its `env`, `app`, `namespace` and `releases` decide who can read the entry. */
 interface AuditFields {
   // Releases
@@ -34,8 +43,15 @@ interface AuditFields {
   readonly 'namespace-created': Namespace;
   readonly 'namespace-changed': Namespace;
 
+  // Locks and elections
+  readonly 'lock-force-released': RemovedHolder;
+  readonly 'leader-stepped-down': RemovedHolder;
+  readonly 'key-prefix-added': { readonly subject: string };
+  readonly 'key-prefix-removed': { readonly subject: string };
+
   // Tokens. `subject` is the token's name.
   readonly 'token-created': { readonly env: string; readonly app: string; readonly subject: string };
+  readonly 'token-upgraded': { readonly env: string; readonly app: string; readonly subject: string };
   readonly 'token-deleted': { readonly env: string; readonly app: string; readonly subject: string };
 
   // Users. `subject` is the user's name.
