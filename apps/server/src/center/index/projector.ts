@@ -1,5 +1,5 @@
 import { type ConclaveClient, ConclaveError, type IteratedBatch, op, type Revision } from '@conclave/client';
-import { ConfigModelError, encodeNumber } from '@conclave/config-model';
+import { ConfigModelError, encodeNumber, scopesRoot } from '@conclave/config-model';
 import { BehaviorSubject } from 'rxjs';
 import { type EntityManager } from 'typeorm';
 import { readRelease } from '../namespace/stored-namespace.js';
@@ -87,7 +87,8 @@ export class Projector {
     let at = begin;
     const fromRevision = BigInt(at.revision) + 1n;
     // With this limit, changes that arrive during a write are merged into one batch, and written together.
-    const options = { prefix: true, fromRevision, trackKeys: false, highWaterMark: 1, signal };
+    // All indexed prefixes sort before the scopes, whose lock traffic must not reach the center.
+    const options = { rangeEnd: scopesRoot, fromRevision, trackKeys: false, highWaterMark: 1, signal };
     for await (const batch of this.client.watch.iterate(everything, options)) {
       if (batch.cause === 'store-replaced') return;
       const next = { ...at, revision: encodeNumber(batch.revision) };
