@@ -103,3 +103,8 @@ describe('the keys that a client uses', () => {
     );
   });
 });
+
+it('widens many lock names to their family, not to all locks', () => {
+  const uses = Array.from({ length: 50 }, (_, id): Use => ['write', `locks/invoice%2F${id}/1f`]);
+  expect(permissionsOf(uses, 20)).toEqual(['write locks/invoice%2F..locks/invoice%2G']);
+});

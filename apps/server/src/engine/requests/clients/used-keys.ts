@@ -141,7 +141,9 @@ function fullestFolder(permissions: readonly Permission[]): ByteString | undefin
  */
 function folderAbove({ key, rangeEnd }: KeyRange): ByteString | undefined {
   if (rangeEnd !== '' && rangeEnd !== after(key)) return undefined;
-  const slash = key.slice(0, -1).lastIndexOf('/');
+  // The SDK escapes the slashes in a name, and `locks/invoice%2F` is far narrower than `locks/`.
+  const escaped = key.slice(0, -1).lastIndexOf('%2F');
+  const slash = Math.max(key.slice(0, -1).lastIndexOf('/'), escaped < 0 ? -1 : escaped + 2);
   const above = key.slice(0, slash >= 0 ? slash + 1 : key.length >> 1);
   return above === '' ? undefined : above;
 }
