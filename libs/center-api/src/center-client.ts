@@ -226,7 +226,7 @@ export class CenterClient {
   }
   /** Grants an older token its app scope. */
   upgradeAppToken(name: string): Promise<TokenUpgrade> {
-    return this.send('POST', `/tokens/${segment(name)}/upgrade`, {});
+    return this.send('POST', '/token-upgrades', { name });
   }
   /** Whoever uses the token is refused from now on. */
   async deleteAppToken(name: string): Promise<void> {

@@ -4,9 +4,20 @@ import { escapeScopedName, scopeOfKey, scopePrefix } from '@conclave/config-mode
 import { isReservedPrefix } from './configured-prefixes.js';
 import { type StoredName } from './stored-names.js';
 
+/** The SDK marks a migrating claim's key in the former scope with this suffix. */
+const formerSuffix = /-to-(?:app|env|global)$/;
+
+export interface SecondKey {
+  readonly key: string;
+  /** The prefix of its queue. */
+  readonly prefix: string;
+}
+
 interface LeaseState {
   readonly lease: ClaimLease;
   readonly keys: readonly string[];
+  /** The keys in a former scope, each with and without its suffix. */
+  readonly formerKeys: readonly (readonly [string, string])[];
 }
 
 /** The leases that one request needs. Each is read once. */
@@ -23,14 +34,20 @@ export class ClaimLeases {
    * The second key of a migrating claim. It has the same lease and the same path in another scope, and the same
    * transaction created it. Another client therefore cannot make a key pass for it.
    */
-  async migrationEntry(queue: StoredName, entry: Entry): Promise<Entry | undefined> {
+  async secondKey(queue: StoredName, entry: Entry): Promise<SecondKey | undefined> {
     if (entry.lease === 0n) return undefined;
-    const path = `${queue.folder}/${escapeScopedName(queue.name)}/${entry.key.slice(queue.prefix.length)}`;
-    const { keys } = await this.state(entry.lease);
-    for (const key of keys.filter((each) => each.endsWith(path) && each !== entry.key)) {
-      if (!isScopePrefix(key.slice(0, -path.length))) continue;
+    const { keys, formerKeys } = await this.state(entry.lease);
+    const folder = `${queue.folder}/${escapeScopedName(queue.name)}/`;
+    const isFormer = formerSuffix.test(entry.key);
+    const path = folder + entry.key.slice(queue.prefix.length).replace(formerSuffix, '');
+    const candidates = isFormer
+      ? keys.filter((key) => key.endsWith(path)).map((key) => [key, key] as const)
+      : formerKeys.filter(([, plain]) => plain.endsWith(path));
+    for (const [key, plain] of candidates) {
+      if (!isScopePrefix(plain.slice(0, -path.length))) continue;
       const other = await this.client.kv.get(key);
-      if (other?.createRevision === entry.createRevision) return other;
+      const prefix = plain.slice(0, -path.length) + folder;
+      if (other?.createRevision === entry.createRevision) return { key, prefix };
     }
     return undefined;
   }
@@ -50,7 +67,8 @@ export class ClaimLeases {
     });
     const remainingSeconds = Math.max(0, Number(info.remainingSeconds));
     const lease = { id: id.toString(16), remainingSeconds, grantedSeconds: Number(info.grantedSeconds) };
-    return { lease, keys: info.keys };
+    const former = info.keys.filter((key) => formerSuffix.test(key));
+    return { lease, keys: info.keys, formerKeys: former.map((key) => [key, key.replace(formerSuffix, '')]) };
   }
 }
 

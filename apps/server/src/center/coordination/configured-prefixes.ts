@@ -16,6 +16,8 @@ export class ConfiguredPrefixes {
 
   async read(): Promise<readonly string[]> {
     const { entries } = await this.client.kv.range(keyPrefixRoot, { prefix: true, keysOnly: true });
-    return entries.map(({ key }) => key.slice(keyPrefixRoot.length)).filter((each) => !isReservedPrefix(each));
+    return entries
+      .map(({ key }) => key.slice(keyPrefixRoot.length))
+      .filter((each) => !isReservedPrefix(each));
   }
 }

@@ -9,7 +9,14 @@ import { Body, Controller, Delete, Get, HttpCode, Post, Query } from '@nestjs/co
 import { ApiTags } from '@nestjs/swagger';
 import { Author, Caller } from '../access/decorators.js';
 import { Principal } from '../access/principal.js';
-import { EnvQueryDto, ForceReleaseDto, KeyPrefixDto, NameQueryDto, QueueIdDto, QueueQueryDto } from './coordination.dto.js';
+import {
+  EnvQueryDto,
+  ForceReleaseDto,
+  KeyPrefixDto,
+  NameQueryDto,
+  QueueIdDto,
+  QueueQueryDto,
+} from './coordination.dto.js';
 import { DiscoveryService } from './discovery.service.js';
 import { ForceReleaseService } from './force-release.service.js';
 import { KeyPrefixService } from './key-prefix.service.js';

@@ -38,16 +38,20 @@ export class ForceReleaseService {
   ): Promise<void> {
     const queue = await this.finder.read(id, folders, (scope) => checkForceRelease(principal, scope));
     const comment = reason.trim();
-    if (comment === '') throw invalid('reason', 'the reason is empty; nothing was changed; give one for the audit log');
+    if (comment === '')
+      throw invalid('reason', 'the reason is empty; nothing was changed; give one for the audit log');
     const holder = headsOf(queue).find(({ createRevision }) => createRevision === BigInt(token));
     if (holder === undefined) throw notHolder(queue, token);
     if (!isClaim(holder)) {
       const problem = `'${holder.key}' is not named after its lease, so it may be application data`;
-      throw invalid('token', `${problem}; nothing was changed; check it, and delete it with \`conclave del\``);
+      throw invalid(
+        'token',
+        `${problem}; nothing was changed; check it, and delete it with \`conclave del\``,
+      );
     }
     // A paused holder would keep blocking the other queue with the second key of its claim.
-    const second = await new ClaimLeases(this.client).migrationEntry(queue, holder);
-    const keys = (second === undefined ? [holder] : [holder, second]).map(({ keyBytes }) => keyBytes);
+    const second = await new ClaimLeases(this.client).secondKey(queue, holder);
+    const keys = second === undefined ? [holder.keyBytes] : [holder.keyBytes, second.key];
     const { scope } = queue;
     const entry = this.audit.operation(principal.actor, {
       action,
@@ -66,7 +70,7 @@ export class ForceReleaseService {
   }
 }
 
-/** The SDK and etcd's recipes end the key with its lease in hexadecimal. Read-write locks append a counter. */
+/** The SDK and etcd's recipes end the key with its lease in hexadecimal. Read-write locks and migrations append to it. */
 function isClaim({ key, lease }: Entry): boolean {
   const segment = key.slice(key.lastIndexOf('/') + 1);
   return lease !== 0n && `${segment}-`.startsWith(`${lease.toString(16)}-`);

@@ -25,6 +25,11 @@ export class HolderHistory {
     private readonly times: RevisionTimes,
   ) {}
 
+  /** Changes when the store is replaced by one with lower revisions, whose tokens can repeat. */
+  private get epoch(): number | undefined {
+    return this.times.samples[0]?.firstAt;
+  }
+
   /** @param revision Default: the current one. */
   async isBlocked({ token, blockers }: Contender, revision?: bigint): Promise<boolean> {
     const at = revision === undefined ? {} : { revision };
@@ -35,7 +40,7 @@ export class HolderHistory {
 
   /** Since when a current holder holds. Its key may be much older, because it first had to wait. */
   async heldSince(holder: Contender): Promise<Since> {
-    const id = `${holder.token} ${holder.blockers[0]}`;
+    const id = `${this.epoch} ${holder.token} ${holder.blockers[0]}`;
     const since = this.starts.get(id) ?? (await this.search(holder, this.times.samples)).since;
     this.starts.set(id, since);
     return since;
@@ -43,7 +48,8 @@ export class HolderHistory {
 
   /** The leaders before the current one, newest first. */
   async formerLeaders(prefix: string, current: bigint | undefined): Promise<readonly FormerLeader[]> {
-    const known = this.leaders.get(prefix) ?? [];
+    const id = `${this.epoch} ${prefix}`;
+    const known = this.leaders.get(id) ?? [];
     const found: FormerLeader[] = [];
     const { samples } = this.times;
     for (let index = samples.length - 1, step = 1; index >= 0 && found.length <= leadersMax;) {
@@ -63,13 +69,16 @@ export class HolderHistory {
         found.push({ ...seen, since: same.since });
         break;
       }
-      const start = await this.search({ token: head.createRevision, blockers: [prefix] }, samples.slice(0, index + 1));
+      const start = await this.search(
+        { token: head.createRevision, blockers: [prefix] },
+        samples.slice(0, index + 1),
+      );
       found.push({ ...seen, since: start.since });
       [index, step] = [Math.min(start.index, index) - 1, 1];
     }
     const older = known.filter(({ token }) => found.every((leader) => BigInt(leader.token) > BigInt(token)));
     const all = [...found, ...older].slice(0, leadersMax + 1);
-    this.leaders.set(prefix, all);
+    this.leaders.set(id, all);
     return all.filter(({ token }) => current === undefined || BigInt(token) < current).slice(0, leadersMax);
   }
 
@@ -77,7 +86,10 @@ export class HolderHistory {
    * Finds the first sample that proves the holder. A holder holds until its key is deleted, so a binary search
    * works. Most holders never waited, so the first probe is the first sample with their key.
    */
-  private async search(holder: Contender, samples: readonly Sample[]): Promise<{ index: number; since: Since }> {
+  private async search(
+    holder: Contender,
+    samples: readonly Sample[],
+  ): Promise<{ index: number; since: Since }> {
     let [low, high] = [firstIndexFrom(samples, holder.token), samples.length];
     let isPreviousKnown = true;
     for (let probe = low; low < high; probe = (low + high) >> 1) {

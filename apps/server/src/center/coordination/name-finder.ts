@@ -89,7 +89,8 @@ export class NameFinder {
     const scan = scanFolders(this.client.kv, range)
       .catch((error: unknown) => {
         // The user of a standalone center may have permission for /conclave/ only.
-        if (isConclaveError(error) && error.reason === 'PermissionDenied') return { names: [], isComplete: false };
+        if (isConclaveError(error) && error.reason === 'PermissionDenied')
+          return { names: [], isComplete: false };
         throw error;
       })
       .finally(() => this.running.delete(id));
@@ -103,7 +104,11 @@ export class NameFinder {
    * @param check Authorizes the caller. It runs first, so that errors do not reveal the configured prefixes.
    * @throws CenterError `not-found` for an ID outside the wanted folders.
    */
-  async read(id: string, folders: readonly ScopeFolder[], check: (scope: Scope) => void): Promise<StoredName> {
+  async read(
+    id: string,
+    folders: readonly ScopeFolder[],
+    check: (scope: Scope) => void,
+  ): Promise<StoredName> {
     const prefix = `${id}/`;
     const scope = scopeOfKey(prefix);
     check(scope ?? { kind: 'global' });
@@ -131,7 +136,11 @@ function matches({ name, scope }: StoredName, words: readonly string[]): boolean
 /** Selects one page, and loads the details of only its items. */
 export async function pageOf<Found, Item>(
   found: readonly Found[],
-  { after = '', limit = pageDefault, incomplete }: Pick<NameQuery, 'after' | 'limit'> & Pick<FoundNames, 'incomplete'>,
+  {
+    after = '',
+    limit = pageDefault,
+    incomplete,
+  }: Pick<NameQuery, 'after' | 'limit'> & Pick<FoundNames, 'incomplete'>,
   keyOf: (found: Found) => string,
   load: (page: readonly Found[]) => Promise<readonly Item[]>,
 ): Promise<NamePage<Item>> {

@@ -5,7 +5,7 @@ import { Injectable } from '@nestjs/common';
 import { type Principal } from '../access/principal.js';
 import { StoreClient } from '../runtime/runtime.js';
 import { LiveRows, ofKind } from '../store/live-rows.js';
-import { ClaimLeases } from './claim-leases.js';
+import { ClaimLeases, type SecondKey } from './claim-leases.js';
 import { type Contender, HolderHistory } from './holder-history.js';
 import { RevisionTimes } from './revision-times.js';
 import { headsOf, inQueueOrder, modeOf, type StoredName, valueText } from './stored-names.js';
@@ -28,7 +28,11 @@ export class QueueDetails {
     private readonly history: HolderHistory,
   ) {}
 
-  async describe(principal: Principal, queues: readonly StoredName[], claimsMax: number): Promise<readonly Queue[]> {
+  async describe(
+    principal: Principal,
+    queues: readonly StoredName[],
+    claimsMax: number,
+  ): Promise<readonly Queue[]> {
     const [instances] = await Promise.all([this.instancesByLease(principal), this.times.sample()]);
     const lookups = { instances, leases: new ClaimLeases(this.client) };
     return Promise.all(queues.map((queue) => this.queueOf(queue, claimsMax, lookups)));
@@ -38,17 +42,27 @@ export class QueueDetails {
     const { prefix, folder, name, scope, entries } = queue;
     const heads = headsOf(queue).length;
     const shown = inQueueOrder(entries).slice(0, claimsMax);
-    const claims = await Promise.all(shown.map((entry, at) => this.claimOf(queue, entry, at < heads, lookups)));
+    const claims = await Promise.all(
+      shown.map((entry, at) => this.claimOf(queue, entry, at < heads, lookups)),
+    );
     const holderCount = heads - claims.slice(0, heads).filter(({ isHolder }) => !isHolder).length;
     const waiterCount = entries.length - holderCount;
-    return { id: prefix.slice(0, -1), kind: kinds[folder] ?? 'mutex', name, scope, holderCount, waiterCount, claims };
+    return {
+      id: prefix.slice(0, -1),
+      kind: kinds[folder] ?? 'mutex',
+      name,
+      scope,
+      holderCount,
+      waiterCount,
+      claims,
+    };
   }
 
   private async claimOf(queue: StoredName, entry: Entry, isHead: boolean, lookups: Lookups): Promise<Claim> {
     const [stored, lease, second] = await Promise.all([
       this.client.kv.get(entry.keyBytes, { serializable: true }),
       lookups.leases.lease(entry),
-      lookups.leases.migrationEntry(queue, entry),
+      lookups.leases.secondKey(queue, entry),
     ]);
     const contender = contenderOf(queue, entry, second);
     const isHolder = isHead && (second === undefined || !(await this.history.isBlocked(contender)));
@@ -81,9 +95,8 @@ export class QueueDetails {
   }
 }
 
-function contenderOf(queue: StoredName, entry: Entry, second: Entry | undefined): Contender {
-  const restLength = entry.key.length - queue.prefix.length;
-  const prefixes = second === undefined ? [queue.prefix] : [queue.prefix, second.key.slice(0, -restLength)];
+function contenderOf(queue: StoredName, entry: Entry, second: SecondKey | undefined): Contender {
+  const prefixes = second === undefined ? [queue.prefix] : [queue.prefix, second.prefix];
   const blockers = modeOf(queue, entry) === 'read' ? prefixes.map((prefix) => `${prefix}write/`) : prefixes;
   return { token: entry.createRevision, blockers };
 }
@@ -91,7 +104,8 @@ function contenderOf(queue: StoredName, entry: Entry, second: Entry | undefined)
 /** An instance can report any lease. So only instances inside the scope count, and a disputed lease has none. */
 function instanceIn(scope: Scope, reporting: readonly ClaimInstance[]): ClaimInstance | undefined {
   const inside = reporting.filter(
-    ({ env, app }) => scope.kind === 'global' || (env === scope.env && (scope.kind === 'env' || app === scope.app)),
+    ({ env, app }) =>
+      scope.kind === 'global' || (env === scope.env && (scope.kind === 'env' || app === scope.app)),
   );
   return inside.length === 1 ? inside[0] : undefined;
 }

@@ -47,7 +47,10 @@ export class QueueService {
   async election(principal: Principal, id: string): Promise<ElectionDetail> {
     const queue = await this.read(principal, id, electionFolders);
     const first = queue.claims[0];
-    return { ...queue, formerLeaders: await this.history.formerLeaders(`${id}/`, first && BigInt(first.token)) };
+    return {
+      ...queue,
+      formerLeaders: await this.history.formerLeaders(`${id}/`, first && BigInt(first.token)),
+    };
   }
 
   /** Locks with waiters whose holder has provably held them for five minutes. */
@@ -87,7 +90,11 @@ export class QueueService {
     return queues;
   }
 
-  private async list(principal: Principal, query: QueueQuery, folders: readonly ScopeFolder[]): Promise<NamePage<Queue>> {
+  private async list(
+    principal: Principal,
+    query: QueueQuery,
+    folders: readonly ScopeFolder[],
+  ): Promise<NamePage<Queue>> {
     const { names, incomplete } = await this.finder.find(principal, query, folders);
     return pageOf(
       query.contended === true ? names.filter(hasWaiters) : names,
@@ -98,7 +105,9 @@ export class QueueService {
   }
 
   private async read(principal: Principal, id: string, folders: readonly ScopeFolder[]): Promise<Queue> {
-    const queue = await this.finder.read(id, folders, (scope) => principal.check('viewer', [viewerScope(scope)]));
+    const queue = await this.finder.read(id, folders, (scope) =>
+      principal.check('viewer', [viewerScope(scope)]),
+    );
     return (await this.details.describe(principal, [queue], claimsMax))[0]!;
   }
 }

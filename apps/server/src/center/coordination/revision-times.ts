@@ -78,7 +78,8 @@ export class RevisionTimes implements OnModuleInit, OnApplicationShutdown {
       // Any other failure leaves a gap, which is reported as an unobserved start.
       if (isConclaveError(error) && error.code === 'closed') return;
     }
-    if (!this.isStopped) this.timer = this.clock.setTimer(sampleIntervalMs, () => void this.sampleRegularly());
+    if (!this.isStopped)
+      this.timer = this.clock.setTimer(sampleIntervalMs, () => void this.sampleRegularly());
   }
 }
 

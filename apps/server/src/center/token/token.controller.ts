@@ -3,7 +3,7 @@ import { Body, Controller, Delete, Get, HttpCode, Param, Post } from '@nestjs/co
 import { ApiTags } from '@nestjs/swagger';
 import { Caller } from '../access/decorators.js';
 import { Principal } from '../access/principal.js';
-import { CreateAppTokenDto } from './token.dto.js';
+import { CreateAppTokenDto, UpgradeAppTokenDto } from './token.dto.js';
 import { TokenService } from './token.service.js';
 
 /** The tokens of apps. */
@@ -31,9 +31,9 @@ export class TokenController {
     return this.service.create(principal, token);
   }
 
-  @Post('tokens/:name/upgrade')
+  @Post('token-upgrades')
   @HttpCode(200)
-  upgradeToken(@Caller() principal: Principal, @Param('name') name: string): Promise<TokenUpgrade> {
+  upgradeToken(@Caller() principal: Principal, @Body() { name }: UpgradeAppTokenDto): Promise<TokenUpgrade> {
     return this.service.upgrade(principal, name);
   }
 

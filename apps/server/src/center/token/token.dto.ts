@@ -50,3 +50,10 @@ export class CreateAppTokenDto implements CreateAppToken {
   @Type(() => KeyRightDto)
   readonly rights!: readonly KeyRightDto[];
 }
+
+export class UpgradeAppTokenDto {
+  @ApiProperty({ example: 'shop@prod/k3f9xq' })
+  @IsString()
+  @IsNotEmpty()
+  readonly name!: string;
+}
