@@ -3,9 +3,11 @@ import { WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
 import { useAccessSearch } from './access-search.js';
 import { RightsList } from './rights-list.js';
+import { UpgradeToken } from './upgrade-token.js';
 
 /** Shows what a token allows. */
-export function TokenDetails({ token: { name, app, env, clients, rights } }: { readonly token: AppToken }) {
+export function TokenDetails({ token }: { readonly token: AppToken }) {
+  const { name, app, env, clients, rights } = token;
   const { say } = useTexts();
   const { go } = useAccessSearch();
   return (
@@ -20,6 +22,7 @@ export function TokenDetails({ token: { name, app, env, clients, rights } }: { r
           <dd>{say('programCount', { count: clients })}</dd>
         </dl>
       </div>
+      <UpgradeToken token={token} />
       <div className="body part">
         <h2>{say('tokenRights')}</h2>
         <RightsList rights={rights} />

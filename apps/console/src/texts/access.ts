@@ -86,7 +86,7 @@ export const accessEn = {
   chooseRights: 'Select permissions',
   tokenTitle: 'Token for {{app}} in {{env}}',
   tokenAlways:
-    'Every token can read its app’s configuration, including inherited namespaces, and report instance status.',
+    'Every token can read its app’s configuration, including inherited namespaces, report instance status, and use the locks, elections and services in its app scope.',
   asKeys: 'Show key permissions',
   usedToday: 'Resources in use',
   nothingUsed: 'No other resources detected. They appear here when the app uses them.',
@@ -209,7 +209,8 @@ export const accessZh: Readonly<Record<keyof typeof accessEn, string>> = {
   usedBy: '使用情况',
   chooseRights: '选择权限',
   tokenTitle: '{{app}} 在 {{env}} 的令牌',
-  tokenAlways: '令牌始终可以读取本应用的配置及关联的命名空间，并上报实例状态。',
+  tokenAlways:
+    '令牌始终可以读取本应用的配置及关联的命名空间，上报实例状态，并使用本应用作用域内的锁、选举和服务。',
   asKeys: '查看键权限',
   usedToday: '正在使用的资源',
   nothingUsed: '没有发现其他资源，之后使用的会自动出现在这里。',

@@ -1,0 +1,72 @@
+import { type Claim, type NameScope, type Since } from '@conclave/center-api';
+import { Link } from '@tanstack/react-router';
+import { type ReactElement, useEffect, useState } from 'react';
+import { type Language, type Say, useTexts } from '../texts/texts.js';
+import { ago, clock } from '../texts/time.js';
+
+export function scopeText({ kind, app = '', keyPrefix }: NameScope, say: Say): string {
+  if (kind === 'app') return app;
+  if (kind === 'env') return say('scopeEnv');
+  return keyPrefix === undefined ? say('scopeGlobal') : `${say('scopeGlobal')} ${keyPrefix}`;
+}
+
+export function sinceText({ at, isStartObserved }: Since, say: Say, language: Language): string {
+  return say(isStartObserved ? 'sinceObserved' : 'sinceAtLeast', { time: clock(at, language) });
+}
+
+export function claimantText({ instance, value }: Claim, say: Say): string {
+  return instance?.instance ?? (value === '' ? say('claimUnnamed') : value);
+}
+
+export function SinceTime({ since }: { readonly since: Since }): ReactElement {
+  const { say, language } = useTexts();
+  return (
+    <time dateTime={new Date(since.at).toISOString()} title={ago(since.at, language)}>
+      {sinceText(since, say, language)}
+    </time>
+  );
+}
+
+/** The instance of a claim, or its value when no visible instance reports its lease. */
+export function Claimant({ claim }: { readonly claim: Claim }): ReactElement {
+  const { say } = useTexts();
+  const { instance, mode, migrationKey } = claim;
+  return (
+    <>
+      {instance === undefined ? (
+        <span className={claim.value === '' ? 'dim' : 'mono'}>{claimantText(claim, say)}</span>
+      ) : (
+        <Link
+          className="link"
+          to="/$env/-/instances"
+          params={{ env: instance.env }}
+          search={{ open: `${instance.app}/${instance.instance}` }}
+          onClick={(event) => event.stopPropagation()}
+        >
+          {instance.instance}
+        </Link>
+      )}{' '}
+      {mode !== undefined && <span className="chip">{say(`claimMode_${mode}`)}</span>}{' '}
+      {migrationKey !== undefined && <span className="chip">{say('claimMigrating')}</span>}
+    </>
+  );
+}
+
+/** Counts down from the last response, and stops when responses stop, because the lease may have been renewed. */
+export function LeaseCountdown({
+  claim: { lease },
+  readAt,
+}: {
+  readonly claim: Claim;
+  readonly readAt: number;
+}): ReactElement {
+  const { say } = useTexts();
+  const [now, setNow] = useState(readAt);
+  useEffect(() => {
+    const timers = [1_000, 2_000].map((ms) => window.setTimeout(() => setNow(readAt + ms), ms));
+    return () => timers.forEach((timer) => window.clearTimeout(timer));
+  }, [readAt]);
+  if (lease === undefined) return <span className="chip warn">{say('leaseNone')}</span>;
+  const left = Math.max(0, lease.remainingSeconds - Math.max(0, now - readAt) / 1_000);
+  return <span title={lease.id}>{say('leaseLeft', { left, granted: lease.grantedSeconds })}</span>;
+}

@@ -1,0 +1,45 @@
+import { type ActivityEntry } from '@conclave/center-api';
+import { Link } from '@tanstack/react-router';
+import { type ReactElement } from 'react';
+import { useTexts } from '../texts/texts.js';
+
+export const coordinationActions = [
+  'lock-force-released',
+  'leader-stepped-down',
+  'key-prefix-added',
+  'key-prefix-removed',
+  'token-upgraded',
+] as const;
+
+interface Props {
+  readonly env: string;
+  readonly action: (typeof coordinationActions)[number];
+  readonly entry: ActivityEntry;
+}
+
+/** The audit sentence for an action on locks, linked to its page. */
+export function CoordinationAction({ env, action, entry }: Props): ReactElement {
+  const { say } = useTexts();
+  const { app, subject = '', detail: token = '' } = entry;
+  const name = app === undefined || action === 'token-upgraded' ? subject : `${app} / ${subject}`;
+  const text = say(`action_${action}`, { name, token });
+  const to = action === 'leader-stepped-down' ? '/$env/-/elections' : '/$env/-/locks';
+  return (
+    <div className="cut">
+      {action === 'token-upgraded' ? (
+        <Link to="/-/access" search={{ open: subject }} data-line>
+          {text}
+        </Link>
+      ) : (
+        <Link
+          to={to}
+          params={{ env: entry.env ?? env }}
+          search={entry.env === undefined ? {} : { filter: subject }}
+          data-line
+        >
+          {text}
+        </Link>
+      )}
+    </div>
+  );
+}

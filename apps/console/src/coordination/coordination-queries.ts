@@ -1,0 +1,64 @@
+import {
+  type ElectionDetail,
+  type NamePage,
+  type NameQuery,
+  type Queue,
+  type ServiceEndpoint,
+} from '@conclave/center-api';
+import { keepPreviousData, useQuery, type UseQueryResult } from '@tanstack/react-query';
+import { center } from '../center.js';
+import { type NamesSearch } from './names-search.js';
+
+export type QueuePage = 'locks' | 'elections';
+
+/** Locks change too often for live events, so a visible page polls. */
+const polled = { refetchInterval: 2_000, retry: false, gcTime: 0 } as const;
+
+function queryOf(env: string, { filter, after }: NamesSearch): NameQuery {
+  return {
+    env,
+    ...(filter === undefined ? {} : { text: filter }),
+    ...(after === undefined ? {} : { after }),
+  };
+}
+
+export function useQueues(
+  page: QueuePage,
+  env: string,
+  search: NamesSearch,
+): UseQueryResult<NamePage<Queue>> {
+  const query = { ...queryOf(env, search), contended: search.contended === true };
+  const queryFn = (): Promise<NamePage<Queue>> => center().coordination[page](query);
+  return useQuery({
+    queryKey: ['coordination', page, query],
+    queryFn,
+    placeholderData: keepPreviousData,
+    ...polled,
+  });
+}
+
+export function useQueue(page: QueuePage, id: string): UseQueryResult<Queue | ElectionDetail> {
+  const queryFn = (): Promise<Queue> => center().coordination[page === 'locks' ? 'lock' : 'election'](id);
+  return useQuery({ queryKey: ['coordination', page, id], queryFn, ...polled });
+}
+
+export function useServices(env: string, search: NamesSearch): UseQueryResult<NamePage<ServiceEndpoint>> {
+  const query = queryOf(env, search);
+  const queryFn = (): Promise<NamePage<ServiceEndpoint>> => center().coordination.services(query);
+  return useQuery({
+    queryKey: ['coordination', 'services', query],
+    queryFn,
+    placeholderData: keepPreviousData,
+    ...polled,
+  });
+}
+
+export function useLongHeldLocks(env: string): UseQueryResult<readonly Queue[]> {
+  const queryFn = (): Promise<readonly Queue[]> => center().coordination.longHeldLocks(env);
+  return useQuery({
+    queryKey: ['coordination', 'long-held', env],
+    queryFn,
+    ...polled,
+    refetchInterval: 15_000,
+  });
+}

@@ -1,0 +1,123 @@
+import './coordination.css';
+import { type NamePage } from '@conclave/center-api';
+import { type UseQueryResult } from '@tanstack/react-query';
+import { type ReactElement, type ReactNode, useState } from 'react';
+import { Failure, Skeleton } from '../parts/failure.js';
+import { WriteButton } from '../parts/write-button.js';
+import { useTexts } from '../texts/texts.js';
+import { type QueuePage } from './coordination-queries.js';
+import { KeyPrefixDialog } from './key-prefix-dialog.js';
+import { useNamesSearch } from './names-search.js';
+
+type Page = QueuePage | 'services';
+
+interface Props {
+  readonly page: Page;
+  readonly result: UseQueryResult<NamePage<unknown>>;
+  readonly panel?: ReactNode;
+  /** The table. */
+  readonly children: ReactNode;
+}
+
+/** The title, filters, empty state and pager that the three pages share. */
+export function NamesFrame({ page, result, panel, children }: Props): ReactElement {
+  const { say } = useTexts();
+  const [isEditingPrefixes, setIsEditingPrefixes] = useState(false);
+  const { data } = result;
+  return (
+    <>
+      <div className="title">
+        <h1 className="grow">{say(page)}</h1>
+        <WriteButton className="button" needs="root" onClick={() => setIsEditingPrefixes(true)}>
+          {say('keyPrefixes')}
+        </WriteButton>
+      </div>
+      <Filters page={page} />
+      <Failure error={result.error} retry={() => void result.refetch()} />
+      {result.isPending && <Skeleton />}
+      {data !== undefined && (
+        <>
+          {data.incomplete.length > 0 && (
+            <p className="notice">
+              {say('namesIncomplete', { prefixes: data.incomplete.join(say('listSeparator')) })}
+            </p>
+          )}
+          <div className="with-side">
+            {data.items.length === 0 ? <Empty page={page} /> : children}
+            {panel}
+          </div>
+          <Pager data={data} />
+        </>
+      )}
+      {isEditingPrefixes && <KeyPrefixDialog onClose={() => setIsEditingPrefixes(false)} />}
+    </>
+  );
+}
+
+function Filters({ page }: { readonly page: Page }): ReactElement {
+  const { say } = useTexts();
+  const { search, go } = useNamesSearch();
+  return (
+    <div className="row names-tools">
+      <input
+        className="field"
+        type="search"
+        aria-label={say('findNames')}
+        placeholder={say('findNames')}
+        value={search.filter ?? ''}
+        onChange={({ target }) => go({ filter: target.value, after: undefined })}
+      />
+      {page !== 'services' &&
+        [undefined, true as const].map((contended) => (
+          <button
+            key={String(contended)}
+            type="button"
+            className="chip"
+            aria-pressed={search.contended === contended}
+            onClick={() => go({ contended, after: undefined })}
+          >
+            {say(contended === undefined ? 'all' : `${page}Contended`)}
+          </button>
+        ))}
+    </div>
+  );
+}
+
+function Empty({ page }: { readonly page: Page }): ReactElement {
+  const { say } = useTexts();
+  const { filter, contended, after } = useNamesSearch().search;
+  const isFiltered = (filter ?? contended ?? after) !== undefined;
+  return (
+    <div className="sheet empty grow names-empty">
+      <p>{say(isFiltered ? 'namesNoMatch' : `${page}Empty`)}</p>
+      {!isFiltered && <p className="small">{say('namesHint')}</p>}
+    </div>
+  );
+}
+
+function Pager({ data: { items, total, next } }: { readonly data: NamePage<unknown> }): ReactElement | null {
+  const { say } = useTexts();
+  const { search, go } = useNamesSearch();
+  if (next === undefined && search.after === undefined) return null;
+  return (
+    <div className="row names-pager">
+      <button
+        type="button"
+        className="button"
+        disabled={search.after === undefined}
+        onClick={() => go({ after: undefined })}
+      >
+        {say('namesFirstPage')}
+      </button>
+      <button
+        type="button"
+        className="button"
+        disabled={next === undefined}
+        onClick={() => go({ after: next })}
+      >
+        {say('namesNextPage')}
+      </button>
+      <span className="dim">{say('namesShown', { shown: items.length, total })}</span>
+    </div>
+  );
+}

@@ -1,0 +1,37 @@
+import { useNavigate, useSearch } from '@tanstack/react-router';
+
+/** The query parameters of the Locks, Elections and Services pages. */
+export interface NamesSearch {
+  readonly filter?: string;
+  readonly contended?: true;
+  /** The cursor of the page. */
+  readonly after?: string;
+  /** The ID of the lock or election whose details are open. */
+  readonly open?: string;
+}
+
+export function namesSearch({ filter, contended, after, open }: Record<string, unknown>): NamesSearch {
+  return {
+    ...(filter === undefined || filter === '' ? {} : { filter: String(filter as string) }),
+    ...(contended === true ? { contended } : {}),
+    ...(typeof after === 'string' ? { after } : {}),
+    ...(typeof open === 'string' ? { open } : {}),
+  };
+}
+
+export type ChangeSearch = (change: {
+  readonly [Field in keyof NamesSearch]: NamesSearch[Field] | undefined;
+}) => void;
+
+/** Typing and selecting replace the history entry, and a new page or chip adds one. */
+export function useNamesSearch(): { readonly search: NamesSearch; readonly go: ChangeSearch } {
+  const search = namesSearch(useSearch({ strict: false }));
+  const navigate = useNavigate();
+  const go: ChangeSearch = (change) =>
+    void navigate({
+      to: '.',
+      search: namesSearch({ ...search, ...change }),
+      replace: 'filter' in change || 'open' in change,
+    });
+  return { search, go };
+}

@@ -1,0 +1,146 @@
+import { type Claim, type NameScope, type Queue } from '@conclave/center-api';
+import { type ReactElement, useState } from 'react';
+import { Failure, Skeleton } from '../parts/failure.js';
+import { SidePanel, type Step } from '../parts/side-panel.js';
+import { type Needs, WriteButton } from '../parts/write-button.js';
+import { useTexts } from '../texts/texts.js';
+import { Claimant, LeaseCountdown, scopeText, SinceTime } from './claim-parts.js';
+import { type QueuePage, useQueue } from './coordination-queries.js';
+import { ForceReleaseDialog, type Removal } from './force-release-dialog.js';
+import { FormerLeaders } from './former-leaders.js';
+
+interface Props {
+  readonly page: QueuePage;
+  readonly id: string;
+  readonly step: Step;
+  readonly close: () => void;
+}
+
+/** Shows the holders and the queue of one lock or election. */
+export function QueuePanel({ page, id, step, close }: Props): ReactElement {
+  const { say } = useTexts();
+  const { data: queue, error, isPending, dataUpdatedAt: readAt } = useQueue(page, id);
+  // The dialog keeps the holder that the user chose, even if another client takes over while it is open.
+  const [removal, setRemoval] = useState<Removal>();
+  const labels = { previous: say('namesPrevious'), next: say('namesNext') };
+  const holders = queue?.claims.filter(({ isHolder }) => isHolder) ?? [];
+  return (
+    <SidePanel title={queue?.name ?? id} labels={labels} step={step} close={close}>
+      <Failure error={error} />
+      {isPending && <Skeleton rows={3} />}
+      {queue !== undefined && (
+        <>
+          <Name queue={queue} />
+          {queue.claims.length === 0 && <div className="empty queue-part">{say(`${page}Vacant`)}</div>}
+          {holders.map((claim) => (
+            <div key={claim.key} className="body queue-part">
+              <Holder page={page} claim={claim} readAt={readAt} />
+              <WriteButton
+                className="button"
+                needs={needsOf(queue.scope)}
+                onClick={() => setRemoval({ queue, claim })}
+              >
+                {say(`${page}Force`)}
+              </WriteButton>
+            </div>
+          ))}
+          {queue.waiterCount > 0 && <Waiters page={page} queue={queue} readAt={readAt} />}
+          {'formerLeaders' in queue && <FormerLeaders election={queue} now={readAt} />}
+        </>
+      )}
+      {removal !== undefined && (
+        <ForceReleaseDialog page={page} removal={removal} onClose={() => setRemoval(undefined)} />
+      )}
+    </SidePanel>
+  );
+}
+
+function needsOf({ kind, env = '*', app = '*' }: NameScope): Needs {
+  return kind === 'app' ? { role: 'releaser', scope: { env, app, namespace: '*' } } : 'root';
+}
+
+function Name({ queue: { scope, kind, id } }: { readonly queue: Queue }): ReactElement {
+  const { say } = useTexts();
+  return (
+    <div className="body">
+      <dl className="facts">
+        <dt>{say('nameScope')}</dt>
+        <dd>{scopeText(scope, say)}</dd>
+        {kind !== 'rwlock' && (
+          <>
+            <dt>{say('etcdName')}</dt>
+            <dd>
+              <div className="mono queue-name">{id}</div>
+              <div className="small dim">{say('etcdNameHint')}</div>
+            </dd>
+          </>
+        )}
+      </dl>
+    </div>
+  );
+}
+
+interface Reading {
+  readonly page: QueuePage;
+  readonly readAt: number;
+}
+
+function Holder({ page, claim, readAt }: Reading & { readonly claim: Claim }): ReactElement {
+  const { say } = useTexts();
+  return (
+    <dl className="facts">
+      <dt>{say(`${page}Holder`)}</dt>
+      <dd>
+        <Claimant claim={claim} />
+      </dd>
+      {claim.instance !== undefined && claim.value !== '' && (
+        <>
+          <dt>{say('claimValue')}</dt>
+          <dd className="mono">{claim.value}</dd>
+        </>
+      )}
+      <dt>{say(`${page}Token`)}</dt>
+      <dd>{claim.token}</dd>
+      <dt>{say(`${page}Since`)}</dt>
+      <dd>
+        <SinceTime since={claim.since} />
+      </dd>
+      <dt>{say('claimLease')}</dt>
+      <dd>
+        <LeaseCountdown claim={claim} readAt={readAt} /> <span className="mono dim">{claim.lease?.id}</span>
+      </dd>
+      {claim.migrationKey !== undefined && (
+        <>
+          <dt>{say('claimSecondKey')}</dt>
+          <dd className="mono">{claim.migrationKey}</dd>
+        </>
+      )}
+    </dl>
+  );
+}
+
+function Waiters({ page, queue, readAt }: Reading & { readonly queue: Queue }): ReactElement {
+  const { say } = useTexts();
+  const waiters = queue.claims.filter(({ isHolder }) => !isHolder);
+  const more = queue.waiterCount - waiters.length;
+  return (
+    <div className="body queue-part">
+      <h2>{say(`${page}Waiters`)}</h2>
+      {queue.holderCount === 0 && <p className="dim">{say('claimBlocked')}</p>}
+      <ol>
+        {waiters.map((claim) => (
+          <li key={claim.key}>
+            <div className="cut">
+              <Claimant claim={claim} />
+            </div>
+            <div className="small dim">
+              {say(`${page}Token`)} {claim.token} · <SinceTime since={claim.since} /> ·{' '}
+              <LeaseCountdown claim={claim} readAt={readAt} />
+            </div>
+          </li>
+        ))}
+      </ol>
+      {more > 0 && <p className="dim">{say('claimsMore', { more })}</p>}
+    </div>
+  );
+}

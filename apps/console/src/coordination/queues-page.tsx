@@ -1,0 +1,114 @@
+import { type Queue } from '@conclave/center-api';
+import { Link, useParams } from '@tanstack/react-router';
+import { type ReactElement } from 'react';
+import { useStepKeys } from '../keys/use-step-keys.js';
+import { LongTable } from '../parts/long-table.js';
+import { type Step } from '../parts/side-panel.js';
+import { useTexts } from '../texts/texts.js';
+import { Claimant, LeaseCountdown, scopeText, SinceTime } from './claim-parts.js';
+import { type QueuePage, useQueues } from './coordination-queries.js';
+import { NamesFrame } from './names-frame.js';
+import { useNamesSearch } from './names-search.js';
+import { QueuePanel } from './queue-panel.js';
+
+export function LocksPage(): ReactElement {
+  return <QueuesPage page="locks" />;
+}
+
+export function ElectionsPage(): ReactElement {
+  return <QueuesPage page="elections" />;
+}
+
+function QueuesPage({ page }: { readonly page: QueuePage }): ReactElement {
+  const { env = '' } = useParams({ strict: false });
+  const { search, go } = useNamesSearch();
+  const { open } = search;
+  const result = useQueues(page, env, search);
+  const queues = result.data?.items ?? [];
+  const step: Step = (by) => {
+    const next = queues[queues.findIndex(({ id }) => id === open) + by];
+    return next === undefined ? undefined : () => go({ open: next.id });
+  };
+  const close = (): void => go({ open: undefined });
+  useStepKeys(open === undefined ? undefined : step, close);
+  const panel = open !== undefined && <QueuePanel page={page} id={open} step={step} close={close} />;
+  return (
+    <NamesFrame page={page} result={result} panel={panel}>
+      <LongTable
+        rows={queues}
+        keyOf={({ id }) => id}
+        chosen={open}
+        open={({ id }) => go({ open: id })}
+        head={<Head page={page} isNarrow={open !== undefined} />}
+      >
+        {(queue) => <Cells queue={queue} readAt={result.dataUpdatedAt} />}
+      </LongTable>
+    </NamesFrame>
+  );
+}
+
+function Head({ page, isNarrow }: { readonly page: QueuePage; readonly isNarrow: boolean }): ReactElement {
+  const { say } = useTexts();
+  return (
+    <>
+      <th>{say('nameColumn')}</th>
+      <th className="wide" style={{ width: 120 }}>
+        {say('nameScope')}
+      </th>
+      <th>{say(`${page}Holder`)}</th>
+      {!isNarrow && (
+        <>
+          <th className="wide num" style={{ width: 88 }}>
+            {say(`${page}Token`)}
+          </th>
+          <th className="wide" style={{ width: 208 }}>
+            {say(`${page}Since`)}
+          </th>
+          <th className="wide num" style={{ width: 104 }}>
+            {say('claimLease')}
+          </th>
+        </>
+      )}
+      <th className="num" style={{ width: 96 }}>
+        {say(`${page}Waiters`)}
+      </th>
+    </>
+  );
+}
+
+function Cells({ queue, readAt }: { readonly queue: Queue; readonly readAt: number }): ReactElement {
+  const { say, language } = useTexts();
+  const { search } = useNamesSearch();
+  const { id, name, scope, holderCount, waiterCount } = queue;
+  const holder = queue.claims.find(({ isHolder }) => isHolder);
+  return (
+    <>
+      <td title={name}>
+        <Link className="mono" to="." search={{ ...search, open: id }} replace data-line>
+          {name}
+        </Link>
+      </td>
+      <td className="wide dim" title={scopeText(scope, say)}>
+        {scopeText(scope, say)}
+      </td>
+      <td>
+        {holder === undefined ? (
+          <span className="dim">{say('claimBlocked')}</span>
+        ) : (
+          <Claimant claim={holder} />
+        )}
+        {holderCount > 1 && <span className="dim">+{holderCount - 1}</span>}
+      </td>
+      {search.open === undefined && (
+        <>
+          <td className="wide num" title={holder?.token}>
+            {holder?.token}
+          </td>
+          <td className="wide dim">{holder && <SinceTime since={holder.since} />}</td>
+          <td className="wide num dim">{holder && <LeaseCountdown claim={holder} readAt={readAt} />}</td>
+        </>
+      )}
+      <td className={waiterCount === 0 ? 'num dim' : 'num'}>{waiterCount.toLocaleString(language)}</td>
+    </>
+  );
+}
