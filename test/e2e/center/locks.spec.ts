@@ -1,0 +1,156 @@
+import { CenterClient } from '@conclave/center-api';
+import { type ConclaveClient, memoryFencingGate } from '@conclave/client';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { browserPath, obstacles } from './browser.js';
+import { CenterFixture } from './center-fixture.js';
+import { usePage } from './use-page.js';
+
+const patiently = { timeout: 30_000 };
+const author = { kind: 'person', name: 'Ann' } as const;
+const env = 'dev';
+const password = 'password-1';
+
+let fixture: CenterFixture;
+let center: CenterClient;
+
+beforeAll(async () => {
+  fixture = await CenterFixture.start('conclave');
+  center = new CenterClient({ url: fixture.url, author });
+  await center.createEnv({ name: env });
+});
+afterAll(() => fixture.end());
+
+function pod(instanceId: string, token?: string): ConclaveClient {
+  const [username = '', secret = ''] = token?.split(':') ?? [];
+  return fixture.client({
+    scope: 'app',
+    config: { app: 'shop', env, instanceId, cache: false, environment: {} },
+    onWarning: () => undefined,
+    ...(token === undefined ? {} : { auth: { username, password: secret } }),
+  });
+}
+
+async function conclave(words: string): Promise<string> {
+  const { code, stdout, stderr } = await fixture.script(`conclave ${words}`);
+  return code === 0 ? stdout.toString() : `exit ${code}: ${stderr}`;
+}
+
+/** A token as earlier releases created it: without its app scope. */
+async function olderToken(): Promise<{ readonly name: string; readonly token: string }> {
+  const created = await center.createAppToken({ app: 'shop', env, rights: [] });
+  expect(
+    await conclave(
+      `role revoke-permission ${created.name} --prefix /conclave/scopes/dev/shop/ --endpoints ${fixture.member.address}`,
+    ),
+  ).not.toMatch(/^exit/);
+  return created;
+}
+
+describe.skipIf(browserPath === undefined)('the console', () => {
+  const openedPage = usePage();
+
+  it('finds a stuck holder and force releases it, and the gate then rejects its write', async () => {
+    const page = openedPage();
+    const gate = memoryFencingGate();
+    const written: string[] = [];
+    const stuck = await pod('pod-1').locks.mutex('invoice/7').acquire();
+    const fence = stuck.fence();
+    const write = (text: string, by = fence) =>
+      gate.run('invoice', by, () => Promise.resolve(written.push(text)));
+    await write('first');
+    await pod('pod-3').locks.mutex('uncontended').acquire();
+    const waiter = pod('pod-2').locks.mutex('invoice/7').acquire();
+
+    await page.goto(`${fixture.url}/console/dev`);
+    await page.getByRole('link', { name: 'Locks' }).click();
+    await page.getByRole('link', { name: 'uncontended' }).waitFor();
+    await page.getByRole('button', { name: 'With waiters' }).click();
+    await page.getByRole('link', { name: 'uncontended' }).waitFor({ state: 'detached' });
+    await page.getByRole('link', { name: 'invoice/7' }).click();
+    const panel = page.getByRole('complementary', { name: 'invoice/7' });
+    await panel.getByText('/conclave/scopes/dev/shop/locks/invoice%2F7').waitFor();
+    await panel.getByRole('link', { name: 'pod-1' }).waitFor();
+    await panel.getByRole('listitem').getByRole('link', { name: 'pod-2' }).waitFor();
+    expect(await obstacles(page)).toEqual([]);
+
+    await panel.getByRole('button', { name: 'Force release' }).click();
+    const dialog = page.getByRole('dialog');
+    const confirm = dialog.getByRole('button', { name: 'Force release' });
+    await dialog.getByText('pod-1 may still be running').waitFor();
+    await dialog.getByLabel('Type invoice/7 to confirm').fill('invoice/7');
+    expect(await confirm.isDisabled()).toBe(true);
+    await dialog.getByLabel('Reason').fill('hangs on a dead socket');
+    await confirm.click();
+
+    await write('next', (await waiter).fence());
+    await expect(write('late')).rejects.toMatchObject({ code: 'fenced-off' });
+    expect(written).toEqual(['first', 'next']);
+    await panel.locator('dd').getByRole('link', { name: 'pod-2' }).click();
+    await page.getByRole('complementary', { name: 'pod-2' }).waitFor();
+    await page.getByRole('link', { name: 'Overview' }).click();
+    await page.getByText(`Force released the lock shop / invoice/7 (token ${stuck.token})`).waitFor();
+    await page.getByText('hangs on a dead socket').waitFor();
+  });
+
+  it('marks an older token and upgrades it', async () => {
+    const page = openedPage();
+    const { name } = await olderToken();
+    await page.goto(`${fixture.url}/console/-/access?open=${name}`);
+    await page.getByText('needs upgrade').waitFor();
+    await page.getByRole('button', { name: 'Upgrade', exact: true }).click();
+    await page.getByText('needs upgrade').waitFor({ state: 'detached' });
+  });
+});
+
+describe('the CLI', () => {
+  it('shows and removes the holder of a lock that another etcd client took', async () => {
+    const client = fixture.client();
+    const { id: lease } = await client.leases.grant({ ttl: '1m' });
+    const { revision } = await client.kv.put(`go/locks/job/${lease.toString(16)}`, 'go\u001b[2J', { lease });
+    await conclave('locks add-prefix go/');
+    const listed = await conclave('locks list job');
+    expect(listed).toMatch(new RegExp(`job +global go/ +go\\S+ +${revision} +0 .* go/locks/job\n`));
+    expect(listed).not.toContain('\u001b');
+    const release = `locks force-release job --scope global --key-prefix go/ --token ${revision} --reason stuck`;
+    expect(await conclave(release)).toContain('may still be running');
+    expect(await conclave(release)).toMatch(/^exit 3: .*nothing was changed/);
+    expect((await client.leases.timeToLive(lease)).remainingSeconds).toBeGreaterThan(0n);
+  });
+
+  it('steps a leader down, and lists services as JSON', async () => {
+    const [first, second] = [pod('pod-4'), pod('pod-5')];
+    const { term } = await first.elections.election('main', { value: 'first' }).campaign();
+    const next = second.elections.election('main', { value: 'second' }).campaign();
+    await expect
+      .poll(async () => (await center.coordination.elections({ env, contended: true })).total, patiently)
+      .toBe(1);
+    await conclave(`elections step-down main --app shop --token ${term} --reason stuck`);
+    await next;
+    expect(await conclave('elections show main --app shop')).toMatch(/\nleader [^]*FORMER LEADER.*\nfirst /);
+    await first.services.register('web', { address: 'http://a' });
+    expect(JSON.parse(await conclave('services list --json'))).toMatchObject({
+      items: [{ address: 'http://a' }],
+    });
+  });
+});
+
+describe('with authentication', () => {
+  it('a new token covers its app scope only, and an older one does after one upgrade', async () => {
+    const older = await olderToken();
+    const created = (await conclave('tokens create shop')).trim();
+    await center.createAdministrator({ password });
+    await center.enableAuthentication({ mayShutOut: 100 });
+    const root = new CenterClient({ url: fixture.url, author, user: { name: 'root', password } });
+    const [fresh, old] = [pod('pod-6', created), pod('pod-7', older.token)];
+    const denied = { code: 'unauthorized' };
+    await fresh.locks.mutex('new').acquire();
+    await expect(fresh.locks.mutex('new', { scope: 'env' }).acquire()).rejects.toMatchObject(denied);
+    await expect(old.locks.mutex('old').acquire()).rejects.toMatchObject(denied);
+
+    expect(await conclave(`tokens upgrade ${older.name} --user root:${password}`)).toMatch(/^upgraded/);
+    expect((await root.upgradeAppToken(older.name)).granted).toEqual([]);
+    await old.locks.mutex('old').acquire();
+    const upgrades = (await root.activity(env)).filter(({ action }) => action === 'token-upgraded');
+    expect(upgrades.filter(({ subject }) => subject === older.name)).toHaveLength(1);
+  });
+});
