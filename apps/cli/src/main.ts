@@ -11,7 +11,7 @@ import { processTerminal } from './process-terminal.js';
  * @param words the command line after `conclave`.
  */
 export async function runClientCommand(words: readonly string[]): Promise<void> {
-  if (words[0] === 'config') return runConfigCommand(words);
+  if (/^(config|locks|elections|services|tokens)$/.test(words[0] ?? '')) return runConfigCommand(words);
   const { runOperatorCommand } = await import('./operator/program.js');
   process.exitCode = await runOperatorCommand(words, processTerminal);
 }
@@ -32,10 +32,13 @@ export async function withConnectionVariables(
 
 async function runConfigCommand(words: readonly string[]): Promise<void> {
   const { configCommand } = await import('./config/config-command.js');
+  const { coordinationCommand } = await import('./coordination/center-commands.js');
+  const [name = ''] = words;
   const program = new Command('conclave')
-    .showHelpAfterError('(see `conclave config help`)')
+    .showHelpAfterError(`(see \`conclave ${name} help\`)`)
     .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? exitCodes.done : exitCodes.usage));
-  const config = configCommand(processTerminal, (exitCode) => (process.exitCode = exitCode));
+  const done = (exitCode: number): void => void (process.exitCode = exitCode);
+  const config = coordinationCommand(name, processTerminal, done) ?? configCommand(processTerminal, done);
   for (const command of [config, ...config.commands]) command.copyInheritedSettings(program);
   await program.addCommand(config).parseAsync([...words], { from: 'user' });
 }

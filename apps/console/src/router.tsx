@@ -3,6 +3,7 @@ import { basePath } from './base-path.js';
 import { accessSearch } from './access/access-search.js';
 import { auditSearch } from './audit/audit-search.js';
 import { catalogueSearch } from './config/catalogue-search.js';
+import { namesSearch } from './coordination/names-search.js';
 import { Frame } from './frame/frame.js';
 import { Gate } from './frame/gate.js';
 import { StartPage } from './first-run/start-page.js';
@@ -65,6 +66,24 @@ const instances = createRoute({
   validateSearch: instancesSearch,
   component: lazyRouteComponent(() => import('./instances/instances-page.js'), 'InstancesPage'),
 });
+const locks = createRoute({
+  getParentRoute: () => env,
+  path: '/-/locks',
+  validateSearch: namesSearch,
+  component: lazyRouteComponent(() => import('./coordination/queues-page.js'), 'LocksPage'),
+});
+const elections = createRoute({
+  getParentRoute: () => env,
+  path: '/-/elections',
+  validateSearch: namesSearch,
+  component: lazyRouteComponent(() => import('./coordination/queues-page.js'), 'ElectionsPage'),
+});
+const services = createRoute({
+  getParentRoute: () => env,
+  path: '/-/services',
+  validateSearch: namesSearch,
+  component: lazyRouteComponent(() => import('./coordination/services-page.js'), 'ServicesPage'),
+});
 const audit = createRoute({
   getParentRoute: () => env,
   path: '/-/audit',
@@ -113,7 +132,19 @@ export const router = createRouter({
       frame.addChildren([
         access,
         cluster,
-        env.addChildren([overview, catalogue, instances, audit, app, release, released, namespace]),
+        env.addChildren([
+          overview,
+          catalogue,
+          instances,
+          locks,
+          elections,
+          services,
+          audit,
+          app,
+          release,
+          released,
+          namespace,
+        ]),
       ]),
     ]),
   ]),

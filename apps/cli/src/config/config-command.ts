@@ -19,7 +19,7 @@ type Run<Arguments extends readonly unknown[]> = (
 const namespaceHelp = 'app/namespace';
 
 /** Makes a command with the common flags, and runs it. */
-type MakeCommand = <Arguments extends readonly unknown[]>(
+export type MakeCommand = <Arguments extends readonly unknown[]>(
   name: string,
   text: string,
   run: Run<Arguments>,
@@ -32,9 +32,22 @@ type MakeCommand = <Arguments extends readonly unknown[]>(
  */
 export function configCommand(terminal: InteractiveTerminal, done: (exitCode: number) => void): Command {
   const config = new Command('config').description('read, change and release configuration');
+  const make = centerCommands(config, terminal, done);
+  addReading(make);
+  addEditing(make);
+  addReleasing(make);
+  return config;
+}
+
+/** Defines subcommands of `parent` that connect to a config center. */
+export function centerCommands(
+  parent: Command,
+  terminal: InteractiveTerminal,
+  done: (exitCode: number) => void,
+): MakeCommand {
   const { environment } = terminal;
-  const make: MakeCommand = (name, text, run) =>
-    addSharedOptions(config.command(name))
+  return (name, text, run) =>
+    addSharedOptions(parent.command(name))
       .description(text)
       .option('--env <env>', 'environment name, or set CONCLAVE_ENV', environment['CONCLAVE_ENV'] ?? 'dev')
       .option('--center <url>', 'config center URL, or set CONCLAVE_CENTER_URL (default: 127.0.0.1:2379)')
@@ -55,10 +68,6 @@ export function configCommand(terminal: InteractiveTerminal, done: (exitCode: nu
           done(exitCodeOf(error));
         }
       });
-  addReading(make);
-  addEditing(make);
-  addReleasing(make);
-  return config;
 }
 
 function addReading(make: MakeCommand): void {

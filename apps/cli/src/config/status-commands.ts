@@ -50,7 +50,7 @@ function restoreRow({ at, backupAt }: StoreRestore): string[] {
   return ['-', utcTime(at), '-', note];
 }
 
-function utcTime(at: number): string {
+export function utcTime(at: number): string {
   return new Date(at).toISOString().slice(0, 19).replace('T', ' ');
 }
 

@@ -1,6 +1,7 @@
 import { type ActivityEntry } from '@conclave/center-api';
 import { Link } from '@tanstack/react-router';
 import { type ReactNode } from 'react';
+import { CoordinationAction, coordinationActions } from '../coordination/coordination-action.js';
 import { useTexts } from '../texts/texts.js';
 import { TrialDeed } from '../trial/trial-deed.js';
 
@@ -19,6 +20,8 @@ const known = [
 export function Deed({ env, entry }: { readonly env: string; readonly entry: ActivityEntry }) {
   const { say } = useTexts();
   const { action, app, namespace, instance } = entry;
+  const onLocks = coordinationActions.find((each) => each === action);
+  if (onLocks !== undefined) return <CoordinationAction env={env} action={onLocks} entry={entry} />;
   const name = [app, namespace].filter((part) => part !== undefined).join(' / ') || (entry.env ?? '');
   const key = known.find((each) => each === `action_${action}`);
   return (

@@ -11,6 +11,11 @@ export const auditActions = [
   'env-created',
   'trial-started',
   'trial-ended',
+  'lock-force-released',
+  'leader-stepped-down',
+  'key-prefix-added',
+  'key-prefix-removed',
+  'token-upgraded',
   'restored',
 ] as const;
 export type AuditAction = (typeof auditActions)[number];

@@ -3,6 +3,9 @@ export const pages = [
   { name: 'overview', to: '/$env', letter: 'o' },
   { name: 'config', to: '/$env/-/config', letter: 'c' },
   { name: 'instances', to: '/$env/-/instances', letter: 'i' },
+  { name: 'locks', to: '/$env/-/locks', letter: 'l' },
+  { name: 'elections', to: '/$env/-/elections', letter: 'e' },
+  { name: 'services', to: '/$env/-/services', letter: 'v' },
   { name: 'audit', to: '/$env/-/audit', letter: 'a' },
 ] as const;
 

@@ -4,6 +4,8 @@ import { Link } from '@tanstack/react-router';
 import { read } from '../center.js';
 import { clusterQuery } from '../cluster/cluster-queries.js';
 import { isOutage, Problem, problemKey } from '../cluster/problem.js';
+import { useLongHeldLocks } from '../coordination/coordination-queries.js';
+import { LongHeldLocks } from '../coordination/long-held-locks.js';
 import { useTexts } from '../texts/texts.js';
 import { ago } from '../texts/time.js';
 
@@ -28,7 +30,8 @@ export function NeedsSomebody({
   const namespaces = useQuery(read.namespaces(env));
   const cluster = useQuery(clusterQuery(10_000));
   const problems = cluster.data?.problems ?? [];
-  const isClusterHealthy = cluster.isSuccess && problems.length === 0;
+  const locks = useLongHeldLocks(env);
+  const isStoreHealthy = cluster.isSuccess && problems.length === 0 && locks.data?.length === 0;
   const isKnown = progress.data !== undefined && namespaces.data !== undefined;
   const hasFailed = progress.error !== null || namespaces.error !== null;
   const needs: Need[] = [];
@@ -53,7 +56,7 @@ export function NeedsSomebody({
     <div className="panel">
       <h2>{say('needsSomebody')}</h2>
       <div className="list">
-        {needs.length === 0 && (isKnown ? isClusterHealthy : hasFailed) && (
+        {needs.length === 0 && (isKnown ? isStoreHealthy : hasFailed) && (
           <div className="dim">{say(isKnown ? 'allGood' : 'notKnown')}</div>
         )}
         {cluster.isError && isKnown && <div className="dim">{say('clusterNotKnown')}</div>}
@@ -63,6 +66,8 @@ export function NeedsSomebody({
             <Problem problem={problem} />
           </Link>
         ))}
+        {locks.isError && isKnown && <div className="dim">{say('longHeldNotKnown')}</div>}
+        <LongHeldLocks env={env} locks={locks.data ?? []} />
         {needs.map(({ app, namespace, text, isBad }) => (
           <Link key={text} to="/$env/$app/$namespace/released" params={{ env, app, namespace }}>
             <span className={`dot ${isBad ? 'bad' : 'warn'}`} />

@@ -1,6 +1,7 @@
 import { accessEn } from './access.js';
 import { bringingEn } from './bringing.js';
 import { clusterEn } from './cluster.js';
+import { coordinationEn } from './coordination.js';
 import { findingEn } from './finding.js';
 import { importEn } from './import-export.js';
 import { loginEn } from './login.js';
@@ -174,6 +175,7 @@ export const en = {
   ...findingEn,
   ...trialEn,
   ...restoreEn,
+  ...coordinationEn,
   ...importEn,
   ...loginEn,
 } as const;

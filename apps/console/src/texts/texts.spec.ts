@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { accessEn } from './access.js';
 import { bringingEn } from './bringing.js';
 import { clusterEn } from './cluster.js';
+import { coordinationEn } from './coordination.js';
 import { en, type TextKey } from './en.js';
 import { findingEn } from './finding.js';
 import { importEn } from './import-export.js';
@@ -11,7 +12,16 @@ import { trialEn } from './trial.js';
 import { zh } from './zh.js';
 
 it('no text takes the place of another one', () => {
-  const keys = [accessEn, bringingEn, clusterEn, findingEn, importEn, loginEn, trialEn].flatMap(Object.keys);
+  const keys = [
+    accessEn,
+    bringingEn,
+    clusterEn,
+    coordinationEn,
+    findingEn,
+    importEn,
+    loginEn,
+    trialEn,
+  ].flatMap(Object.keys);
   expect(keys.filter((key, at) => keys.indexOf(key) !== at)).toEqual([]);
 });
 

@@ -2,6 +2,7 @@ import { accessZh } from './access.js';
 import { bringingZh } from './bringing.js';
 import { clusterZh } from './cluster.js';
 import { type Texts } from './en.js';
+import { coordinationZh } from './coordination.js';
 import { findingZh } from './finding.js';
 import { importZh } from './import-export.js';
 import { loginZh } from './login.js';
@@ -160,6 +161,7 @@ export const zh: Texts = {
   ...findingZh,
   ...trialZh,
   ...restoreZh,
+  ...coordinationZh,
   ...importZh,
   ...loginZh,
 };

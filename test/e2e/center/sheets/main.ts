@@ -5,6 +5,7 @@ import { type Browser, type Page } from 'playwright-core';
 import { repositoryRoot } from '../../../members/member-process.js';
 import { browserPath, openBrowser } from '../browser.js';
 import { CenterFixture } from '../center-fixture.js';
+import { fillLocks } from './example-locks.js';
 import { fillExample } from './example-store.js';
 import { joinPictures, type Picture } from './joined-picture.js';
 import { pageList, type ShownPage } from './page-list.js';
@@ -67,6 +68,7 @@ async function makeSheets(
   const pictures: Pictures = new Map(wanted.map((shown) => [shown, []]));
   try {
     await fillExample(fixture);
+    await fillLocks(fixture);
     for (const view of views.filter(({ name }) => states.includes(name))) {
       process.stdout.write(`${view.name} …\n`);
       await takeView(browser, fixture.url, view, pictures);

@@ -1,6 +1,7 @@
 import { type Page } from 'playwright-core';
 import { type Answer } from './answers.js';
 import { degradedCluster, healthyCluster } from './cluster-answers.js';
+import { exampleScope, withLongHeldLock } from './example-locks.js';
 import { withAdministrator, withLogins } from './securing-answers.js';
 
 export interface ShownPage {
@@ -16,6 +17,8 @@ export interface ShownPage {
 }
 
 const billing = '/prod/shop/billing';
+
+const lock = `/prod/-/locks?open=${encodeURIComponent(`${exampleScope}/locks/invoice%2F7`)}`;
 
 const withoutApps: Answer = (path, _, answer) => (path === '/apps' ? [] : answer);
 const loggedOut: Answer = (path, _, answer) =>
@@ -35,6 +38,14 @@ export const pageList: readonly ShownPage[] = [
   { name: 'released', path: `${billing}/released` },
   { name: 'instances', path: '/prod/-/instances' },
   { name: 'instance', path: '/prod/-/instances?open=shop/billing-6d5f7c9b8-12' },
+  { name: 'locks', path: '/prod/-/locks' },
+  { name: 'lock', path: lock },
+  { name: 'lock-force-release', path: lock, prepare: (page) => clickIfShown(page, '.queue-part .button') },
+  { name: 'key-prefixes', path: '/prod/-/locks', prepare: (page) => clickIfShown(page, '.title .button') },
+  { name: 'overview-long-held', path: '/prod', answers: withLongHeldLock },
+  { name: 'elections', path: '/prod/-/elections' },
+  { name: 'election', path: `/prod/-/elections?open=${exampleScope}/elections/scheduler` },
+  { name: 'services', path: '/prod/-/services' },
   { name: 'audit', path: '/prod/-/audit' },
   { name: 'search', path: '/prod', prepare: search },
   { name: 'keys', path: '/prod', prepare: (page) => page.keyboard.press('?') },
@@ -51,6 +62,11 @@ export const pageList: readonly ShownPage[] = [
   { name: 'access-program', path: '/-/access?open=shop@prod', answers: withLogins },
   { name: 'first-administrator', path: '/-/first-administrator#secret', isAlone: true },
 ];
+
+/** The view with errors has no such button. */
+async function clickIfShown(page: Page, selector: string): Promise<void> {
+  if ((await page.locator(selector).count()) > 0) await page.locator(selector).first().click();
+}
 
 async function search(page: Page): Promise<void> {
   await page.keyboard.press('Control+K');
