@@ -58,13 +58,13 @@ function Head({ page, isNarrow }: { readonly page: QueuePage; readonly isNarrow:
       <th>{say(`${page}Holder`)}</th>
       {!isNarrow && (
         <>
-          <th className="wide num" style={{ width: 88 }}>
+          <th className="claim-detail num" style={{ width: 168 }}>
             {say(`${page}Token`)}
           </th>
           <th className="wide" style={{ width: 208 }}>
             {say(`${page}Since`)}
           </th>
-          <th className="wide num" style={{ width: 104 }}>
+          <th className="claim-detail num" style={{ width: 104 }}>
             {say('claimLease')}
           </th>
         </>
@@ -101,11 +101,11 @@ function Cells({ queue, readAt }: { readonly queue: Queue; readonly readAt: numb
       </td>
       {search.open === undefined && (
         <>
-          <td className="wide num" title={holder?.token}>
+          <td className="claim-detail num" title={holder?.token}>
             {holder?.token}
           </td>
           <td className="wide dim">{holder && <SinceTime since={holder.since} />}</td>
-          <td className="wide num dim">{holder && <LeaseCountdown claim={holder} readAt={readAt} />}</td>
+          <td className="claim-detail num dim">{holder && <LeaseCountdown claim={holder} readAt={readAt} />}</td>
         </>
       )}
       <td className={waiterCount === 0 ? 'num dim' : 'num'}>{waiterCount.toLocaleString(language)}</td>
