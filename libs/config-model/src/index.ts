@@ -78,7 +78,7 @@ export {
   scopesRoot,
   unescapeScopedName,
 } from './keyspace/scopes.js';
-export { byteLength, documentBytesMax, LimitError } from './limits.js';
+export { byteLength, checkDepth, documentBytesMax, LimitError } from './limits.js';
 export { merge, mergeTrees } from './merge.js';
 export { type EffectiveDocument, overlay, type OverlayLayer } from './overlay.js';
 export { kindOfPasted, type PastedKind, pastedKinds, readPasted } from './pasted/pasted-values.js';
@@ -105,7 +105,9 @@ export {
   encodeInstance,
   type ExtendedRelease,
   type InstanceRow,
+  type KeptRelease,
   type ReleaseSource,
+  reportedTraits,
 } from './rows/instance-row.js';
 export {
   bytesOf,
@@ -118,7 +120,7 @@ export {
   requestBytesMax,
   type Row,
 } from './rows/publication.js';
-export { decodeRelease, encodeRelease, type ReleaseRow } from './rows/release-row.js';
+export { decodeRelease, encodeRelease, type ReleaseDiff, type ReleaseRow } from './rows/release-row.js';
 export { type ReleaseNumbers } from './rows/release-numbers.js';
 export { rowVersion } from './rows/row-reader.js';
 export { decodeTrial, encodeTrial, type TrialRow } from './rows/trial-row.js';

@@ -1,6 +1,7 @@
 import { accessEn } from './access.js';
 import { bringingEn } from './bringing.js';
 import { clusterEn } from './cluster.js';
+import { compareEn } from './compare.js';
 import { coordinationEn } from './coordination.js';
 import { findingEn } from './finding.js';
 import { importEn } from './import-export.js';
@@ -171,6 +172,7 @@ export const en = {
   openConfig: 'Open configuration',
   ...accessEn,
   ...bringingEn,
+  ...compareEn,
   ...clusterEn,
   ...findingEn,
   ...trialEn,

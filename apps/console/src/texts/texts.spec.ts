@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { accessEn } from './access.js';
 import { bringingEn } from './bringing.js';
 import { clusterEn } from './cluster.js';
+import { compareEn } from './compare.js';
 import { coordinationEn } from './coordination.js';
 import { en, type TextKey } from './en.js';
 import { findingEn } from './finding.js';
@@ -16,6 +17,7 @@ it('no text takes the place of another one', () => {
     accessEn,
     bringingEn,
     clusterEn,
+    compareEn,
     coordinationEn,
     findingEn,
     importEn,

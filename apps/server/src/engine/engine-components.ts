@@ -16,13 +16,14 @@ import { type PeerTransport } from './replica/peer-transport.js';
 import { Replica } from './replica/replica.js';
 import { type ReplicaListener } from './replica/replica-listener.js';
 import { Roster } from './replica/roster.js';
-import { CheckedStreams } from './requests/checked-stream.js';
+import { CheckedStreams } from './requests/guards/checked-stream.js';
 import { ClientList } from './requests/clients/client-list.js';
 import { KeyNotes } from './requests/clients/key-notes.js';
-import { EarlyRequests } from './requests/early-requests.js';
-import { LeaderlessStreams } from './requests/leaderless-streams.js';
-import { LeaseListings } from './requests/lease-listings.js';
-import { OpenWatches } from './requests/open-watches.js';
+import { WaitingCalls } from './requests/concurrency/waiting-calls.js';
+import { EarlyRequests } from './requests/guards/early-requests.js';
+import { LeaderlessStreams } from './requests/guards/leaderless-streams.js';
+import { LeaseListings } from './requests/lease/lease-listings.js';
+import { OpenWatches } from './requests/watch/open-watches.js';
 import { type MemberComponents } from './requests/member-components.js';
 import { ResponseHeader } from './requests/response-header.js';
 import { WatchHub } from './watch/watch-hub.js';
@@ -72,9 +73,8 @@ export function assemble(
   const replica: Replica = createReplica(options, platform, transport, storage, machine, listener);
   const hub = createHub(options, platform, storage, store, replica, listener);
   const { memberId } = identity;
-  const lingerMs = options.electionMs;
+  const { electionMs: lingerMs, compactionRowsPerSlice } = options;
   const roster = new Roster({ memberId, machine, replica, transport, clock, logger, lingerMs });
-  const { compactionRowsPerSlice } = options;
   const compactor = new Compactor(store, machine, backend, clock, platform.meter, compactionRowsPerSlice);
   return {
     replica,
@@ -91,6 +91,7 @@ export function assemble(
     early: new EarlyRequests(clock),
     leaderless: new LeaderlessStreams(3 * options.electionMs),
     watches: new OpenWatches(),
+    waiting: new WaitingCalls(clock),
     streams,
     sessions,
     clients,

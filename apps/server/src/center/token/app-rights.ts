@@ -67,7 +67,7 @@ export class AppRightsFinder {
       ...[`/conclave/config/${own}`, `/conclave/releases/${own}`].map(readsPrefix),
       { key: instancesPrefix(env, app), isPrefix: true, access: 'readwrite' },
       appScopeRight({ env, app }),
-      ...foreignRights({ env, app }, [...extended, ...(await publicOnly(this.client, read))]),
+      ...foreignRights({ env, app }, [...extended, ...(await publicOnly(this.client.kv, read))]),
     ];
   }
 }
