@@ -24,7 +24,6 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   coordination: [],
 
-  draft: ['catalogue', 'namespace'],
   draft: ['catalogue', 'history', 'namespace'],
 
   history: ['namespace', 'publishing'],

@@ -105,7 +105,9 @@ function Cells({ queue, readAt }: { readonly queue: Queue; readonly readAt: numb
             {holder?.token}
           </td>
           <td className="wide dim">{holder && <SinceTime since={holder.since} />}</td>
-          <td className="claim-detail num dim">{holder && <LeaseCountdown claim={holder} readAt={readAt} />}</td>
+          <td className="claim-detail num dim">
+            {holder && <LeaseCountdown claim={holder} readAt={readAt} />}
+          </td>
         </>
       )}
       <td className={waiterCount === 0 ? 'num dim' : 'num'}>{waiterCount.toLocaleString(language)}</td>

@@ -30,6 +30,13 @@ describe('proposed permissions', () => {
     ]);
   });
 
+  it('let a client that was only seen watching its lock take it again', () => {
+    const seen = ['locks/job/', 'elections/main/'].map(
+      (key) => ({ ...prefix(key), access: 'read' }) as const,
+    );
+    expect(seen.map(withFamily).map(({ access }) => access)).toEqual(['readwrite', 'read']);
+  });
+
   it('include a declared schedule, but nothing wider that a report claims', () => {
     const prefixes = ['team/schedules/nightly/', '', 'bank/', 'team/schedules/'];
     const declared = [{ folder: 'schedules', name: 'nightly', prefixes }] as const;

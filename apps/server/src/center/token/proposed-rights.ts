@@ -21,8 +21,11 @@ export function declaredRights(reports: readonly Coordination[]): readonly KeyRi
 /** Widens the permission for a computed name to its family, so that the next ID is covered too. */
 export function withFamily(right: KeyRight): KeyRight {
   const [, scope = '', folder, segment] = (right.isPrefix ? queueFolder.exec(right.key) : null) ?? [];
-  const family = segment === undefined ? undefined : familyOf(unescapeScopedName(segment));
-  return family === undefined ? right : { ...right, key: `${scope}${folder}/${escapeScopedName(family)}` };
+  if (segment === undefined) return right;
+  const family = familyOf(unescapeScopedName(segment));
+  const key = family === undefined ? right.key : `${scope}${folder}/${escapeScopedName(family)}`;
+  // A client that took its lock before recording began is only seen watching it.
+  return { ...right, key, access: folder === 'elections' ? right.access : 'readwrite' };
 }
 
 /**
