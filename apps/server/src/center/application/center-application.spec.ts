@@ -1,4 +1,10 @@
-import { authorHeader, CenterClient, type Failure, type NamespaceName } from '@conclave/center-api';
+import {
+  authorHeader,
+  CenterClient,
+  CoordinationClient,
+  type Failure,
+  type NamespaceName,
+} from '@conclave/center-api';
 import { type ConclaveClient } from '@conclave/client';
 import { fakeConclave } from '@conclave/client/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -119,10 +125,22 @@ describe('the HTTP API', () => {
       spied.appTokens(),
       spied.createAppToken({ app: '', env: '', rights: [] }),
       spied.deleteAppToken('~name'),
+      spied.upgradeAppToken(''),
+      spied.coordination.locks({ env: '' }),
+      spied.coordination.lock(''),
+      spied.coordination.longHeldLocks(''),
+      spied.coordination.forceRelease({ id: '', token: '', reason: '' }),
+      spied.coordination.elections({ env: '' }),
+      spied.coordination.election(''),
+      spied.coordination.stepDown({ id: '', token: '', reason: '' }),
+      spied.coordination.services({ env: '' }),
+      spied.coordination.keyPrefixes(),
+      spied.coordination.addKeyPrefix(''),
+      spied.coordination.removeKeyPrefix(''),
     ]);
-    const methods = Object.getOwnPropertyNames(CenterClient.prototype).filter(
-      (method) => !['constructor', 'get', 'send', 'call'].includes(method),
-    );
+    const methods = [CenterClient, CoordinationClient]
+      .flatMap(({ prototype }) => Object.getOwnPropertyNames(prototype))
+      .filter((method) => !['constructor', 'get', 'send', 'call'].includes(method));
     expect(asked.size).toBe(methods.length);
     const described = Object.entries(center.openApi.paths).flatMap(([path, item]) =>
       Object.keys(item).map((method) => `${method.toUpperCase()} ${path}`),
