@@ -3,6 +3,7 @@ import { Link } from '@tanstack/react-router';
 import { type ReactNode } from 'react';
 import { isLifecycleAction, LifecycleAction } from '../lifecycle/lifecycle-action.js';
 import { sharingSentence } from '../sharing/sharing-sentence.js';
+import { CoordinationAction, coordinationActions } from '../coordination/coordination-action.js';
 import { useTexts } from '../texts/texts.js';
 import { TrialDeed } from '../trial/trial-deed.js';
 import { isAccessAction } from '../users/access-actions.js';
@@ -27,6 +28,8 @@ export function Deed({ env, entry }: { readonly env: string; readonly entry: Act
   const { action, app, namespace, instance } = entry;
   if (isLifecycleAction(action)) return <LifecycleAction entry={entry} />;
   if (isAccessAction(action)) return <AccessDeed action={action} entry={entry} />;
+  const onLocks = coordinationActions.find((each) => each === action);
+  if (onLocks !== undefined) return <CoordinationAction env={env} action={onLocks} entry={entry} />;
   const names = (entry.namespaces ?? [{ app, namespace }]).map((ref) =>
     [ref.app, ref.namespace].filter((part) => part !== undefined).join(' / '),
   );

@@ -2,6 +2,7 @@ import { accessEn } from './access.js';
 import { bringingEn } from './bringing.js';
 import { clusterEn } from './cluster.js';
 import { compareEn } from './compare.js';
+import { coordinationEn } from './coordination.js';
 import { findingEn } from './finding.js';
 import { importEn } from './import-export.js';
 import { lifecycleEn } from './lifecycle.js';
@@ -183,6 +184,7 @@ export const en = {
   ...trialEn,
   ...restoreEn,
   ...sharingEn,
+  ...coordinationEn,
   ...importEn,
   ...loginEn,
   ...usersEn,

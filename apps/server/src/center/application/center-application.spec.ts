@@ -129,8 +129,20 @@ describe('the HTTP API', () => {
       spied.appTokens(),
       spied.createAppToken({ app: '', env: '', rights: [] }),
       spied.deleteAppToken('~name'),
+      spied.upgradeAppToken(''),
+      spied.coordination.locks({ env: '' }),
+      spied.coordination.lock(''),
+      spied.coordination.longHeldLocks(''),
+      spied.coordination.forceRelease({ id: '', token: '', reason: '' }),
+      spied.coordination.elections({ env: '' }),
+      spied.coordination.election(''),
+      spied.coordination.stepDown({ id: '', token: '', reason: '' }),
+      spied.coordination.services({ env: '' }),
+      spied.coordination.keyPrefixes(),
+      spied.coordination.addKeyPrefix(''),
+      spied.coordination.removeKeyPrefix(''),
     ]);
-    const methods = [spied, spied.users]
+    const methods = [spied, spied.users, spied.coordination]
       .flatMap((client) => Object.getOwnPropertyNames(Object.getPrototypeOf(client)))
       .filter((method) => !['constructor', 'get', 'send', 'call'].includes(method));
     expect(asked.size).toBe(methods.length);

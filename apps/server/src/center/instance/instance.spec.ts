@@ -32,7 +32,13 @@ async function open() {
     return { release: number, sha256 };
   };
   const report = async (app: string, instance: string, namespaces: Record<string, AppliedRelease>) => {
-    const row = { sdk: '1', labels: {}, startedAt: 1, namespaces: new Map(Object.entries(namespaces)) };
+    const row = {
+      sdk: '1',
+      labels: {},
+      address: undefined,
+      startedAt: 1,
+      namespaces: new Map(Object.entries(namespaces)),
+    };
     await client.kv.put(instanceKey({ env, app, instance }), encodeInstance(row));
     await conclave.settle();
   };
