@@ -10,11 +10,11 @@ import {
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type LiveRow, LiveRows, ofKind } from '../store/live-rows.js';
+import { stateOfReport } from './report-states.js';
 import {
   type InForceByName,
   isTaker,
   type Report,
-  runningNamespaces,
   type TakenRelease,
   takenReleases,
 } from './taken-releases.js';
@@ -54,7 +54,7 @@ export class Instances {
           labels,
           ...(address === undefined ? {} : { address }),
           ...(startedAt === undefined ? {} : { startedAt }),
-          namespaces: runningNamespaces(report, inForce),
+          namespaces: stateOfReport(report, inForce).namespaces,
         };
       });
   }
@@ -83,7 +83,7 @@ export class Instances {
     const takers = (await this.reports(id.env))
       .filter((report) => isTaker(report, name, inForce))
       .flatMap((report): readonly Taker[] => {
-        const taken = takenReleases(report, inForce).get(name);
+        const taken = stateOfReport(report, inForce).taken.get(name);
         return taken === undefined ? [] : [{ id: report.id, taken }];
       });
     return progressOf(name, inForce.get(name)?.current, takers, isNamed);
@@ -98,7 +98,7 @@ export class Instances {
     const inForce = await this.inForce(env);
     const takers = new Map<string, Taker[]>();
     for (const report of await this.reports(env)) {
-      for (const [name, taken] of takenReleases(report, inForce)) {
+      for (const [name, taken] of stateOfReport(report, inForce).taken) {
         const known = takers.get(name) ?? [];
         takers.set(name, known);
         known.push({ id: report.id, taken });

@@ -1,0 +1,46 @@
+import { type InstanceNamespace } from '@conclave/center-api';
+import { type InstanceRow } from '@conclave/config-model';
+import {
+  type InForceByName,
+  type Report,
+  runningNamespaces,
+  type TakenRelease,
+  takenReleases,
+} from './taken-releases.js';
+
+/** A report, compared with the releases that its instance should run. */
+export interface ReportState {
+  readonly namespaces: readonly InstanceNamespace[];
+  readonly taken: ReadonlyMap<string, TakenRelease>;
+}
+
+/** Rows are immutable, so a state is valid while its report and the rows that it was compared with are the same objects. */
+const known = new WeakMap<InstanceRow, ReportState & { readonly compared: readonly unknown[] }>();
+
+/** Pages ask for thousands of these, and few have changed since the previous request. */
+export function stateOfReport(report: Report, inForce: InForceByName): ReportState {
+  const compared = comparedRows(report.row, inForce);
+  const before = known.get(report.row);
+  if (before?.compared.length === compared.length && compared.every((row, at) => row === before.compared[at]))
+    return before;
+  const state = {
+    namespaces: runningNamespaces(report, inForce),
+    taken: takenReleases(report, inForce),
+    compared,
+  };
+  known.set(report.row, state);
+  return state;
+}
+
+function comparedRows({ namespaces, startedAt }: InstanceRow, inForce: InForceByName): readonly unknown[] {
+  // An older SDK does not name its bases, so any release may matter.
+  if (startedAt === undefined) return [inForce];
+  const rows: unknown[] = [];
+  for (const [name, { extends: bases }] of namespaces) {
+    for (const each of [name, ...(bases?.keys() ?? [])]) {
+      const { current, gray } = inForce.get(each) ?? {};
+      rows.push(current, ...(gray?.values() ?? []));
+    }
+  }
+  return rows;
+}
