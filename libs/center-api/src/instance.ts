@@ -78,6 +78,10 @@ export interface Instance {
    * extended releases and overridden paths.
    */
   readonly startedAt?: number;
+  /** The optional protocols that the SDK implements, such as `preflight`. Absent for older SDKs. */
+  readonly capabilities?: readonly string[];
+  /** Identifies the application's code. Absent for older SDKs. */
+  readonly build?: string;
   readonly namespaces: readonly InstanceNamespace[];
 }
 

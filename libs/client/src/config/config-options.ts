@@ -73,6 +73,11 @@ export interface ConfigOptions extends ConfigIdentity {
    */
   readonly report?: boolean;
   /**
+   * Identifies the application's code, such as a commit or an image tag. Default: a hash of the config classes
+   * and the version in `package.json`.
+   */
+  readonly build?: string;
+  /**
    * Keys of 32 bytes by key id. They open values that the center has sealed for this app. A release with a
    * value that none of them opens is refused, and the last good one stays in force. Default none.
    */
@@ -101,6 +106,7 @@ export interface ConfigSettings {
   readonly moduleValue: (path: string, namespace: string) => ConfigValue | undefined;
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly report: boolean;
+  readonly build: string | undefined;
   readonly secretKeys: SecretKeys;
   readonly warn: OnConfigWarning;
 }
@@ -110,6 +116,7 @@ export function settingsOf(options: ConfigOptions, warn: OnConfigWarning): Confi
   const cache = options.cache ?? fileCache({ onWarning: warn });
   const instanceId = options.instanceId ?? `${hostname()}-${process.pid}`;
   const env = options.env ?? 'dev';
+  const build = options.build ?? '';
   const address = options.address ?? hostAddress();
   const holdMs = durationMs(options.holdRelease ?? '500ms', 'config.holdRelease');
   if (holdMs === 0) throw new InvalidArgumentError('config.holdRelease: must be greater than 0');
@@ -130,6 +137,8 @@ export function settingsOf(options: ConfigOptions, warn: OnConfigWarning): Confi
     moduleValue: options.moduleValues ?? (() => undefined),
     environment: options.environment ?? process.env,
     report: options.report ?? true,
+    // Deployments often pass an unset variable as an empty string.
+    build: build === '' ? undefined : named(() => encodeSegment(build, 'config.build') && build),
     secretKeys: new SecretKeys(options.secretKeys ?? {}),
     warn,
   };

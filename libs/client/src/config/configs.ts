@@ -26,6 +26,7 @@ import { type Leases } from '../lease/leases.js';
 import { type BatchCause } from '../watch/revision-batch.js';
 import { type Codec } from '../watch/state.js';
 import { type Watches } from '../watch/watches.js';
+import { BuildId } from './build-id.js';
 import { evaluateClass } from './class-values.js';
 import { type ConfigClassDefinition, type ConfigClassRef, definitionOf } from './config-class.js';
 import { type ConfigOptions, type ConfigSettings, settingsOf, shownName } from './config-options.js';
@@ -203,9 +204,11 @@ export class Configs {
     this.reader = reader;
     this.subscriptions.add(reader.changes$.subscribe((change) => this.onChange(change)));
     if (settings.report) {
+      const build = new BuildId(settings, () => [...this.adopting.keys()].sort());
       const report = new InstanceReport({
         ...context,
         settings,
+        build: () => build.current(),
         collect: () => this.running.collect(),
         spreadMs: () => reader.spreadMs,
       });

@@ -5,6 +5,7 @@ import { asConclaveError } from '../base/error-mapping.js';
 import { type Clock } from '../base/runtime.js';
 import { type Lease } from '../lease/lease.js';
 import { type Leases } from '../lease/leases.js';
+import { capabilities } from './capabilities.js';
 import { type PlacementDependencies, RowPlacement } from './row-placement.js';
 import { sdkVersion } from '../base/sdk-version.js';
 
@@ -15,6 +16,7 @@ export interface ReportDependencies extends PlacementDependencies {
   readonly newBackoff: () => Backoff;
   /** Returns the scope, lock leases and declared names, if the instance has any. */
   readonly coordination: () => Coordination | undefined;
+  readonly build: () => Promise<string>;
   /** Returns the releases that are applied now, keyed by `app/namespace`. */
   readonly collect: () => ReadonlyMap<string, AppliedRelease>;
   /**
@@ -101,6 +103,7 @@ export class InstanceReport {
 
   private async tell(): Promise<void> {
     const { settings, collect } = this.context;
+    const build = await this.context.build();
     const { labels, address } = settings.traits;
     const namespaces = collect();
     const coordination = this.context.coordination();
@@ -116,6 +119,8 @@ export class InstanceReport {
       namespaces,
       startedAt,
       coordination,
+      capabilities,
+      build,
       ...shared,
     });
     if (row === this.told && this.placement.isSettled) return;

@@ -63,6 +63,15 @@ describe('keys of the config center', () => {
     expect(() => parseKey(key)).toThrow(ConfigModelError);
   });
 
+  it.each([
+    '/conclave/config/prod/shop/_center/checks/1',
+    '/conclave/config/prod/shop/_center/current',
+    '/conclave/instances/prod/shop/_verdicts/1/pod-1',
+    '/conclave/instances/prod/shop/_declared/abc',
+  ])('skips the reserved key %s', (key) => {
+    expect(parseKey(key)).toBeUndefined();
+  });
+
   it('leaves other keys alone', () => {
     expect(parseKey('/conclave/audit/1')).toBeUndefined();
     expect(parseKey('config/prod')).toBeUndefined();

@@ -63,11 +63,18 @@ export function instancesPrefix(env: string, app: string): string {
 }
 
 /**
- * Parses a key. Undefined when it is none of these kinds.
+ * Keys in an app's prefixes that belong to no namespace or instance, such as `_center/…`, `_verdicts/…` and
+ * `_declared/…`. No encoded name starts with an underscore.
+ */
+const reservedKey = /^\/conclave\/(?:config|instances)\/[^/]+\/[^/]+\/_/;
+
+/**
+ * Parses a key. Undefined when it is none of these kinds, or a reserved key.
  *
  * @throws ConfigModelError `invalid-key` for a malformed key of one of these kinds.
  */
 export function parseKey(key: string): ConfigKey | undefined {
+  if (reservedKey.test(key)) return undefined;
   if (key.startsWith(configRoot)) return parseConfig(key, segmentsOf(key, configRoot));
   if (key.startsWith(releaseRoot)) return parseRelease(key, segmentsOf(key, releaseRoot));
   if (key.startsWith(instanceRoot)) return parseInstance(key, segmentsOf(key, instanceRoot));

@@ -64,6 +64,10 @@ export interface InstanceRow {
   readonly coordination?: Coordination | undefined;
   /** Present once the client has shared its id with another one. Its key has one of these two names. */
   readonly sharedId?: { readonly instanceId: string; readonly alias: string };
+  /** The optional protocols that the SDK implements, such as `preflight`. Absent for older SDKs. */
+  readonly capabilities?: readonly string[];
+  /** Identifies the application's code. Absent for older SDKs. */
+  readonly build?: string;
 }
 
 /** The traits by which the client of a row chooses its gray release. @param instance the name in its key. */
@@ -85,6 +89,8 @@ export function encodeInstance(row: InstanceRow): string {
     namespaces: Object.fromEntries(namespaces) as object,
     startedAt,
     sharedId,
+    capabilities: row.capabilities,
+    build: row.build,
     coordination: coordinationField(row.coordination),
   });
 }
@@ -125,6 +131,8 @@ export function decodeInstance(text: string): InstanceRow {
     ...(row.has('startedAt') ? { startedAt: row.integer('startedAt') } : {}),
     ...(row.has('sharedId') ? sharedIdOf(row.object('sharedId')) : {}),
     ...(coordination === undefined ? {} : { coordination }),
+    ...(row.has('capabilities') ? { capabilities: row.strings('capabilities') } : {}),
+    ...(row.has('build') ? { build: row.string('build') } : {}),
   };
 }
 

@@ -40,13 +40,15 @@ export class Instances {
     return reports
       .filter(({ id }) => app === undefined || id.app === app)
       .map((report) => {
-        const { sdk, labels, address, startedAt } = report.row;
+        const { sdk, labels, address, startedAt, capabilities, build } = report.row;
         return {
           ...report.id,
           sdk,
           labels,
           ...(address === undefined ? {} : { address }),
           ...(startedAt === undefined ? {} : { startedAt }),
+          ...(capabilities === undefined ? {} : { capabilities }),
+          ...(build === undefined ? {} : { build }),
           namespaces: runningNamespaces(report, inForce),
         };
       });
