@@ -115,6 +115,7 @@ export {
 } from './config/config-class.js';
 export { type ConfigIdentity, type ConfigOptions, type StartMode } from './config/config-options.js';
 export { type ConfigChange, type ConfigRef } from './config/config-ref.js';
+export { type ConfigValidator, type ValidationContext, type ValidatorOptions } from './config/validators.js';
 export { type Configs } from './config/configs.js';
 export {
   type ConfigFreshness,

@@ -56,6 +56,27 @@ export {
   parseCenterKey,
   trialKey,
 } from './keyspace/center-keys.js';
+export {
+  candidatesPrefix,
+  type CheckId,
+  checkKey,
+  checksPrefix,
+  verdictKey,
+  verdictsPrefix,
+} from './keyspace/check-keys.js';
+export {
+  type CandidateRow,
+  type CheckRow,
+  decodeCandidate,
+  decodeCheck,
+  decodeVerdict,
+  encodeCandidate,
+  encodeCheck,
+  encodeVerdict,
+  preflightCapability,
+  type VerdictRow,
+  type Violation,
+} from './rows/check-rows.js';
 export { checkedName, decodeSegment, encodeSegment, isImportableName, isName } from './keyspace/names.js';
 export { formatRef, type NamespaceRef, parseRef, refText } from './keyspace/namespace-ref.js';
 export { decodeNumber, encodeNumber } from './keyspace/number.js';

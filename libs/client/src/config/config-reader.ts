@@ -12,11 +12,13 @@ import { type ConfigFreshness, type DocumentView, type NamespaceStatus } from '.
 import { type DocumentLayers, documentOrRefusal, extendedNames } from './effective-document.js';
 import { LocalFiles } from './local-files.js';
 import { type FeedDependencies, NamespaceFeed } from './namespace-feed.js';
+import { type AdmissionContext, ReleaseAdmission } from './release-admission.js';
 import { type StoredRows } from './release-choice.js';
 import { type LoadedRelease } from './release-content.js';
 import { type NamespaceState, ReleaseGate } from './release-gate.js';
 import { StateCache } from './state-cache.js';
 import { type ClassIdentity, type ClassRejection, TrackedNamespace } from './tracked-namespace.js';
+import { type Update } from './whole-release.js';
 
 export interface ReaderDependencies extends Omit<FeedDependencies, 'traits'> {
   readonly store: KvStore;
@@ -45,6 +47,7 @@ const retryFailedMs = 30_000;
 export class ConfigReader {
   private readonly tracked = new Map<string, TrackedNamespace>();
   private readonly gate: ReleaseGate;
+  private readonly admission: ReleaseAdmission;
   private readonly cache: StateCache | undefined;
   private readonly files: LocalFiles;
   private readonly changes = new Subject<ViewChange>();
@@ -63,6 +66,7 @@ export class ConfigReader {
   constructor(
     private readonly context: ReaderDependencies,
     readonly settings: ConfigSettings,
+    application: Pick<AdmissionContext, 'validators' | 'classRejection'>,
   ) {
     const { clock } = context;
     const { app, env, cache, traits, warn } = settings;
@@ -72,6 +76,17 @@ export class ConfigReader {
       holdMs: settings.holdMs,
       catchUp: (name, revision) => void this.tracked.get(name)?.feed?.catchUp(revision),
       show: (states) => this.onShown(states),
+    });
+    this.admission = new ReleaseAdmission({
+      ...application,
+      asked: () => this.asked,
+      find: (name) => this.find(name),
+      fallback: (name) => this.cachedInstead(name),
+      commit: (updates, cause) => this.commit(updates, cause),
+      validated: () => {
+        this.keepAccepted();
+        this.news.next();
+      },
     });
     const collect = (): ReadonlyMap<string, StoredRows> => this.rowsToKeep();
     this.cache = cache && new StateCache({ store: cache, id, clock, traits, warn, collect });
@@ -125,7 +140,7 @@ export class ConfigReader {
   }
 
   isSettled(tracked: TrackedNamespace): boolean {
-    if (!this.isPrepared) return false;
+    if (!this.isPrepared || (tracked.isValidating && tracked.view === undefined)) return false;
     if (tracked.view !== undefined || tracked.live !== undefined || tracked.isOverdue) return true;
     return tracked.failure !== undefined && this.settings.mode === 'require-live';
   }
@@ -174,6 +189,20 @@ export class ConfigReader {
     this.news.next();
   }
 
+  /** Records that a config class rejects the view at its start, and uses the cached one. */
+  rejectedAtStart(tracked: TrackedNamespace): void {
+    tracked.forgetRows((name) => this.find(name));
+    this.admission.revertPartsOf(tracked);
+    this.news.next();
+  }
+
+  /** The inputs that a view would have with these releases. A pinned document is left out. */
+  partsWith(name: string, find: (name: string) => LoadedRelease | undefined): DocumentLayers {
+    const release = find(name);
+    const below = this.below(release, find);
+    return { ...this.commonParts(name), release, below, source: 'server', freshness: { kind: 'live' } };
+  }
+
   /** The cached document, for a start whose newest release is refused. */
   cachedView(name: string): DocumentView | undefined {
     const parts = this.cachedParts(name);
@@ -191,6 +220,7 @@ export class ConfigReader {
       tracked.feed?.close();
     }
     this.gate.close();
+    this.admission.close();
     this.files.close();
     this.replaced?.unsubscribe();
     await this.cache?.close();
@@ -205,6 +235,7 @@ export class ConfigReader {
     void ready.then(() => {
       this.isPrepared = true;
       this.refresh('initial');
+      this.keepAccepted();
     });
     if (this.cache === undefined) return;
     this.replaced = this.context.store.replaced$.subscribe(({ clusterId }) =>
@@ -312,12 +343,17 @@ export class ConfigReader {
     const names = new Set(states.map((state) => state.name));
     const affected = this.asked.filter((tracked) => tracked.mayChangeWith(names));
     this.refresh(cause, affected);
-    // Every config class has judged the new views by now.
+    this.keepAccepted();
+  }
+
+  /** Caches what the application has accepted. Every config class has validated the views by now. */
+  private keepAccepted(): void {
+    if (!this.isPrepared) return;
     // A base that a dependent rejects is not cached either: the cache could not start that dependent.
-    const suspects = new Set(this.asked.flatMap(({ isRefused, bases }) => (isRefused ? bases : [])));
-    for (const name of new Set([...names, ...affected.flatMap((one) => [one.name, ...one.bases])])) {
-      if (!suspects.has(name)) this.tracked.get(name)?.keepRows();
-    }
+    const suspects = new Set(
+      this.asked.flatMap((one) => (one.isRefused || one.isValidating ? one.bases : [])),
+    );
+    for (const tracked of this.tracked.values()) if (!suspects.has(tracked.name)) tracked.keepRows();
     for (const tracked of this.asked) tracked.keepDocuments();
     this.cache?.saveSoon();
   }
@@ -325,7 +361,7 @@ export class ConfigReader {
   /** Renews the views whose inputs have changed, and emits them together. */
   private refresh(cause: BatchCause, among = this.asked): void {
     if (!this.isPrepared || this.stopping.signal.aborted) return;
-    const views = new Map<string, DocumentView>();
+    const updates: Update[] = [];
     for (const tracked of among) {
       const parts = tracked.isAsked ? this.partsOf(tracked) : undefined;
       if (parts === undefined) continue;
@@ -336,8 +372,19 @@ export class ConfigReader {
       if (inputs.length === tracked.inputs.length && inputs.every((one, i) => one === tracked.inputs[i]))
         continue;
       tracked.inputs = inputs;
+      updates.push({ tracked, parts, ...documentOrRefusal(parts) });
+    }
+    this.admission.propose(updates, cause);
+    this.news.next();
+  }
+
+  private commit(updates: readonly Update[], cause: BatchCause): void {
+    const views = new Map<string, DocumentView>();
+    for (const { tracked, parts, view: made, refusal } of updates) {
+      const isKnown = tracked.parts === parts && tracked.refusal === refusal;
+      if (refusal !== undefined && !isKnown) this.warnOfRejection(tracked.name, refusal);
       tracked.parts = parts;
-      const made = this.made(tracked, parts);
+      tracked.refusal = refusal;
       // A process that has just started has no last good document in memory, but the cache may have one.
       const view = made ?? (tracked.view === undefined ? this.cachedInstead(tracked.name) : undefined);
       if (view === undefined) continue;
@@ -346,18 +393,10 @@ export class ConfigReader {
       views.set(tracked.name, view);
     }
     if (views.size > 0) this.changes.next({ views, cause });
-    this.news.next();
   }
 
   private cachedInstead(name: string): DocumentView | undefined {
     return this.settings.mode === 'require-live' ? undefined : this.cachedView(name);
-  }
-
-  private made(tracked: TrackedNamespace, parts: DocumentLayers): DocumentView | undefined {
-    const { view, refusal } = documentOrRefusal(parts);
-    tracked.refusal = refusal;
-    if (refusal !== undefined) this.warnOfRejection(tracked.name, refusal);
-    return view;
   }
 
   /** The inputs of the current view, or undefined when there is nothing to show. */

@@ -104,6 +104,18 @@ export class LiveConfigRef<C extends object> implements ConfigRef<C> {
     return () => this.changes.next(change);
   }
 
+  /** The name of the config class. */
+  get name(): string {
+    return this.definition.name;
+  }
+
+  /** Validates a view without taking over its values. */
+  violations(view: DocumentView): readonly string[] {
+    const result = evaluateClass(this.definition, view, this.surroundings);
+    if (!('violations' in result)) return [];
+    return result.violations.length === 0 ? ['the configuration is invalid'] : result.violations;
+  }
+
   /** The paths whose values come from environment variables. */
   environmentPaths(view: DocumentView): readonly string[] {
     return environmentPaths(this.definition, view, this.surroundings);
@@ -112,6 +124,15 @@ export class LiveConfigRef<C extends object> implements ConfigRef<C> {
   close(): void {
     this.changes.complete();
   }
+}
+
+/** The reason why config classes reject a view; undefined when all accept it. */
+export function rejectionOf(refs: readonly LiveConfigRef<object>[], view: DocumentView): string | undefined {
+  const reasons = refs.flatMap((ref) => {
+    const violations = ref.violations(view);
+    return violations.length === 0 ? [] : [`${ref.name}: ${violations.join('; ')}`];
+  });
+  return reasons.length === 0 ? undefined : reasons.join('; ');
 }
 
 /** The keys whose values differ in content. */

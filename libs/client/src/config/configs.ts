@@ -11,6 +11,7 @@ import {
   of,
   Subject,
   Subscription,
+  take,
 } from 'rxjs';
 import { type OnConfigWarning } from '../base/config-warning.js';
 import {
@@ -31,14 +32,16 @@ import { evaluateClass } from './class-values.js';
 import { type ConfigClassDefinition, type ConfigClassRef, definitionOf } from './config-class.js';
 import { type ConfigOptions, type ConfigSettings, settingsOf, shownName } from './config-options.js';
 import { ConfigReader, type ReaderDependencies, type ViewChange } from './config-reader.js';
-import { type ConfigRef, LiveConfigRef, type RefSource } from './config-ref.js';
+import { type ConfigRef, LiveConfigRef, type RefSource, rejectionOf } from './config-ref.js';
 import { type DocumentView, type NamespaceStatus } from './document-view.js';
 import { InstanceReport } from './instance-report.js';
 import { tracedApplying } from './observed-config.js';
 import { PlainClassSource } from './plain-class-source.js';
 import { plainValue } from './plain-keys.js';
+import { PreflightResponder } from './preflight-responder.js';
 import { RunningReleases } from './running-releases.js';
 import { type ClassIdentity, type ClassRejection, type TrackedNamespace } from './tracked-namespace.js';
+import { type ConfigValidator, type ValidatorOptions, Validators } from './validators.js';
 
 export interface ConfigContext extends ReaderDependencies {
   readonly leases: Leases;
@@ -65,10 +68,11 @@ export class Configs {
   private readonly settings: ConfigSettings | undefined;
   private reader: ConfigReader | undefined;
   private report: InstanceReport | undefined;
+  private responder: PreflightResponder | undefined;
+  private readonly validators: Validators;
   private readonly running = new RunningReleases({
     reader: () => this.reader,
-    variablePaths: (name, view) =>
-      [...(this.adopting.get(name) ?? [])].flatMap((ref) => ref.environmentPaths(view)),
+    variablePaths: (name, view) => this.refsOf(name).flatMap((ref) => ref.environmentPaths(view)),
     changed: () => this.report?.due(),
   });
   private readonly refs = new Map<object, Promise<AnyRef>>();
@@ -85,6 +89,7 @@ export class Configs {
     private readonly context: ConfigContext,
     options: ConfigOptions | undefined,
   ) {
+    this.validators = new Validators(context.clock);
     this.settings = options && settingsOf(options, context.warn);
     if (this.settings?.report !== true) return;
     // An instance that only takes locks reports too, so that the center can name it as their holder.
@@ -175,11 +180,25 @@ export class Configs {
     return heldWhileSubscribed(this.context.holder, value$);
   }
 
+  /**
+   * Adds a validator, which may be asynchronous. Later changes are applied only after it has accepted them. A
+   * rejection keeps the last good documents and is reported to the center. The validator also runs for preflight
+   * checks. Add it before you request namespaces, so that it validates the first documents too.
+   *
+   * @returns a function that removes the validator.
+   * @throws InvalidArgumentError, ClosedError.
+   */
+  addValidator(validator: ConfigValidator, options: ValidatorOptions = {}): () => void {
+    this.use();
+    return this.validators.add(validator, options);
+  }
+
   /** Ends all reading. Never rejects. */
   async close(): Promise<void> {
     this.isClosed = true;
     this.subscriptions.unsubscribe();
     for (const source of this.plainSources.values()) source.close();
+    this.responder?.close();
     await this.report?.close();
     await this.reader?.close();
     for (const ref of [...this.adopting.values()].flatMap((refs) => [...refs])) ref.close();
@@ -200,22 +219,49 @@ export class Configs {
       );
     }
     if (this.reader !== undefined) return this.reader;
-    const reader = new ConfigReader(context, settings);
+    const reader = new ConfigReader(context, settings, {
+      validators: this.validators,
+      classRejection: (name, view) => rejectionOf(this.refsOf(name), view),
+    });
     this.reader = reader;
     this.subscriptions.add(reader.changes$.subscribe((change) => this.onChange(change)));
-    if (settings.report) {
-      const build = new BuildId(settings, () => [...this.adopting.keys()].sort());
-      const report = new InstanceReport({
-        ...context,
-        settings,
-        build: () => build.current(),
-        collect: () => this.running.collect(),
-        spreadMs: () => reader.spreadMs,
-      });
-      this.report = report;
-      this.subscriptions.add(reader.news$.subscribe(() => report.due()));
-    }
+    if (settings.report) this.startReporting(reader, settings);
     return reader;
+  }
+
+  private startReporting(reader: ConfigReader, settings: ConfigSettings): void {
+    const { context, validators } = this;
+    const classes = () =>
+      [...this.adopting].flatMap(([name, refs]) => [...refs].map((ref) => `${name} ${ref.name}`));
+    const build = new BuildId(settings, () => classes().sort());
+    const report = new InstanceReport({
+      ...context,
+      settings,
+      build: () => build.current(),
+      respondsToChecks: () => this.responder?.isWatching === true,
+      collect: () => this.running.collect(),
+      spreadMs: () => reader.spreadMs,
+    });
+    this.report = report;
+    this.subscriptions.add(reader.news$.subscribe(() => report.due()));
+    // A client that reads no configuration needs no watch for checks.
+    const firstRequest$ = reader.news$.pipe(
+      filter(() => reader.asked.length > 0),
+      take(1),
+    );
+    this.subscriptions.add(
+      firstRequest$.subscribe(() => {
+        this.responder = new PreflightResponder({
+          ...context,
+          settings,
+          reader,
+          validators,
+          classViolations: (name, view) => this.refsOf(name).map((ref) => ref.violations(view)),
+          instance: () => report.instance,
+          failed: () => report.due(),
+        });
+      }),
+    );
   }
 
   /**
@@ -244,8 +290,11 @@ export class Configs {
   }
 
   private adopt(name: string, view: DocumentView, cause: BatchCause): (() => void)[] {
-    const refs = [...(this.adopting.get(name) ?? [])];
-    return refs.map((ref) => ref.adopt(view, cause)).filter((announce) => announce !== undefined);
+    return this.refsOf(name).flatMap((ref) => ref.adopt(view, cause) ?? []);
+  }
+
+  private refsOf(name: string): readonly AnyRef[] {
+    return [...(this.adopting.get(name) ?? [])];
   }
 
   private register<C extends object>(
@@ -282,6 +331,7 @@ export class Configs {
         this.judge(reader, tracked, definition, reason === undefined ? undefined : { reason, kept });
       };
       judge(startReason);
+      if (startReason !== undefined) reader.rejectedAtStart(tracked);
       this.running.started(name, definition);
       const source = { freshness: () => reader.freshness(name), judge };
       return this.register(name, definition, source, { value, revision: view.revision });

@@ -138,6 +138,11 @@ function revisionOf({ release, below, revision, pinned }: DocumentLayers): Revis
   return revisions.reduce((newest, other) => (other > newest ? other : newest), 0n);
 }
 
+/** Every document behind a view: the namespace's own one first, then those that it extends. */
+export function documentsOf(parts: DocumentLayers | undefined): DocumentLayers['below'] {
+  return parts?.release === undefined ? [] : [{ name: parts.name, release: parts.release }, ...parts.below];
+}
+
 /** The names of the namespaces that a release extends. */
 export function extendedNames(release: LoadedRelease | undefined): readonly string[] {
   return release?.head.extends.map(formatRef) ?? [];

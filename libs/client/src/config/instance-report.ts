@@ -1,4 +1,9 @@
-import { type AppliedRelease, type Coordination, encodeInstance } from '@conclave/config-model';
+import {
+  type AppliedRelease,
+  type Coordination,
+  encodeInstance,
+  preflightCapability,
+} from '@conclave/config-model';
 import { type Backoff } from '../base/backoff.js';
 import { pause } from '../base/cancellation.js';
 import { asConclaveError } from '../base/error-mapping.js';
@@ -16,6 +21,8 @@ export interface ReportDependencies extends PlacementDependencies {
   readonly newBackoff: () => Backoff;
   /** Returns the scope, lock leases and declared names, if the instance has any. */
   readonly coordination: () => Coordination | undefined;
+  /** False without the permission to watch checks, so that the center does not wait for this instance. */
+  readonly respondsToChecks: () => boolean;
   readonly build: () => Promise<string>;
   /** Returns the releases that are applied now, keyed by `app/namespace`. */
   readonly collect: () => ReadonlyMap<string, AppliedRelease>;
@@ -54,6 +61,11 @@ export class InstanceReport {
   constructor(private readonly context: ReportDependencies) {
     this.startedAt = Math.round(context.clock.wall());
     this.placement = new RowPlacement(context, () => this.due());
+  }
+
+  /** The name in the key of the report. */
+  get instance(): string {
+    return this.placement.name;
   }
 
   /** Schedules a report, because something may have changed. */
@@ -119,7 +131,7 @@ export class InstanceReport {
       namespaces,
       startedAt,
       coordination,
-      capabilities,
+      capabilities: this.context.respondsToChecks() ? [...capabilities, preflightCapability] : capabilities,
       build,
       ...shared,
     });

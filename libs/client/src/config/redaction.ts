@@ -45,6 +45,24 @@ export function redactViolations(
   return [...new Set(redacted)];
 }
 
+/** Removes decrypted values from the messages of a validator, of which it is unknown which paths it reads. */
+export function redactMessages(
+  messages: readonly string[],
+  views: readonly DocumentView[],
+): readonly string[] {
+  const secrets = views.flatMap(({ origins, values }) =>
+    [...origins]
+      .filter(([, { secret }]) => secret === true)
+      .flatMap(([path]) => stringsIn(values.get(path)).map((text) => ({ path, text }))),
+  );
+  return messages.map((message) => {
+    const pieces = secrets.reduce((all, { text }) => all.flatMap((piece) => piece.split(text)), [message]);
+    const quoted = secrets.filter(({ text }) => pieces.some((piece) => quotes(piece, text)));
+    if (quoted.length === 0) return pieces.join(placeholder);
+    return withheld('the configuration is invalid', [...new Set(quoted.map(({ path }) => path))]);
+  });
+}
+
 function withheld(summary: string, paths: readonly string[]): string {
   const names = paths.map((path) => `'${path}'`).join(', ');
   return `${summary} (the validator's message is hidden because it may contain the encrypted value at ${names})`;

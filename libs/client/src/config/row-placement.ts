@@ -48,6 +48,12 @@ export class RowPlacement {
     return this.holder !== undefined && this.isDisplaced === this.hasAliasRow;
   }
 
+  /** The name in the key that has the row. */
+  get name(): string {
+    const { instanceId, alias } = this.context.settings.traits;
+    return this.hasAliasRow ? (alias ?? instanceId) : instanceId;
+  }
+
   async write(row: string, lease: LeaseId, signal: AbortSignal): Promise<void> {
     const { kv, settings } = this.context;
     const { key, holder } = this;

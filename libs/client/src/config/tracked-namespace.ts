@@ -7,7 +7,7 @@ import {
   type DocumentView,
   type NamespaceStatus,
 } from './document-view.js';
-import { type DocumentLayers, extendedNames } from './effective-document.js';
+import { type DocumentLayers, documentsOf, extendedNames } from './effective-document.js';
 import { type NamespaceFeed } from './namespace-feed.js';
 import { type StoredRows } from './release-choice.js';
 import { type LoadedRelease } from './release-content.js';
@@ -44,6 +44,8 @@ export class TrackedNamespace {
   hasWarnedOfFailure = false;
   /** True when the time limit for waiting at the start is over. */
   isOverdue = false;
+  /** True while the newest documents wait for the application's validators. */
+  isValidating = false;
   view: DocumentView | undefined;
   /** The source of the view. */
   source: ConfigSource | undefined;
@@ -52,7 +54,7 @@ export class TrackedNamespace {
   parts: DocumentLayers | undefined;
   /** The documents of the last view that no config class refused. */
   accepted: ReadonlySet<LoadedRelease> = new Set();
-  /** The reason why the newest documents could not be combined. */
+  /** The reason why the newest documents could not be combined, or were rejected before they became a view. */
   refusal: string | undefined;
   /** The reasons why config classes refused the view, by class. */
   readonly refusals = new Map<ClassIdentity, ClassRejection>();
@@ -87,6 +89,11 @@ export class TrackedNamespace {
     return kept.length === 0 ? this.view : kept.reduce((a, b) => (b.revision < a.revision ? b : a));
   }
 
+  /** False while the first state of the store may still arrive in time. */
+  get hasOutcome(): boolean {
+    return (this.view ?? this.live ?? this.failure) !== undefined || this.isOverdue;
+  }
+
   /** The namespaces that the newest release in the store extends. */
   get bases(): readonly string[] {
     return extendedNames(this.live?.release);
@@ -116,9 +123,7 @@ export class TrackedNamespace {
 
   /** Every document behind the view: the namespace's own one first, then those that it extends. */
   get documents(): readonly { readonly name: string; readonly release: LoadedRelease }[] {
-    const { name, parts } = this;
-    if (parts?.release === undefined) return [];
-    return [{ name, release: parts.release }, ...parts.below];
+    return documentsOf(this.parts);
   }
 
   /** False when new states of these namespaces cannot change the view. */
@@ -132,11 +137,18 @@ export class TrackedNamespace {
     if (this.rejection === undefined) this.accepted = new Set(this.documents.map(({ release }) => release));
   }
 
+  /** Leaves the cache as it was at the start, for rows that counted as good before any class had seen them. */
+  forgetRows(find: (name: string) => TrackedNamespace | undefined): void {
+    for (const tracked of [this, ...this.bases.map(find)])
+      if (tracked !== undefined) tracked.goodRows = undefined;
+  }
+
   /** Remembers the current rows as good, unless they are refused. */
   keepRows(): void {
     const { live } = this;
     if (live === undefined || this.isRefused || (live.rejected !== undefined && live.release === undefined))
       return;
+    if (this.isValidating) return;
     // A trial ends with its lease. A start without the store could not notice that, so the rows of a trial
     // are not cached.
     if (live.release?.isTrial === true) return;

@@ -64,7 +64,7 @@ export function clientOptionsOf(options: ConclaveModuleOptions): ClientOptions {
     metrics: _metrics,
     ...rest
   } = options;
-  const { app, env, instanceId, labels, address, clientFactory: _clientFactory, ...others } = rest;
+  const { app, env, instanceId, labels, address, build, clientFactory: _clientFactory, ...others } = rest;
   const { start, cache, overrideFile, moduleValues, environment, report, holdRelease, files, ...client } =
     others;
   const identity = defined({ env, instanceId, labels, address });
@@ -84,6 +84,7 @@ export function clientOptionsOf(options: ConclaveModuleOptions): ClientOptions {
     report,
     holdRelease,
     files,
+    build,
   });
   const config: ConfigOptions = { app, ...identity, ...reading };
   return { ...client, config };

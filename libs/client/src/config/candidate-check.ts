@@ -1,0 +1,84 @@
+import { type CandidateRow, formatRef, type VerdictRow, type Violation } from '@conclave/config-model';
+import { createHash } from 'node:crypto';
+import { type Steps } from '../base/sliced-work.js';
+import { type ConfigReader } from './config-reader.js';
+import { type DocumentView } from './document-view.js';
+import { documentOrRefusal, documentsOf } from './effective-document.js';
+import { type LoadedRelease, loadRelease } from './release-content.js';
+import { type Validators } from './validators.js';
+
+export interface CheckContext {
+  readonly reader: Pick<ConfigReader, 'asked' | 'find' | 'partsWith'>;
+  readonly validators: Validators;
+  /** The violations of each config class that reads the namespace. */
+  readonly classViolations: (name: string, view: DocumentView) => readonly (readonly string[])[];
+}
+
+export interface LoadedCandidate {
+  readonly name: string;
+  readonly isBase: boolean;
+  readonly release: LoadedRelease;
+}
+
+type Finding = Omit<Violation, 'isNew'>;
+type FindRelease = (name: string) => LoadedRelease | undefined;
+
+/** Parses a candidate like a release. @throws ConfigModelError when it cannot be parsed. */
+export function* loadCandidate(row: CandidateRow): Steps<LoadedCandidate> {
+  const { format, content, isBase } = row;
+  const sha256 = createHash('sha256').update(content).digest('hex');
+  const head = { release: 0n, sha256, format, extends: row.extends, group: [], content };
+  const release = yield* loadRelease({ head, gray: undefined, isTrial: false, modRevision: 0n }, undefined);
+  return { name: formatRef(row.ref), isBase, release };
+}
+
+/**
+ * Validates the candidates and the current releases with the application's classes, validators and overrides.
+ * It changes nothing: no view is stored, emitted, cached or reported.
+ */
+export async function checkCandidates(
+  candidates: readonly LoadedCandidate[],
+  context: CheckContext,
+  signal: AbortSignal,
+): Promise<Omit<VerdictRow, 'hash'>> {
+  const { reader } = context;
+  const current: FindRelease = (name) => reader.find(name)?.live?.release;
+  const proposed: FindRelease = (name) => {
+    const candidate = candidates.find((one) => one.name === name);
+    return candidate?.isBase === false ? candidate.release : (current(name) ?? candidate?.release);
+  };
+  const changed = new Set(candidates.filter(({ isBase }) => !isBase).map(({ name }) => name));
+  const affected = reader.asked
+    .map(({ name }) => name)
+    .filter((name) => documentsOf(reader.partsWith(name, proposed)).some((one) => changed.has(one.name)));
+  if (affected.length === 0) return { validators: 0, violations: [] };
+  const after = await findings(affected, proposed, context, signal);
+  // Valid candidates are the common case, and need no second run of slow validators.
+  const before = after.found.length === 0 ? [] : (await findings(affected, current, context, signal)).found;
+  const isKnown = ({ namespace, message }: Finding): boolean =>
+    before.some((known) => known.namespace === namespace && known.message === message);
+  const violations = after.found.map((finding) => ({ ...finding, isNew: !isKnown(finding) }));
+  return { validators: after.validators, violations };
+}
+
+async function findings(
+  affected: readonly string[],
+  find: FindRelease,
+  { reader, validators, classViolations }: CheckContext,
+  signal: AbortSignal,
+): Promise<{ readonly validators: number; readonly found: readonly Finding[] }> {
+  const made = new Map(affected.map((name) => [name, documentOrRefusal(reader.partsWith(name, find))]));
+  const found: Finding[] = [];
+  let count = validators.count;
+  for (const [namespace, { view, refusal }] of made) {
+    const results = view === undefined ? [[refusal]] : classViolations(namespace, view);
+    count += results.length;
+    found.push(...[...new Set(results.flat())].map((message) => ({ namespace, message })));
+  }
+  if (validators.count === 0) return { validators: count, found };
+  const views = reader.asked.flatMap(
+    ({ name, parts, view }) => made.get(name)?.view ?? (parts && documentOrRefusal(parts).view) ?? view ?? [],
+  );
+  const messages = await validators.run(views, { purpose: 'preflight', signal });
+  return { validators: count, found: [...found, ...messages.map((message) => ({ message }))] };
+}

@@ -1,0 +1,109 @@
+import { type DocumentFormat, documentFormats } from '../formats/document.js';
+import { formatRef, type NamespaceRef, parseRef } from '../keyspace/namespace-ref.js';
+import { type ConfigValue, isTree } from '../value.js';
+import { RowReader, rowVersion } from './row-reader.js';
+
+/** The capability that an instance reports when it responds to checks. */
+export const preflightCapability = 'preflight';
+
+/** A request to validate candidates. It is written after them. */
+export interface CheckRow {
+  /** The instances that must respond, by the names in their keys. */
+  readonly targets: readonly string[];
+  readonly candidates: number;
+  /** The SHA-256 of the candidate rows, concatenated in order. */
+  readonly hash: string;
+  /**
+   * The lease for verdicts. It is not the check's own, because attaching a key to a lease needs write permission
+   * for all of the lease's keys.
+   */
+  readonly verdictLease: bigint;
+}
+
+/** A document as it would be after a release. Its secrets are encrypted. */
+export interface CandidateRow {
+  readonly ref: NamespaceRef;
+  readonly format: DocumentFormat;
+  readonly extends: readonly NamespaceRef[];
+  readonly content: string;
+  /** True for the current release of a base, for instances that do not read it yet. */
+  readonly isBase: boolean;
+}
+
+export interface Violation {
+  /** `app/namespace`; absent for a validator of all namespaces. */
+  readonly namespace?: string;
+  readonly message: string;
+  /** False when the current release has the same violation. */
+  readonly isNew: boolean;
+}
+
+/** The response of one instance. */
+export interface VerdictRow {
+  readonly hash: string;
+  /** The number of config classes and validators that ran. */
+  readonly validators: number;
+  readonly violations: readonly Violation[];
+}
+
+const violationsMax = 50;
+const messageLengthMax = 1_000;
+
+export function encodeCheck(row: CheckRow): string {
+  return JSON.stringify({ version: rowVersion, ...row, verdictLease: row.verdictLease.toString() });
+}
+
+/** @throws ConfigModelError `invalid-row`, `newer-format`. */
+export function decodeCheck(text: string): CheckRow {
+  const row = RowReader.open(text, 'the check');
+  const lease = row.string('verdictLease');
+  if (!/^-?\d{1,20}$/.test(lease)) throw row.wrong('verdictLease', 'a decimal string');
+  return {
+    targets: row.strings('targets'),
+    candidates: row.integer('candidates'),
+    hash: row.string('hash'),
+    verdictLease: BigInt(lease),
+  };
+}
+
+export function encodeCandidate({ ref, format, extends: bases, content, isBase }: CandidateRow): string {
+  const names = { ref: formatRef(ref), extends: bases.map(formatRef) };
+  return JSON.stringify({ version: rowVersion, ...names, format, content, isBase });
+}
+
+/** @throws ConfigModelError `invalid-row`, `newer-format`. */
+export function decodeCandidate(text: string): CandidateRow {
+  const row = RowReader.open(text, 'the candidate');
+  return {
+    ref: parseRef(row.string('ref')),
+    format: row.oneOf('format', documentFormats),
+    extends: row.strings('extends').map(parseRef),
+    content: row.string('content'),
+    isBase: row.boolean('isBase'),
+  };
+}
+
+export function encodeVerdict(row: VerdictRow): string {
+  return JSON.stringify({ version: rowVersion, ...row, violations: bounded(row.violations) });
+}
+
+/** @throws ConfigModelError `invalid-row`, `newer-format`. */
+export function decodeVerdict(text: string): VerdictRow {
+  const row = RowReader.open(text, 'the verdict');
+  const list = row.raw('violations');
+  if (!Array.isArray(list)) throw row.wrong('violations', 'a list');
+  const violations = (list as readonly ConfigValue[]).map((item): Violation => {
+    const { namespace, message, isNew } = isTree(item) ? item : {};
+    if (typeof message !== 'string') throw row.wrong('violations', 'a list of objects with a message');
+    return { ...(typeof namespace === 'string' ? { namespace } : {}), message, isNew: isNew !== false };
+  });
+  return { hash: row.string('hash'), validators: row.integer('validators'), violations: bounded(violations) };
+}
+
+/** New violations come first, so that the limit never turns a rejection into a pass. */
+function bounded(violations: readonly Violation[]): readonly Violation[] {
+  return [...violations]
+    .sort((a, b) => Number(b.isNew) - Number(a.isNew))
+    .slice(0, violationsMax)
+    .map((violation) => ({ ...violation, message: violation.message.slice(0, messageLengthMax) }));
+}
