@@ -24,6 +24,8 @@ export {
 } from './draft-changes.js';
 export * from './failure.js';
 export * from './instance.js';
+export * from './lifecycle.js';
+export { LifecycleClient } from './lifecycle-client.js';
 export * from './line-diff.js';
 export * from './live.js';
 export * from './namespace.js';

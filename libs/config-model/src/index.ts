@@ -53,7 +53,10 @@ export {
   draftKey,
   envKey,
   namespaceKey,
+  objectKey,
   parseCenterKey,
+  purgedKey,
+  tombstoneKey,
   trialKey,
 } from './keyspace/center-keys.js';
 export {
@@ -77,6 +80,15 @@ export {
   type VerdictRow,
   type Violation,
 } from './rows/check-rows.js';
+export {
+  type CatalogueObject,
+  isWithin,
+  objectName,
+  objectPlace,
+  objectsAround,
+  objectScope,
+  type Place,
+} from './keyspace/catalogue-object.js';
 export { checkedName, decodeSegment, encodeSegment, isImportableName, isName } from './keyspace/names.js';
 export { formatRef, type NamespaceRef, parseRef, refText } from './keyspace/namespace-ref.js';
 export { decodeNumber, encodeNumber } from './keyspace/number.js';
@@ -115,6 +127,7 @@ export {
   type EnvRow,
   type NamespaceRow,
 } from './rows/catalogue-rows.js';
+export { decodeTombstone, encodeTombstone, type TombstoneRow, type Usage } from './rows/tombstone-row.js';
 export { type Coordination, type DeclaredName } from './rows/coordination.js';
 export { type CurrentRow, decodeCurrent, encodeCurrent } from './rows/current-row.js';
 export { type DocumentHead } from './rows/document-head.js';

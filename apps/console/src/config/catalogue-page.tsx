@@ -40,6 +40,9 @@ export function CataloguePage() {
           value={filter}
           onChange={({ target }) => go(catalogueSearch({ filter: target.value, open: opened }))}
         />
+        <Link to="/-/deleted" className="button quiet">
+          {say('deletedItems')}
+        </Link>
         <WriteButton className="button quiet" onClick={() => setOpened('import')}>
           {say('import')}
         </WriteButton>
@@ -51,7 +54,11 @@ export function CataloguePage() {
         >
           {say('export')}
         </button>
-        <WriteButton className="button" onClick={() => setOpened('new')}>
+        <WriteButton
+          needs={{ role: 'admin', scope: { env: '*', namespace: '*' } }}
+          className="button"
+          onClick={() => setOpened('new')}
+        >
           {say('newApp')}
         </WriteButton>
       </div>

@@ -1,4 +1,4 @@
-import { type AuditRow } from '@conclave/config-model';
+import { type AuditRow, type CatalogueObject, type Place } from '@conclave/config-model';
 
 interface Namespace {
   readonly app: string;
@@ -21,8 +21,15 @@ interface Trial {
   readonly drafts: readonly string[];
 }
 
+type LifecycleStep = 'cloned' | 'deleted' | 'restored' | 'purge-suspended' | 'purged';
+/** `detail` is the source of a clone. */
+type LifecycleFields = Record<
+  `${CatalogueObject['kind']}-${LifecycleStep}`,
+  Place & { readonly detail?: string }
+>;
+
 /** The fields of each audited action. Its `env`, `app`, `namespace` and `releases` decide who can read the entry. */
-interface AuditFields {
+interface AuditFields extends LifecycleFields {
   // Releases
   readonly released: Release;
   readonly 'rolled-back': Release;
@@ -35,6 +42,8 @@ interface AuditFields {
   readonly 'app-created': { readonly app: string };
   readonly 'namespace-created': Namespace;
   readonly 'namespace-changed': Namespace;
+  readonly 'env-changed': { readonly env: string };
+  readonly 'app-changed': { readonly app: string };
 
   // Tokens. `subject` is the token's name.
   readonly 'token-created': { readonly env: string; readonly app: string; readonly subject: string };
