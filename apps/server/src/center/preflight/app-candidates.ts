@@ -1,0 +1,79 @@
+import { type ConclaveClient } from '@conclave/client';
+import {
+  type CandidateRow,
+  currentKey,
+  decodeCurrent,
+  formatRef,
+  type NamespaceId,
+  parseRef,
+} from '@conclave/config-model';
+import { type Report } from '../instance/taken-releases.js';
+import { distinctRefs, includesRef } from '../namespace/dependents.js';
+import { decisionOn, isSharedWith } from '../namespace/sharing.js';
+import { readRelease } from '../namespace/stored-namespace.js';
+import { type Candidate } from '../publishing/candidate.js';
+
+/**
+ * The documents that one app's instances need for a check. Undefined when the app may not read one of them. An
+ * instance writes its own report, so a report selects documents but never grants access to one.
+ */
+export async function candidatesFor(
+  client: Pick<ConclaveClient, 'kv'>,
+  candidate: Candidate,
+  app: string,
+  reports: readonly Report[],
+): Promise<readonly CandidateRow[] | undefined> {
+  const { env, documents } = candidate.proposal;
+  const namespaces = reports.flatMap(({ row }) => [...row.namespaces]);
+  const requested = new Set(namespaces.map(([name]) => name));
+  const inherited = new Set(namespaces.flatMap(([, applied]) => [...(applied.extends?.keys() ?? [])]));
+  const bases = distinctRefs(documents.flatMap((one) => (requested.has(formatRef(one.id)) ? one.extends : [])));
+  const rows: CandidateRow[] = [];
+  for (const { id, format, content, extends: below } of documents) {
+    if (!requested.has(formatRef(id)) && !inherited.has(formatRef(id)) && !includesRef(bases, id)) continue;
+    const dependents = namespaces.filter(([, applied]) => applied.extends?.has(formatRef(id)) === true);
+    const names = new Set(dependents.map(([name]) => name));
+    // Reading through the candidate makes the commit fail when a dependent is released after the check.
+    for (const name of names) if (id.app === app && isOf(app, name)) await candidate.after(parseRef(name));
+    if (!(await mayRead(candidate, id, app, names))) return undefined;
+    rows.push({ ref: id, format, content, extends: below, isBase: false });
+  }
+  for (const base of bases) {
+    const id = { ...base, env };
+    if (rows.some(({ ref }) => formatRef(ref) === formatRef(id))) continue;
+    if (await isSharedWith(candidate.reads, id, app)) rows.push(...(await currentBase(client, candidate, id)));
+  }
+  return rows;
+}
+
+function isOf(app: string, name: string): boolean {
+  return name.startsWith(formatRef({ app, namespace: 'x' }).slice(0, -1));
+}
+
+/** A released link to a namespace that has become private keeps its access, until the owner rejects it. */
+async function mayRead(
+  { reads }: Candidate,
+  id: NamespaceId,
+  app: string,
+  dependents: ReadonlySet<string>,
+): Promise<boolean> {
+  if (await isSharedWith(reads, id, app)) return true;
+  if ((await decisionOn(reads, id, app)) === 'rejected') return false;
+  for (const name of [...dependents].filter((one) => isOf(app, one))) {
+    const entry = await reads.get(currentKey({ ...parseRef(name), env: id.env }));
+    if (entry !== null && includesRef(decodeCurrent(entry.text).extends, id)) return true;
+  }
+  return false;
+}
+
+async function currentBase(
+  client: Pick<ConclaveClient, 'kv'>,
+  { reads }: Candidate,
+  id: NamespaceId,
+): Promise<readonly CandidateRow[]> {
+  const entry = await reads.get(currentKey(id));
+  if (entry === null) return [];
+  const { format, release, content: inline } = decodeCurrent(entry.text);
+  const content = inline ?? (await readRelease(client, id, release))?.content;
+  return content === undefined ? [] : [{ ref: id, format, content, extends: [], isBase: true }];
+}

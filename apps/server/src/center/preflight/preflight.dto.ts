@@ -1,0 +1,39 @@
+import { type PreflightOptions } from '@conclave/center-api';
+import { applyDecorators } from '@nestjs/common';
+import { ApiPropertyOptional } from '@nestjs/swagger';
+import { Type } from 'class-transformer';
+import { IsArray, IsBoolean, IsObject, IsString, Matches, MaxLength, ValidateIf, ValidateNested } from 'class-validator';
+
+/** `IsOptional` would let null pass, which must not count as a reason. */
+const IsAbsentOr = (): PropertyDecorator => ValidateIf((_, value) => value !== undefined);
+
+export class PreflightOptionsDto implements PreflightOptions {
+  @ApiPropertyOptional({ description: 'Reject the request when a running instance rejects the values.' })
+  @IsAbsentOr()
+  @IsBoolean()
+  readonly block?: boolean;
+
+  @ApiPropertyOptional({ description: 'Release despite all rejections, for this reason.' })
+  @IsAbsentOr()
+  @IsString()
+  @Matches(/\S/, { message: 'override needs a reason' })
+  @MaxLength(2_000)
+  readonly override?: string;
+
+  @ApiPropertyOptional({ description: 'Other apps whose rejections you accept.' })
+  @IsAbsentOr()
+  @IsArray()
+  @IsString({ each: true })
+  readonly acknowledge?: readonly string[];
+}
+
+/** Declares the optional `preflight` field of a request. */
+export function IsPreflightOptions(): PropertyDecorator {
+  return applyDecorators(
+    ApiPropertyOptional({ type: PreflightOptionsDto }),
+    IsAbsentOr(),
+    IsObject(),
+    ValidateNested(),
+    Type(() => PreflightOptionsDto),
+  );
+}

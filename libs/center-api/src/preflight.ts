@@ -1,0 +1,50 @@
+/** How a release treats the responses of running instances. */
+export interface PreflightOptions {
+  /** Rejects the release when an instance rejects it. Default: only in environments that enforce preflight. */
+  readonly block?: boolean;
+  /** Releases despite all rejections. The value is the reason, which the audit log records. */
+  readonly override?: string;
+  /** Other apps whose rejections you accept. The audit log records them. */
+  readonly acknowledge?: readonly string[];
+}
+
+export interface PreflightViolation {
+  /** `app/namespace`; absent for a validator of all namespaces. */
+  readonly namespace?: string;
+  /** The validator's message, without secrets. */
+  readonly message: string;
+  /** False when the current release has the same violation. Only new violations block. */
+  readonly isNew: boolean;
+}
+
+/**
+ * `unsupported`: the SDK is older, or may not watch checks. `no-validators`: no config class or validator reads the
+ * namespaces. `not-shared`: the app may not read a document. `limit`: too many apps read the namespaces. `failed`:
+ * the check could not be written to the store.
+ */
+export type NotCheckedReason = 'unsupported' | 'no-response' | 'no-validators' | 'not-shared' | 'limit' | 'failed';
+
+/** Instances of one app with the same build, namespaces and overridden paths. Up to two of them are asked. */
+export interface PreflightGroup {
+  readonly app: string;
+  /** True when the release has no namespace of this app. Its rejection needs only an acknowledgement. */
+  readonly isOtherApp: boolean;
+  readonly instances: number;
+  readonly state: 'passed' | 'rejected' | 'not-checked';
+  readonly reason?: NotCheckedReason;
+  /** Absent for older SDKs, and for apps that you cannot view. */
+  readonly build?: string;
+  /** The instances that responded; empty for apps that you cannot view. */
+  readonly checkedBy: readonly string[];
+  /** Only the violations that you may view. */
+  readonly violations: readonly PreflightViolation[];
+}
+
+/** The result of validating a release on running instances. */
+export interface Preflight {
+  /** `passed` only when every group has passed. Without running instances it is `not-checked`. */
+  readonly state: 'passed' | 'rejected' | 'partly-checked' | 'not-checked';
+  /** True when the rejections stop this request, or would stop it if it were not a dry run. */
+  readonly isBlocked: boolean;
+  readonly groups: readonly PreflightGroup[];
+}
