@@ -23,7 +23,7 @@ export interface ReportDependencies extends PlacementDependencies {
   readonly coordination: () => Coordination | undefined;
   /** False without the permission to watch checks, so that the center does not wait for this instance. */
   readonly respondsToChecks: () => boolean;
-  readonly build: () => Promise<string>;
+  readonly build: () => string;
   /** Returns the releases that are applied now, keyed by `app/namespace`. */
   readonly collect: () => ReadonlyMap<string, AppliedRelease>;
   /**
@@ -115,7 +115,7 @@ export class InstanceReport {
 
   private async tell(): Promise<void> {
     const { settings, collect } = this.context;
-    const build = await this.context.build();
+    const build = this.context.build();
     const { labels, address } = settings.traits;
     const namespaces = collect();
     const coordination = this.context.coordination();
