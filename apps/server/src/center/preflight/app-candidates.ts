@@ -5,6 +5,7 @@ import {
   decodeCurrent,
   formatRef,
   type NamespaceId,
+  type NamespaceRef,
   parseRef,
 } from '@conclave/config-model';
 import { type Report } from '../instance/taken-releases.js';
@@ -27,27 +28,36 @@ export async function candidatesFor(
   const namespaces = reports.flatMap(({ row }) => [...row.namespaces]);
   const requested = new Set(namespaces.map(([name]) => name));
   const inherited = new Set(namespaces.flatMap(([, applied]) => [...(applied.extends?.keys() ?? [])]));
-  const bases = distinctRefs(documents.flatMap((one) => (requested.has(formatRef(one.id)) ? one.extends : [])));
+  const bases = distinctRefs(
+    documents.flatMap((one) => (requested.has(formatRef(one.id)) ? one.extends : [])),
+  );
   const rows: CandidateRow[] = [];
   for (const { id, format, content, extends: below } of documents) {
     if (!requested.has(formatRef(id)) && !inherited.has(formatRef(id)) && !includesRef(bases, id)) continue;
     const dependents = namespaces.filter(([, applied]) => applied.extends?.has(formatRef(id)) === true);
-    const names = new Set(dependents.map(([name]) => name));
+    const own = [...new Set(dependents.map(([name]) => name))].flatMap((name) => ownRef(app, name) ?? []);
     // Reading through the candidate makes the commit fail when a dependent is released after the check.
-    for (const name of names) if (id.app === app && isOf(app, name)) await candidate.after(parseRef(name));
-    if (!(await mayRead(candidate, id, app, names))) return undefined;
+    if (id.app === app) await Promise.all(own.map((ref) => candidate.after(ref)));
+    if (!(await mayRead(candidate, id, app, own))) return undefined;
     rows.push({ ref: id, format, content, extends: below, isBase: false });
   }
   for (const base of bases) {
     const id = { ...base, env };
     if (rows.some(({ ref }) => formatRef(ref) === formatRef(id))) continue;
-    if (await isSharedWith(candidate.reads, id, app)) rows.push(...(await currentBase(client, candidate, id)));
+    if (await isSharedWith(candidate.reads, id, app))
+      rows.push(...(await currentBase(client, candidate, id)));
   }
   return rows;
 }
 
-function isOf(app: string, name: string): boolean {
-  return name.startsWith(formatRef({ app, namespace: 'x' }).slice(0, -1));
+/** Undefined for a namespace of another app, and for a malformed name, which must not fail a release. */
+export function ownRef(app: string, name: string): NamespaceRef | undefined {
+  try {
+    const ref = parseRef(name);
+    return ref.app === app ? ref : undefined;
+  } catch {
+    return undefined;
+  }
 }
 
 /** A released link to a namespace that has become private keeps its access, until the owner rejects it. */
@@ -55,12 +65,12 @@ async function mayRead(
   { reads }: Candidate,
   id: NamespaceId,
   app: string,
-  dependents: ReadonlySet<string>,
+  dependents: readonly NamespaceRef[],
 ): Promise<boolean> {
   if (await isSharedWith(reads, id, app)) return true;
   if ((await decisionOn(reads, id, app)) === 'rejected') return false;
-  for (const name of [...dependents].filter((one) => isOf(app, one))) {
-    const entry = await reads.get(currentKey({ ...parseRef(name), env: id.env }));
+  for (const ref of dependents) {
+    const entry = await reads.get(currentKey({ ...ref, env: id.env }));
     if (entry !== null && includesRef(decodeCurrent(entry.text).extends, id)) return true;
   }
   return false;

@@ -6,8 +6,8 @@ import {
   type PreflightOptions,
   type PreflightViolation,
 } from '@conclave/center-api';
-import { decodeSegment, encodeSegment } from '@conclave/config-model';
 import { type Proposal } from '../publishing/candidate.js';
+import { ownRef } from './app-candidates.js';
 import { type Verdicts } from './check-exchange.js';
 import { type InstanceGroup } from './instance-groups.js';
 
@@ -22,7 +22,8 @@ export function groupResult(
 ): PreflightGroup {
   const { caller, env, documents } = proposal;
   const isViewer = caller.may('viewer', { env, app });
-  const byInstance = typeof responses === 'string' ? [] : [...responses].filter(([name]) => targets.includes(name));
+  const byInstance =
+    typeof responses === 'string' ? [] : [...responses].filter(([name]) => targets.includes(name));
   const verdicts = byInstance.map(([, verdict]) => verdict);
   const all = verdicts.flatMap(({ violations }) => violations);
   const violations = [...new Map(all.map((one) => [JSON.stringify(one), one])).values()];
@@ -53,14 +54,11 @@ function notCheckedReason(
 
 /** A message may quote any value of its namespace. One without a namespace may quote all values of the app. */
 function mayView({ caller, env }: Proposal, app: string, { namespace: name }: PreflightViolation): boolean {
-  if (name === undefined) return caller.may('viewer', { env, app, namespace: '*' });
-  const own = `${encodeSegment(app)}/`;
-  if (!name.startsWith(own)) return caller.may('viewer', { env, app });
-  try {
-    return caller.may('viewer', { env, app, namespace: decodeSegment(name.slice(own.length)) });
-  } catch {
-    return false;
-  }
+  return caller.may('viewer', {
+    env,
+    app,
+    namespace: name === undefined ? '*' : ownRef(app, name)?.namespace,
+  });
 }
 
 export function stateOf(groups: readonly PreflightGroup[]): Preflight['state'] {
@@ -75,13 +73,17 @@ export function openRejections(
   { override, acknowledge = [] }: PreflightOptions,
 ): readonly PreflightGroup[] {
   if (override !== undefined) return [];
-  return groups.filter(({ state, isOtherApp, app }) => state === 'rejected' && !(isOtherApp && acknowledge.includes(app)));
+  return groups.filter(
+    ({ state, isOtherApp, app }) => state === 'rejected' && !(isOtherApp && acknowledge.includes(app)),
+  );
 }
 
 export function blockedError(rejections: readonly PreflightGroup[]): CenterError {
   const apps = [...new Set(rejections.map(({ app }) => app))].join(', ');
   const all = rejections.flatMap(({ violations }) => violations.filter(({ isNew }) => isNew));
-  const messages = [...new Set(all.map(({ namespace, message }) => (namespace ? `${namespace}: ${message}` : message)))];
+  const messages = [
+    ...new Set(all.map(({ namespace, message }) => (namespace ? `${namespace}: ${message}` : message))),
+  ];
   const more = messages.length > quotedMax ? [`and ${messages.length - quotedMax} more`] : [];
   const detail = messages.length === 0 ? '' : ` (${[...messages.slice(0, quotedMax), ...more].join('; ')})`;
   const isOwn = rejections.some(({ isOtherApp }) => !isOtherApp);

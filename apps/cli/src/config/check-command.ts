@@ -1,0 +1,25 @@
+import { refText } from '@conclave/config-model';
+import { exitCodes } from '../exit-codes.js';
+import { preflightLines, withPreflight } from './preflight-flags.js';
+import { type ConfigSession } from './session.js';
+import { namespaceOf } from './words.js';
+
+/** `conclave config check`: validates drafts on running instances without releasing. Returns the exit code. */
+export async function check(session: ConfigSession, refs: readonly string[]): Promise<number> {
+  const { center, env, terminal } = session;
+  const documents = refs.map((ref) => {
+    const { app, namespace } = namespaceOf(ref, env);
+    return { app, namespace };
+  });
+  const request = { env, documents, dryRun: true };
+  // A center that knows `preflight` also knows `skipUnchanged`.
+  const outcome = await withPreflight(terminal, { block: true }, (field) =>
+    center.release({ ...request, ...(field.preflight && { ...field, skipUnchanged: true }) }),
+  );
+  const { preflight, skipped = [] } = outcome;
+  session.show(outcome, () => [
+    ...skipped.map((name) => `unchanged  ${refText(name)} in '${env}': nothing to check`),
+    ...(preflight === undefined ? [] : preflightLines(preflight)),
+  ]);
+  return preflight?.isBlocked === true ? exitCodes.blocked : exitCodes.done;
+}

@@ -1,0 +1,101 @@
+import {
+  CenterError,
+  type NotCheckedReason,
+  type Preflight,
+  type PreflightGroup,
+  type PreflightOptions,
+  type ReleaseOutcome,
+} from '@conclave/center-api';
+import { type Command } from 'commander';
+import { UsageError } from '../exit-codes.js';
+import { type Terminal } from '../terminal.js';
+import { counted } from './changes.js';
+
+export interface PreflightFlags {
+  readonly check?: boolean;
+  readonly overrideCheck?: string;
+  readonly acknowledge?: readonly string[];
+}
+
+export const enforcementWarning =
+  'warning: a blocked release now exits with 5; a pipeline that runs `conclave config rollback` after any failure ' +
+  'would undo the previous release; use `release --wait … --rollback-on-failure` instead';
+
+const reasons: Readonly<Record<NotCheckedReason, string>> = {
+  unsupported: "the SDK is older, or may not read its app's whole prefix",
+  'no-response': 'no response within 2 s',
+  'no-validators': 'no config class or validator reads these namespaces',
+  'not-shared': 'the app may not read these namespaces',
+  limit: 'too many apps read these namespaces',
+  failed: 'the check could not be written to the store',
+};
+
+export function preflightArguments(command: Command): Command {
+  return command
+    .option('--check', 'exit with 5 and change nothing if a running instance rejects the values')
+    .option('--override-check <reason>', 'continue despite rejections; the audit log records the reason')
+    .option(
+      '--acknowledge <app>',
+      'continue despite rejections by this other app; repeatable',
+      (app, apps?: string[]) => [...(apps ?? []), app],
+    );
+}
+
+/** Undefined without flags, because older centers reject the field. @throws UsageError for an empty reason. */
+export function preflightOptions({
+  check,
+  overrideCheck,
+  acknowledge,
+}: PreflightFlags): PreflightOptions | undefined {
+  if (overrideCheck?.trim() === '')
+    throw new UsageError('--override-check needs a reason; nothing was changed');
+  if (check !== true && overrideCheck === undefined && acknowledge === undefined) return undefined;
+  return { block: check, override: overrideCheck, acknowledge };
+}
+
+/** Sends a request with the options, or without them to an older center. */
+export async function withPreflight(
+  terminal: Pick<Terminal, 'tell'>,
+  preflight: PreflightOptions | undefined,
+  send: (field: { readonly preflight?: PreflightOptions }) => Promise<ReleaseOutcome>,
+): Promise<ReleaseOutcome> {
+  if (preflight === undefined) return send({});
+  try {
+    return await send({ preflight });
+  } catch (error) {
+    if (!(error instanceof CenterError) || error.field !== 'preflight') throw error;
+    terminal.tell('preflight: not checked: the config center is older; upgrade it');
+    return send({});
+  }
+}
+
+export function preflightLines({ state, groups }: Preflight): readonly string[] {
+  if (groups.length === 0) return ['preflight: not checked: no running instance reads these namespaces'];
+  return [`preflight: ${state.replace('-', ' ')}`, ...groups.flatMap(groupLines)];
+}
+
+function groupLines({ app, build, instances, state, reason, violations }: PreflightGroup): readonly string[] {
+  const name = build === undefined ? app : `${app}, build ${build}`;
+  const isHidden = state === 'rejected' && !violations.some(({ isNew }) => isNew);
+  return [
+    `  ${state.replace('-', ' ')}  ${name}, ${counted(instances, 'instance')}${reason ? `: ${reasons[reason]}` : ''}`,
+    ...violations.map(
+      ({ namespace, message, isNew }) =>
+        `    ${namespace === undefined ? '' : `${namespace}: `}${message}${isNew ? '' : ' (also in the current release)'}`,
+    ),
+    ...(isHidden ? [`    only viewers of ${app} can see the message`] : []),
+  ];
+}
+
+/** Prints the result to standard error. Without flags it prints only rejections, so existing output stays the same. */
+export function reportPreflight(
+  terminal: Pick<Terminal, 'tell'>,
+  { preflight }: ReleaseOutcome,
+  options: PreflightOptions | undefined,
+): void {
+  if (preflight === undefined || (options === undefined && preflight.state !== 'rejected')) return;
+  for (const line of preflightLines(preflight)) terminal.tell(line);
+  if (options === undefined && !preflight.isBlocked) {
+    terminal.tell('warning: these instances keep their previous values; add --check to stop such a release');
+  }
+}
