@@ -36,7 +36,9 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   live: [],
 
-  release: ['catalogue', 'draft', 'instance', 'namespace', 'publishing', 'sharing'],
+  preflight: ['instance', 'namespace', 'publishing'],
+
+  release: ['catalogue', 'draft', 'instance', 'namespace', 'preflight', 'publishing', 'sharing'],
 
   search: ['catalogue', 'index', 'instance'],
 

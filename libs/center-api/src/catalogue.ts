@@ -4,6 +4,8 @@ import { type Int64 } from './namespace.js';
 export interface Env {
   readonly name: string;
   readonly isProduction: boolean;
+  /** True when a rejection in preflight blocks every release; otherwise absent. */
+  readonly enforcePreflight?: boolean;
   readonly description?: string;
   /** False when the name was never declared, and is known only because configuration exists under it. */
   readonly isDeclared: boolean;
@@ -47,6 +49,8 @@ export interface CreateEnv extends NewName {
 
 /** The fields to change. All others stay as they are. */
 export interface ChangeEnv {
+  /** Check your pipelines first: one that rolls back after any failure would undo the previous release. */
+  readonly enforcePreflight?: boolean;
   readonly isProduction?: boolean;
   /** An empty string removes the description. */
   readonly description?: string;

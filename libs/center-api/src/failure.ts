@@ -30,6 +30,10 @@ export type FailureReason =
   | 'deleted'
   /** Instances or other namespaces use what was to be deleted. */
   | 'in-use'
+  /** Instances of a released app reject the values. `preflight.override` releases them anyway. */
+  | 'preflight-rejected'
+  /** Instances of other apps reject the values. `preflight.acknowledge` releases them anyway. */
+  | 'preflight-unacknowledged'
   /** The store has reached its quota. */
   | 'store-full'
   /** Set by the client, with any code: the response came from another server, such as a proxy. */

@@ -29,6 +29,7 @@ export { LifecycleClient } from './lifecycle-client.js';
 export * from './line-diff.js';
 export * from './live.js';
 export * from './namespace.js';
+export type * from './preflight.js';
 export * from './promotion.js';
 export * from './release.js';
 export * from './search.js';

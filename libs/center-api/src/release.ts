@@ -1,6 +1,7 @@
 import { type Actor, type DocumentFormat } from '@conclave/config-model';
 import { type ChangedSetting } from './draft-changes.js';
 import { type ChangedValue, type Int64, type NamespaceName } from './namespace.js';
+import { type Preflight, type PreflightOptions } from './preflight.js';
 
 /** A draft to release, identified by what its author saw. */
 export interface DraftToRelease {
@@ -24,6 +25,7 @@ export interface CreateRelease {
   readonly dryRun?: boolean;
   /** Releases only the namespaces that changed, possibly none. By default an unchanged one is an error. */
   readonly skipUnchanged?: boolean;
+  readonly preflight?: PreflightOptions;
 }
 
 /** The outcome of a release for one namespace. */
@@ -44,6 +46,8 @@ export interface ReleaseOutcome {
   /** The revision of the release; absent for a dry run, and when nothing was released. */
   readonly revision?: Int64;
   readonly documents: readonly ReleasedDocument[];
+  /** What running instances responded, also for a dry run. Absent when preflight was skipped, and from older centers. */
+  readonly preflight?: Preflight;
   /**
    * For a rollback: namespaces of the group that were released again in the meantime. They were not rolled
    * back.
@@ -64,6 +68,8 @@ export interface CreateRollback extends NamespaceName {
   readonly seenRelease?: Int64;
   /** Rolls back the rest of the group when a namespace has no earlier release. By default that is an error. */
   readonly skipFirstReleases?: boolean;
+  /** Applies only to an older release: undoing the latest one skips preflight. */
+  readonly preflight?: PreflightOptions;
   readonly comment?: string;
   readonly dryRun?: boolean;
 }

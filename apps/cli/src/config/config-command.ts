@@ -2,11 +2,13 @@ import { Command, Option } from 'commander';
 import { documentFormats } from '@conclave/config-model';
 import { addSharedOptions } from '../connection/options.js';
 import { type InteractiveTerminal } from '../terminal.js';
+import { check } from './check-command.js';
 import { diff, edit, get, set } from './edit-commands.js';
 import { exportArguments, exportFolder } from './export-command.js';
 import { errorLines, exitCodeOf } from './failures.js';
 import { importArguments, importFiles } from './import-command.js';
 import { addLifecycle } from './lifecycle-arguments.js';
+import { preflightArguments } from './preflight-flags.js';
 import { compare, compareArguments, promote, promoteArguments } from './promote-commands.js';
 import { release, rollback } from './release-commands.js';
 import { type ConfigFlags, ConfigSession } from './session.js';
@@ -119,17 +121,21 @@ function addReleasing(make: MakeCommand): void {
   make('try', 'run drafts on one instance until you press Ctrl+C', tryOn)
     .argument('<namespace...>', namespaceHelp)
     .requiredOption('--on <instance>', 'instance name, or app/instance');
+  make('check', 'validate drafts on running instances without releasing them', check).argument(
+    '<namespace...>',
+    namespaceHelp,
+  );
   waiting(make('release', 'release the namespaces that changed, in one transaction', release))
     .argument('<namespace...>', namespaceHelp)
     .option('--without <path...>', 'keep the changes at these paths in the draft')
-    .option('--rollback-on-failure', 'roll back this release if --wait fails');
+    .option('--rollback-on-failure', 'roll back this release if --wait fails; implies --check');
   waiting(make('rollback', 'roll back the current release and all namespaces released with it', rollback))
     .argument('<namespace>', namespaceHelp)
     .option('--to <release>', 'restore this release number instead, in this namespace only');
 }
 
 function waiting(command: Command): Command {
-  return command
+  return preflightArguments(command)
     .option('-m, --message <text>', 'comment for the history and audit log')
     .option('--dry-run', 'show the changes without applying them')
     .option(

@@ -13,6 +13,8 @@ const ofFailure: Readonly<Partial<Record<FailureCode, number>>> = {
 export function exitCodeOf(error: unknown): number {
   if (error instanceof UsageError || error instanceof ConfigModelError) return exitCodes.usage;
   if (!(error instanceof CenterError)) return exitCodes.failed;
+  if (error.reason === 'preflight-rejected' || error.reason === 'preflight-unacknowledged')
+    return exitCodes.blocked;
   // Their codes blame the request, but the same command succeeds once the server is repaired.
   if (error.reason === 'store-full' || error.reason === 'not-a-center') return exitCodes.failed;
   return ofFailure[error.code] ?? exitCodes.failed;
@@ -23,6 +25,8 @@ export function errorLines(error: unknown): readonly string[] {
   // Only the CLI's own errors have several lines. Any other newline comes from a name, and is escaped.
   if (error instanceof UsageError) return error.message.split('\n');
   if (!(error instanceof CenterError)) return [error.message];
+  if (error.reason === 'preflight-rejected') return [`${error.message}: --override-check REASON`];
+  if (error.reason === 'preflight-unacknowledged') return [`${error.message}: --acknowledge APP`];
   if (error.code === 'login-needed') return [`${error.message}; pass --user NAME:PASSWORD`];
   if (error.reason === 'not-a-center')
     return [

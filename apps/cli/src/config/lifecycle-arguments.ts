@@ -76,6 +76,8 @@ function addChanges(kind: Kind, group: Command, make: Make): void {
   if (kind === 'env') {
     editing
       .option('--no-production', 'remove the production mark')
+      .option('--enforce-preflight', 'block every release that a running instance rejects')
+      .option('--no-enforce-preflight', 'block only releases from the console or with --check')
       .option('--position <number>', 'place in the list of environments, from 1');
   }
   if (kind !== 'namespace') return;

@@ -4,6 +4,7 @@ import { UsageError } from '../exit-codes.js';
 import { tableLines } from '../table.js';
 import { counted } from './changes.js';
 import { requireEnv } from './known-names.js';
+import { enforcementWarning } from './preflight-flags.js';
 import { type ConfigSession } from './session.js';
 import { utcTime } from './status-commands.js';
 import { namespaceOf, positiveInteger } from './words.js';
@@ -13,6 +14,7 @@ type Kind = CatalogueObject['kind'];
 interface Settings {
   readonly description?: string;
   readonly production?: boolean;
+  readonly enforcePreflight?: boolean;
   readonly position?: string;
   readonly public?: boolean;
   readonly format?: DocumentFormat;
@@ -99,9 +101,11 @@ export const edit =
   async (
     session: ConfigSession,
     name: string,
-    { description, production, position, public: isPublic }: Settings,
+    { description, production, position, enforcePreflight, public: isPublic }: Settings,
   ): Promise<void> => {
-    if ([description, production, position, isPublic].every((value) => value === undefined)) {
+    if (
+      [description, production, position, enforcePreflight, isPublic].every((value) => value === undefined)
+    ) {
       throw new UsageError(
         `no setting was given; nothing was changed; see: conclave config ${kind} edit --help`,
       );
@@ -113,8 +117,14 @@ export const edit =
       object.kind === 'namespace'
         ? await center.changeNamespace(object.app, object.namespace, { description, isPublic })
         : object.kind === 'env'
-          ? await center.lifecycle.changeEnv(name, { description, isProduction: production, position: place })
+          ? await center.lifecycle.changeEnv(name, {
+              description,
+              isProduction: production,
+              position: place,
+              enforcePreflight,
+            })
           : await center.lifecycle.changeApp(name, { description });
+    if (enforcePreflight === true) session.terminal.tell(enforcementWarning);
     session.show(changed, () => [`updated ${kind} ${name}`]);
   };
 

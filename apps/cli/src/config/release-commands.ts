@@ -8,11 +8,12 @@ import {
 import { refText } from '@conclave/config-model';
 import { exitCodes, UsageError } from '../exit-codes.js';
 import { changedSettingLines, changeLines, counted } from './changes.js';
+import { type PreflightFlags, preflightOptions, reportPreflight, withPreflight } from './preflight-flags.js';
 import { hasApplied, progressLines, waitForInstances, type WaitTarget } from './release-progress.js';
 import { type ConfigSession } from './session.js';
 import { namespaceOf, positiveInteger, shareOf, timeOf } from './words.js';
 
-interface PublishOptions {
+interface PublishOptions extends PreflightFlags {
   readonly message?: string;
   readonly dryRun?: boolean;
   readonly wait?: string;
@@ -47,14 +48,13 @@ export async function release(
     const { app, namespace } = namespaceOf(ref, env);
     return { app, namespace, ...(without.length === 0 ? {} : { without }) };
   });
-  const request = { env, documents, comment, dryRun };
-  const outcome = await center
-    .release(request)
-    .catch(
-      onReason(['nothing-to-release', 'partly-unchanged'], () =>
-        center.release({ ...request, skipUnchanged: true }),
-      ),
-    );
+  const preflight = preflightOptions(rollbackOnFailure ? { ...options, check: true } : options);
+  const outcome = await withPreflight(session.terminal, preflight, (field) => {
+    const request = { env, documents, comment, dryRun, ...field };
+    const retry = () => center.release({ ...request, skipUnchanged: true });
+    return center.release(request).catch(onReason(['nothing-to-release', 'partly-unchanged'], retry));
+  });
+  reportPreflight(session.terminal, outcome, preflight);
   session.showLines([
     ...documentLines(outcome, dryRun ? 'would release' : 'released'),
     ...(outcome.skipped ?? []).map((name) => `unchanged  ${refText(name)} in '${env}': nothing to release`),
@@ -70,12 +70,17 @@ export async function rollback(
 ): Promise<number> {
   const { to, message: comment = '', dryRun = false } = options;
   const target = targetOf(options);
-  const outcome = await session.center.rollback({
+  const preflight = preflightOptions(options);
+  const request = {
     ...namespaceOf(ref, session.env),
     ...(to === undefined ? {} : { to: positiveInteger('--to', to) }),
     comment,
     dryRun,
-  });
+  };
+  const outcome = await withPreflight(session.terminal, preflight, (field) =>
+    session.center.rollback({ ...request, ...field }),
+  );
+  reportPreflight(session.terminal, outcome, preflight);
   session.showLines(rollbackLines(outcome, dryRun ? 'would roll back' : 'rolled back'));
   return conclude(session, outcome, target, false);
 }
@@ -104,6 +109,7 @@ async function conclude(
 ): Promise<number> {
   const result: { progress?: readonly Progress[]; rollback?: ReleaseOutcome } = {};
   try {
+    if (outcome.preflight?.isBlocked === true) return exitCodes.blocked;
     if (target === undefined || outcome.revision === undefined) return exitCodes.done;
     result.progress = await waitForInstances(session, outcome, target);
     session.showLines(result.progress.flatMap(progressLines));

@@ -19,6 +19,8 @@ export interface EnvRow extends Made {
   /** Lists are sorted by this number, then by name. */
   readonly order: number;
   readonly production: boolean;
+  /** True when a rejection in preflight blocks every release. */
+  readonly enforcePreflight?: boolean;
   readonly description?: string;
 }
 
@@ -44,6 +46,7 @@ export function decodeEnv(text: string): EnvRow {
     ...described(row),
     order: row.integer('order'),
     production: row.boolean('production'),
+    ...(row.has('enforcePreflight') ? { enforcePreflight: row.boolean('enforcePreflight') } : {}),
   };
 }
 

@@ -37,6 +37,14 @@ interface AuditFields extends LifecycleFields {
   readonly 'trial-started': Trial;
   readonly 'trial-ended': Trial & { readonly reason: string };
 
+  // Preflight. `detail` lists the apps that rejected the release, and `comment` is the reason.
+  readonly 'preflight-overridden': Namespace & {
+    readonly env: string;
+    readonly detail: string;
+    readonly comment: string;
+  };
+  readonly 'preflight-acknowledged': Namespace & { readonly env: string; readonly detail: string };
+
   // Environments, apps and namespaces
   readonly 'env-created': { readonly env: string };
   readonly 'app-created': { readonly app: string };

@@ -90,13 +90,21 @@ export class CatalogueWriter {
     return declaredSummary(ref, row);
   }
 
-  async changeEnv(env: string, { isProduction, description, position }: ChangeEnv, by: Actor): Promise<Env> {
+  async changeEnv(
+    env: string,
+    { isProduction, description, position, enforcePreflight }: ChangeEnv,
+    by: Actor,
+  ): Promise<Env> {
     const order = position === undefined ? undefined : await this.makeRoom(env, position, by);
     const event = { action: 'env-changed', env } as const;
     const row = await this.change({ kind: 'env', env }, by, event, async (stored) => {
       const before = stored === undefined ? await this.lastEnv(by) : decodeEnv(stored);
       const production = isProduction ?? before.production;
-      return withDescription({ ...before, production, order: order ?? before.order }, description);
+      const enforced = typeof enforcePreflight === 'boolean' ? { enforcePreflight } : {};
+      return withDescription(
+        { ...before, ...enforced, production, order: order ?? before.order },
+        description,
+      );
     });
     return shownEnv(env, row);
   }
@@ -236,6 +244,7 @@ function withDescription<Row extends CatalogueRow>(row: Row, description: string
   return { ...row, description: described(description ?? row.description).description };
 }
 
-function shownEnv(name: string, { production, description }: EnvRow): Env {
-  return { name, isProduction: production, isDeclared: true, ...described(description) };
+function shownEnv(name: string, { production, description, enforcePreflight }: EnvRow): Env {
+  const enforced = enforcePreflight === true ? { enforcePreflight } : {};
+  return { name, isProduction: production, ...enforced, isDeclared: true, ...described(description) };
 }

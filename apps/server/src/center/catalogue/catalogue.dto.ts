@@ -56,6 +56,11 @@ export class CreateNamespaceDto extends NamedDto implements CreateNamespace {
 }
 
 export class ChangeEnvDto extends DescribedDto implements ChangeEnv {
+  @ApiPropertyOptional({ description: 'Whether a rejection in preflight blocks every release.' })
+  @IsOptional()
+  @IsBoolean()
+  readonly enforcePreflight?: boolean;
+
   @ApiPropertyOptional()
   @IsOptional()
   @IsBoolean()

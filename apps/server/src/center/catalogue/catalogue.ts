@@ -41,6 +41,7 @@ export class Catalogue {
       .map((name) => ({
         name,
         isProduction: declared.get(name)?.production ?? false,
+        ...(declared.get(name)?.enforcePreflight === true ? { enforcePreflight: true } : {}),
         isDeclared: declared.has(name),
         ...described(declared.get(name)?.description),
       }));
@@ -50,13 +51,11 @@ export class Catalogue {
     const declared = new Map(
       ofKind(await this.catalogue(), 'app').map(({ key, row }) => [key.app, row] as const),
     );
-    return (await this.names('app', declared, viewer))
-      .sort()
-      .map((name) => ({
-        name,
-        isDeclared: declared.has(name),
-        ...described(declared.get(name)?.description),
-      }));
+    return (await this.names('app', declared, viewer)).sort().map((name) => ({
+      name,
+      isDeclared: declared.has(name),
+      ...described(declared.get(name)?.description),
+    }));
   }
 
   /** @param app default: all apps. */

@@ -56,12 +56,14 @@ export class Instances {
 
   /** The instances that use one of these namespaces, directly or because another one extends it. */
   async takers(env: string, refs: readonly NamespaceRef[]): Promise<readonly InstanceId[]> {
+    return (await this.readers(env, refs)).map(({ id }) => id);
+  }
+
+  /** The reports of the {@link takers}. */
+  async readers(env: string, refs: readonly NamespaceRef[]): Promise<readonly Report[]> {
     const inForce = await this.inForce(env);
     const names = refs.map(formatRef);
-    const reports = (await this.reports(env)).filter((report) =>
-      names.some((name) => isTaker(report, name, inForce)),
-    );
-    return reports.map(({ id }) => id);
+    return (await this.reports(env)).filter((report) => names.some((name) => isTaker(report, name, inForce)));
   }
 
   /** All namespaces that an instance uses, by `app/namespace`; undefined when the instance is not running. */

@@ -14,6 +14,7 @@ import {
 } from '@conclave/config-model';
 import { type Dependent, dependentsOf, type ReleasedRow } from '../namespace/dependents.js';
 import { type RoleHolder } from '../namespace/sharing.js';
+import { type PreflightRequest } from './preflight-request.js';
 import { ReadSet } from './read-set.js';
 import { type DocumentToRelease } from './release-request.js';
 
@@ -30,6 +31,8 @@ export interface Proposal {
   readonly caller: Releaser;
   readonly env: string;
   readonly documents: readonly DocumentToRelease[];
+  /** Default: a trial skips preflight, and other proposals are blocked only where the environment enforces it. */
+  readonly preflight?: PreflightRequest | 'skip';
 }
 
 /**

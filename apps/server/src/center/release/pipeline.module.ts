@@ -1,4 +1,6 @@
 import { Module } from '@nestjs/common';
+import { PreflightCheck } from '../preflight/preflight-check.js';
+import { PreflightModule } from '../preflight/preflight.module.js';
 import { deletionCheck } from '../publishing/deletion-check.js';
 import { ReleasePipeline } from '../publishing/release-pipeline.js';
 import { type CenterOptions, centerOptionsToken } from '../runtime/center-options.js';
@@ -8,22 +10,27 @@ import { SharingModule } from '../sharing/sharing.module.js';
 
 /** Provides the release pipeline. Checks and preparations that need other providers are added here. */
 @Module({
-  imports: [SharingModule],
+  imports: [PreflightModule, SharingModule],
   providers: [
     {
       provide: ReleasePipeline,
-      inject: [StoreClient, CenterClock, ExtendsGrants, centerOptionsToken],
+      inject: [StoreClient, CenterClock, ExtendsGrants, PreflightCheck, centerOptionsToken],
       useFactory: (
         client: StoreClient,
         clock: CenterClock,
         grants: ExtendsGrants,
+        preflight: PreflightCheck,
         { history }: CenterOptions,
       ): ReleasePipeline =>
         new ReleasePipeline(client, {
           wall: () => clock.wall(),
           history,
-          checks: [deletionCheck],
-          preparations: [({ proposal }) => grants.letReadExtended(proposal.documents)],
+          // Preflight is the last check, because it sends the documents to instances.
+          checks: [deletionCheck, (candidate) => preflight.check(candidate)],
+          preparations: [
+            ({ proposal }) => grants.letReadExtended(proposal.documents),
+            (candidate) => preflight.auditAccepted(candidate),
+          ],
         }),
     },
   ],

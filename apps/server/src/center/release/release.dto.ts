@@ -8,6 +8,7 @@ import { ApiProperty, ApiPropertyOptional } from '@nestjs/swagger';
 import { Type } from 'class-transformer';
 import { IsArray, IsBoolean, IsOptional, IsString, MaxLength, ValidateNested } from 'class-validator';
 import { IsOptionalInt64 } from '../dto/int64.js';
+import { IsPreflightOptions, PreflightOptionsDto } from '../preflight/preflight.dto.js';
 
 const commentMax = 2_000;
 
@@ -59,6 +60,9 @@ export class CreateReleaseDto implements CreateRelease {
   @IsOptional()
   @IsBoolean()
   readonly skipUnchanged?: boolean;
+
+  @IsPreflightOptions()
+  readonly preflight?: PreflightOptionsDto;
 }
 
 export class CreateRollbackDto implements CreateRollback {
@@ -84,6 +88,9 @@ export class CreateRollbackDto implements CreateRollback {
   @IsOptional()
   @IsBoolean()
   readonly skipFirstReleases?: boolean;
+
+  @IsPreflightOptions()
+  readonly preflight?: PreflightOptionsDto;
 
   @ApiPropertyOptional()
   @IsOptional()

@@ -11,6 +11,7 @@ import { Catalogue } from '../catalogue/catalogue.js';
 import { Instances } from '../instance/instances.js';
 import { changedValues } from '../namespace/changed-values.js';
 import { type StoredNamespace } from '../namespace/stored-namespace.js';
+import { requestPreflight } from '../publishing/preflight-request.js';
 import { ReleasePipeline } from '../publishing/release-pipeline.js';
 import { type DocumentToRelease, ReleaseConflictError } from '../publishing/release-request.js';
 import { StoreClient } from '../runtime/runtime.js';
@@ -61,17 +62,18 @@ export class ReleaseService {
     const skipped = names.length === 0 ? {} : { skipped: names };
     const shown = await Promise.all(changed.map(({ stored, document }) => this.shown(stored, document)));
     const documents = changed.map(({ document }) => document);
-    const proposal = { kind: 'release', caller, env, documents } as const;
+    const { request: preflight, response: checked } = requestPreflight(create);
+    const proposal = { kind: 'release', caller, env, documents, preflight } as const;
     if (create.dryRun === true || documents.length === 0) {
       if (documents.length > 0) await this.pipeline.validate(proposal);
-      return { env, documents: shown, ...skipped };
+      return { env, documents: shown, ...skipped, ...checked };
     }
     const takers = await this.instances.takers(
       env,
       documents.map(({ id }) => id),
     );
     const released = await this.pipeline.release(proposal, { comment, instances: takers.length });
-    return { ...outcomeOf(env, shown, released), ...skipped };
+    return { ...outcomeOf(env, shown, released), ...skipped, ...checked };
   }
 
   /** A mistyped name has no draft either, and must not pass as unchanged. */

@@ -23,6 +23,7 @@ import {
   readRelease,
   type StoredNamespace,
 } from '../namespace/stored-namespace.js';
+import { requestPreflight } from '../publishing/preflight-request.js';
 import { ReleasePipeline } from '../publishing/release-pipeline.js';
 import { type DocumentToRelease } from '../publishing/release-request.js';
 import { StoreClient } from '../runtime/runtime.js';
@@ -70,17 +71,20 @@ export class RollbackService {
       ...(skipped.length === 0 ? {} : { skipped }),
     };
     const documents = restored.map(({ document }) => document);
-    const proposal = { kind: 'rollback', caller: principal, env, documents } as const;
+    const { request, response: checked } = requestPreflight(create);
+    // Undoing the latest release must work while instances are failing.
+    const preflight = to === undefined || BigInt(to) === inForce.release?.basedOn ? 'skip' : request;
+    const proposal = { kind: 'rollback', caller: principal, env, documents, preflight } as const;
     if (create.dryRun === true || documents.length === 0) {
       if (documents.length > 0) await this.pipeline.validate(proposal);
-      return { env, documents: shown, ...untouched };
+      return { env, documents: shown, ...untouched, ...checked };
     }
     const takers = await this.instances.takers(
       env,
       documents.map((document) => document.id),
     );
     const released = await this.pipeline.release(proposal, { comment, instances: takers.length });
-    return { ...outcomeOf(env, shown, released), ...untouched };
+    return { ...outcomeOf(env, shown, released), ...untouched, ...checked };
   }
 
   /**
