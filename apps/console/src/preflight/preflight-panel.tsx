@@ -1,0 +1,149 @@
+import { type PreflightGroup, type PreflightOptions } from '@conclave/center-api';
+import { useTexts } from '../texts/texts.js';
+import { type PreflightQuery } from './use-preflight.js';
+
+const tones = { passed: 'good', rejected: 'bad', 'partly-checked': 'warn', 'not-checked': 'warn' } as const;
+
+interface Decision {
+  /** The override and acknowledgements that the user has entered. */
+  readonly options: PreflightOptions;
+  readonly setOptions: (options: PreflightOptions) => void;
+}
+
+/** The options for the release request; undefined while a rejection still blocks it. */
+export function releaseOptions(
+  { data }: PreflightQuery,
+  entered: PreflightOptions,
+): PreflightOptions | undefined {
+  const rejected = (data?.groups ?? []).filter(({ state }) => state === 'rejected');
+  const override = entered.override?.trim() ?? '';
+  if (rejected.some(({ isOtherApp }) => !isOtherApp))
+    return override === '' ? undefined : { block: true, override };
+  const acknowledge = rejected.map(({ app }) => app);
+  return acknowledge.every((app) => entered.acknowledge?.includes(app))
+    ? { block: true, acknowledge }
+    : undefined;
+}
+
+/** What running instances responded to the drafts. */
+export function PreflightPanel({
+  query: { data, error, isFetching, isEnabled, refetch },
+  hasInstances,
+  ...decision
+}: Decision & { readonly query: PreflightQuery; readonly hasInstances: boolean }) {
+  const { say } = useTexts();
+  const state = (error === null ? data?.state : undefined) ?? 'not-checked';
+  const groups = data?.groups ?? [];
+  const note = error?.message ?? (hasInstances ? undefined : say('preflightNoInstances'));
+  return (
+    <section className="panel preflight" aria-label={say('preflight')}>
+      <div className="head row">
+        <h2>{say('preflight')}</h2>
+        <span className="grow" aria-live="polite">
+          {isFetching ? (
+            <span className="dim">{say('preflightRunning')}</span>
+          ) : (
+            <span className={`chip ${tones[state]}`}>{say(`preflight_${state}`)}</span>
+          )}
+        </span>
+        {isEnabled && (
+          <button type="button" className="button quiet" disabled={isFetching} onClick={() => void refetch()}>
+            {say('preflightAgain')}
+          </button>
+        )}
+      </div>
+      {note !== undefined && <p className="body dim">{note}</p>}
+      <div className="list">
+        {groups.map((group, at) => (
+          <Group key={at} group={group} />
+        ))}
+      </div>
+      <Acceptance rejected={groups.filter((group) => group.state === 'rejected')} {...decision} />
+    </section>
+  );
+}
+
+function Group({ group }: { readonly group: PreflightGroup }) {
+  const { say } = useTexts();
+  const { app, build, instances, state, reason, checkedBy, violations } = group;
+  const names = [app, build && say('preflightBuild', { build }), say('instanceCount', { count: instances })];
+  const notes = [
+    reason && say(`preflightReason_${reason}`),
+    state === 'rejected' && !violations.some(({ isNew }) => isNew) && say('preflightHidden', { app }),
+    reason === undefined &&
+      checkedBy.length > 0 &&
+      say('preflightBy', { instances: checkedBy.join(say('listSeparator')) }),
+  ];
+  return (
+    <div>
+      <div className="grow problem">
+        <span>{names.filter(Boolean).join(' · ')}</span>
+        {violations.map(({ namespace, message, isNew }) => (
+          <span key={`${namespace} ${message} ${isNew}`} className={isNew ? 'mono violation' : 'mono dim'}>
+            {namespace !== undefined && `${namespace} · `}
+            {isNew ? message : say('preflightKnown', { message })}
+          </span>
+        ))}
+        <span className="small dim">{notes.filter(Boolean).join(say('sentenceGap'))}</span>
+      </div>
+      <span className={`chip ${tones[state]}`}>{say(`preflight_${state}`)}</span>
+    </div>
+  );
+}
+
+function Acceptance({
+  rejected,
+  options,
+  setOptions,
+}: Decision & { readonly rejected: readonly PreflightGroup[] }) {
+  const { say } = useTexts();
+  const { acknowledge = [], override = '' } = options;
+  if (rejected.length === 0) return null;
+  if (rejected.some(({ isOtherApp }) => !isOtherApp)) {
+    return (
+      <div className="body acceptance">
+        <p className="small dim">{say('preflightOverrideHint')}</p>
+        <ReasonField value={override} onChange={(reason) => setOptions({ ...options, override: reason })} />
+      </div>
+    );
+  }
+  const toggle = (app: string, isChecked: boolean): void =>
+    setOptions({
+      ...options,
+      acknowledge: isChecked ? [...acknowledge, app] : acknowledge.filter((one) => one !== app),
+    });
+  return (
+    <div className="body acceptance">
+      {[...new Set(rejected.map(({ app }) => app))].map((app) => (
+        <label key={app} className="row">
+          <input
+            type="checkbox"
+            checked={acknowledge.includes(app)}
+            onChange={({ target }) => toggle(app, target.checked)}
+          />
+          {say('preflightAcknowledge', { app })}
+        </label>
+      ))}
+    </div>
+  );
+}
+
+export function ReasonField({
+  value,
+  onChange,
+}: {
+  readonly value: string;
+  readonly onChange: (reason: string) => void;
+}) {
+  const { say } = useTexts();
+  return (
+    <input
+      className="field grow"
+      aria-label={say('preflightOverride')}
+      placeholder={say('preflightOverride')}
+      maxLength={2_000}
+      value={value}
+      onChange={({ target }) => onChange(target.value)}
+    />
+  );
+}
