@@ -7,6 +7,8 @@ import { TrialDeed } from '../trial/trial-deed.js';
 
 const known = [
   'action_released',
+  'action_preflight-overridden',
+  'action_preflight-acknowledged',
   'action_draft-discarded',
   'action_app-created',
   'action_env-created',

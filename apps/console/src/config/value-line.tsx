@@ -11,6 +11,7 @@ import { type ValueRow } from './value-rows.js';
 export function ValueLine({
   row,
   typed,
+  violations,
   measure,
   index,
   isNamed,
@@ -20,6 +21,8 @@ export function ValueLine({
   readonly row: ValueRow;
   /** The entered value, until the draft has it. */
   readonly typed: ConfigValue | undefined;
+  /** Why running instances would reject the value. */
+  readonly violations: readonly string[];
   readonly measure: (line: HTMLElement | null) => void;
   readonly index: number;
   /** True when the address names this line. */
@@ -39,6 +42,11 @@ export function ValueLine({
       <td className="mono">{path}</td>
       <td>
         <ValueCell row={row} typed={typed} set={set} />
+        {violations.map((message) => (
+          <div key={message} className="cell-violation" role="alert">
+            {message}
+          </div>
+        ))}
       </td>
       <td className="dim">
         <span className="row">

@@ -8,6 +8,7 @@ import { center, queries, read } from '../center.js';
 import { Failure } from '../parts/failure.js';
 import { textOf } from '../parts/values.js';
 import { WriteButton } from '../parts/write-button.js';
+import { useViolationsAt } from '../preflight/use-preflight.js';
 import { useTexts } from '../texts/texts.js';
 import { ago } from '../texts/time.js';
 import { AddKey } from './add-key.js';
@@ -36,6 +37,7 @@ export function ValueTable({
   const own = useMemo(() => valueRows(state), [state]);
   const rows = useMemo(() => [...own, ...inheritedRows(state, below)], [own, state, below]);
   const { edit, typed, isSaving, isWaiting, refusal } = useTableEdits(name);
+  const violationsAt = useViolationsAt(name.env, state);
   const shown = rows.filter(
     (row) => (!isChangedOnly || row.change !== undefined) && isMatch(row, filter.toLowerCase()),
   );
@@ -67,7 +69,12 @@ export function ValueTable({
         <div className="sheet empty">{say(rows.length === 0 ? 'emptyNamespace' : 'noMatch')}</div>
       ) : (
         // The table shows the error.
-        <Lines rows={shown} typed={typed} edit={(change) => void edit(change).catch(() => undefined)} />
+        <Lines
+          rows={shown}
+          typed={typed}
+          violationsAt={violationsAt}
+          edit={(change) => void edit(change).catch(() => undefined)}
+        />
       )}
       <Saved state={state} isSaving={isSaving} name={name} />
     </>
@@ -145,10 +152,12 @@ function Tools({
 function Lines({
   rows,
   typed,
+  violationsAt,
   edit,
 }: {
   readonly rows: readonly ValueRow[];
   readonly typed: TableEdits['typed'];
+  readonly violationsAt: (path: string) => readonly string[];
   readonly edit: (edit: EditDraft) => void;
 }) {
   const { say } = useTexts();
@@ -182,6 +191,7 @@ function Lines({
                 key={row.path}
                 row={row}
                 typed={typed.get(row.path)}
+                violations={violationsAt(row.path)}
                 measure={lines.measureElement}
                 index={index}
                 isNamed={row.path === named}

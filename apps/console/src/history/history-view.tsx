@@ -13,6 +13,7 @@ import { Failure, Skeleton } from '../parts/failure.js';
 import { Diff } from '../parts/values.js';
 import { When } from '../parts/when.js';
 import { WriteButton } from '../parts/write-button.js';
+import { RestoreAnyway } from '../preflight/restore-anyway.js';
 import { useTexts } from '../texts/texts.js';
 
 /**
@@ -142,7 +143,8 @@ function Detail({
   const navigate = useNavigate();
   const detail = useQuery(read.release(name, release.release, against));
   const back = useMutation({
-    mutationFn: () => center().rollback({ ...name, to: release.release }),
+    mutationFn: (override?: string) =>
+      center().rollback({ ...name, to: release.release, preflight: { block: true, override } }),
     onSuccess: () => void navigate({ to: '/$env/$app/$namespace/released', params: { ...name } }),
   });
   return (
@@ -151,12 +153,13 @@ function Detail({
         <h2>{say('release', { number: release.release })}</h2>
         <Against name={name} release={release.release} against={against} />
         {!release.isInForce && (
-          <WriteButton className="button" disabled={back.isPending} onClick={() => back.mutate()}>
+          <WriteButton className="button" disabled={back.isPending} onClick={() => back.mutate(undefined)}>
             {say('bringBack')}
           </WriteButton>
         )}
       </div>
       <Failure error={back.error ?? detail.error} />
+      <RestoreAnyway error={back.error} restore={back.mutate} />
       {detail.isPending && <Skeleton rows={3} />}
       {detail.data !== undefined && <Changes key={`${release.release}/${against}`} detail={detail.data} />}
     </div>

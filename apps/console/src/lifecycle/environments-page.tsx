@@ -6,6 +6,7 @@ import { center, read } from '../center.js';
 import { NameForm } from '../config/new-names.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { useDenial, WriteButton } from '../parts/write-button.js';
+import { EnforcePreflight } from '../preflight/enforce-preflight.js';
 import { useTexts } from '../texts/texts.js';
 import { DescriptionForm } from './description-form.js';
 import { ownerOf, reloadNames } from './lifecycle-queries.js';
@@ -66,7 +67,7 @@ function NewEnv({ onClose }: { readonly onClose: () => void }) {
 }
 
 function EnvPanel({
-  env: { name, isProduction, description = '' },
+  env: { name, isProduction, enforcePreflight = false, description = '' },
   position,
   count,
 }: {
@@ -95,6 +96,11 @@ function EnvPanel({
           needs={ownerOf(object)}
           isSaving={isPending}
           save={(text) => mutate({ description: text })}
+        />
+        <EnforcePreflight
+          isEnforced={enforcePreflight}
+          denial={denial}
+          onChange={(isEnforced) => mutate({ enforcePreflight: isEnforced })}
         />
         <div className="row lifecycle-part">
           <label className="row grow" title={denial}>

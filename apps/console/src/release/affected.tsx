@@ -43,9 +43,9 @@ export function Affected({
           {say('instanceCount', { count: takers.length })}
         </div>
         {apps.length > 0 && <p className="dim">{say('ofApps', { apps: apps.join(say('listSeparator')) })}</p>}
-        {takers.length > 0 && (
+        {judged !== undefined && (
           <p className="small dim" style={{ marginTop: 4 }}>
-            {judged === undefined ? say('notJudged') : say('acceptedTrial', { instance: judged.instance })}
+            {say('acceptedTrial', { instance: judged.instance })}
           </p>
         )}
       </div>

@@ -5,6 +5,7 @@ import {
   type Instance,
   type NamespaceState,
   type NamespaceSummary,
+  type PreflightOptions,
 } from '@conclave/center-api';
 import { useMutation, useQueries, useQuery } from '@tanstack/react-query';
 import { useNavigate, useParams } from '@tanstack/react-router';
@@ -14,6 +15,8 @@ import { takenBy } from '../instances/taking.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { Diff } from '../parts/values.js';
 import { WriteButton } from '../parts/write-button.js';
+import { PreflightPanel, releaseOptions } from '../preflight/preflight-panel.js';
+import { isPreflightFailure, usePreflight } from '../preflight/use-preflight.js';
 import { useTexts } from '../texts/texts.js';
 import { TrialNotes, useTrials } from '../trial/trial-notes.js';
 import { TryDialog } from '../trial/try-dialog.js';
@@ -163,8 +166,12 @@ function Confirm({
   const [isTrying, setIsTrying] = useState(false);
   const navigate = useNavigate();
   const [first] = states;
+  const check = usePreflight(env, states, takers.length > 0);
+  const [options, setOptions] = useState<PreflightOptions>({});
+  const preflight = releaseOptions(check, options);
   const releasing = useMutation({
-    mutationFn: () => center().release({ env, comment, documents: documentsOf(states) }),
+    mutationFn: () => center().release({ env, comment, documents: documentsOf(states), preflight }),
+    onError: (error) => void (isPreflightFailure(error) && check.refetch()),
     onSuccess: async () => {
       await queries.invalidateQueries({ queryKey: ['config'] });
       if (first === undefined) return;
@@ -175,6 +182,12 @@ function Confirm({
   const isWrong = states.length === 0 || states.some(({ draft }) => draft?.problem !== undefined);
   return (
     <>
+      <PreflightPanel
+        query={check}
+        hasInstances={takers.length > 0}
+        options={options}
+        setOptions={setOptions}
+      />
       <Failure error={releasing.error} />
       <form
         className="panel row confirm"
@@ -194,7 +207,11 @@ function Confirm({
         <WriteButton className="button" disabled={isWrong} onClick={() => setIsTrying(true)}>
           {say('tryOnOne')}
         </WriteButton>
-        <WriteButton type="submit" className="button primary" disabled={releasing.isPending || isWrong}>
+        <WriteButton
+          type="submit"
+          className="button primary"
+          disabled={releasing.isPending || isWrong || preflight === undefined}
+        >
           {say(isTried ? 'releaseToAll' : 'releaseToInstances', { count: takers.length })}
         </WriteButton>
       </form>

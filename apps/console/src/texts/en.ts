@@ -6,6 +6,7 @@ import { findingEn } from './finding.js';
 import { importEn } from './import-export.js';
 import { lifecycleEn } from './lifecycle.js';
 import { loginEn } from './login.js';
+import { preflightEn } from './preflight.js';
 import { restoreEn } from './restore.js';
 import { trialEn } from './trial.js';
 
@@ -173,6 +174,7 @@ export const en = {
   ...accessEn,
   ...bringingEn,
   ...compareEn,
+  ...preflightEn,
   ...clusterEn,
   ...findingEn,
   ...lifecycleEn,

@@ -33,7 +33,6 @@ export const trialEn = {
   refusesNow: 'rejected the current release: {{error}}',
   refusedTrial: 'rejected this draft: {{error}}',
   acceptedTrial: '{{instance}} accepted this draft.',
-  notJudged: 'No instance has accepted this draft yet. Start a trial to validate it.',
   // Instances
   findInstances: 'Filter by name, label or address',
   behindOnly: 'Outdated',
@@ -90,7 +89,6 @@ export const trialZh: Readonly<Record<keyof typeof trialEn, string>> = {
   refusesNow: '拒绝了当前版本：{{error}}',
   refusedTrial: '拒绝了该草稿：{{error}}',
   acceptedTrial: '该草稿已通过 {{instance}} 的校验。',
-  notJudged: '该草稿尚未通过实例校验，可先进行单实例灰度。',
   findInstances: '按实例名、标签或地址筛选',
   behindOnly: '非最新配置',
   refusedOnly: '已拒绝',

@@ -7,6 +7,7 @@ import { findingZh } from './finding.js';
 import { importZh } from './import-export.js';
 import { lifecycleZh } from './lifecycle.js';
 import { loginZh } from './login.js';
+import { preflightZh } from './preflight.js';
 import { restoreZh } from './restore.js';
 import { trialZh } from './trial.js';
 
@@ -159,6 +160,7 @@ export const zh: Texts = {
   ...accessZh,
   ...bringingZh,
   ...compareZh,
+  ...preflightZh,
   ...clusterZh,
   ...findingZh,
   ...lifecycleZh,
