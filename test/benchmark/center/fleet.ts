@@ -12,6 +12,8 @@ export interface FleetTask {
   readonly warmUps: number;
   /** The number of releases after which the fleet ends. */
   readonly releases: number;
+  /** For preflight: the instances are spread over this many builds, and each has a validator. */
+  readonly builds?: number;
 }
 
 /**
@@ -31,7 +33,9 @@ export async function followReleases(address: string, task: FleetTask): Promise<
     if (missing <= size * (releases - warmUps)) delays.push(Date.now() - Number(sentAt));
     if (--missing === 0) isOver();
   };
-  const clients = Array.from({ length: size }, (_, at) => startInstance(endpoints, first + at, arrived));
+  const clients = Array.from({ length: size }, (_, at) =>
+    startInstance(endpoints, first + at, arrived, task.builds),
+  );
   await over;
   await Promise.all(clients.map((client) => client.close()));
   delays.sort((a, b) => a - b);
@@ -42,13 +46,26 @@ function startInstance(
   endpoints: readonly string[],
   number: number,
   arrived: (sentAt: unknown) => void,
+  builds: number | undefined,
 ): ConclaveClient {
   const at = number % endpoints.length;
   const { app, env, namespace } = fleetNamespace;
   const client = createClient({
     endpoints: [...endpoints.slice(at), ...endpoints.slice(0, at)],
-    config: { app, env, instanceId: `pod-${number}`, cache: false, environment: {} },
+    config: {
+      app,
+      env,
+      instanceId: `pod-${number}`,
+      build: `v${number % (builds ?? 1)}`,
+      cache: false,
+      environment: {},
+    },
   });
+  if (builds !== undefined) {
+    client.config.addValidator((documents) =>
+      typeof documents.get(namespace)?.tree['sentAt'] === 'number' ? [] : ['sentAt: must be a number'],
+    );
+  }
   let isFirst = true;
   client.config.document$(namespace).subscribe(({ tree }) => {
     if (!isFirst) arrived(tree['sentAt']);

@@ -1,0 +1,83 @@
+import { CenterClient } from '@conclave/center-api';
+import { configClass } from '@conclave/client';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { browserPath, obstacles } from './browser.js';
+import { CenterFixture } from './center-fixture.js';
+import { usePage } from './use-page.js';
+
+const Retries = configClass<{ max: number }>({
+  name: 'Retries',
+  namespace: 'billing',
+  properties: { max: { path: 'retry.max' } },
+  validate: ({ max }) =>
+    typeof max === 'number'
+      ? { value: { max } }
+      : { violations: [`retry.max: must be a number, is ${JSON.stringify(max)}`] },
+});
+
+let fixture: CenterFixture;
+const current = async (): Promise<string> =>
+  (await fixture.config('get', 'shop/billing', 'retry.max')).stdout.toString().trim();
+
+beforeAll(async () => {
+  fixture = await CenterFixture.start('conclave');
+  await fixture.config('set', 'shop/billing', 'retry.max=3', '--create');
+  await fixture.config('release', 'shop/billing');
+  const config = {
+    app: 'shop',
+    instanceId: 'pod-1',
+    build: 'v1.4.0',
+    cache: false,
+    environment: {},
+  } as const;
+  await fixture.client({ config, onWarning: () => undefined }).config.ref(Retries);
+  const center = new CenterClient({ url: fixture.url });
+  await vi.waitFor(async () => expect(await center.instances('dev')).toHaveLength(1), { timeout: 30_000 });
+});
+afterAll(() => fixture.end());
+
+describe('preflight in the CLI', { timeout: 120_000 }, () => {
+  it('exits with 5 for check, --rollback-on-failure and an enforcing environment, and releases nothing', async () => {
+    await fixture.config('set', 'shop/billing', 'retry.max=seven');
+    const checked = await fixture.config('check', 'shop/billing');
+    expect([checked.code, checked.stdout.toString()]).toEqual([
+      5,
+      'preflight: rejected\n  rejected  shop, build v1.4.0, 1 instance\n    shop/billing: retry.max: must be a number, is "seven"\n',
+    ]);
+    const waited = await fixture.config('release', 'shop/billing', '--wait', '100%', '--rollback-on-failure');
+    expect([waited.code, waited.stderr]).toEqual([5, expect.stringContaining('--override-check REASON')]);
+    const enforced = await fixture.config('env', 'edit', 'dev', '--enforce-preflight');
+    expect(enforced.stderr).toContain('would undo the previous release');
+    expect((await fixture.config('release', 'shop/billing')).code).toBe(5);
+    expect(await current()).toBe('3');
+  });
+
+  it('releases with a reason', async () => {
+    expect((await fixture.config('release', 'shop/billing', '--override-check', ' ')).code).toBe(2);
+    expect((await fixture.config('release', 'shop/billing', '--override-check', 'v2 needs it')).code).toBe(0);
+    expect((await fixture.config('rollback', 'shop/billing')).code).toBe(0);
+  });
+});
+
+describe.skipIf(browserPath === undefined)('preflight in the console', { timeout: 120_000 }, () => {
+  const openedPage = usePage();
+
+  it('shows the message under the cell, and blocks the release until a reason is given', async () => {
+    const page = openedPage();
+    await fixture.config('env', 'edit', 'dev', '--no-enforce-preflight');
+    await fixture.config('set', 'shop/billing', 'retry.max=eight');
+    await page.goto(`${fixture.url}/console/dev/shop/billing`);
+    await page.getByRole('cell').getByText('must be a number, is "eight"').waitFor();
+    await page.getByRole('link', { name: /Release 1 change/ }).click();
+    await page.getByRole('region', { name: 'Preflight' }).getByText('is "eight"').waitFor();
+    const button = page.getByRole('button', { name: /Release to/ });
+    expect(await button.isDisabled()).toBe(true);
+    expect(await obstacles(page)).toEqual([]);
+    await page.getByLabel('Reason for overriding preflight').fill('v2 needs it');
+    await button.click();
+    await page.waitForURL(/released$/);
+    expect(await current()).toBe('eight');
+    await page.goto(`${fixture.url}/console/dev`);
+    await page.getByText('Overrode preflight for shop / billing').first().waitFor();
+  });
+});
