@@ -6,6 +6,7 @@ import { hasProgram, repositoryRoot } from '../members/member-process.js';
 import { measureBackup } from './backup.js';
 import { ceilingTable } from './ceiling/ceiling.js';
 import { measureCenter } from './center/center.js';
+import { measurePreflight } from './center/preflight-times.js';
 import { type ClusterEffort, type ClusterFigures, measureCluster } from './cluster/cluster.js';
 import { measureImport } from './import/import-times.js';
 import { measureMillionKeys } from './million-keys.js';
@@ -36,6 +37,7 @@ const usage = `npm run bench -- [options]
   --only=requests,mix,watch,keys,cluster,sdk,profile   parts to run, default all; of the cluster part alone
                                cluster-requests, failover, transfer, catch-up; not by default: center, the config
                                center, and crowd, many watches and leases of one client behind nginx;
+                               preflight, the time of a check with 1,000 instances;
                                users, requests of a user with 20 permissions; engine, the CPU time of the mix
                                in the engine alone, and where it goes; start, the time until a member answers;
                                sizes, jobs at their usual size and at ten times that; ceiling, what this
@@ -156,6 +158,10 @@ async function engineFigures(): Promise<void> {
   process.stdout.write(`${engineCostTable(await measureEngineCost(values.shape))}\n\n`);
 }
 
+async function preflightFigures(): Promise<void> {
+  process.stdout.write(`${limitTable([await measurePreflight(values.quick ? 20 : 1_000)], 'preflight')}\n\n`);
+}
+
 async function centerFigures(effort: ClusterEffort): Promise<void> {
   const limits = await withTargets((targets) => measureCenter(targets.conclave, effort, values.quick));
   process.stdout.write(`${limitTable(limits, 'the config center')}\n\n`);
@@ -208,6 +214,7 @@ async function main(): Promise<void> {
   const sdk = parts.includes('sdk') ? await sdkFigures(effort) : undefined;
   if (parts.includes('crowd')) await crowdFigures();
   if (parts.includes('center')) await centerFigures(effort);
+  if (parts.includes('preflight')) await preflightFigures();
   if (parts.includes('import')) await importFigures();
   if (parts.includes('users')) await userFigures(effort);
   if (parts.includes('ceiling')) await ceilingFigures(effort);
