@@ -28,7 +28,7 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   index: ['namespace'],
 
-  info: ['publishing'],
+  info: ['namespace', 'publishing'],
 
   instance: ['namespace'],
 
@@ -44,7 +44,7 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   securing: [],
 
-  sharing: ['namespace', 'token'],
+  sharing: ['namespace', 'publishing', 'token'],
 
   token: ['namespace', 'publishing'],
 

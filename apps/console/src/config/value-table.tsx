@@ -1,13 +1,18 @@
-import { type EditDraft, type NamespaceName, type NamespaceState } from '@conclave/center-api';
-import { type ConfigValue, parseRef } from '@conclave/config-model';
-import { useMutation, useQueries } from '@tanstack/react-query';
+import {
+  type EditDraft,
+  type EffectiveConfig,
+  type NamespaceName,
+  type NamespaceState,
+} from '@conclave/center-api';
+import { type ConfigValue, refText } from '@conclave/config-model';
+import { useMutation, useQuery } from '@tanstack/react-query';
 import { useNavigate, useSearch } from '@tanstack/react-router';
 import { useVirtualizer } from '@tanstack/react-virtual';
 import { useMemo, useRef, useState } from 'react';
-import { center, queries, read } from '../center.js';
+import { center, queries } from '../center.js';
 import { Failure } from '../parts/failure.js';
 import { textOf } from '../parts/values.js';
-import { WriteButton } from '../parts/write-button.js';
+import { type Needs, WriteButton } from '../parts/write-button.js';
 import { useViolationsAt } from '../preflight/use-preflight.js';
 import { useTexts } from '../texts/texts.js';
 import { ago } from '../texts/time.js';
@@ -33,9 +38,11 @@ export function ValueTable({
   const { filter = '' } = useSearch({ strict: false });
   const [isChangedOnly, setIsChangedOnly] = useState(false);
   const [opened, setOpened] = useState<'add' | 'paste'>();
-  const below = useExtended(state, name.env);
+  const effective = useEffective(name, state);
+  const hidden = effective?.hiddenBases.map(refText) ?? [];
+  const needs: Needs = { role: 'editor', scope: name };
   const own = useMemo(() => valueRows(state), [state]);
-  const rows = useMemo(() => [...own, ...inheritedRows(state, below)], [own, state, below]);
+  const rows = useMemo(() => [...own, ...inheritedRows(own, effective?.inherited ?? [])], [own, effective]);
   const { edit, typed, isSaving, isWaiting, refusal } = useTableEdits(name);
   const violationsAt = useViolationsAt(name.env, state);
   const shown = rows.filter(
@@ -44,6 +51,7 @@ export function ValueTable({
   return (
     <>
       <Tools
+        needs={needs}
         filter={filter}
         changed={rows.filter(({ change }) => change !== undefined).length}
         isChangedOnly={isChangedOnly}
@@ -51,6 +59,9 @@ export function ValueTable({
         open={state.format === 'text' ? undefined : setOpened}
       />
       <Failure error={refusal} />
+      {hidden.length > 0 && (
+        <div className="notice">{say('hiddenBases', { names: hidden.join(say('listSeparator')) })}</div>
+      )}
       {isWaiting && <NotSaved />}
       {opened === 'add' && (
         <AddKey
@@ -70,6 +81,7 @@ export function ValueTable({
       ) : (
         // The table shows the error.
         <Lines
+          needs={needs}
           rows={shown}
           typed={typed}
           violationsAt={violationsAt}
@@ -81,28 +93,26 @@ export function ValueTable({
   );
 }
 
-/** The extended namespaces, as far as they are loaded. */
-function useExtended({ draft, current }: NamespaceState, env: string): readonly NamespaceState[] {
-  const refs = (draft ?? current)?.extends ?? [];
-  return useQueries({
-    queries: refs.map((ref) => read.namespace({ env, ...parseRef(ref) })),
-    combine: extended,
+/** Undefined without bases, while it loads, and for a draft that cannot be merged. */
+function useEffective(name: NamespaceName, { draft, current }: NamespaceState): EffectiveConfig | undefined {
+  const enabled = ((draft ?? current)?.extends.length ?? 0) > 0;
+  const { data, isError } = useQuery({
+    queryKey: ['config', name.env, name.app, name.namespace, 'effective'],
+    queryFn: () => center().effective(name, 'draft'),
+    enabled,
   });
-}
-
-function extended(
-  results: readonly { readonly data: NamespaceState | undefined }[],
-): readonly NamespaceState[] {
-  return results.flatMap(({ data }) => data ?? []);
+  return enabled && !isError ? data : undefined;
 }
 
 function Tools({
+  needs,
   filter,
   changed,
   isChangedOnly,
   showChangedOnly,
   open,
 }: {
+  readonly needs: Needs;
   readonly filter: string;
   readonly changed: number;
   readonly isChangedOnly: boolean;
@@ -137,10 +147,10 @@ function Tools({
       <span className="grow" />
       {open !== undefined && (
         <>
-          <WriteButton className="button quiet" onClick={() => open('paste')}>
+          <WriteButton className="button quiet" needs={needs} onClick={() => open('paste')}>
             {say('paste')}
           </WriteButton>
-          <WriteButton className="button quiet" onClick={() => open('add')}>
+          <WriteButton className="button quiet" needs={needs} onClick={() => open('add')}>
             + {say('addKey')}
           </WriteButton>
         </>
@@ -150,11 +160,13 @@ function Tools({
 }
 
 function Lines({
+  needs,
   rows,
   typed,
   violationsAt,
   edit,
 }: {
+  readonly needs: Needs;
   readonly rows: readonly ValueRow[];
   readonly typed: TableEdits['typed'];
   readonly violationsAt: (path: string) => readonly string[];
@@ -188,7 +200,8 @@ function Lines({
             const row = rows[index];
             return row === undefined ? null : (
               <ValueLine
-                key={row.path}
+                key={`${row.origin ?? ''} ${row.path}`}
+                needs={needs}
                 row={row}
                 typed={typed.get(row.path)}
                 violations={violationsAt(row.path)}
@@ -233,7 +246,11 @@ function Saved({
           {say('notLive')}
         </span>
       )}
-      <WriteButton className="button quiet" onClick={() => discarding.mutate(draft.revision)}>
+      <WriteButton
+        className="button quiet"
+        needs={{ role: 'editor', scope: name }}
+        onClick={() => discarding.mutate(draft.revision)}
+      >
         {say('discard')}
       </WriteButton>
     </p>

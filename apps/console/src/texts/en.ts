@@ -8,6 +8,7 @@ import { lifecycleEn } from './lifecycle.js';
 import { loginEn } from './login.js';
 import { preflightEn } from './preflight.js';
 import { restoreEn } from './restore.js';
+import { sharingEn } from './sharing.js';
 import { trialEn } from './trial.js';
 
 /** All texts of the console. `zh.ts` must have the same keys: a missing one is a compile error. */
@@ -180,6 +181,7 @@ export const en = {
   ...lifecycleEn,
   ...trialEn,
   ...restoreEn,
+  ...sharingEn,
   ...importEn,
   ...loginEn,
 } as const;

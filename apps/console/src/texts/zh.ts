@@ -9,6 +9,7 @@ import { lifecycleZh } from './lifecycle.js';
 import { loginZh } from './login.js';
 import { preflightZh } from './preflight.js';
 import { restoreZh } from './restore.js';
+import { sharingZh } from './sharing.js';
 import { trialZh } from './trial.js';
 
 export const zh: Texts = {
@@ -166,6 +167,7 @@ export const zh: Texts = {
   ...lifecycleZh,
   ...trialZh,
   ...restoreZh,
+  ...sharingZh,
   ...importZh,
   ...loginZh,
 };

@@ -13,6 +13,7 @@ import {
 import { type NamespaceRef } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../access/principal.js';
+import { canViewReleased } from '../namespace/sharing.js';
 import { Catalogue } from './catalogue.js';
 import { CatalogueWriter } from './catalogue-writer.js';
 
@@ -38,7 +39,11 @@ export class CatalogueService {
   async namespaces(principal: Principal, env: string, app?: string): Promise<readonly NamespaceSummary[]> {
     principal.checkAnyRole();
     const all = await this.catalogue.namespaces(env, app);
-    return all.filter((each) => principal.may('viewer', { env, app: each.app, namespace: each.namespace }));
+    return all.flatMap((each) => {
+      const id = { env, app: each.app, namespace: each.namespace };
+      if (principal.may('viewer', id)) return [each];
+      return canViewReleased(principal, id, each.isPublic) ? [publicSummary(each)] : [];
+    });
   }
 
   async createEnv(principal: Principal, create: CreateEnv): Promise<Env> {
@@ -82,6 +87,12 @@ export class CatalogueService {
     principal.check('admin', [wholeApp(ref.app)]);
     return this.writer.changeNamespace(ref, change, principal.actor);
   }
+}
+
+/** Other teams see nothing of a public namespace's draft. */
+function publicSummary(summary: NamespaceSummary): NamespaceSummary {
+  const { draftSavedAt: _hidden, ...released } = summary;
+  return { ...released, draftChanges: 0, isReadOnly: true };
 }
 
 function wholeApp(app: string): Scope {

@@ -76,6 +76,7 @@ export class TokenService {
       await this.users.grantRole(name, name);
       // Users cannot be part of a transaction, so a concurrent delete undoes the token.
       await checkNotDeleted(this.client, [{ env, app }]);
+      await this.rights.recordBases(name, { app, env }, rights);
     } catch (error) {
       await this.remove(name).catch(() => undefined);
       throw error;
