@@ -10,6 +10,8 @@ import { AccessDeed } from '../users/access-deed.js';
 
 const known = [
   'action_released',
+  'action_preflight-overridden',
+  'action_preflight-acknowledged',
   'action_draft-discarded',
   'action_app-created',
   'action_env-created',

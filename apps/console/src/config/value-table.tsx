@@ -13,6 +13,7 @@ import { center, queries } from '../center.js';
 import { Failure } from '../parts/failure.js';
 import { textOf } from '../parts/values.js';
 import { type Needs, WriteButton } from '../parts/write-button.js';
+import { useViolationsAt } from '../preflight/use-preflight.js';
 import { useTexts } from '../texts/texts.js';
 import { ago } from '../texts/time.js';
 import { AddKey } from './add-key.js';
@@ -43,6 +44,7 @@ export function ValueTable({
   const own = useMemo(() => valueRows(state), [state]);
   const rows = useMemo(() => [...own, ...inheritedRows(own, effective?.inherited ?? [])], [own, effective]);
   const { edit, typed, isSaving, isWaiting, refusal } = useTableEdits(name);
+  const violationsAt = useViolationsAt(name.env, state);
   const shown = rows.filter(
     (row) => (!isChangedOnly || row.change !== undefined) && isMatch(row, filter.toLowerCase()),
   );
@@ -82,6 +84,7 @@ export function ValueTable({
           needs={needs}
           rows={shown}
           typed={typed}
+          violationsAt={violationsAt}
           edit={(change) => void edit(change).catch(() => undefined)}
         />
       )}
@@ -160,11 +163,13 @@ function Lines({
   needs,
   rows,
   typed,
+  violationsAt,
   edit,
 }: {
   readonly needs: Needs;
   readonly rows: readonly ValueRow[];
   readonly typed: TableEdits['typed'];
+  readonly violationsAt: (path: string) => readonly string[];
   readonly edit: (edit: EditDraft) => void;
 }) {
   const { say } = useTexts();
@@ -199,6 +204,7 @@ function Lines({
                 needs={needs}
                 row={row}
                 typed={typed.get(row.path)}
+                violations={violationsAt(row.path)}
                 measure={lines.measureElement}
                 index={index}
                 isNamed={row.path === named}

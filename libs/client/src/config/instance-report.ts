@@ -1,10 +1,16 @@
-import { type AppliedRelease, type Coordination, encodeInstance } from '@conclave/config-model';
+import {
+  type AppliedRelease,
+  type Coordination,
+  encodeInstance,
+  preflightCapability,
+} from '@conclave/config-model';
 import { type Backoff } from '../base/backoff.js';
 import { pause } from '../base/cancellation.js';
 import { asConclaveError } from '../base/error-mapping.js';
 import { type Clock } from '../base/runtime.js';
 import { type Lease } from '../lease/lease.js';
 import { type Leases } from '../lease/leases.js';
+import { capabilities } from './capabilities.js';
 import { type PlacementDependencies, RowPlacement } from './row-placement.js';
 import { sdkVersion } from '../base/sdk-version.js';
 
@@ -15,6 +21,9 @@ export interface ReportDependencies extends PlacementDependencies {
   readonly newBackoff: () => Backoff;
   /** Returns the scope, lock leases and declared names, if the instance has any. */
   readonly coordination: () => Coordination | undefined;
+  /** False without the permission to watch checks, so that the center does not wait for this instance. */
+  readonly respondsToChecks: () => boolean;
+  readonly build: () => string;
   /** Returns the releases that are applied now, keyed by `app/namespace`. */
   readonly collect: () => ReadonlyMap<string, AppliedRelease>;
   /**
@@ -52,6 +61,11 @@ export class InstanceReport {
   constructor(private readonly context: ReportDependencies) {
     this.startedAt = Math.round(context.clock.wall());
     this.placement = new RowPlacement(context, () => this.due());
+  }
+
+  /** The name in the key of the report. */
+  get instance(): string {
+    return this.placement.name;
   }
 
   /** Schedules a report, because something may have changed. */
@@ -101,6 +115,7 @@ export class InstanceReport {
 
   private async tell(): Promise<void> {
     const { settings, collect } = this.context;
+    const build = this.context.build();
     const { labels, address } = settings.traits;
     const namespaces = collect();
     const coordination = this.context.coordination();
@@ -116,6 +131,8 @@ export class InstanceReport {
       namespaces,
       startedAt,
       coordination,
+      capabilities: this.context.respondsToChecks() ? [...capabilities, preflightCapability] : capabilities,
+      build,
       ...shared,
     });
     if (row === this.told && this.placement.isSettled) return;
