@@ -5,6 +5,7 @@ import { compareZh } from './compare.js';
 import { type Texts } from './en.js';
 import { findingZh } from './finding.js';
 import { importZh } from './import-export.js';
+import { lifecycleZh } from './lifecycle.js';
 import { loginZh } from './login.js';
 import { restoreZh } from './restore.js';
 import { trialZh } from './trial.js';
@@ -160,6 +161,7 @@ export const zh: Texts = {
   ...compareZh,
   ...clusterZh,
   ...findingZh,
+  ...lifecycleZh,
   ...trialZh,
   ...restoreZh,
   ...importZh,

@@ -36,6 +36,10 @@ export class StoreUsers {
     await this.call('UserGrantRole', pb.AuthUserGrantRoleRequest.encode({ user, role }).finish());
   }
 
+  async roles(): Promise<readonly string[]> {
+    return pb.AuthRoleListResponse.decode(await this.call('RoleList', new Uint8Array(0))).roles;
+  }
+
   async addRole(name: string): Promise<void> {
     await this.call('RoleAdd', pb.AuthRoleAddRequest.encode({ name }).finish());
   }
@@ -52,6 +56,12 @@ export class StoreUsers {
   async grantRight(role: string, right: KeyRight): Promise<void> {
     const request = pb.AuthRoleGrantPermissionRequest.encode({ name: role, perm: permissionOf(right) });
     await this.call('RoleGrantPermission', request.finish());
+  }
+
+  async revokeRight(role: string, right: KeyRight): Promise<void> {
+    const { key, range_end } = permissionOf(right);
+    const request = pb.AuthRoleRevokePermissionRequest.encode({ role, key, range_end });
+    await this.call('RoleRevokePermission', request.finish());
   }
 
   async enableAuthentication(): Promise<void> {
