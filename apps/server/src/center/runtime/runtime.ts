@@ -7,6 +7,8 @@ export abstract class StoreClient {
   abstract readonly kv: ConclaveClient['kv'];
   abstract readonly leases: ConclaveClient['leases'];
   abstract readonly watch: ConclaveClient['watch'];
+  abstract readonly locks: ConclaveClient['locks'];
+  abstract readonly elections: ConclaveClient['elections'];
   abstract readonly cluster: ConclaveClient['cluster'];
 }
 
