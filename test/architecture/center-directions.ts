@@ -7,6 +7,7 @@ const foundation: Readonly<Record<string, readonly string[]>> = {
   runtime: [],
   dto: [],
   store: ['runtime'],
+  background: ['runtime', 'store'],
   member: ['runtime', 'store'],
   access: ['runtime', 'member'],
   'audit-log': ['runtime', 'access/principal.ts'],

@@ -8,6 +8,7 @@ import { assemble, type ComponentsListener, type EngineComponents } from './engi
 import { type EngineOptions } from './engine-options.js';
 import { observeEngine } from './engine-metrics.js';
 import { openStorage, type EnginePlatform, type Storage } from './engine-storage.js';
+import { rangeBounds } from './mvcc/range-bounds.js';
 import { AutoCompaction } from './replica/auto-compaction.js';
 import { type Answerer } from './replica/leader-link.js';
 import { LeaseExpiry } from './replica/lease-expiry.js';
@@ -50,6 +51,8 @@ export interface EngineState {
   isAuthEnabled(): boolean;
   /** Grows with every change of users, roles and permissions. */
   authRevision(): number;
+  /** True when this member's copy of the store has a key with this ASCII prefix. */
+  hasKeys(prefix: string): boolean;
 }
 
 /** The components that a scheduled backup needs. */
@@ -287,6 +290,10 @@ class RunningEngine implements Engine {
       storageVersion: () => storageVersion,
       isAuthEnabled: () => this.machine.auth.isEnabled,
       authRevision: () => this.machine.auth.revision,
+      hasKeys: (prefix) => {
+        const bounds = rangeBounds(prefix, `${prefix}\xff`);
+        return this.parts.store.range({ bounds, limit: 1, keysOnly: true, uncounted: true }).length > 0;
+      },
     };
   }
 

@@ -11,6 +11,7 @@ import {
 import { type ScheduledBackups, startScheduledBackups } from '../backup/scheduled-backups.js';
 import { CenterSupervisor } from '../center/process/center-supervisor.js';
 import { CenterProxy } from '../center/process/center-proxy.js';
+import { wakeCenterForWork } from '../center/process/center-wake-up.js';
 import { createEngine, type Engine } from '../engine/engine.js';
 import { NoPeers, type PeerTransport } from '../engine/replica/peer-transport.js';
 import { serverVersion } from '../engine/requests/version.js';
@@ -193,6 +194,7 @@ class RunningServer implements Server {
   private readonly center: CenterSupervisor | undefined;
   private readonly backups: ScheduledBackups;
   private administratorLink: AdministratorLinkFile | undefined;
+  private wakeUp: { cancel(): void } | undefined;
   private stopping: Promise<void> | undefined;
 
   constructor(
@@ -253,7 +255,7 @@ class RunningServer implements Server {
     return this.stopping;
   }
 
-  /** The config center starts with the first request for it. */
+  /** The config center starts with the first request for it, or when the store has background work. */
   private openCenter(): CenterSupervisor {
     const { centerReleases: releases, centerAuditDays: auditDays, centerDatabase, dataDir } = this.options;
     const isInMemory = this.parts.openHome !== undefined;
@@ -270,6 +272,11 @@ class RunningServer implements Server {
       takeHttp2: (pipe, head) => this.ownGrpc.serve(pipe, head),
     });
     this.front.delegate(new CenterProxy(center));
+    this.wakeUp = wakeCenterForWork({
+      hasKeys: (prefix) => this.engine.state.leader() !== 0n && this.engine.state.hasKeys(prefix),
+      after: (ms, callback) => this.platform.clock.after(ms, callback),
+      start: () => center.ready(),
+    });
     return center;
   }
 
@@ -288,6 +295,7 @@ class RunningServer implements Server {
     const portsClosed = this.ports.client.close();
     this.front.drain();
     this.administratorLink?.stop();
+    this.wakeUp?.cancel();
     this.monitor.stop();
     const backupsStopped = this.backups.stop();
     await this.center?.stop();
