@@ -10,7 +10,7 @@ const foundation: Readonly<Record<string, readonly string[]>> = {
   background: ['runtime', 'store'],
   member: ['runtime', 'store'],
   access: ['runtime', 'member'],
-  'audit-log': ['runtime', 'access/principal.ts'],
+  'audit-log': ['runtime', 'access/principal.ts', 'store/tombstones.ts'],
 };
 
 /** The other features that each feature can import. */
@@ -31,7 +31,7 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   info: ['publishing'],
 
-  instance: [],
+  instance: ['namespace'],
 
   lifecycle: ['catalogue', 'draft', 'namespace', 'token'],
 
