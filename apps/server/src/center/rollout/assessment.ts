@@ -1,0 +1,92 @@
+import { type RolloutReason, type RolloutReasonCode } from '@conclave/center-api';
+import { isFailing, nameOf, processOf, stateOf } from './cohort.js';
+import { type Reader } from './readers.js';
+import { type Canary } from './rollout-row.js';
+
+/** How long a canary may be absent, and how long a rollout waits before it assesses its cohort again. */
+export const patienceMs = 30_000;
+const detailMax = 500;
+
+/** What a driver has seen since its last decision. */
+export interface Observation {
+  readonly elapsedMs: number;
+  /** False when the reports may be out of date, because the store or the driver was not responding. */
+  readonly isLive: boolean;
+  readonly readers: readonly Reader[];
+  /** The processes that have reported `stopping`. Their reports may be gone already. */
+  readonly stopped: Pick<ReadonlySet<string>, 'has'>;
+}
+
+/** What a driver remembers of the fleet between decisions. */
+export interface FleetMemory {
+  /** By canary name. */
+  readonly absentMs: ReadonlyMap<string, number>;
+  /** The processes outside the cohort whose loss would prove a crash. */
+  readonly outsiders: ReadonlySet<string>;
+  /** The time since each recent crash outside the cohort. */
+  readonly crashAgesMs: readonly number[];
+}
+
+export interface AssessedCanary {
+  readonly canary: Canary;
+  /** `left`: it stopped cleanly or runs a trial. `missing`: it has been absent for less than 30 s. */
+  readonly state: 'healthy' | 'pending' | 'rejected' | 'unhealthy' | 'left' | 'missing' | 'absent' | 'restarted';
+  readonly detail?: string | undefined;
+}
+
+export interface Assessment {
+  readonly canaries: readonly AssessedCanary[];
+  /** The fractions of the instances outside the cohort that fail their health check, or have just crashed. */
+  readonly outside: { readonly failing: number; readonly crashed: number };
+  readonly fleet: FleetMemory;
+}
+
+/** Classifies each canary, and measures the same failures outside the cohort. */
+export function assess(cohort: readonly Canary[], before: FleetMemory, observation: Observation): Assessment {
+  const { readers, stopped, elapsedMs } = observation;
+  const byName = new Map(readers.map((reader) => [nameOf(reader), reader]));
+  const absentMs = new Map<string, number>();
+  const canaries = cohort.map((canary): AssessedCanary => {
+    const name = nameOf(canary);
+    const reader = byName.get(name);
+    const state = stateOf(canary, reader);
+    if (state === 'rejected') return { canary, state, detail: reader?.error };
+    if (state === 'stopping' || stopped.has(processOf(canary))) return { canary, state: 'left' };
+    if (state !== 'absent')
+      return { canary, state: reader?.content === 'blocked' ? 'left' : state, detail: reader?.health?.reason };
+    // An earlier start time comes from a view that lags behind the center that selected the canary.
+    if ((reader?.startedAt ?? 0) > (canary.startedAt ?? 0)) return { canary, state: 'restarted' };
+    const ms = (before.absentMs.get(name) ?? -elapsedMs) + elapsedMs;
+    absentMs.set(name, ms);
+    return { canary, state: ms >= patienceMs ? 'absent' : 'missing' };
+  });
+  const { outside, ...memory } = assessOutside(cohort, before, observation);
+  return { canaries, outside, fleet: { absentMs, ...memory } };
+}
+
+function assessOutside(
+  cohort: readonly Canary[],
+  before: FleetMemory,
+  { readers, stopped, elapsedMs }: Observation,
+): Pick<Assessment, 'outside'> & Omit<FleetMemory, 'absentMs'> {
+  const selected = new Set(cohort.map(nameOf));
+  const running = new Set(readers.map(processOf));
+  const others = readers.filter((reader) => reader.isNewSdk && reader.isOwnApp && !selected.has(nameOf(reader)));
+  const crashes = [...before.outsiders].filter((process) => !running.has(process) && !stopped.has(process));
+  const crashAgesMs = [...before.crashAgesMs.map((ms) => ms + elapsedMs), ...crashes.map(() => 0)].filter(
+    (ms) => ms < 2 * patienceMs,
+  );
+  return {
+    outside: {
+      failing: others.filter(isFailing).length / Math.max(1, others.length),
+      crashed: crashAgesMs.length / Math.max(1, others.length, crashAgesMs.length),
+    },
+    outsiders: new Set(others.map(processOf)),
+    crashAgesMs,
+  };
+}
+
+export function reasonOf(code: RolloutReasonCode, { canary, detail }: AssessedCanary): RolloutReason {
+  const { app, instance } = canary;
+  return { code, app, instance, ...(detail === undefined ? {} : { detail: detail.slice(0, detailMax) }) };
+}

@@ -1,0 +1,67 @@
+import { type RolloutCanary, stepSize } from '@conclave/center-api';
+import { type Reader } from './readers.js';
+import { type Canary } from './rollout-row.js';
+
+type Named = Pick<Canary, 'app' | 'instance'>;
+
+export function nameOf({ app, instance }: Named): string {
+  return JSON.stringify([app, instance]);
+}
+
+/** Identifies one run of an instance. */
+export function processOf(instance: Pick<Canary, 'app' | 'instance' | 'startedAt'>): string {
+  return `${nameOf(instance)}${instance.startedAt}`;
+}
+
+export function isFailing({ health }: Reader): boolean {
+  return health?.state === 'failing' || health?.state === 'unhealthy';
+}
+
+function isAvailable({ isStopping, content }: Reader): boolean {
+  return !isStopping && content !== 'blocked';
+}
+
+export function isEligible(reader: Reader): boolean {
+  return reader.isTargeted && isAvailable(reader) && !isFailing(reader);
+}
+
+/** Instances whose reports say the most come first. */
+function byPreference(a: Reader, b: Reader): number {
+  return (
+    Number(b.isNewSdk) - Number(a.isNewSdk) ||
+    Number(b.isOwnApp) - Number(a.isOwnApp) ||
+    Number(b.sharedId === undefined) - Number(a.sharedId === undefined) ||
+    Number(b.health?.state === 'healthy') - Number(a.health?.state === 'healthy') ||
+    b.coverage - a.coverage ||
+    (nameOf(a) < nameOf(b) ? -1 : 1)
+  );
+}
+
+/** The canaries that bring a cohort up to the size of a step. */
+export function additions(step: string, cohort: readonly Canary[], readers: readonly Reader[]): readonly Canary[] {
+  const selected = new Set(cohort.map(nameOf));
+  const others = readers.filter((reader) => !selected.has(nameOf(reader)));
+  const eligible = others.filter(isEligible);
+  const missing = stepSize(step, cohort.length + eligible.length) - cohort.length;
+  const chosen = missing > 0 ? eligible.sort(byPreference).slice(0, missing) : [];
+  // A gray rule matches ids regardless of the app, so every instance with a listed id must be observed.
+  const ids = new Set([...cohort, ...chosen].map(({ instance }) => instance));
+  return others
+    .filter((reader) => isAvailable(reader) && (ids.has(reader.instance) || ids.has(reader.sharedId ?? '')))
+    .map(({ app, instance, startedAt, isNewSdk, isOwnApp }) => ({
+      app,
+      instance,
+      startedAt,
+      isTrusted: isNewSdk && isOwnApp,
+    }));
+}
+
+/** @param reader the last report under the canary's name. */
+export function stateOf(canary: Canary, reader: Reader | undefined): RolloutCanary['state'] {
+  if (reader === undefined || reader.startedAt !== canary.startedAt) return 'absent';
+  if (reader.content === 'rejected') return 'rejected';
+  if (reader.isStopping) return 'stopping';
+  if (reader.content !== 'applied') return 'pending';
+  const health = reader.health?.state ?? 'healthy';
+  return health === 'healthy' || health === 'unhealthy' ? health : 'pending';
+}

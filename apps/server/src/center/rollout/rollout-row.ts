@@ -1,0 +1,109 @@
+import { type RolloutHold, type RolloutPlan, type RolloutReason } from '@conclave/center-api';
+import { type Actor, encodeSegment, grayKey, type NamespaceId, rolloutRulePrefix } from '@conclave/config-model';
+
+/** Only active rollouts are stored here, because any key under this prefix starts every member's center. */
+export const activeRoot = '/conclave/rollouts/';
+const endedRoot = '/conclave/rollout-results/';
+const frozenRoot = '/conclave/rollout-drafts/';
+const rowVersion = 1;
+
+/** A selected instance. */
+export interface Canary {
+  readonly app: string;
+  readonly instance: string;
+  /** Identifies the process. The oldest SDKs do not report it. */
+  readonly startedAt?: number | undefined;
+  /** True when its unannounced loss proves a crash: it belongs to the rollout's app and reports `stopping`. */
+  readonly isTrusted: boolean;
+  /** True when it joined after a canary was replaced, until a bake completes. */
+  readonly isReplacement?: true | undefined;
+}
+
+/** The part of a rollout that changes. */
+export interface RolloutProgress {
+  readonly step: number;
+  readonly cohort: readonly Canary[];
+  /** A checkpoint. The driver has the exact time. */
+  readonly bakedMs: number;
+  /** The number of canaries that were replaced since the last completed bake. */
+  readonly replacements: number;
+  readonly pause?: RolloutReason | undefined;
+  readonly hold?: RolloutHold | undefined;
+}
+
+export interface RolloutDocument {
+  readonly app: string;
+  readonly namespace: string;
+  /** The revision of the current release when the rollout started. */
+  readonly seenCurrent: string;
+  readonly release: string;
+  readonly sha256: string;
+  readonly paths: readonly string[];
+}
+
+export interface RolloutRow {
+  readonly id: string;
+  readonly env: string;
+  readonly documents: readonly RolloutDocument[];
+  readonly plan: Required<RolloutPlan>;
+  readonly comment: string;
+  readonly by: Actor;
+  readonly startedAt: number;
+  readonly progress: RolloutProgress;
+  /** Set in the result, whose cohort is empty. */
+  readonly end?: {
+    readonly state: 'promoted' | 'aborted';
+    readonly at: number;
+    readonly selected: number;
+    readonly reason?: RolloutReason;
+  };
+}
+
+/** A row with the revision that a change must compare. */
+export interface StoredRollout {
+  readonly row: RolloutRow;
+  readonly revision: bigint;
+}
+
+type RolloutName = Pick<RolloutRow, 'env' | 'id'>;
+
+export function activeKey({ env, id }: RolloutName): string {
+  return `${activeRoot}${encodeSegment(env, 'env')}/${id}`;
+}
+
+export function endedKey({ env, id }: RolloutName): string {
+  return `${endedRoot}${encodeSegment(env, 'env')}/${id}`;
+}
+
+/** The prefix of the drafts that a rollout has taken. Each key ends with the document's index. */
+export function frozenPrefix({ env, id }: RolloutName): string {
+  return `${frozenRoot}${encodeSegment(env, 'env')}/${id}/`;
+}
+
+/** Ids begin with this, so they sort by start time. */
+export function idPrefixAt(at: number): string {
+  return Math.max(0, Math.floor(at / 1_000)).toString(36).padStart(7, '0');
+}
+
+export function namespacesOf({ env, documents }: RolloutRow): readonly NamespaceId[] {
+  return documents.map(({ app, namespace }) => ({ env, app, namespace }));
+}
+
+export function grayKeysOf(row: RolloutRow): readonly string[] {
+  return namespacesOf(row).map((id) => grayKey(id, rolloutRulePrefix + row.id));
+}
+
+export function encodeRollout(row: RolloutRow): string {
+  return JSON.stringify({ version: rowVersion, ...row });
+}
+
+/** Returns undefined for a row of a later version or of another writer, which this center leaves alone. */
+export function decodeRollout(text: string): RolloutRow | undefined {
+  try {
+    const { version, ...row } = JSON.parse(text) as RolloutRow & { readonly version: unknown };
+    const lists = [row.documents, row.plan.steps, row.progress.cohort];
+    return version === rowVersion && lists.every(Array.isArray) ? row : undefined;
+  } catch {
+    return undefined;
+  }
+}

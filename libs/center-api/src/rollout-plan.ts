@@ -1,0 +1,98 @@
+import { CenterError } from './failure.js';
+import { type RolloutPlan, type RolloutReason, type RolloutReasonCode } from './rollout.js';
+
+const stepsMax = 20;
+const labelBytesMax = 4_096;
+const defaultMs = 5 * 60_000;
+const durationMaxMs = 7 * 86_400_000;
+
+/** Validates a plan and fills in its defaults. @throws CenterError `invalid` */
+export function completePlan(plan: RolloutPlan): Required<RolloutPlan> {
+  const { bakeMs, deadlineMs, labels, manual } = plan;
+  return {
+    steps: checkedSteps(plan.steps),
+    bakeMs: checkedDuration('bakeMs', 'the bake time', bakeMs ?? defaultMs),
+    deadlineMs: checkedDuration('deadlineMs', 'the step deadline', deadlineMs ?? defaultMs),
+    labels: checkedLabels(labels ?? {}),
+    manual: manual ?? false,
+  };
+}
+
+/** The number of instances that a step selects from a population. A percentage is rounded up. */
+export function stepSize(step: string, population: number): number {
+  const number = Number.parseFloat(step);
+  // Hundredths of a percent keep the product an integer, so 7% of 100 is not rounded up to 8.
+  const size = step.endsWith('%') ? Math.ceil((Math.round(number * 100) * population) / 10_000) : number;
+  return Math.min(size, population);
+}
+
+/** Parses `zone=a` pairs. Several values of one label are alternatives. @throws CenterError `invalid` */
+export function parseLabels(pairs: readonly string[]): Record<string, readonly string[]> {
+  const labels = new Map<string, readonly string[]>();
+  for (const pair of pairs) {
+    const at = pair.indexOf('=');
+    if (at < 1) throw invalid('labels', `'${pair}' is not a label; write NAME=VALUE, such as zone=a`);
+    const name = pair.slice(0, at);
+    labels.set(name, [...(labels.get(name) ?? []), pair.slice(at + 1)]);
+  }
+  return Object.fromEntries(labels);
+}
+
+function checkedSteps(given: readonly string[]): readonly string[] {
+  const steps = given.map((step) => step.trim());
+  if (steps.length === 0 || steps.length > stepsMax)
+    throw invalid('steps', `a rollout needs 1 to ${stepsMax} steps, such as 1,10%,100%`);
+  const largest = { count: 0, percentage: 0 };
+  for (const step of steps) {
+    const kind = step.endsWith('%') ? 'percentage' : 'count';
+    const number = Number.parseFloat(step);
+    const isValid = kind === 'count' ? /^\d{1,6}$/.test(step) : /^\d{1,3}(\.\d\d?)?%$/.test(step) && number <= 100;
+    if (!isValid || number === 0)
+      throw invalid('steps', `'${step.slice(0, 40)}' is not a step; use a count from 1, or a percentage up to 100%`);
+    if (number <= largest[kind] || largest.percentage === 100)
+      throw invalid('steps', `step '${step}' is not larger than an earlier one; list the steps in ascending order`);
+    largest[kind] = number;
+  }
+  return steps;
+}
+
+function checkedDuration(field: string, name: string, ms: number): number {
+  if (Number.isInteger(ms) && ms >= 1_000 && ms <= durationMaxMs) return ms;
+  throw invalid(field, `${name} must be between 1 second and 7 days`);
+}
+
+function checkedLabels(labels: Required<RolloutPlan>['labels']): Required<RolloutPlan>['labels'] {
+  const isList = (values: unknown): boolean =>
+    Array.isArray(values) && values.length > 0 && values.every((value) => typeof value === 'string');
+  if (!Object.values(labels).every(isList))
+    throw invalid('labels', 'each label needs a list of values, such as {"zone": ["a"]}');
+  if (JSON.stringify(labels).length > labelBytesMax)
+    throw invalid('labels', `the labels exceed ${labelBytesMax} characters; use fewer`);
+  return labels;
+}
+
+function invalid(field: string, message: string): CenterError {
+  return new CenterError({ code: 'invalid', field: `plan.${field}`, message: `${message}; nothing was changed` });
+}
+
+const reasons: Readonly<Record<RolloutReasonCode, (who: string) => string>> = {
+  user: (who) => `requested by ${who}`,
+  superseded: () => 'one of its namespaces was released or rolled back',
+  rejected: (who) => `${who} rejected the change`,
+  unhealthy: (who) => `${who} failed its health check`,
+  restarted: (who) => `${who} restarted without a clean shutdown`,
+  absent: (who) => `${who} has been unreachable for 30 s`,
+  'no-survivor': () => 'three canaries stopped, and none survived',
+  empty: () => 'no healthy instance matched before the deadline',
+  'not-applied': (who) => `${who} was not healthy with the change before the deadline`,
+  lost: (who) => `${who} disappeared, and it has an older SDK or belongs to another app`,
+  unstable: () => 'canaries keep stopping',
+  'too-large': () => 'the cohort no longer fits into one transaction',
+  'promotion-failed': () => 'the automatic promotion was rejected; promote it yourself to see why',
+};
+
+/** Describes a reason in English. */
+export function rolloutReasonText({ code, instance, by, detail }: RolloutReason): string {
+  const text = Object.hasOwn(reasons, code) ? reasons[code](by ?? instance ?? 'an instance') : code;
+  return detail === undefined ? text : `${text}: ${detail}`;
+}

@@ -1,0 +1,114 @@
+import { type Actor } from '@conclave/config-model';
+import { type Int64 } from './namespace.js';
+import { type CreateRelease } from './release.js';
+
+/** How a rollout advances. */
+export interface RolloutPlan {
+  /** The cohort's size at each step: a count such as `1`, or a percentage such as `10%`, which is rounded up. */
+  readonly steps: readonly string[];
+  /** How long each step must be observed healthy, in milliseconds; default 5 minutes. */
+  readonly bakeMs?: number;
+  /** How long a step may be empty or wait for its instances, in milliseconds; default 5 minutes. */
+  readonly deadlineMs?: number;
+  /** Selects only instances that have one of the listed values for every label. */
+  readonly labels?: Readonly<Record<string, readonly string[]>>;
+  /** Waits for a user's promotion after the last step, which makes it a gray release. */
+  readonly manual?: boolean;
+}
+
+export interface CreateRollout extends Omit<CreateRelease, 'dryRun' | 'skipUnchanged'> {
+  readonly plan: RolloutPlan;
+}
+
+export interface PreviewRollout {
+  readonly env: string;
+  readonly documents: readonly { readonly app: string; readonly namespace: string }[];
+  readonly plan: RolloutPlan;
+}
+
+export interface RolloutInstance {
+  readonly app: string;
+  readonly instance: string;
+}
+
+/** The instances that a plan would select now. */
+export interface RolloutPreview {
+  /** The number of instances that read the namespaces. */
+  readonly readers: number;
+  /** The number of those that match the labels and can be selected. */
+  readonly eligible: number;
+  /** The number of eligible instances without a health check. Only rejections and crashes show on them. */
+  readonly unchecked: number;
+  readonly steps: readonly {
+    readonly target: string;
+    readonly size: number;
+    /** At most 100 of the instances that this step adds, and only those that you can view. */
+    readonly added: readonly RolloutInstance[];
+  }[];
+}
+
+/** Why a rollout was paused or aborted. Later versions may add codes. */
+export type RolloutReasonCode =
+  | 'user'
+  | 'superseded'
+  | 'rejected'
+  | 'unhealthy'
+  | 'restarted'
+  | 'absent'
+  | 'no-survivor'
+  | 'empty'
+  | 'not-applied'
+  | 'lost'
+  | 'unstable'
+  | 'too-large'
+  | 'promotion-failed';
+
+export interface RolloutReason {
+  readonly code: RolloutReasonCode;
+  /** The instance that caused it, and its message; absent unless you can view its app. */
+  readonly app?: string;
+  readonly instance?: string;
+  readonly detail?: string;
+  /** The user who paused or aborted. */
+  readonly by?: string;
+}
+
+/** Why a rollout waits 30 s before it assesses its cohort again. */
+export type RolloutHold = 'store-outage' | 'driver-changed' | 'fleet-failing';
+
+export interface RolloutCanary extends RolloutInstance {
+  /** `pending`: it has not applied the content or passed its health check yet. */
+  readonly state: 'healthy' | 'pending' | 'rejected' | 'unhealthy' | 'stopping' | 'absent';
+}
+
+export interface Rollout {
+  readonly id: string;
+  readonly env: string;
+  /** The namespaces that you can view. */
+  readonly documents: readonly {
+    readonly app: string;
+    readonly namespace: string;
+    /** The release number that the content has, or gets by promotion. */
+    readonly release: Int64;
+    /** At most 50 changed paths. */
+    readonly paths: readonly string[];
+  }[];
+  readonly plan: Required<RolloutPlan>;
+  readonly comment: string;
+  readonly by: Actor;
+  /** Milliseconds since the Unix epoch. */
+  readonly startedAt: number;
+  readonly endedAt?: number;
+  /** `waiting`: a gray release has baked and waits for promotion. */
+  readonly state: 'running' | 'paused' | 'waiting' | 'promoted' | 'aborted';
+  readonly reason?: RolloutReason;
+  readonly hold?: RolloutHold;
+  /** The index of the current step in `plan.steps`. */
+  readonly step: number;
+  readonly bakedMs: number;
+  /** The cohort's size, and how many of its instances are healthy with the new content. */
+  readonly selected: number;
+  readonly healthy: number;
+  /** At most 100 canaries that you can view, those with problems first. Empty after the end. */
+  readonly canaries: readonly RolloutCanary[];
+}

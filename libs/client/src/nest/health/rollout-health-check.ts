@@ -1,0 +1,32 @@
+import { registerFeature } from '../module/explorer.js';
+import { defaultConnection } from '../module/tokens.js';
+
+export interface RolloutHealthCheckOptions {
+  /** The name of the connection; default `default`. */
+  readonly name?: string;
+}
+
+const key = Symbol.for('@conclave/client/nest/rollout-health-check');
+
+/**
+ * Makes a method the application's health check for rollouts, from the application's start until its shutdown.
+ * It fits the method of a @nestjs/terminus controller: the rollout then names the indicators that are down.
+ * The method is called without arguments, guards or interceptors. See `client.config.addHealthCheck`.
+ */
+export function RolloutHealthCheck(
+  options: RolloutHealthCheckOptions = {},
+): <M extends () => unknown>(target: object, property: string | symbol, descriptor: TypedPropertyDescriptor<M>) => void {
+  return (_, __, { value: method }) => {
+    if (method !== undefined) Reflect.defineMetadata(key, options, method);
+  };
+}
+
+registerFeature<RolloutHealthCheckOptions>({
+  key,
+  onlyStatic: '@RolloutHealthCheck',
+  bind: ({ instance, methodName, metadata: { name = defaultConnection }, connections }) => {
+    const { config } = connections.client(name);
+    const check = (): unknown => (instance as Record<string, () => unknown>)[methodName]?.();
+    connections.lifecycle.onStart(() => void config.addHealthCheck(check));
+  },
+});

@@ -1,0 +1,10 @@
+/**
+ * A rollout's gray rule is named like a trial's. Released centers therefore delete it when they release the
+ * namespace, and released SDKs do not cache it.
+ */
+export const rolloutRulePrefix = 'trial:rollout:';
+
+/** The id of the rollout that a gray rule belongs to; undefined for any other rule. */
+export function rolloutOfRule(rule: string | undefined): string | undefined {
+  return rule?.startsWith(rolloutRulePrefix) === true ? rule.slice(rolloutRulePrefix.length) : undefined;
+}

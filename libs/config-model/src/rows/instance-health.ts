@@ -1,0 +1,21 @@
+import { type ConfigValue, isTree } from '../value.js';
+
+const states = ['healthy', 'unknown', 'failing', 'unhealthy'] as const;
+
+/** The result of an application's health checks. */
+export interface InstanceHealth {
+  /**
+   * `unknown`: not checked since the instance started or applied a rollout. `failing`: the last check failed.
+   * `unhealthy`: several consecutive checks failed.
+   */
+  readonly state: (typeof states)[number];
+  readonly reason?: string;
+}
+
+/** A state from a later version reads as `unknown`. */
+export function healthOf(value: ConfigValue | undefined): { readonly health?: InstanceHealth } {
+  if (value === undefined || !isTree(value)) return {};
+  const { reason } = value;
+  const state = states.find((known) => known === value['state']) ?? 'unknown';
+  return { health: { state, ...(typeof reason === 'string' ? { reason } : {}) } };
+}
