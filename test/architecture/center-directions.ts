@@ -39,6 +39,8 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   release: ['catalogue', 'draft', 'instance', 'namespace', 'publishing', 'sharing'],
 
+  rollout: ['draft', 'instance', 'namespace', 'publishing', 'release'],
+
   search: ['catalogue', 'index', 'instance'],
 
   securing: [],

@@ -32,6 +32,7 @@ import {
   type ReleaseOutcome,
   type ReleaseSummary,
 } from './release.js';
+import { RolloutClient } from './rollout-client.js';
 import { type SearchQuery, type SearchResult } from './search.js';
 import {
   type AppRights,
@@ -64,6 +65,12 @@ type Query = Readonly<Record<string, string | number | undefined>>;
 export class CenterClient {
   /** Changes, clones, deletes and restores environments, apps and namespaces. */
   readonly lifecycle = new LifecycleClient({
+    get: (path) => this.get(path),
+    send: (...call) => this.send(...call),
+  });
+
+  /** Gray releases and staged rollouts. */
+  readonly rollouts = new RolloutClient({
     get: (path) => this.get(path),
     send: (...call) => this.send(...call),
   });

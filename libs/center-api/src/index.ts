@@ -35,3 +35,6 @@ export * from './search.js';
 export * from './securing.js';
 export * from './trial.js';
 export * from './sharing.js';
+export * from './rollout.js';
+export * from './rollout-client.js';
+export * from './rollout-plan.js';

@@ -112,7 +112,7 @@ export interface ConclaveClient extends AsyncDisposable {
   /**
    * Stops acquiring locks and leaderships, as the first step of a shutdown. Waiting callers get a
    * ClosedError. Participations in elections end, those of leaders after their leadership. Locks and
-   * leaderships that are held stay held.
+   * leaderships that are held stay held. Health checks end, and a rollout is notified of the clean shutdown.
    */
   stopAcquiring(): void;
   /**
@@ -297,6 +297,7 @@ export class StoreClient implements ConclaveClient {
   }
 
   stopAcquiring(): void {
+    this.config.announceStop();
     this.acquiring.abort(new ClosedError('the client is closing and acquires no more locks or leaderships'));
   }
 

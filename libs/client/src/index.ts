@@ -171,3 +171,4 @@ export {
   type WatchOptions,
   type WatchSurroundings,
 } from './watch/watches.js';
+export { type HealthCheck } from './config/health-checks.js';

@@ -147,3 +147,5 @@ export {
 } from './secrets/sealed-text.js';
 export { type ConfigTree, type ConfigValue, isTree, sameValue, setMember } from './value.js';
 export { atOnce } from './steps.js';
+export { rolloutOfRule, rolloutRulePrefix } from './gray/rollout-rule.js';
+export { type InstanceHealth } from './rows/instance-health.js';

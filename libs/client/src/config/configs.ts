@@ -33,10 +33,12 @@ import { type ConfigOptions, type ConfigSettings, settingsOf, shownName } from '
 import { ConfigReader, type ReaderDependencies, type ViewChange } from './config-reader.js';
 import { type ConfigRef, LiveConfigRef, type RefSource } from './config-ref.js';
 import { type DocumentView, type NamespaceStatus } from './document-view.js';
+import { type HealthCheck, HealthChecks, type RolloutPresence } from './health-checks.js';
 import { InstanceReport } from './instance-report.js';
 import { tracedApplying } from './observed-config.js';
 import { PlainClassSource } from './plain-class-source.js';
 import { plainValue } from './plain-keys.js';
+import { rolloutPresence } from './rollout-presence.js';
 import { RunningReleases } from './running-releases.js';
 import { type ClassIdentity, type ClassRejection, type TrackedNamespace } from './tracked-namespace.js';
 
@@ -77,6 +79,7 @@ export class Configs {
   private readonly plainSources = new Map<string, PlainClassSource>();
   private readonly changes = new Subject<ViewChange>();
   private readonly subscriptions = new Subscription();
+  private readonly healthChecks: HealthChecks;
   private isClosed = false;
   private hasToldOfCache = false;
 
@@ -86,6 +89,8 @@ export class Configs {
     options: ConfigOptions | undefined,
   ) {
     this.settings = options && settingsOf(options, context.warn);
+    const changed = (): void => this.report?.due();
+    this.healthChecks = new HealthChecks({ clock: context.clock, rollouts: () => this.rollouts(), changed });
     if (this.settings?.report !== true) return;
     // An instance that only takes locks reports too, so that the center can name it as their holder.
     const report = (): void => {
@@ -175,8 +180,25 @@ export class Configs {
     return heldWhileSubscribed(this.context.holder, value$);
   }
 
+  /**
+   * Adds a health check, which runs every 2 s during a rollout and every 30 s otherwise. Three consecutive
+   * failures on a canary abort the rollout.
+   *
+   * @returns a function that removes the check.
+   */
+  addHealthCheck(check: HealthCheck): () => void {
+    return this.healthChecks.add(check);
+  }
+
+  /** Ends the health checks, and reports a clean shutdown to a running rollout. `close` does this too. */
+  announceStop(): void {
+    this.healthChecks.stop();
+    this.report?.announceStop();
+  }
+
   /** Ends all reading. Never rejects. */
   async close(): Promise<void> {
+    this.announceStop();
     this.isClosed = true;
     this.subscriptions.unsubscribe();
     for (const source of this.plainSources.values()) source.close();
@@ -189,6 +211,10 @@ export class Configs {
   /** Keeps the process running while someone is subscribed. The reading itself goes on in the background. */
   private held<T>(source: () => Observable<T>): Observable<T> {
     return defer(() => heldWhileSubscribed(this.context.holder, source()));
+  }
+
+  private rollouts(): RolloutPresence {
+    return rolloutPresence(this.reader?.asked ?? [], (name) => this.reader?.find(name));
   }
 
   private use(): ConfigReader {
@@ -211,8 +237,11 @@ export class Configs {
         build: () => build.current(),
         collect: () => this.running.collect(),
         spreadMs: () => reader.spreadMs,
+        health: () => this.healthChecks.health,
+        isInRollout: () => this.rollouts().isActive,
       });
       this.report = report;
+      this.subscriptions.add(reader.news$.subscribe(() => this.healthChecks.refresh()));
       this.subscriptions.add(reader.news$.subscribe(() => report.due()));
     }
     return reader;

@@ -1,6 +1,6 @@
-import { type AppliedRelease, type Coordination, encodeInstance } from '@conclave/config-model';
+import { type AppliedRelease, type Coordination, encodeInstance, type InstanceHealth } from '@conclave/config-model';
 import { type Backoff } from '../base/backoff.js';
-import { pause } from '../base/cancellation.js';
+import { pause, settledWithin } from '../base/cancellation.js';
 import { asConclaveError } from '../base/error-mapping.js';
 import { type Clock } from '../base/runtime.js';
 import { type Lease } from '../lease/lease.js';
@@ -24,6 +24,9 @@ export interface ReportDependencies extends PlacementDependencies {
    * say.
    */
   readonly spreadMs: () => number | undefined;
+  readonly health: () => InstanceHealth | undefined;
+  /** True while a namespace of this instance is in a rollout, whether or not the instance is a canary. */
+  readonly isInRollout: () => boolean;
 }
 
 /** Changes within this time are reported in one write. */
@@ -34,6 +37,8 @@ const gatherMs = 50;
  */
 const spreadDefaultMs = 1_000;
 const spreadMaxMs = 60_000;
+/** A rollout's driver notices an outage of this length, and then excuses a stop that was not reported. */
+const lastReportMs = 3_000;
 
 /**
  * Reports to the store which releases this instance runs, in a key that is bound to a lease. Reading
@@ -49,6 +54,8 @@ export class InstanceReport {
   private isDue = false;
   private isRunning = false;
   private hasWarned = false;
+  private isStopAnnounced = false;
+  private writing: Promise<void> = Promise.resolve();
   private readonly startedAt: number;
 
   constructor(private readonly context: ReportDependencies) {
@@ -70,8 +77,16 @@ export class InstanceReport {
       });
   }
 
+  /** Only a rollout needs to distinguish a shutdown from a crash, so other shutdowns cost no write. */
+  announceStop(): void {
+    this.isStopAnnounced = true;
+    if (this.context.isInRollout()) this.due();
+  }
+
   /** Deletes the key. Never rejects. */
   async close(): Promise<void> {
+    if (this.lease?.isAlive() === true && this.context.isInRollout())
+      await settledWithin(this.context.clock, lastReportMs, this.write());
     this.stopping.abort();
     this.placement.close();
     await this.lease?.revoke();
@@ -88,7 +103,7 @@ export class InstanceReport {
       if (spread > 0) await pause(clock, random() * spread, signal);
       this.isDue = false;
       try {
-        await this.tell();
+        await this.write();
         backoff.reset();
       } catch (error) {
         if (signal.aborted) throw error;
@@ -101,11 +116,18 @@ export class InstanceReport {
     }
   }
 
+  private write(): Promise<void> {
+    const written = this.writing.then(() => this.tell());
+    this.writing = written.catch(() => undefined);
+    return written;
+  }
+
   private async tell(): Promise<void> {
     const { settings, collect } = this.context;
     const build = await this.context.build();
     const { labels, address } = settings.traits;
     const namespaces = collect();
+    const health = this.context.health();
     const coordination = this.context.coordination();
     if (namespaces.size === 0 && coordination === undefined) return;
     const { startedAt } = this;
@@ -118,6 +140,8 @@ export class InstanceReport {
       address,
       namespaces,
       startedAt,
+      health,
+      stopping: this.isStopAnnounced && this.context.isInRollout() ? true : undefined,
       coordination,
       capabilities,
       build,

@@ -38,3 +38,4 @@ export { getConclaveToken, getConfigToken, getElectionToken, getLockToken } from
 export { type CronOptions } from './schedules/cron-options.js';
 export { CronOnce, type CronOnceOptions } from './schedules/cron-once.js';
 export { LeaderCron, type LeaderCronOptions } from './schedules/leader-cron.js';
+export { RolloutHealthCheck, type RolloutHealthCheckOptions } from './health/rollout-health-check.js';

@@ -2,6 +2,7 @@ import { ConfigModelError } from '../error.js';
 import { type InstanceTraits } from '../gray/match.js';
 import { type ConfigTree, type ConfigValue, isTree } from '../value.js';
 import { type Coordination, coordinationField, coordinationOf } from './coordination.js';
+import { healthOf, type InstanceHealth } from './instance-health.js';
 import { RowReader, rowVersion } from './row-reader.js';
 
 /** The source of an instance's configuration. */
@@ -60,6 +61,10 @@ export interface InstanceRow {
    * extended releases and overridden paths.
    */
   readonly startedAt?: number;
+  /** Absent when the application has no health check. */
+  readonly health?: InstanceHealth | undefined;
+  /** Set during a rollout before a clean shutdown, to distinguish it from a crash. */
+  readonly stopping?: true | undefined;
   /** Scope, lock leases and declared names. Absent for older SDKs, and for instances that use none. */
   readonly coordination?: Coordination | undefined;
   /** Present once the client has shared its id with another one. Its key has one of these two names. */
@@ -88,6 +93,8 @@ export function encodeInstance(row: InstanceRow): string {
     ...(address === undefined ? {} : { address }),
     namespaces: Object.fromEntries(namespaces) as object,
     startedAt,
+    health: row.health,
+    stopping: row.stopping,
     sharedId,
     capabilities: row.capabilities,
     build: row.build,
@@ -129,6 +136,8 @@ export function decodeInstance(text: string): InstanceRow {
     address: row.optionalString('address'),
     namespaces,
     ...(row.has('startedAt') ? { startedAt: row.integer('startedAt') } : {}),
+    ...healthOf(row.raw('health')),
+    ...(row.raw('stopping') === true ? { stopping: true } : {}),
     ...(row.has('sharedId') ? sharedIdOf(row.object('sharedId')) : {}),
     ...(coordination === undefined ? {} : { coordination }),
     ...(row.has('capabilities') ? { capabilities: row.strings('capabilities') } : {}),

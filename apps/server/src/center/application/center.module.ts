@@ -12,6 +12,7 @@ import { InstanceModule } from '../instance/instance.module.js';
 import { LifecycleModule } from '../lifecycle/lifecycle.module.js';
 import { LiveModule } from '../live/live.module.js';
 import { ReleaseModule } from '../release/release.module.js';
+import { RolloutModule } from '../rollout/rollout.module.js';
 import { type CenterOptions } from '../runtime/center-options.js';
 import { type CenterRuntime } from '../runtime/runtime.js';
 import { RuntimeModule } from '../runtime/runtime.module.js';
@@ -35,6 +36,7 @@ const features: readonly Type[] = [
   LifecycleModule,
   LiveModule,
   ReleaseModule,
+  RolloutModule,
   SearchModule,
   SecuringModule,
   TokenModule,

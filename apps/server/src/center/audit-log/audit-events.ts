@@ -28,6 +28,13 @@ type LifecycleFields = Record<
   Place & { readonly detail?: string }
 >;
 
+interface Rollout extends Partial<Namespace> {
+  readonly env: string;
+  readonly drafts: readonly string[];
+  /** The rollout's id. */
+  readonly detail: string;
+}
+
 /** The fields of each audited action. Its `env`, `app`, `namespace` and `releases` decide who can read the entry. */
 interface AuditFields extends LifecycleFields {
   // Releases
@@ -44,6 +51,13 @@ interface AuditFields extends LifecycleFields {
   readonly 'namespace-changed': Namespace;
   readonly 'env-changed': { readonly env: string };
   readonly 'app-changed': { readonly app: string };
+
+  // Rollouts
+  readonly 'rollout-started': Rollout;
+  readonly 'rollout-paused': Rollout & { readonly reason: string };
+  readonly 'rollout-resumed': Rollout;
+  readonly 'rollout-promoted': Rollout;
+  readonly 'rollout-aborted': Rollout & { readonly reason: string };
 
   // Tokens. `subject` is the token's name.
   readonly 'token-created': { readonly env: string; readonly app: string; readonly subject: string };

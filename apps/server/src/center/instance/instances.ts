@@ -100,7 +100,8 @@ export class Instances {
       .map(([name, { current }]) => progressOf(name, current, takers.get(name) ?? []));
   }
 
-  private async reports(env: string): Promise<readonly Report[]> {
+  /** The last report of every running instance. */
+  async reports(env: string): Promise<readonly Report[]> {
     const rows = ofKind(await this.rows.read('instances'), 'instance');
     return rows.filter(({ key }) => key.id.env === env).map(({ key, row }) => ({ id: key.id, row }));
   }

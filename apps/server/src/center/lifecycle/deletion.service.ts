@@ -19,6 +19,7 @@ import { CenterClock, StoreClient } from '../runtime/runtime.js';
 import { LiveRows } from '../store/live-rows.js';
 import { Tombstones } from '../store/tombstones.js';
 import { configRoot, instanceRoot } from './object-keys.js';
+import { checkNoRollout } from './rollout-check.js';
 import { linksOf, readsOfReport, UsageNames, usagesOf, usageText } from './usages.js';
 
 export const dayMs = 86_400_000;
@@ -105,6 +106,7 @@ export class DeletionService {
   ): Promise<{ readonly unusedAt: Revision; readonly noNewLinks: Comparison }> {
     const { entries, revision } = await this.client.kv.range(instanceRoot, { prefix: true });
     const config = await this.rows.view('config', await this.lastRelease());
+    checkNoRollout(object, config);
     const links = linksOf(config, await this.tombstones.read());
     const usages = usagesOf(object, [
       ...links,

@@ -1,4 +1,4 @@
-import { type ConfigRole, type Scope } from '@conclave/center-api';
+import { type ConfigRole, type RolloutPlan, type Scope } from '@conclave/center-api';
 import { type ConclaveClient } from '@conclave/client';
 import {
   type Actor,
@@ -26,7 +26,10 @@ export interface Releaser extends RoleHolder {
 
 /** Documents of one environment that a caller wants instances to apply. */
 export interface Proposal {
-  readonly kind: 'release' | 'rollback' | 'trial';
+  /** `promotion` releases the unchanged content of a `rollout`, which has passed preflight and approval at its start. */
+  readonly kind: 'release' | 'rollback' | 'trial' | 'rollout' | 'promotion';
+  /** For a rollout and its promotion. */
+  readonly plan?: Required<RolloutPlan>;
   readonly caller: Releaser;
   readonly env: string;
   readonly documents: readonly DocumentToRelease[];

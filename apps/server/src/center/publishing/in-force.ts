@@ -8,6 +8,7 @@ import {
   type NamespaceId,
   parseKey,
   releaseKey,
+  rolloutOfRule,
 } from '@conclave/config-model';
 
 /** The state of a namespace before a release. */
@@ -21,6 +22,8 @@ export interface InForce {
   readonly needed: readonly bigint[];
   /** True when an instance tries a draft of the namespace. */
   readonly isTried: boolean;
+  /** The keys of all gray releases of this namespace's rollout, if it spans several namespaces. */
+  readonly rolloutKeys: readonly string[];
 }
 
 /** The prefix of a namespace's release rows. */
@@ -69,5 +72,10 @@ function inForceOf(results: readonly OperationResult[]): InForce {
     lastNumber: last?.kind === 'release' ? last.number : 0n,
     needed: rules.map(({ release }) => release),
     isTried: rules.some(({ trial }) => trial !== undefined),
+    rolloutKeys: (gray ?? []).flatMap((entry, at) => {
+      const key = parseKey(entry.key);
+      if (key?.kind !== 'gray' || rolloutOfRule(key.rule) === undefined) return [];
+      return rules[at]!.group.map((ref) => grayKey({ ...ref, env: key.id.env }, key.rule));
+    }),
   };
 }

@@ -44,6 +44,7 @@ export interface PublisherOptions {
 
 /** The number of documents that fit into one transaction, with etcd's default limit of 128 operations. */
 export const documentsPerRelease = 25;
+const operationsMax = 128;
 /**
  * The TTL for release rows that are written before their release. If the release is never put in force, they
  * expire.
@@ -118,7 +119,13 @@ export class Publisher {
     const numbers = new Map(published.map(({ id, number }) => [formatRef(id), number]));
     const audit = auditOf(request, at, numbers, packedPaths);
     const { conditions, operations } = this.planOf(request, published, inForce, audit);
-    const revision = await this.write({ conditions: [...conditions, ...validated], operations }, rows).catch(
+    const also = request.also?.(numbers) ?? { conditions: [], operations: [] };
+    const own = [...operations, ...also.operations];
+    const plan = {
+      conditions: [...conditions, ...validated, ...also.conditions],
+      operations: [...own, ...rolloutEndings(request, inForce, own.length)],
+    };
+    const revision = await this.write(plan, rows).catch(
       (error: unknown) => this.revisionOf(audit, error),
     );
     return revision === undefined ? undefined : { revision, at, numbers };
@@ -220,6 +227,22 @@ export class Publisher {
     }
     return moved;
   }
+}
+
+/**
+ * Deletes the rest of each rollout that this release supersedes, so that no canary runs only a part of it. What
+ * exceeds the transaction's limit is left to the rollout's driver.
+ */
+function rolloutEndings(
+  { documents }: ReleaseRequest,
+  inForce: readonly InForce[],
+  operations: number,
+): readonly Operation[] {
+  const keys = [...new Set(inForce.flatMap(({ rolloutKeys }) => rolloutKeys))];
+  return keys
+    .filter((key) => !documents.some(({ id }) => key.startsWith(trialsPrefix(id))))
+    .slice(0, Math.max(0, operationsMax - operations - 2 * documents.length))
+    .map((key) => op.delete(key));
 }
 
 function publishedOf(document: DocumentToRelease, { current, lastNumber }: InForce): PublishedDocument {

@@ -1,3 +1,4 @@
+import { type Comparison, type Operation } from '@conclave/client';
 import {
   type Actor,
   type ChangeNotes,
@@ -39,6 +40,11 @@ export interface ReleaseRequest {
   readonly action?: 'released' | 'rolled-back';
   /** The number of instances that use the documents; default: a few. */
   readonly instances?: number;
+  /** Further parts of the release's transaction, given the new release numbers. */
+  readonly also?: (numbers: Released['numbers']) => {
+    readonly conditions: readonly Comparison[];
+    readonly operations: readonly Operation[];
+  };
 }
 
 /** The result of a release. */
