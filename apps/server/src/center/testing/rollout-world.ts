@@ -25,7 +25,7 @@ export class ProcessClock implements Clock {
     return this.overdue !== undefined;
   }
   wall(): number {
-    return this.clock.wall();
+    return Math.floor(this.clock.wall());
   }
   monotonic(): number {
     return this.clock.monotonic();
