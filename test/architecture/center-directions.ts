@@ -37,7 +37,9 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   live: [],
 
-  release: ['catalogue', 'draft', 'instance', 'namespace', 'publishing', 'sharing'],
+  preflight: ['instance', 'namespace', 'publishing'],
+
+  release: ['catalogue', 'draft', 'instance', 'namespace', 'preflight', 'publishing', 'sharing'],
 
   rollout: ['draft', 'instance', 'namespace', 'publishing', 'release'],
 

@@ -60,6 +60,27 @@ export {
   trialKey,
 } from './keyspace/center-keys.js';
 export {
+  candidatesPrefix,
+  type CheckId,
+  checkKey,
+  checksPrefix,
+  verdictKey,
+  verdictsPrefix,
+} from './keyspace/check-keys.js';
+export {
+  type CandidateRow,
+  type CheckRow,
+  decodeCandidate,
+  decodeCheck,
+  decodeVerdict,
+  encodeCandidate,
+  encodeCheck,
+  encodeVerdict,
+  preflightCapability,
+  type VerdictRow,
+  type Violation,
+} from './rows/check-rows.js';
+export {
   type CatalogueObject,
   isWithin,
   objectName,
@@ -106,8 +127,8 @@ export {
   type EnvRow,
   type NamespaceRow,
 } from './rows/catalogue-rows.js';
-export { type Coordination, type DeclaredName } from './rows/coordination.js';
 export { decodeTombstone, encodeTombstone, type TombstoneRow, type Usage } from './rows/tombstone-row.js';
+export { type Coordination, type DeclaredName } from './rows/coordination.js';
 export { type CurrentRow, decodeCurrent, encodeCurrent } from './rows/current-row.js';
 export { type DocumentHead } from './rows/document-head.js';
 export { decodeDraft, type DraftRow, encodeDraft } from './rows/draft-row.js';

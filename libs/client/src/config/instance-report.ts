@@ -1,4 +1,10 @@
-import { type AppliedRelease, type Coordination, encodeInstance, type InstanceHealth } from '@conclave/config-model';
+import {
+  type AppliedRelease,
+  type Coordination,
+  encodeInstance,
+  type InstanceHealth,
+  preflightCapability,
+} from '@conclave/config-model';
 import { type Backoff } from '../base/backoff.js';
 import { pause, settledWithin } from '../base/cancellation.js';
 import { asConclaveError } from '../base/error-mapping.js';
@@ -16,7 +22,9 @@ export interface ReportDependencies extends PlacementDependencies {
   readonly newBackoff: () => Backoff;
   /** Returns the scope, lock leases and declared names, if the instance has any. */
   readonly coordination: () => Coordination | undefined;
-  readonly build: () => Promise<string>;
+  /** False without the permission to watch checks, so that the center does not wait for this instance. */
+  readonly respondsToChecks: () => boolean;
+  readonly build: () => string;
   /** Returns the releases that are applied now, keyed by `app/namespace`. */
   readonly collect: () => ReadonlyMap<string, AppliedRelease>;
   /**
@@ -61,6 +69,11 @@ export class InstanceReport {
   constructor(private readonly context: ReportDependencies) {
     this.startedAt = Math.round(context.clock.wall());
     this.placement = new RowPlacement(context, () => this.due());
+  }
+
+  /** The name in the key of the report. */
+  get instance(): string {
+    return this.placement.name;
   }
 
   /** Schedules a report, because something may have changed. */
@@ -124,7 +137,7 @@ export class InstanceReport {
 
   private async tell(): Promise<void> {
     const { settings, collect } = this.context;
-    const build = await this.context.build();
+    const build = this.context.build();
     const { labels, address } = settings.traits;
     const namespaces = collect();
     const health = this.context.health();
@@ -143,7 +156,7 @@ export class InstanceReport {
       health,
       stopping: this.isStopAnnounced && this.context.isInRollout() ? true : undefined,
       coordination,
-      capabilities,
+      capabilities: this.context.respondsToChecks() ? [...capabilities, preflightCapability] : capabilities,
       build,
       ...shared,
     });
