@@ -6,6 +6,7 @@ import { hasProgram, repositoryRoot } from '../members/member-process.js';
 import { measureBackup } from './backup.js';
 import { ceilingTable } from './ceiling/ceiling.js';
 import { measureCenter } from './center/center.js';
+import { measureRollback } from './center/rollback-times.js';
 import { type ClusterEffort, type ClusterFigures, measureCluster } from './cluster/cluster.js';
 import { measureImport } from './import/import-times.js';
 import { measureMillionKeys } from './million-keys.js';
@@ -36,6 +37,7 @@ const usage = `npm run bench -- [options]
   --only=requests,mix,watch,keys,cluster,sdk,profile   parts to run, default all; of the cluster part alone
                                cluster-requests, failover, transfer, catch-up; not by default: center, the config
                                center, and crowd, many watches and leases of one client behind nginx;
+                               rollout, from a failure report to the rollback of 1,000 instances;
                                users, requests of a user with 20 permissions; engine, the CPU time of the mix
                                in the engine alone, and where it goes; start, the time until a member answers;
                                sizes, jobs at their usual size and at ten times that; ceiling, what this
@@ -161,6 +163,11 @@ async function centerFigures(effort: ClusterEffort): Promise<void> {
   process.stdout.write(`${limitTable(limits, 'the config center')}\n\n`);
 }
 
+async function rolloutFigures(): Promise<void> {
+  const limit = await (values.quick ? measureRollback(20, 1) : measureRollback(1_000, 5));
+  process.stdout.write(`${limitTable([limit], 'rollouts')}\n\n`);
+}
+
 async function importFigures(): Promise<void> {
   process.stdout.write(`${limitTable(await measureImport(values.quick), 'imports and input limits')}\n\n`);
 }
@@ -208,6 +215,7 @@ async function main(): Promise<void> {
   const sdk = parts.includes('sdk') ? await sdkFigures(effort) : undefined;
   if (parts.includes('crowd')) await crowdFigures();
   if (parts.includes('center')) await centerFigures(effort);
+  if (parts.includes('rollout')) await rolloutFigures();
   if (parts.includes('import')) await importFigures();
   if (parts.includes('users')) await userFigures(effort);
   if (parts.includes('ceiling')) await ceilingFigures(effort);

@@ -75,6 +75,16 @@ const instances = createRoute({
   validateSearch: instancesSearch,
   component: lazyRouteComponent(() => import('./instances/instances-page.js'), 'InstancesPage'),
 });
+const rollouts = createRoute({
+  getParentRoute: () => env,
+  path: '/-/rollouts',
+  component: lazyRouteComponent(() => import('./rollout/rollouts-page.js'), 'RolloutsPage'),
+});
+const rollout = createRoute({
+  getParentRoute: () => env,
+  path: '/-/rollouts/$id',
+  component: lazyRouteComponent(() => import('./rollout/rollout-page.js'), 'RolloutPage'),
+});
 const audit = createRoute({
   getParentRoute: () => env,
   path: '/-/audit',
@@ -125,7 +135,7 @@ export const router = createRouter({
         cluster,
         environments,
         deleted,
-        env.addChildren([overview, catalogue, instances, audit, app, release, released, namespace]),
+        env.addChildren([overview, catalogue, instances, rollouts, rollout, audit, app, release, released, namespace]),
       ]),
     ]),
   ]),

@@ -11,6 +11,7 @@ import { addLifecycle } from './lifecycle-arguments.js';
 import { preflightArguments } from './preflight-flags.js';
 import { compare, compareArguments, promote, promoteArguments } from './promote-commands.js';
 import { release, rollback } from './release-commands.js';
+import { addRollouts, rolloutArguments } from './rollout-arguments.js';
 import { type ConfigFlags, ConfigSession } from './session.js';
 import { history, instances, watch } from './status-commands.js';
 import { tryOn } from './try-command.js';
@@ -72,6 +73,7 @@ export function configCommand(terminal: InteractiveTerminal, done: (exitCode: nu
   addReading(make);
   addEditing(make);
   addReleasing(make);
+  addRollouts(config, make, withEnv);
   addLifecycle(config, make, withEnv);
   return config;
 }
@@ -125,7 +127,7 @@ function addReleasing(make: MakeCommand): void {
     '<namespace...>',
     namespaceHelp,
   );
-  waiting(make('release', 'release the namespaces that changed, in one transaction', release))
+  rolloutArguments(waiting(make('release', 'release the namespaces that changed, in one transaction', release)))
     .argument('<namespace...>', namespaceHelp)
     .option('--without <path...>', 'keep the changes at these paths in the draft')
     .option('--rollback-on-failure', 'roll back this release if --wait fails; implies --check');
@@ -139,8 +141,8 @@ function waiting(command: Command): Command {
     .option('-m, --message <text>', 'comment for the history and audit log')
     .option('--dry-run', 'show the changes without applying them')
     .option(
-      '--wait <percentage>',
-      'wait until this percentage of instances has applied the release, such as 95%',
+      '--wait [percentage]',
+      'wait until this percentage of instances has applied the release, such as 95%; without a value, until a rollout ends',
     )
-    .option('--timeout <duration>', 'time limit for --wait, in seconds (60s) or minutes (2m)', '60s');
+    .option('--timeout <duration>', 'time limit for --wait, in seconds (60s) or minutes (2m) (default: 60s; none for a rollout)');
 }

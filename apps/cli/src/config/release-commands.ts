@@ -10,17 +10,18 @@ import { exitCodes, UsageError } from '../exit-codes.js';
 import { changedSettingLines, changeLines, counted } from './changes.js';
 import { type PreflightFlags, preflightOptions, reportPreflight, withPreflight } from './preflight-flags.js';
 import { hasApplied, progressLines, waitForInstances, type WaitTarget } from './release-progress.js';
+import { planOf, type RolloutOptions, startRollout } from './rollout-commands.js';
 import { type ConfigSession } from './session.js';
 import { namespaceOf, positiveInteger, shareOf, timeOf } from './words.js';
 
 interface PublishOptions extends PreflightFlags {
   readonly message?: string;
   readonly dryRun?: boolean;
-  readonly wait?: string;
-  readonly timeout: string;
+  readonly wait?: string | true;
+  readonly timeout?: string;
 }
 
-interface ReleaseOptions extends PublishOptions {
+interface ReleaseOptions extends PublishOptions, RolloutOptions {
   readonly without?: readonly string[];
   readonly rollbackOnFailure?: boolean;
 }
@@ -37,7 +38,8 @@ export async function release(
 ): Promise<number> {
   const { center, env } = session;
   const { message: comment = '', dryRun = false, without = [], rollbackOnFailure = false } = options;
-  const target = targetOf(options);
+  const plan = planOf(options);
+  const target = plan === undefined ? targetOf(options) : undefined;
   if (rollbackOnFailure && target === undefined) {
     throw new UsageError('--rollback-on-failure requires --wait, such as --wait 95%; nothing was released');
   }
@@ -48,6 +50,7 @@ export async function release(
     const { app, namespace } = namespaceOf(ref, env);
     return { app, namespace, ...(without.length === 0 ? {} : { without }) };
   });
+  if (plan !== undefined) return startRollout(session, { env, documents, comment, dryRun }, plan, options);
   const preflight = preflightOptions(rollbackOnFailure ? { ...options, check: true } : options);
   const outcome = await withPreflight(session.terminal, preflight, (field) => {
     const request = { env, documents, comment, dryRun, ...field };
@@ -85,7 +88,8 @@ export async function rollback(
   return conclude(session, outcome, target, false);
 }
 
-function targetOf({ wait, timeout }: PublishOptions): WaitTarget | undefined {
+function targetOf({ wait, timeout = '60s' }: PublishOptions): WaitTarget | undefined {
+  if (wait === true) throw new UsageError('--wait needs a percentage, such as --wait 95%, except with --rollout or --gray');
   const timeoutMs = timeOf(timeout);
   return wait === undefined ? undefined : { fraction: shareOf(wait), timeoutMs };
 }

@@ -2,6 +2,7 @@ import { type ActivityEntry } from '@conclave/center-api';
 import { Link } from '@tanstack/react-router';
 import { type ReactNode } from 'react';
 import { isLifecycleAction, LifecycleAction } from '../lifecycle/lifecycle-action.js';
+import { isRolloutAction, RolloutAction } from '../rollout/rollout-links.js';
 import { useTexts } from '../texts/texts.js';
 import { TrialDeed } from '../trial/trial-deed.js';
 
@@ -25,6 +26,7 @@ export function Deed({ env, entry }: { readonly env: string; readonly entry: Act
   const { say } = useTexts();
   const { action, app, namespace, instance } = entry;
   if (isLifecycleAction(action)) return <LifecycleAction entry={entry} />;
+  if (isRolloutAction(action)) return <RolloutAction env={env} entry={entry} />;
   const names = (entry.namespaces ?? [{ app, namespace }]).map((ref) =>
     [ref.app, ref.namespace].filter((part) => part !== undefined).join(' / '),
   );

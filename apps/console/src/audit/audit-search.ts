@@ -14,6 +14,8 @@ export const auditActions = [
   'env-deleted',
   'trial-started',
   'trial-ended',
+  'rollout-started',
+  'rollout-aborted',
   'restored',
 ] as const;
 export type AuditAction = (typeof auditActions)[number];

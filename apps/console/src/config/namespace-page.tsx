@@ -7,6 +7,7 @@ import { AppSettings } from '../lifecycle/app-settings.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { When } from '../parts/when.js';
 import { type NamespaceView, namespaceViews } from '../router.js';
+import { RolloutNotes } from '../rollout/rollout-links.js';
 import { useTexts } from '../texts/texts.js';
 import { TrialNotes, useTrials } from '../trial/trial-notes.js';
 import { NewNamespace } from './new-names.js';
@@ -84,6 +85,7 @@ function Namespace(name: Name) {
   return (
     <div className="grow">
       <Heading {...name} state={state.data} />
+      <RolloutNotes env={name.env} app={name.app} namespaces={[name.namespace]} />
       <TrialNotes trials={trials} states={[state.data]} />
       <Views {...name} view={view} />
       {conflicts.length > 0 && (

@@ -2,6 +2,7 @@ const shapes = {
   overview: 'M2 8.5 8 3l6 5.5M4 7.5V13h8V7.5',
   config: 'M3 4h10M3 8h10M3 12h6',
   instances: 'M2.5 3.5h11v4h-11zM2.5 9h11v4h-11z',
+  rollouts: 'M2 13h4V9.5h4V6h4V3',
   audit: 'M8 2.5a5.5 5.5 0 1 0 0 11 5.5 5.5 0 0 0 0-11M8 5v3l2 1.5',
   environments: 'M8 2.5 14 5.5 8 8.5 2 5.5zM2 8.2l6 3 6-3M2 10.8l6 3 6-3',
   cluster: 'M6.2 2.2h3.6v3.6H6.2zM2 10h3.6v3.6H2zM10.4 10H14v3.6h-3.6zM8 5.8V8M3.8 10V8h8.4v2',

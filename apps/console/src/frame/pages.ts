@@ -3,6 +3,7 @@ export const pages = [
   { name: 'overview', to: '/$env', letter: 'o' },
   { name: 'config', to: '/$env/-/config', letter: 'c' },
   { name: 'instances', to: '/$env/-/instances', letter: 'i' },
+  { name: 'rollouts', to: '/$env/-/rollouts', letter: 'r' },
   { name: 'audit', to: '/$env/-/audit', letter: 'a' },
 ] as const;
 

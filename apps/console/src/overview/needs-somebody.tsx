@@ -5,6 +5,7 @@ import { read } from '../center.js';
 import { clusterQuery } from '../cluster/cluster-queries.js';
 import { isOutage, Problem, problemKey } from '../cluster/problem.js';
 import { SuspendedPurges, useSuspendedPurges } from '../lifecycle/suspended-purges.js';
+import { RolloutLinks, useRolloutsToWatch } from '../rollout/rollout-links.js';
 import { useTexts } from '../texts/texts.js';
 import { ago } from '../texts/time.js';
 
@@ -29,6 +30,7 @@ export function NeedsSomebody({
   const namespaces = useQuery(read.namespaces(env));
   const cluster = useQuery(clusterQuery(10_000));
   const suspended = useSuspendedPurges();
+  const rollouts = useRolloutsToWatch(env);
   const problems = cluster.data?.problems ?? [];
   const isClusterHealthy = cluster.isSuccess && problems.length === 0;
   const isKnown = progress.data !== undefined && namespaces.data !== undefined;
@@ -55,7 +57,7 @@ export function NeedsSomebody({
     <div className="panel">
       <h2>{say('needsSomebody')}</h2>
       <div className="list">
-        {needs.length + suspended.length === 0 && (isKnown ? isClusterHealthy : hasFailed) && (
+        {needs.length + suspended.length + rollouts.length === 0 && (isKnown ? isClusterHealthy : hasFailed) && (
           <div className="dim">{say(isKnown ? 'allGood' : 'notKnown')}</div>
         )}
         {cluster.isError && isKnown && <div className="dim">{say('clusterNotKnown')}</div>}
@@ -65,6 +67,7 @@ export function NeedsSomebody({
             <Problem problem={problem} />
           </Link>
         ))}
+        <RolloutLinks rollouts={rollouts} />
         <SuspendedPurges suspended={suspended} />
         {needs.map(({ app, namespace, text, isBad }) => (
           <Link key={text} to="/$env/$app/$namespace/released" params={{ env, app, namespace }}>

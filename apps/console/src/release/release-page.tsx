@@ -17,6 +17,8 @@ import { Diff } from '../parts/values.js';
 import { WriteButton } from '../parts/write-button.js';
 import { PreflightPanel, releaseOptions } from '../preflight/preflight-panel.js';
 import { isPreflightFailure, usePreflight } from '../preflight/use-preflight.js';
+import { RolloutButton } from '../rollout/rollout-dialog.js';
+import { RolloutNotes } from '../rollout/rollout-links.js';
 import { useTexts } from '../texts/texts.js';
 import { TrialNotes, useTrials } from '../trial/trial-notes.js';
 import { TryDialog } from '../trial/try-dialog.js';
@@ -76,6 +78,7 @@ function Composer({
         <Affected env={env} takers={takers} states={states} trials={trials} />
       </div>
       <div style={{ marginTop: 16 }}>
+        <RolloutNotes env={env} app={app} namespaces={names} />
         <TrialNotes trials={trials} states={states} />
       </div>
       <Confirm env={env} app={app} states={states} takers={takers} isTried={trials.length > 0} />
@@ -207,6 +210,7 @@ function Confirm({
         <WriteButton className="button" disabled={isWrong} onClick={() => setIsTrying(true)}>
           {say('tryOnOne')}
         </WriteButton>
+        <RolloutButton release={{ env, comment, documents: documentsOf(states), preflight }} disabled={isWrong || preflight === undefined} />
         <WriteButton
           type="submit"
           className="button primary"

@@ -205,7 +205,7 @@ function Line({
       </td>
       <td>
         {release === undefined ? say('notReported') : say('release', { number: release })}{' '}
-        {runs.trial !== undefined && <span className="chip warn">{say('onTrial')}</span>}
+        {runs.trial !== undefined && <span className="chip warn">{say(runs.trial.startsWith('rollout:') ? 'onRollout' : 'onTrial')}</span>}
       </td>
     </tr>
   );

@@ -5,6 +5,7 @@ import { compareEn } from './compare.js';
 import { findingEn } from './finding.js';
 import { importEn } from './import-export.js';
 import { lifecycleEn } from './lifecycle.js';
+import { rolloutsEn } from './rollouts.js';
 import { loginEn } from './login.js';
 import { preflightEn } from './preflight.js';
 import { restoreEn } from './restore.js';
@@ -178,6 +179,7 @@ export const en = {
   ...clusterEn,
   ...findingEn,
   ...lifecycleEn,
+  ...rolloutsEn,
   ...trialEn,
   ...restoreEn,
   ...importEn,

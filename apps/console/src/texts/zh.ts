@@ -6,6 +6,7 @@ import { type Texts } from './en.js';
 import { findingZh } from './finding.js';
 import { importZh } from './import-export.js';
 import { lifecycleZh } from './lifecycle.js';
+import { rolloutsZh } from './rollouts.js';
 import { loginZh } from './login.js';
 import { preflightZh } from './preflight.js';
 import { restoreZh } from './restore.js';
@@ -164,6 +165,7 @@ export const zh: Texts = {
   ...clusterZh,
   ...findingZh,
   ...lifecycleZh,
+  ...rolloutsZh,
   ...trialZh,
   ...restoreZh,
   ...importZh,

@@ -90,7 +90,7 @@ export class RolloutEndings {
     };
     const instances = (await this.instances.takers(env, ids)).length;
     try {
-      const proposal = { kind: 'promotion', caller, env, documents, plan } as const;
+      const proposal = { kind: 'promotion', caller, env, documents, plan, preflight: 'skip' } as const;
       await this.pipeline.release(proposal, { comment, instances, also });
       return true;
     } catch (error) {

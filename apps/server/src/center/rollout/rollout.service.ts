@@ -79,13 +79,14 @@ export class RolloutService {
     const { env } = create;
     this.pipeline.authorize(principal, env, create.documents);
     const plan = completePlan(create.plan);
+    const preflight = { ...create.preflight, block: true };
     for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
       await this.starts.checkNoRollout(create.documents.map(({ app, namespace }) => ({ env, app, namespace })));
       const drafts = await this.changedDrafts(create);
       const documents = drafts.map(({ document }) => document);
       const request = { env, drafts, plan, comment: create.comment ?? '', by: principal.actor };
       const row = await this.starts.start(request, () =>
-        this.pipeline.admit({ kind: 'rollout', caller: principal, env, documents, plan }),
+        this.pipeline.admit({ kind: 'rollout', caller: principal, env, documents, plan, preflight }),
       );
       if (row !== undefined) return this.shown(principal, row);
     }

@@ -94,6 +94,14 @@ describe('a staged rollout', () => {
     expect(await after('90s', rollout)).toMatchObject({ state: 'promoted' });
   });
 
+  it('is blocked by preflight at its start', async () => {
+    world = await RolloutWorld.open(1);
+    await world.edit({ max: 'seven' }, [billing]);
+    const start = world.any.rollouts.start(ann, { env: 'prod', documents: [billing], plan: staged });
+    await expect(world.whileTimePasses(start)).rejects.toMatchObject({ reason: 'preflight-rejected' });
+    expect(await draftOf()).toContain('seven');
+  });
+
   it('aborts an empty step at its deadline', async () => {
     world = await RolloutWorld.open(1);
     const rollout = await world.rollOut({ ...staged, labels: { zone: ['c'] }, deadlineMs: 10_000 });

@@ -125,14 +125,24 @@ export class RolloutWorld {
 
   async release(set: Record<string, string | number>, documents: readonly NamespaceName[]): Promise<void> {
     await this.edit(set, documents);
-    await this.any.center.releases.release(ann, { env: 'prod', documents });
+    await this.whileTimePasses(this.any.center.releases.release(ann, { env: 'prod', documents }));
   }
 
   /** Rolls out version 2 of both namespaces. */
   async rollOut(plan: RolloutPlan, set: Record<string, string | number> = {}): Promise<Rollout> {
     const documents = [billing, limits];
     await this.edit({ version: 2, ...set }, documents);
-    return this.any.rollouts.start(ann, { env: 'prod', documents, plan, comment: 'second' });
+    // The override lets a canary see what preflight would have stopped.
+    const preflight = { override: 'tests the rollout' };
+    return this.whileTimePasses(this.any.rollouts.start(ann, { env: 'prod', documents, plan, preflight }));
+  }
+
+  /** Preflight waits for instances. */
+  async whileTimePasses<T>(request: Promise<T>): Promise<T> {
+    let isSettled = false;
+    void Promise.allSettled([request]).then(() => (isSettled = true));
+    for (await this.conclave.settle(); !isSettled; ) await this.conclave.advance('10ms');
+    return request;
   }
 
   /** The running instances that have this version of billing. */

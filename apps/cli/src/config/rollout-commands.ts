@@ -1,0 +1,139 @@
+import { CenterError, completePlan, type CreateRelease, parseLabels, type Rollout, type RolloutPlan } from '@conclave/center-api';
+import { refText } from '@conclave/config-model';
+import { exitCodes, UsageError } from '../exit-codes.js';
+import { changeLines } from './changes.js';
+import { type PreflightFlags, preflightOptions, reportPreflight } from './preflight-flags.js';
+import { pollIntervalMs } from './release-progress.js';
+import { nextLines, previewLines, stateLine, statusLines, summaryLine } from './rollout-lines.js';
+import { type ConfigSession } from './session.js';
+import { namespaceOf } from './words.js';
+
+interface WaitOptions {
+  readonly wait?: string | true;
+  readonly timeout?: string;
+}
+
+export interface RolloutOptions extends WaitOptions {
+  readonly rollout?: string;
+  readonly gray?: string;
+  readonly label?: readonly string[];
+  readonly bake?: string;
+  readonly stepDeadline?: string;
+}
+
+/** Without any response for this long, `--wait` gives up. The rollout continues. */
+const silenceMaxMs = 5 * 60_000;
+const units: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000 };
+
+function durationOf(flag: string, text: string | undefined): number | undefined {
+  if (text === undefined) return undefined;
+  const [, amount, unit = 's'] = /^(\d{1,6})([smh])?$/.exec(text) ?? [];
+  if (amount === undefined) throw new UsageError(`${flag} ${text}: expected a duration, such as 30s, 5m or 1h`);
+  return Number(amount) * units[unit]!;
+}
+
+/** The plan that the flags of `release` describe; undefined for an ordinary release. @throws UsageError, CenterError */
+export function planOf({ rollout, gray, label, bake, stepDeadline, wait }: RolloutOptions): RolloutPlan | undefined {
+  const steps = rollout ?? gray;
+  if (steps === undefined) {
+    if ((label ?? bake ?? stepDeadline) === undefined) return undefined;
+    throw new UsageError('--label, --bake and --step-deadline require --rollout or --gray; nothing was released');
+  }
+  if (typeof wait === 'string')
+    throw new UsageError('--wait takes no percentage in a rollout, whose steps say whom to wait for; nothing was released');
+  return completePlan({
+    steps: steps.split(','),
+    bakeMs: durationOf('--bake', bake),
+    deadlineMs: durationOf('--step-deadline', stepDeadline),
+    labels: parseLabels(label ?? []),
+    manual: gray !== undefined,
+  });
+}
+
+/** `conclave config release --rollout` and `--gray`. Returns the exit code. */
+export async function startRollout(
+  session: ConfigSession,
+  { dryRun, ...request }: CreateRelease,
+  plan: RolloutPlan,
+  options: WaitOptions & PreflightFlags,
+): Promise<number> {
+  const { center, env } = session;
+  const timeoutMs = durationOf('--timeout', options.timeout);
+  const release = { ...request, preflight: preflightOptions({ ...options, check: true }) };
+  const preview = await center.rollouts.preview({ env, documents: release.documents, plan });
+  if (dryRun === true) {
+    const outcome = await center.release({ ...release, dryRun, skipUnchanged: true });
+    const changes = outcome.documents.flatMap((each) => [`would roll out  ${refText(each)} in '${env}'`, ...changeLines(each.changes)]);
+    session.show({ ...outcome, preview }, () => [...changes, ...previewLines(preview)]);
+    reportPreflight(session.terminal, outcome, release.preflight);
+    return outcome.preflight?.isBlocked === true ? exitCodes.blocked : exitCodes.done;
+  }
+  let rollout: Rollout;
+  try {
+    rollout = await center.rollouts.start({ ...release, plan });
+  } catch (error) {
+    // A pipeline that runs twice succeeds twice, as with an ordinary release.
+    if (!(error instanceof CenterError) || error.reason !== 'nothing-to-release') throw error;
+    session.show({ env, documents: [] }, () => [error.message]);
+    return exitCodes.done;
+  }
+  session.showLines([`started rollout ${rollout.id} of ${rollout.documents.map(refText).join(', ')} in '${env}'`, ...previewLines(preview)]);
+  if (options.wait !== undefined) return follow(session, rollout, timeoutMs);
+  session.show(rollout, () => nextLines(rollout));
+  return exitCodes.done;
+}
+
+export async function listRollouts(session: ConfigSession): Promise<void> {
+  const rollouts = await session.center.rollouts.list(session.env);
+  session.show(rollouts, () => (rollouts.length === 0 ? [`no rollouts in '${session.env}'`] : rollouts.map(summaryLine)));
+}
+
+export async function rolloutStatus(session: ConfigSession, name: string, options: WaitOptions): Promise<number> {
+  const timeoutMs = durationOf('--timeout', options.timeout);
+  const rollout = await find(session, name);
+  if (options.wait !== undefined) return follow(session, rollout, timeoutMs);
+  session.show(rollout, () => statusLines(rollout));
+  return exitCodes.done;
+}
+
+export function controlRollout(action: 'pause' | 'resume' | 'promote' | 'abort') {
+  return async (session: ConfigSession, name: string): Promise<void> => {
+    const rollout = await session.center.rollouts[action](await find(session, name));
+    session.show(rollout, () => [summaryLine(rollout), ...nextLines(rollout)]);
+  };
+}
+
+/** @param name an id, or `app/namespace` for the newest rollout of that namespace. */
+async function find({ center, env }: ConfigSession, name: string): Promise<Rollout> {
+  if (!name.includes('/')) return center.rollouts.get({ env, id: name });
+  const wanted = refText(namespaceOf(name, env));
+  const found = (await center.rollouts.list(env)).find(({ documents }) => documents.map(refText).includes(wanted));
+  if (found !== undefined) return found;
+  throw new UsageError(`${wanted} has no recent rollout in '${env}'; to list rollouts, run: conclave config rollout list`);
+}
+
+/** Prints the progress until the rollout ends, or a gray release has baked. Returns the exit code. */
+async function follow(session: ConfigSession, first: Rollout, timeoutMs = Infinity): Promise<number> {
+  const { center, terminal } = session;
+  const deadline = terminal.now() + timeoutMs;
+  let rollout = first;
+  let respondedAt = terminal.now();
+  let line = stateLine(rollout);
+  for (let printed = ''; rollout.state === 'running' || rollout.state === 'paused'; ) {
+    if (terminal.now() >= Math.min(deadline, respondedAt + silenceMaxMs)) break;
+    if (line !== printed) terminal.tell((printed = line));
+    await terminal.wait(pollIntervalMs);
+    try {
+      rollout = await center.rollouts.get(rollout);
+      respondedAt = terminal.now();
+      line = stateLine(rollout);
+    } catch (error) {
+      if (!(error instanceof CenterError) || error.code !== 'unavailable') throw error;
+      line = 'waiting for the config center';
+    }
+  }
+  const isOpen = rollout.state === 'running' || rollout.state === 'paused';
+  const note = isOpen ? ['stopped waiting; the rollout has not ended'] : [];
+  session.show(rollout, () => [stateLine(rollout), ...note, ...nextLines(rollout)]);
+  return isOpen || rollout.state === 'aborted' ? exitCodes.blocked : exitCodes.done;
+}

@@ -1,0 +1,69 @@
+import { type Rollout, type RolloutHold, type RolloutPreview, rolloutReasonText } from '@conclave/center-api';
+import { refText } from '@conclave/config-model';
+import { counted } from './changes.js';
+
+const namedMax = 10;
+
+const holds: Readonly<Record<RolloutHold, string>> = {
+  'store-outage': 'after a store outage',
+  'driver-changed': 'after a change of the driving center',
+  'fleet-failing': 'because other instances fail too',
+};
+
+function durationText(ms: number): string {
+  const seconds = Math.floor(ms / 1_000);
+  return seconds >= 60 && seconds % 60 === 0 ? `${seconds / 60}m` : `${seconds}s`;
+}
+
+/** One line about the state of a rollout. */
+export function stateLine({ state, reason, hold, plan, step, bakedMs, selected, healthy }: Rollout): string {
+  const place = `step ${step + 1} of ${plan.steps.length} (${plan.steps[step]})`;
+  const why = reason === undefined ? '' : `: ${rolloutReasonText(reason)}`;
+  if (state === 'promoted') return 'promoted';
+  if (state === 'aborted' || state === 'paused') return `${state} at ${place}${why}`;
+  const cohort = `${healthy} of ${counted(selected, 'instance')} healthy`;
+  if (state === 'waiting') return `waiting for promotion: ${cohort}`;
+  if (hold !== undefined) return `${place}: waiting 30s ${holds[hold]}`;
+  if (selected === 0) return `${place}: waiting for a matching instance`;
+  return `${place}: ${cohort}, baked ${durationText(bakedMs)} of ${durationText(plan.bakeMs)}`;
+}
+
+export function summaryLine(rollout: Rollout): string {
+  return `${rollout.id}  ${rollout.documents.map(refText).join(', ')}  ${stateLine(rollout)}`;
+}
+
+export function statusLines(rollout: Rollout): readonly string[] {
+  const { id, env, by, plan, documents, canaries, selected } = rollout;
+  const labels = Object.entries(plan.labels).map(([name, values]) => `, ${name}=${values.join('|')}`);
+  const listed = canaries.slice(0, namedMax);
+  const others = rollout.endedAt === undefined ? selected - listed.length : 0;
+  return [
+    `rollout ${id} in '${env}' by ${by.name}: steps ${plan.steps.join(',')}, bake ${durationText(plan.bakeMs)}${labels.join('')}`,
+    ...documents.map((document) => `  ${refText(document)}: ${document.paths.join(', ') || 'no value changes'}`),
+    stateLine(rollout),
+    ...listed.map(({ app, instance, state }) => `  ${state}  ${app}/${instance}`),
+    ...(others > 0 ? [`  and ${others} more`] : []),
+    ...nextLines(rollout),
+  ];
+}
+
+/** What the user can do now. */
+export function nextLines({ id, env, state, documents, plan }: Rollout): readonly string[] {
+  const command = (name: string): string => `conclave config rollout ${name} ${id} --env ${env}`;
+  if (state === 'promoted') return documents.map((each) => `released  ${refText(each)} in '${env}' as release ${each.release}`);
+  if (state === 'aborted') return ['nothing was released; the changes are in the draft again'];
+  if (state === 'paused') return [`to continue: ${command('resume')}`];
+  return [plan.manual ? `to release it to all instances: ${command('promote')}` : `to follow it: ${command('status')} --wait`];
+}
+
+export function previewLines({ readers, eligible, unchecked, steps }: RolloutPreview): readonly string[] {
+  return [
+    `${eligible} of ${counted(readers, 'instance')} can be selected${unchecked === 0 ? '' : `; ${unchecked} without a health check`}`,
+    ...steps.map(({ target, size, added }, at) => {
+      const names = added.slice(0, namedMax).map(({ instance }) => instance);
+      const others = size - (steps[at - 1]?.size ?? 0) - names.length;
+      const adds = [...names, ...(others > 0 ? [`${others} more`] : [])].join(', ');
+      return `step ${at + 1} (${target}): ${counted(size, 'instance')}${adds === '' ? '' : `, adds ${adds}`}`;
+    }),
+  ];
+}

@@ -1,0 +1,128 @@
+import './rollout.css';
+import { type CreateRollout, parseLabels, type RolloutPlan, type RolloutPreview } from '@conclave/center-api';
+import { keepPreviousData, useMutation, useQuery } from '@tanstack/react-query';
+import { useNavigate } from '@tanstack/react-router';
+import { useState } from 'react';
+import { center } from '../center.js';
+import { Ask } from '../parts/ask.js';
+import { WriteButton } from '../parts/write-button.js';
+import { useTexts } from '../texts/texts.js';
+import { reloadRollouts } from './rollout-queries.js';
+
+type Release = Omit<CreateRollout, 'plan'>;
+
+const defaults = { steps: '1, 10%, 100%', minutes: '5', labels: '', manual: false };
+const namedMax = 5;
+
+/** A Chinese keyboard types full-width commas and percent signs. @throws CenterError for a malformed label. */
+function planOf({ steps, minutes, labels, manual }: typeof defaults): RolloutPlan {
+  const items = (text: string): readonly string[] => text.split(/[,，]/).map((item) => item.trim()).filter(Boolean);
+  return { steps: items(steps.normalize('NFKC')), bakeMs: Math.round(Number(minutes) * 60_000), labels: parseLabels(items(labels)), manual };
+}
+
+/** The release page's button for a staged rollout or a gray release. */
+export function RolloutButton({ release, disabled }: { readonly release: Release; readonly disabled: boolean }) {
+  const { say } = useTexts();
+  const [isOpen, setIsOpen] = useState(false);
+  const { env, documents: [first] } = release;
+  const scope = { env, app: first?.app, namespace: first?.namespace };
+  return (
+    <>
+      <WriteButton className="button" needs={{ role: 'releaser', scope }} disabled={disabled} onClick={() => setIsOpen(true)}>
+        {say('rolloutButton')}
+      </WriteButton>
+      {isOpen && <RolloutDialog release={release} onClose={() => setIsOpen(false)} />}
+    </>
+  );
+}
+
+/** It has no form element, because it is rendered inside the release page's form. */
+function RolloutDialog({ release, onClose }: { readonly release: Release; readonly onClose: () => void }) {
+  const { say } = useTexts();
+  const navigate = useNavigate();
+  const [fields, setFields] = useState(defaults);
+  const { env, documents } = release;
+  const preview = useQuery({
+    queryKey: ['instances', env, 'rollout-preview', documents, fields],
+    queryFn: () => center().rollouts.preview({ env, documents, plan: planOf(fields) }),
+    placeholderData: keepPreviousData,
+    gcTime: 0,
+  });
+  const starting = useMutation({
+    // The page's drafts disappear with the start, which unmounts this dialog.
+    mutationFn: async () => {
+      const { id } = await center().rollouts.start({ ...release, plan: planOf(fields) });
+      await navigate({ to: '/$env/-/rollouts/$id', params: { env, id } });
+      await reloadRollouts();
+    },
+  });
+  const error = preview.error ?? starting.error;
+  return (
+    <Ask title={say('rolloutButton')} onClose={onClose}>
+      {/* Enter in a field would submit the surrounding form, which releases to all instances. */}
+      <div className="rollout-form" onKeyDown={(event) => event.key === 'Enter' && event.target instanceof HTMLInputElement && event.preventDefault()}>
+        <p className="dim">{say('rolloutDialogText')}</p>
+        <Fields fields={fields} onChange={setFields} />
+        {preview.data !== undefined && preview.error === null && <Preview preview={preview.data} />}
+        {error !== null && (
+          <div className="error rollout-wrap" role="alert">
+            {error.message}
+          </div>
+        )}
+        <div className="row rollout-buttons">
+          <button type="button" className="button" onClick={onClose}>
+            {say('cancel')}
+          </button>
+          <WriteButton className="button primary" disabled={starting.isPending || !preview.isSuccess} onClick={() => starting.mutate()}>
+            {say(fields.manual ? 'rolloutStartGray' : 'rolloutStart')}
+          </WriteButton>
+        </div>
+      </div>
+    </Ask>
+  );
+}
+
+function Fields({ fields, onChange }: { readonly fields: typeof defaults; readonly onChange: (fields: typeof defaults) => void }) {
+  const { say } = useTexts();
+  return (
+    <>
+      <div className="rollout-fields">
+        {(['steps', 'minutes', 'labels'] as const).map((name) => (
+          <label key={name}>
+            <span className="small dim">{say(`rolloutField_${name}`)}</span>
+            <input className="field" value={fields[name]} placeholder={name === 'labels' ? 'zone=a, tier=web' : undefined} onChange={({ target }) => onChange({ ...fields, [name]: target.value })} />
+          </label>
+        ))}
+      </div>
+      <label className="row">
+        <input type="checkbox" checked={fields.manual} onChange={({ target }) => onChange({ ...fields, manual: target.checked })} />
+        {say('rolloutField_manual')}
+      </label>
+    </>
+  );
+}
+
+function Preview({ preview: { readers, eligible, unchecked, steps } }: { readonly preview: RolloutPreview }) {
+  const { say } = useTexts();
+  return (
+    <div className="panel">
+      <h2>{say('rolloutEligible', { eligible, readers })}</h2>
+      <div className="list">
+        {eligible === 0 && <div className="dim">{say('rolloutNoCanaries')}</div>}
+        {eligible > 0 &&
+          steps.map(({ target, size, added }, at) => {
+            const names = added.slice(0, namedMax).map(({ instance }) => instance);
+            const others = size - (steps[at - 1]?.size ?? 0) - names.length;
+            return (
+              <div key={target}>
+                <span>{say('rolloutStep', { step: at + 1, target })}</span>
+                <span className="grow cut small dim">{[...names, ...(others > 0 ? [say('rolloutMore', { others })] : [])].join(', ')}</span>
+                <span className="chip">{size}</span>
+              </div>
+            );
+          })}
+        {unchecked > 0 && <div className="small dim">{say('rolloutUnchecked', { unchecked })}</div>}
+      </div>
+    </div>
+  );
+}

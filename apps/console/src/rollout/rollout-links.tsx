@@ -1,0 +1,75 @@
+import './rollout.css';
+import { type ActivityEntry, type NamespaceName, type Rollout, type RolloutReasonCode } from '@conclave/center-api';
+import { useQuery } from '@tanstack/react-query';
+import { Link } from '@tanstack/react-router';
+import { read } from '../center.js';
+import { useTexts } from '../texts/texts.js';
+import { isActive, rolloutsQuery } from './rollout-queries.js';
+import { namesOf, reasonText, RolloutState, tones } from './rollout-state.js';
+
+const dayMs = 86_400_000;
+const actions = ['started', 'paused', 'resumed', 'promoted', 'aborted'] as const;
+
+/** Active rollouts, and failed ones until a user edits, releases or discards their restored drafts. */
+export function useRolloutsToWatch(env: string): readonly Rollout[] {
+  const { data = [] } = useQuery(rolloutsQuery(env));
+  const { data: namespaces = [] } = useQuery(read.namespaces(env));
+  return data.filter((rollout) => {
+    const { state, reason, endedAt = 0, startedAt, documents } = rollout;
+    if (isActive(rollout)) return true;
+    if (state !== 'aborted' || reason?.code === 'user' || Date.now() - endedAt > dayMs) return false;
+    const isIn = (name: Omit<NamespaceName, 'env'>) => (each: Omit<NamespaceName, 'env'>) =>
+      each.app === name.app && each.namespace === name.namespace;
+    const isRetried = data.some((other) => other.startedAt > startedAt && documents.some((name) => other.documents.some(isIn(name))));
+    return !isRetried && documents.some((name) => (namespaces.find(isIn(name))?.draftSavedAt ?? Infinity) <= endedAt);
+  });
+}
+
+/** Rows for a list, such as "Needs attention". */
+export function RolloutLinks({ rollouts }: { readonly rollouts: readonly Rollout[] }) {
+  const { say } = useTexts();
+  return rollouts.map((rollout) => (
+    <Link key={rollout.id} to="/$env/-/rollouts/$id" params={{ env: rollout.env, id: rollout.id }}>
+      <span className={`dot ${tones[rollout.state]}`} />
+      <span className="grow rollout-wrap">
+        {say('rolloutOf', { name: namesOf(rollout, say) })} · <RolloutState rollout={rollout} />
+      </span>
+    </Link>
+  ));
+}
+
+/** Explains where a namespace's draft went, and what a release would do now. */
+export function RolloutNotes({ env, app, namespaces }: { readonly env: string; readonly app: string; readonly namespaces: readonly string[] }) {
+  const { say } = useTexts();
+  const { data = [] } = useQuery(rolloutsQuery(env));
+  return data
+    .filter((rollout) => isActive(rollout) && rollout.documents.some((each) => each.app === app && namespaces.includes(each.namespace)))
+    .map((rollout) => (
+      <div key={rollout.id} className="notice">
+        <span className="grow">{say('rolloutNote', { name: namesOf(rollout, say) })}</span>{' '}
+        <Link className="link" to="/$env/-/rollouts/$id" params={{ env, id: rollout.id }}>
+          {say('rolloutShow')}
+        </Link>
+      </div>
+    ));
+}
+
+export function isRolloutAction(action: string): boolean {
+  return actions.some((each) => action === `rollout-${each}`);
+}
+
+/** The sentence for an audit entry about a rollout. */
+export function RolloutAction({ env, entry }: { readonly env: string; readonly entry: ActivityEntry }) {
+  const { say } = useTexts();
+  const { app, namespace, reason, detail: id = '' } = entry;
+  const action = actions.find((each) => entry.action === `rollout-${each}`)!;
+  const name = (entry.namespaces ?? [{ app, namespace }]).map((ref) => `${ref.app} / ${ref.namespace}`).join(say('comma'));
+  const why = reason === undefined || reason === 'user' ? '' : say('colon') + reasonText({ code: reason as RolloutReasonCode }, say);
+  return (
+    <div className="cut">
+      <Link to="/$env/-/rollouts/$id" params={{ env: entry.env ?? env, id }} data-line>
+        {say(`rolloutAction_${action}`, { name }) + why}
+      </Link>
+    </div>
+  );
+}

@@ -1,0 +1,168 @@
+import './rollout.css';
+import { type Rollout } from '@conclave/center-api';
+import { useMutation, useQuery } from '@tanstack/react-query';
+import { Link, useParams } from '@tanstack/react-router';
+import { useState } from 'react';
+import { center } from '../center.js';
+import { Ask } from '../parts/ask.js';
+import { Failure, Skeleton } from '../parts/failure.js';
+import { When } from '../parts/when.js';
+import { WriteButton } from '../parts/write-button.js';
+import { useTexts } from '../texts/texts.js';
+import { isActive, reloadRollouts, rolloutQuery } from './rollout-queries.js';
+import { namesOf, RolloutState, tones } from './rollout-state.js';
+
+const canaryTones = { healthy: '', pending: 'wait', stopping: 'warn', absent: 'warn', rejected: 'bad', unhealthy: 'bad' } as const;
+
+/** The live view of one rollout, with its controls. */
+export function RolloutPage() {
+  const { say } = useTexts();
+  const { env = '', id = '' } = useParams({ strict: false });
+  const { data: rollout, error, isPending, refetch } = useQuery(rolloutQuery(env, id));
+  if (isPending) return <Skeleton />;
+  if (rollout === undefined) return <Failure error={error} retry={() => void refetch()} />;
+  const { by, startedAt, comment, state } = rollout;
+  return (
+    <>
+      <div className="title">
+        <div className="grow rollout-wrap">
+          <h1>{say('rolloutOf', { name: namesOf(rollout, say) })}</h1>
+          <p>
+            {by.name} · <When at={startedAt} /> · <span className="mono">{id}</span>
+            {comment !== '' && ` · ${comment}`}
+          </p>
+        </div>
+      </div>
+      <Failure error={error} retry={() => void refetch()} />
+      <div className="panel">
+        <div className="list">
+          <div role="status">
+            <span className={`dot ${tones[state]}`} />
+            <strong className="grow rollout-wrap">
+              <RolloutState rollout={rollout} />
+            </strong>
+          </div>
+          {state === 'aborted' && <div className="dim">{say('rolloutRestored')}</div>}
+          {isActive(rollout) && <Controls rollout={rollout} />}
+        </div>
+      </div>
+      <div className="rollout-panels">
+        <Steps rollout={rollout} />
+        {isActive(rollout) && <Canaries rollout={rollout} />}
+        <Changes rollout={rollout} />
+      </div>
+    </>
+  );
+}
+
+function Controls({ rollout }: { readonly rollout: Rollout }) {
+  const { say } = useTexts();
+  const [isPromoting, setIsPromoting] = useState(false);
+  const control = useMutation({
+    mutationFn: (action: 'pause' | 'resume' | 'promote' | 'abort') => center().rollouts[action](rollout),
+    onSettled: () => {
+      setIsPromoting(false);
+      return reloadRollouts();
+    },
+  });
+  const { env, state, documents: [first] } = rollout;
+  const shared = { needs: { role: 'releaser', scope: { env, app: first?.app, namespace: first?.namespace } }, disabled: control.isPending } as const;
+  const toggle = state === 'paused' ? 'resume' : 'pause';
+  return (
+    <div className="rollout-buttons">
+      <span className="grow error" role="alert">
+        {control.error?.message}
+      </span>
+      <WriteButton {...shared} className="button danger" onClick={() => control.mutate('abort')}>
+        {say('rollout_abort')}
+      </WriteButton>
+      {state !== 'waiting' && (
+        <WriteButton {...shared} className="button" onClick={() => control.mutate(toggle)}>
+          {say(`rollout_${toggle}`)}
+        </WriteButton>
+      )}
+      <WriteButton {...shared} className={state === 'waiting' ? 'button primary' : 'button'} onClick={() => (state === 'waiting' ? control.mutate('promote') : setIsPromoting(true))}>
+        {say('rollout_promote')}
+      </WriteButton>
+      {isPromoting && (
+        <Ask title={say('rolloutPromoteEarly')} onClose={() => setIsPromoting(false)}>
+          <p className="dim">{say('rolloutPromoteEarlyText')}</p>
+          <div className="row rollout-buttons" style={{ marginTop: 16 }}>
+            <button type="button" className="button" onClick={() => setIsPromoting(false)}>
+              {say('cancel')}
+            </button>
+            <WriteButton {...shared} className="button primary" onClick={() => control.mutate('promote')}>
+              {say('rollout_promote')}
+            </WriteButton>
+          </div>
+        </Ask>
+      )}
+    </div>
+  );
+}
+
+function Steps({ rollout: { plan, step, bakedMs, state } }: { readonly rollout: Rollout }) {
+  const { say } = useTexts();
+  const labels = Object.entries(plan.labels).map(([name, values]) => `${name}=${values.join('|')}`);
+  const total = plan.bakeMs / 1_000;
+  return (
+    <div className="panel">
+      <h2>{say('rolloutSteps')}</h2>
+      <div className="list">
+        {plan.steps.map((target, at) => {
+          const baked = at < step ? total : at === step ? Math.floor(bakedMs / 1_000) : 0;
+          return (
+            <div key={target} className={at > step ? 'dim' : undefined}>
+              <span className="grow">{say('rolloutStep', { step: at + 1, target })}</span>
+              <span className="small dim">{say('rolloutBaked', { baked, total })}</span>
+              <div className="bar">
+                <i className={state === 'aborted' && at === step ? 'bad' : undefined} style={{ flex: baked }} />
+                <i className="wait" style={{ flex: total - baked }} />
+              </div>
+            </div>
+          );
+        })}
+        <div className="dim">{say(plan.manual ? 'rolloutThenWaits' : 'rolloutThenPromotes')}</div>
+        {labels.length > 0 && <div className="dim rollout-wrap">{say('rolloutOnlyLabels', { labels: labels.join(say('comma')) })}</div>}
+      </div>
+    </div>
+  );
+}
+
+function Canaries({ rollout: { env, canaries, selected } }: { readonly rollout: Rollout }) {
+  const { say } = useTexts();
+  return (
+    <div className="panel">
+      <h2>{say('rolloutCanaries')}</h2>
+      <div className="list">
+        {selected === 0 && <div className="dim">{say('rolloutNoCanaries')}</div>}
+        {canaries.map(({ app, instance, state }) => (
+          <Link key={`${app}/${instance}`} to="/$env/-/instances" params={{ env }} search={{ open: `${app}/${instance}` }}>
+            <span className={`dot ${canaryTones[state]}`} />
+            <span className="grow cut mono">{instance}</span>
+            <span className="small dim">{say(`canary_${state}`)}</span>
+          </Link>
+        ))}
+        {selected > canaries.length && <div className="dim">{say('rolloutMore', { others: selected - canaries.length })}</div>}
+      </div>
+    </div>
+  );
+}
+
+function Changes({ rollout: { env, documents } }: { readonly rollout: Rollout }) {
+  const { say } = useTexts();
+  return (
+    <div className="panel">
+      <h2>{say('rolloutPaths')}</h2>
+      <div className="list">
+        {documents.map(({ app, namespace, paths }) => (
+          <Link key={`${app}/${namespace}`} to="/$env/$app/$namespace" params={{ env, app, namespace }}>
+            <span className="grow rollout-wrap">
+              {app} / {namespace} <span className="mono dim">{paths.join(', ')}</span>
+            </span>
+          </Link>
+        ))}
+      </div>
+    </div>
+  );
+}

@@ -1,0 +1,22 @@
+import { type Rollout, type RolloutReason } from '@conclave/center-api';
+import { type Say, useTexts } from '../texts/texts.js';
+
+export const tones = { running: 'wait', paused: 'warn', waiting: 'warn', promoted: '', aborted: 'bad' } as const;
+
+export function namesOf({ documents }: Rollout, say: Say): string {
+  return documents.map(({ app, namespace }) => `${app} / ${namespace}`).join(say('comma'));
+}
+
+export function reasonText({ code, instance, by, detail }: RolloutReason, say: Say): string {
+  const text = say(`rolloutReason_${code}`, { who: by ?? instance ?? say('rolloutSomeInstance') });
+  return detail === undefined ? text : `${text}${say('colon')}${detail}`;
+}
+
+/** One sentence about the state of a rollout. */
+export function RolloutState({ rollout }: { readonly rollout: Rollout }) {
+  const { say } = useTexts();
+  const { state, reason, hold, step, plan, healthy, selected } = rollout;
+  if (state === 'running' && hold !== undefined) return say(`rolloutHold_${hold}`);
+  const why = reason === undefined ? '' : reasonText(reason, say);
+  return say(`rolloutState_${state}`, { step: step + 1, steps: plan.steps.length, healthy, selected, why });
+}

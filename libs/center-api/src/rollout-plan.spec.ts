@@ -1,0 +1,30 @@
+import { expect, it } from 'vitest';
+import { CenterError } from './failure.js';
+import { completePlan, parseLabels, stepSize } from './rollout-plan.js';
+
+it('rounds percentages up, and never exceeds the population', () => {
+  expect([stepSize('10%', 5), stepSize('7%', 100), stepSize('0.01%', 1), stepSize('9', 5), stepSize('1%', 0)]).toEqual([1, 7, 1, 5, 0]);
+});
+
+it.each(['', '0', '0%', '101%', '1.5', '-1', '1e3', 'ten', '5,5', '50%,10%', '100%,3', '1,,2'])('rejects the steps "%s"', (steps) => {
+  expect(() => completePlan({ steps: steps.split(',') })).toThrow(/step.*nothing was changed/);
+});
+
+it('reads labels as data, whatever their names', () => {
+  const labels = parseLabels(['zone=a', 'zone=b=c', '__proto__=x']);
+  expect(Object.entries(labels)).toEqual([['zone', ['a', 'b=c']], ['__proto__', ['x']]]);
+  expect(() => parseLabels(['zone'])).toThrow('NAME=VALUE');
+});
+
+it('either rejects generated steps or selects at least one instance with each', () => {
+  let state = 1;
+  const next = (limit: number): number => (state = (state * 48_271) % 2_147_483_647) % limit;
+  for (let round = 0; round < 5_000; round += 1) {
+    const text = Array.from({ length: 1 + next(6) }, () => '00159.%, -e'[next(11)]).join('');
+    try {
+      for (const step of completePlan({ steps: text.split(',') }).steps) expect([1, 2, 3], text).toContain(stepSize(step, 3));
+    } catch (error) {
+      if (!(error instanceof CenterError)) throw error;
+    }
+  }
+});

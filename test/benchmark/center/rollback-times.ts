@@ -1,0 +1,94 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { CenterClient } from '@conclave/center-api';
+import { type ConclaveClient, createClient } from '@conclave/client';
+import { decodeInstance, instanceKey } from '@conclave/config-model';
+import { MemberCluster } from '../../members/member-cluster.js';
+import { type Limit } from '../cluster/limit.js';
+import { fleetNamespace } from './fleet.js';
+
+const { env, ...document } = fleetNamespace;
+
+/** Instances in this process, each with its own client, connection and health check. */
+class Fleet {
+  readonly clients: ConclaveClient[] = [];
+  /** The instances that run the rollout's content. */
+  readonly canaries = new Set<number>();
+  isFirstSick = false;
+  /** When the last canary returned to the current release. */
+  restoredAt = 0;
+
+  async add(endpoints: readonly string[]): Promise<void> {
+    const number = this.clients.length;
+    const client = createClient({
+      endpoints: [endpoints[number % endpoints.length]!],
+      config: { app: document.app, env, instanceId: `pod-${number}`, cache: false, environment: {} },
+    });
+    this.clients.push(client);
+    client.config.addHealthCheck(() => !(number === 0 && this.isFirstSick && this.canaries.has(0)));
+    client.config.document$(document.namespace).subscribe(({ tree }) => {
+      if (tree['isCanary'] === true) this.canaries.add(number);
+      else if (this.canaries.delete(number)) this.restoredAt = performance.now();
+    });
+    await client.ready();
+  }
+}
+
+/** Measures the time from one canary's failure report until all instances, which are all canaries, have rolled back. */
+export async function measureRollback(instances: number, rounds: number): Promise<Limit> {
+  const cluster = await MemberCluster.create('conclave', 3);
+  const fleet = new Fleet();
+  try {
+    await cluster.start();
+    const center = new CenterClient({ url: cluster.urls[0]!, author: { kind: 'person', name: 'Ann' } });
+    await center.createEnv({ name: env });
+    await center.createApp({ name: document.app });
+    await center.createNamespace(document.app, { name: document.namespace });
+    await center.editDraft(fleetNamespace, { set: { isCanary: false } });
+    await center.release({ env, documents: [document] });
+    await center.editDraft(fleetNamespace, { set: { isCanary: true } });
+    while (fleet.clients.length < instances) await fleet.add(cluster.addresses.split(','));
+    const times: number[] = [];
+    for (let round = 0; round < rounds; round += 1) times.push(await rollBackOnce(center, fleet));
+    times.sort((a, b) => a - b);
+    return {
+      name: `failure report to rollback in all ${instances.toLocaleString('en-US')} canaries, slowest of ${rounds}`,
+      unit: 'ms',
+      value: times.at(-1)!,
+      atMost: 1_000,
+      note: `median ${times[rounds >> 1]!.toFixed(0)} ms; three members; the instances share one process`,
+    };
+  } finally {
+    await Promise.all(fleet.clients.map((client) => client.close()));
+    await cluster.remove();
+  }
+}
+
+async function rollBackOnce(center: CenterClient, fleet: Fleet): Promise<number> {
+  const size = fleet.clients.length;
+  const request = { env, documents: [document], plan: { steps: ['100%'], manual: true } };
+  await until(async () => (await center.rollouts.preview(request)).eligible === size);
+  const rollout = await center.rollouts.start(request);
+  await until(async () => {
+    const { healthy, hold } = await center.rollouts.get(rollout);
+    return healthy === size && hold === undefined;
+  });
+  let reportedAt: number | undefined;
+  const key = instanceKey({ env, app: document.app, instance: 'pod-0' });
+  const watching = fleet.clients[0]!.watch.state(key, { codec: { decode: (value) => decodeInstance(Buffer.from(value).toString()) } }).subscribe(({ entries }) => {
+    if (entries.get(key)?.value.health?.state === 'unhealthy') reportedAt ??= performance.now();
+  });
+  fleet.isFirstSick = true;
+  await until(() => fleet.canaries.size === 0);
+  fleet.isFirstSick = false;
+  watching.unsubscribe();
+  if (reportedAt === undefined) throw new Error('the rollout ended without a failure report');
+  return fleet.restoredAt - reportedAt;
+}
+
+async function until(condition: () => boolean | Promise<boolean>): Promise<void> {
+  const deadline = performance.now() + 120_000;
+  while (!(await condition())) {
+    if (performance.now() > deadline) throw new Error('the rollout benchmark made no progress for 2 minutes');
+    await delay(250);
+  }
+}

@@ -1,0 +1,135 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { CenterClient } from '@conclave/center-api';
+import { type ConclaveClient, createClient } from '@conclave/client';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { MemberCluster } from '../../members/member-cluster.js';
+import { quickTargets } from '../client/targets.js';
+import { browserPath, obstacles } from './browser.js';
+import { CenterFixture } from './center-fixture.js';
+import { Retries } from './retries.js';
+import { usePage } from './use-page.js';
+
+const author = { kind: 'person', name: 'Ann' } as const;
+const billing = { env: 'prod', app: 'shop', namespace: 'billing' };
+const documents = [{ app: 'shop', namespace: 'billing' }];
+const patience = { timeout: 60_000 };
+/** A valid value with which the application does not work. */
+const harmful = 9;
+
+/** Releases `retry.max: 3`, and starts three instances. Returns a function that reads their values. */
+async function startFleet(center: CenterClient, connect: (config: { app: string }) => ConclaveClient) {
+  await center.createEnv({ name: 'prod' });
+  await center.createApp({ name: 'shop' });
+  await center.createNamespace('shop', { name: 'billing' });
+  await center.editDraft(billing, { set: { 'retry.max': 3 } });
+  await center.release({ env: 'prod', documents });
+  const refs = await Promise.all(
+    ['a', 'a', 'b'].map(async (zone, at) => {
+      const options = { app: 'shop', env: 'prod', instanceId: `pod-${at + 1}`, labels: { zone }, cache: false, environment: {} };
+      const { config } = connect(options);
+      const ref = await config.ref(Retries);
+      config.addHealthCheck(() => ref.value.max !== harmful);
+      return ref;
+    }),
+  );
+  const preview = () => center.rollouts.preview({ env: 'prod', documents, plan: { steps: ['1'] } });
+  await expect.poll(preview, patience).toMatchObject({ eligible: 3, unchecked: 0 });
+  return () => refs.map(({ value }) => value.max);
+}
+
+describe.each(quickTargets)('rollout commands on %s', (kind) => {
+  let fixture: CenterFixture;
+  beforeAll(async () => void (fixture = await CenterFixture.start(kind)));
+  afterAll(() => fixture.end());
+
+  async function run(command: string, expectedCode = 0): Promise<string> {
+    const { code, stdout, stderr } = await fixture.config(...command.split(' '), '--env', 'prod');
+    expect(code, stderr).toBe(expectedCode);
+    return stdout.toString() + stderr;
+  }
+
+  it('promote a healthy change, and control a gray release', { timeout: 240_000 }, async () => {
+    const center = new CenterClient({ url: fixture.url, author });
+    const values = await startFleet(center, (config) => fixture.client({ config }));
+    await center.editDraft(billing, { set: { 'retry.max': 4 } });
+    expect(await run('release shop/billing --rollout 50%,10%', 2)).toContain('ascending order');
+    const output = await run('release shop/billing --rollout 1,100% --bake 1s --wait');
+    expect(output).toMatch(/step 2 \(100%\): 3 instances, adds pod-2, pod-3\npromoted\nreleased .* as release 2/);
+
+    await center.editDraft(billing, { set: { 'retry.max': 5 } });
+    expect(await run('release shop/billing --gray 100% --label zone=b')).toContain('rollout promote');
+    await expect.poll(values, patience).toEqual([4, 4, 5]);
+    expect(await run('rollout abort shop/billing')).toContain('requested by Ann');
+    expect(await run('rollout status shop/billing --wait', 5)).toContain('in the draft again');
+    await expect.poll(values, patience).toEqual([4, 4, 4]);
+  });
+});
+
+describe.skipIf(browserPath === undefined)('rollouts in the console', () => {
+  const page = usePage();
+
+  it('previews, starts, and shows why a rollout was aborted', { timeout: 240_000 }, async () => {
+    const fixture = await CenterFixture.start('conclave');
+    onTestFinished(async () => {
+      await page().goto('about:blank');
+      await fixture.end();
+    });
+    const center = new CenterClient({ url: fixture.url, author });
+    const values = await startFleet(center, (config) => fixture.client({ config }));
+    await center.editDraft(billing, { set: { 'retry.max': harmful } });
+    await page().goto(`${fixture.url}/console/prod/shop/-/release`);
+    await page().getByRole('button', { name: 'Roll out gradually' }).click();
+    // Enter must not submit the release form around the dialog.
+    await page().getByLabel('Labels (optional)').fill('zone=b');
+    await page().keyboard.press('Enter');
+    await page().getByText('1 of 3 instances can be selected').waitFor();
+    expect(await obstacles(page())).toEqual([]);
+    await page().getByRole('button', { name: 'Start rollout' }).click();
+    await page().getByText('Aborted: pod-3 failed its health check').waitFor(patience);
+    expect(await obstacles(page())).toEqual([]);
+    await expect.poll(values, patience).toEqual([3, 3, 3]);
+    await page().getByRole('link', { name: 'Overview' }).click();
+    await page().getByRole('link', { name: /Rollout of shop \/ billing · Aborted/ }).waitFor();
+  });
+});
+
+describe.skipIf(process.platform !== 'linux')('a rollout whose driving member is killed', () => {
+  it('continues on a center that never got a request', { timeout: 240_000 }, async () => {
+    const cluster = await MemberCluster.create('conclave', 3);
+    const clients: ConclaveClient[] = [];
+    onTestFinished(async () => {
+      await Promise.all(clients.map((client) => client.close()));
+      await cluster.remove();
+    });
+    await cluster.start();
+    const connect = (config?: { app: string }): ConclaveClient => {
+      clients.push(createClient({ endpoints: cluster.addresses.split(','), config }));
+      return clients.at(-1)!;
+    };
+    const { kv, elections } = connect();
+    const center = new CenterClient({ url: cluster.urls[0]!, author });
+    const values = await startFleet(center, connect);
+    const hasCenter = cluster.members.map(({ dataDirectory }) => existsSync(join(dataDirectory, 'center', 'run')));
+    expect(hasCenter).toEqual([true, false, false]);
+
+    await center.editDraft(billing, { set: { 'retry.max': 4 } });
+    const plan = { steps: ['1', '100%'], bakeMs: 10_000 };
+    const { id } = await center.rollouts.start({ env: 'prod', documents, plan });
+    const election = elections.election('/conclave/drivers/rollouts', { raw: true });
+    await expect.poll(() => election.leader(), patience).not.toBeNull();
+    const driverPid = (await election.leader())!.text.split(':').at(-1);
+    const parent = /^PPid:\s*(\d+)/m.exec(readFileSync(`/proc/${driverPid}/status`, 'utf8'))?.[1];
+    await cluster.members.find(({ pid }) => String(pid) === parent)!.stop('SIGKILL');
+
+    const row = () => kv.get(`/conclave/rollouts/prod/${id}`).then((entry) => entry?.text, String);
+    await expect.poll(row, patience).toContain('"hold":');
+    expect(values()).toEqual([4, 3, 3]);
+    // The hold and the bakes take 50 s. Otherwise the new driver only has to clean up after the gray row is deleted.
+    const isFull = process.env['CONCLAVE_FULL'] === '1';
+    if (!isFull) await kv.delete('/conclave/config/prod/shop/billing/gray/', { prefix: true });
+    const result = async () => (await kv.get(`/conclave/rollout-results/prod/${id}`))?.text ?? '';
+    await expect.poll(result, { timeout: 150_000 }).toContain(isFull ? '"promoted"' : '"superseded"');
+    await expect.poll(values, patience).toEqual(isFull ? [4, 4, 4] : [3, 3, 3]);
+  });
+});
