@@ -36,6 +36,7 @@ export const overrides = {
     'test/e2e/cluster/upgrade.spec.ts',
     'test/e2e/cluster/disaster-drill.spec.ts',
     'test/e2e/cluster/restore-rollback.spec.ts',
+    'test/e2e/cluster/rollout-upgrade.spec.ts',
     'test/e2e/cluster/scope-migration.spec.ts',
   ],
 };
