@@ -29,7 +29,7 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   index: ['namespace'],
 
-  info: ['publishing'],
+  info: ['namespace', 'publishing'],
 
   instance: ['namespace'],
 
@@ -47,7 +47,7 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   securing: [],
 
-  sharing: ['namespace', 'token'],
+  sharing: ['namespace', 'publishing', 'token'],
 
   token: ['namespace', 'publishing'],
 

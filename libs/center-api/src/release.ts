@@ -1,6 +1,6 @@
 import { type Actor, type DocumentFormat } from '@conclave/config-model';
 import { type ChangedSetting } from './draft-changes.js';
-import { type ChangedValue, type Int64, type NamespaceName } from './namespace.js';
+import { type ChangedValue, type ExtendsChange, type Int64, type NamespaceName } from './namespace.js';
 import { type Preflight, type PreflightOptions } from './preflight.js';
 
 /** A draft to release, identified by what its author saw. */
@@ -37,6 +37,8 @@ export interface ReleasedDocument {
   readonly changes: readonly ChangedValue[];
   /** Changes of the format and the extended namespaces; absent when the config center does not report them. */
   readonly settings?: readonly ChangedSetting[];
+  /** Present when the extended namespaces change. */
+  readonly extendsChange?: ExtendsChange;
   /** The number of instances that use this namespace, directly or because another one extends it. */
   readonly instances: number;
 }
@@ -106,4 +108,6 @@ export interface ReleaseDetail extends ReleaseSummary {
   readonly changes: readonly ChangedValue[];
   /** Changes of the format and the extended namespaces; absent when the config center does not report them. */
   readonly settings?: readonly ChangedSetting[];
+  /** Present when the extended namespaces change. */
+  readonly extendsChange?: ExtendsChange;
 }

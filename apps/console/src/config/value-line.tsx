@@ -3,12 +3,13 @@ import { type KeyboardEvent, useRef, useState } from 'react';
 import { useConnection } from '../parts/connection.js';
 import { Change, textOf, valueOf } from '../parts/values.js';
 import { When } from '../parts/when.js';
-import { WriteButton } from '../parts/write-button.js';
+import { type Needs, useDenial, WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
 import { type ValueRow } from './value-rows.js';
 
 /** One value in the table. A click or Enter starts editing, Enter saves the draft, and Escape cancels. */
 export function ValueLine({
+  needs,
   row,
   typed,
   violations,
@@ -18,6 +19,7 @@ export function ValueLine({
   set,
   remove,
 }: {
+  readonly needs: Needs;
   readonly row: ValueRow;
   /** The entered value, until the draft has it. */
   readonly typed: ConfigValue | undefined;
@@ -41,7 +43,7 @@ export function ValueLine({
     >
       <td className="mono">{path}</td>
       <td>
-        <ValueCell row={row} typed={typed} set={set} />
+        <ValueCell needs={needs} row={row} typed={typed} set={set} />
         {violations.map((message) => (
           <div key={message} className="cell-violation" role="alert">
             {message}
@@ -60,7 +62,14 @@ export function ValueLine({
             )}
           </span>
           {origin === undefined && (
-            <Way change={change} path={path} set={set} remove={remove} isThere={value !== undefined} />
+            <Way
+              needs={needs}
+              change={change}
+              path={path}
+              set={set}
+              remove={remove}
+              isThere={value !== undefined}
+            />
           )}
         </span>
       </td>
@@ -69,10 +78,12 @@ export function ValueLine({
 }
 
 function ValueCell({
+  needs,
   row: { path, value: drafted, change, isSecret, origin },
   typed,
   set,
 }: {
+  readonly needs: Needs;
   readonly row: ValueRow;
   readonly typed: ConfigValue | undefined;
   readonly set: (value: ConfigValue) => void;
@@ -81,7 +92,8 @@ function ValueCell({
   const [text, setText] = useState<string>();
   const isByKey = useRef(false);
   const { isLost } = useConnection();
-  const isFixed = isSecret || isLost;
+  const denial = useDenial(needs);
+  const isFixed = isSecret || isLost || denial !== undefined;
   const value = typed ?? drafted;
   const save = (): void => {
     if (text !== undefined && text !== textOf(value)) set(valueOf(text, value));
@@ -103,7 +115,7 @@ function ValueCell({
         className="cell mono"
         aria-label={say(origin === undefined ? 'edit' : 'override', { path })}
         aria-disabled={isFixed}
-        title={isLost ? say('offline') : undefined}
+        title={denial ?? (isLost ? say('offline') : undefined)}
         data-line
         data-edit
         // After an edit that ended by keyboard, the line keeps the focus.
@@ -141,12 +153,14 @@ function ValueCell({
 
 /** A button that restores the value in force, or removes the value. */
 function Way({
+  needs,
   change,
   path,
   set,
   remove,
   isThere,
 }: Pick<ValueRow, 'change' | 'path'> & {
+  readonly needs: Needs;
   readonly set: (value: ConfigValue) => void;
   readonly remove: () => void;
   readonly isThere: boolean;
@@ -162,6 +176,7 @@ function Way({
   return (
     <WriteButton
       className="way"
+      needs={needs}
       aria-label={say(isRevert ? 'revert' : 'remove', { path })}
       title={say(isRevert ? 'revert' : 'remove', { path })}
       onClick={act}

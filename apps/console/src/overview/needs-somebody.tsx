@@ -6,6 +6,7 @@ import { clusterQuery } from '../cluster/cluster-queries.js';
 import { isOutage, Problem, problemKey } from '../cluster/problem.js';
 import { SuspendedPurges, useSuspendedPurges } from '../lifecycle/suspended-purges.js';
 import { RolloutLinks, useRolloutsToWatch } from '../rollout/rollout-links.js';
+import { LinkLines, useOpenLinks } from '../sharing/private-links.js';
 import { useTexts } from '../texts/texts.js';
 import { ago } from '../texts/time.js';
 
@@ -31,6 +32,7 @@ export function NeedsSomebody({
   const cluster = useQuery(clusterQuery(10_000));
   const suspended = useSuspendedPurges();
   const rollouts = useRolloutsToWatch(env);
+  const links = useOpenLinks(env);
   const problems = cluster.data?.problems ?? [];
   const isClusterHealthy = cluster.isSuccess && problems.length === 0;
   const isKnown = progress.data !== undefined && namespaces.data !== undefined;
@@ -57,7 +59,7 @@ export function NeedsSomebody({
     <div className="panel">
       <h2>{say('needsSomebody')}</h2>
       <div className="list">
-        {needs.length + suspended.length + rollouts.length === 0 && (isKnown ? isClusterHealthy : hasFailed) && (
+        {needs.length + links.length + suspended.length + rollouts.length === 0 && (isKnown ? isClusterHealthy : hasFailed) && (
           <div className="dim">{say(isKnown ? 'allGood' : 'notKnown')}</div>
         )}
         {cluster.isError && isKnown && <div className="dim">{say('clusterNotKnown')}</div>}
@@ -69,6 +71,7 @@ export function NeedsSomebody({
         ))}
         <RolloutLinks rollouts={rollouts} />
         <SuspendedPurges suspended={suspended} />
+        <LinkLines links={links} />
         {needs.map(({ app, namespace, text, isBad }) => (
           <Link key={text} to="/$env/$app/$namespace/released" params={{ env, app, namespace }}>
             <span className={`dot ${isBad ? 'bad' : 'warn'}`} />

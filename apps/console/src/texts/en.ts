@@ -9,6 +9,7 @@ import { rolloutsEn } from './rollouts.js';
 import { loginEn } from './login.js';
 import { preflightEn } from './preflight.js';
 import { restoreEn } from './restore.js';
+import { sharingEn } from './sharing.js';
 import { trialEn } from './trial.js';
 
 /** All texts of the console. `zh.ts` must have the same keys: a missing one is a compile error. */
@@ -182,6 +183,7 @@ export const en = {
   ...rolloutsEn,
   ...trialEn,
   ...restoreEn,
+  ...sharingEn,
   ...importEn,
   ...loginEn,
 } as const;

@@ -10,6 +10,7 @@ import { rolloutsZh } from './rollouts.js';
 import { loginZh } from './login.js';
 import { preflightZh } from './preflight.js';
 import { restoreZh } from './restore.js';
+import { sharingZh } from './sharing.js';
 import { trialZh } from './trial.js';
 
 export const zh: Texts = {
@@ -168,6 +169,7 @@ export const zh: Texts = {
   ...rolloutsZh,
   ...trialZh,
   ...restoreZh,
+  ...sharingZh,
   ...importZh,
   ...loginZh,
 };

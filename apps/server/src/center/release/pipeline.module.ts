@@ -28,7 +28,7 @@ import { SharingModule } from '../sharing/sharing.module.js';
           // Preflight is the last check, because it sends the documents to instances.
           checks: [deletionCheck, (candidate) => preflight.check(candidate)],
           preparations: [
-            ({ proposal }) => grants.letReadExtended(proposal.documents),
+            ({ proposal }) => grants.letReadExtended(proposal.documents, proposal.caller.actor),
             (candidate) => preflight.auditAccepted(candidate),
           ],
         }),
