@@ -140,6 +140,14 @@ describe('the HTTP API', () => {
           lifecycle.restore(object),
         ]),
     ]);
+    const { rollouts } = spied;
+    const rollout = { env: '', documents: [], plan: { steps: [] } };
+    await Promise.all([
+      rollouts.list(''),
+      rollouts.preview(rollout),
+      rollouts.start(rollout),
+      ...(['get', 'pause', 'resume', 'promote', 'abort'] as const).map((call) => rollouts[call]({ env: '~env', id: '~id' })),
+    ]);
     const described = Object.entries(center.openApi.paths).flatMap(([path, item]) =>
       Object.keys(item).map((method) => `${method.toUpperCase()} ${path}`),
     );
