@@ -3,16 +3,28 @@ import { CenterError } from './failure.js';
 import { completePlan, parseLabels, stepSize } from './rollout-plan.js';
 
 it('rounds percentages up, and never exceeds the population', () => {
-  expect([stepSize('10%', 5), stepSize('7%', 100), stepSize('0.01%', 1), stepSize('9', 5), stepSize('1%', 0)]).toEqual([1, 7, 1, 5, 0]);
+  expect([
+    stepSize('10%', 5),
+    stepSize('7%', 100),
+    stepSize('0.01%', 1),
+    stepSize('9', 5),
+    stepSize('1%', 0),
+  ]).toEqual([1, 7, 1, 5, 0]);
 });
 
-it.each(['', '0', '0%', '101%', '1.5', '-1', '1e3', 'ten', '5,5', '50%,10%', '100%,3', '1,,2'])('rejects the steps "%s"', (steps) => {
-  expect(() => completePlan({ steps: steps.split(',') })).toThrow(/step.*nothing was changed/);
-});
+it.each(['', '0', '0%', '101%', '1.5', '-1', '1e3', 'ten', '5,5', '50%,10%', '100%,3', '1,,2'])(
+  'rejects the steps "%s"',
+  (steps) => {
+    expect(() => completePlan({ steps: steps.split(',') })).toThrow(/step.*nothing was changed/);
+  },
+);
 
 it('reads labels as data, whatever their names', () => {
   const labels = parseLabels(['zone=a', 'zone=b=c', '__proto__=x']);
-  expect(Object.entries(labels)).toEqual([['zone', ['a', 'b=c']], ['__proto__', ['x']]]);
+  expect(Object.entries(labels)).toEqual([
+    ['zone', ['a', 'b=c']],
+    ['__proto__', ['x']],
+  ]);
   expect(() => parseLabels(['zone'])).toThrow('NAME=VALUE');
 });
 
@@ -22,7 +34,8 @@ it('either rejects generated steps or selects at least one instance with each', 
   for (let round = 0; round < 5_000; round += 1) {
     const text = Array.from({ length: 1 + next(6) }, () => '00159.%, -e'[next(11)]).join('');
     try {
-      for (const step of completePlan({ steps: text.split(',') }).steps) expect([1, 2, 3], text).toContain(stepSize(step, 3));
+      for (const step of completePlan({ steps: text.split(',') }).steps)
+        expect([1, 2, 3], text).toContain(stepSize(step, 3));
     } catch (error) {
       if (!(error instanceof CenterError)) throw error;
     }

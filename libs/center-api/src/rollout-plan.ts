@@ -46,11 +46,18 @@ function checkedSteps(given: readonly string[]): readonly string[] {
   for (const step of steps) {
     const kind = step.endsWith('%') ? 'percentage' : 'count';
     const number = Number.parseFloat(step);
-    const isValid = kind === 'count' ? /^\d{1,6}$/.test(step) : /^\d{1,3}(\.\d\d?)?%$/.test(step) && number <= 100;
+    const isValid =
+      kind === 'count' ? /^\d{1,6}$/.test(step) : /^\d{1,3}(\.\d\d?)?%$/.test(step) && number <= 100;
     if (!isValid || number === 0)
-      throw invalid('steps', `'${step.slice(0, 40)}' is not a step; use a count from 1, or a percentage up to 100%`);
+      throw invalid(
+        'steps',
+        `'${step.slice(0, 40)}' is not a step; use a count from 1, or a percentage up to 100%`,
+      );
     if (number <= largest[kind] || largest.percentage === 100)
-      throw invalid('steps', `step '${step}' is not larger than an earlier one; list the steps in ascending order`);
+      throw invalid(
+        'steps',
+        `step '${step}' is not larger than an earlier one; list the steps in ascending order`,
+      );
     largest[kind] = number;
   }
   return steps;
@@ -72,7 +79,11 @@ function checkedLabels(labels: Required<RolloutPlan>['labels']): Required<Rollou
 }
 
 function invalid(field: string, message: string): CenterError {
-  return new CenterError({ code: 'invalid', field: `plan.${field}`, message: `${message}; nothing was changed` });
+  return new CenterError({
+    code: 'invalid',
+    field: `plan.${field}`,
+    message: `${message}; nothing was changed`,
+  });
 }
 
 const reasons: Readonly<Record<RolloutReasonCode, (who: string) => string>> = {

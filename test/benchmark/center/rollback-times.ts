@@ -74,7 +74,9 @@ async function rollBackOnce(center: CenterClient, fleet: Fleet): Promise<number>
   });
   let reportedAt: number | undefined;
   const key = instanceKey({ env, app: document.app, instance: 'pod-0' });
-  const watching = fleet.clients[0]!.watch.state(key, { codec: { decode: (value) => decodeInstance(Buffer.from(value).toString()) } }).subscribe(({ entries }) => {
+  const watching = fleet.clients[0]!.watch.state(key, {
+    codec: { decode: (value) => decodeInstance(Buffer.from(value).toString()) },
+  }).subscribe(({ entries }) => {
     if (entries.get(key)?.value.health?.state === 'unhealthy') reportedAt ??= performance.now();
   });
   fleet.isFirstSick = true;

@@ -9,7 +9,11 @@ export class CenterProcess {
   ) {}
 
   /** Resolves when the center serves. @param member `host:port` */
-  static async start(member: string, flags: readonly string[] = [], program = conclaveProgram): Promise<CenterProcess> {
+  static async start(
+    member: string,
+    flags: readonly string[] = [],
+    program = conclaveProgram,
+  ): Promise<CenterProcess> {
     const [port = 0] = await freePorts(1);
     const words = ['center', '--endpoints', member, '--listen', `127.0.0.1:${port}`, ...flags];
     const child = spawn(process.execPath, [program, ...words], {

@@ -26,7 +26,14 @@ async function startFleet(center: CenterClient, connect: (config: { app: string 
   await center.release({ env: 'prod', documents });
   const refs = await Promise.all(
     ['a', 'a', 'b'].map(async (zone, at) => {
-      const options = { app: 'shop', env: 'prod', instanceId: `pod-${at + 1}`, labels: { zone }, cache: false, environment: {} };
+      const options = {
+        app: 'shop',
+        env: 'prod',
+        instanceId: `pod-${at + 1}`,
+        labels: { zone },
+        cache: false,
+        environment: {},
+      };
       const { config } = connect(options);
       const ref = await config.ref(Retries);
       config.addHealthCheck(() => ref.value.max !== harmful);
@@ -55,7 +62,9 @@ describe.each(quickTargets)('rollout commands on %s', (kind) => {
     await center.editDraft(billing, { set: { 'retry.max': 4 } });
     expect(await run('release shop/billing --rollout 50%,10%', 2)).toContain('ascending order');
     const output = await run('release shop/billing --rollout 1,100% --bake 1s --wait');
-    expect(output).toMatch(/step 2 \(100%\): 3 instances, adds pod-2, pod-3\npromoted\nreleased .* as release 2/);
+    expect(output).toMatch(
+      /step 2 \(100%\): 3 instances, adds pod-2, pod-3\npromoted\nreleased .* as release 2/,
+    );
 
     await center.editDraft(billing, { set: { 'retry.max': 5 } });
     expect(await run('release shop/billing --gray 100% --label zone=b')).toContain('rollout promote');
@@ -90,7 +99,9 @@ describe.skipIf(browserPath === undefined)('rollouts in the console', () => {
     expect(await obstacles(page())).toEqual([]);
     await expect.poll(values, patience).toEqual([3, 3, 3]);
     await page().getByRole('link', { name: 'Overview' }).click();
-    await page().getByRole('link', { name: /Rollout of shop \/ billing · Aborted/ }).waitFor();
+    await page()
+      .getByRole('link', { name: /Rollout of shop \/ billing · Aborted/ })
+      .waitFor();
   });
 });
 
@@ -110,7 +121,9 @@ describe.skipIf(process.platform !== 'linux')('a rollout whose driving member is
     const { kv, elections } = connect();
     const center = new CenterClient({ url: cluster.urls[0]!, author });
     const values = await startFleet(center, connect);
-    const hasCenter = cluster.members.map(({ dataDirectory }) => existsSync(join(dataDirectory, 'center', 'run')));
+    const hasCenter = cluster.members.map(({ dataDirectory }) =>
+      existsSync(join(dataDirectory, 'center', 'run')),
+    );
     expect(hasCenter).toEqual([true, false, false]);
 
     await center.editDraft(billing, { set: { 'retry.max': 4 } });

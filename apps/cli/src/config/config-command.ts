@@ -131,7 +131,9 @@ function addReleasing(make: MakeCommand): void {
     '<namespace...>',
     namespaceHelp,
   );
-  rolloutArguments(waiting(make('release', 'release the namespaces that changed, in one transaction', release)))
+  rolloutArguments(
+    waiting(make('release', 'release the namespaces that changed, in one transaction', release)),
+  )
     .argument('<namespace...>', namespaceHelp)
     .option('--without <path...>', 'keep the changes at these paths in the draft')
     .option('--rollback-on-failure', 'roll back this release if --wait fails; implies --check');
@@ -148,5 +150,8 @@ function waiting(command: Command): Command {
       '--wait [percentage]',
       'wait until this percentage of instances has applied the release, such as 95%; without a value, until a rollout ends',
     )
-    .option('--timeout <duration>', 'time limit for --wait, in seconds (60s) or minutes (2m) (default: 60s; none for a rollout)');
+    .option(
+      '--timeout <duration>',
+      'time limit for --wait, in seconds (60s) or minutes (2m) (default: 60s; none for a rollout)',
+    );
 }

@@ -89,7 +89,8 @@ export async function rollback(
 }
 
 function targetOf({ wait, timeout = '60s' }: PublishOptions): WaitTarget | undefined {
-  if (wait === true) throw new UsageError('--wait needs a percentage, such as --wait 95%, except with --rollout or --gray');
+  if (wait === true)
+    throw new UsageError('--wait needs a percentage, such as --wait 95%, except with --rollout or --gray');
   const timeoutMs = timeOf(timeout);
   return wait === undefined ? undefined : { fraction: shareOf(wait), timeoutMs };
 }

@@ -16,14 +16,27 @@ const ordinaryOnly = ['without', 'rollbackOnFailure'];
 export function rolloutArguments(release: Command): Command {
   return release
     .addOption(
-      new Option('--rollout <steps>', 'release in steps, such as 1,10%,100%, and abort if a canary fails').conflicts([...ordinaryOnly, 'gray']),
+      new Option(
+        '--rollout <steps>',
+        'release in steps, such as 1,10%,100%, and abort if a canary fails',
+      ).conflicts([...ordinaryOnly, 'gray']),
     )
     .addOption(
-      new Option('--gray <steps>', 'like --rollout, but wait for `rollout promote`; such as 2 or 10%').conflicts(ordinaryOnly),
+      new Option(
+        '--gray <steps>',
+        'like --rollout, but wait for `rollout promote`; such as 2 or 10%',
+      ).conflicts(ordinaryOnly),
     )
-    .option('--label <name=value>', 'select only instances with this label; repeatable', (pair, pairs?: readonly string[]) => [...(pairs ?? []), pair])
+    .option(
+      '--label <name=value>',
+      'select only instances with this label; repeatable',
+      (pair, pairs?: readonly string[]) => [...(pairs ?? []), pair],
+    )
     .option('--bake <duration>', 'time for which each step must be healthy (default: 5m)')
-    .option('--step-deadline <duration>', 'abort a step that has no healthy cohort for this long (default: 5m)');
+    .option(
+      '--step-deadline <duration>',
+      'abort a step that has no healthy cohort for this long (default: 5m)',
+    );
 }
 
 /** `conclave config rollout`. */

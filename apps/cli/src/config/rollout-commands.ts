@@ -1,4 +1,11 @@
-import { CenterError, completePlan, type CreateRelease, parseLabels, type Rollout, type RolloutPlan } from '@conclave/center-api';
+import {
+  CenterError,
+  completePlan,
+  type CreateRelease,
+  parseLabels,
+  type Rollout,
+  type RolloutPlan,
+} from '@conclave/center-api';
 import { refText } from '@conclave/config-model';
 import { exitCodes, UsageError } from '../exit-codes.js';
 import { changeLines } from './changes.js';
@@ -28,19 +35,31 @@ const units: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_
 function durationOf(flag: string, text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   const [, amount, unit = 's'] = /^(\d{1,6})([smh])?$/.exec(text) ?? [];
-  if (amount === undefined) throw new UsageError(`${flag} ${text}: expected a duration, such as 30s, 5m or 1h`);
+  if (amount === undefined)
+    throw new UsageError(`${flag} ${text}: expected a duration, such as 30s, 5m or 1h`);
   return Number(amount) * units[unit]!;
 }
 
 /** The plan that the flags of `release` describe; undefined for an ordinary release. @throws UsageError, CenterError */
-export function planOf({ rollout, gray, label, bake, stepDeadline, wait }: RolloutOptions): RolloutPlan | undefined {
+export function planOf({
+  rollout,
+  gray,
+  label,
+  bake,
+  stepDeadline,
+  wait,
+}: RolloutOptions): RolloutPlan | undefined {
   const steps = rollout ?? gray;
   if (steps === undefined) {
     if ((label ?? bake ?? stepDeadline) === undefined) return undefined;
-    throw new UsageError('--label, --bake and --step-deadline require --rollout or --gray; nothing was released');
+    throw new UsageError(
+      '--label, --bake and --step-deadline require --rollout or --gray; nothing was released',
+    );
   }
   if (typeof wait === 'string')
-    throw new UsageError('--wait takes no percentage in a rollout, whose steps say whom to wait for; nothing was released');
+    throw new UsageError(
+      '--wait takes no percentage in a rollout, whose steps say whom to wait for; nothing was released',
+    );
   return completePlan({
     steps: steps.split(','),
     bakeMs: durationOf('--bake', bake),
@@ -63,7 +82,10 @@ export async function startRollout(
   const preview = await center.rollouts.preview({ env, documents: release.documents, plan });
   if (dryRun === true) {
     const outcome = await center.release({ ...release, dryRun, skipUnchanged: true });
-    const changes = outcome.documents.flatMap((each) => [`would roll out  ${refText(each)} in '${env}'`, ...changeLines(each.changes)]);
+    const changes = outcome.documents.flatMap((each) => [
+      `would roll out  ${refText(each)} in '${env}'`,
+      ...changeLines(each.changes),
+    ]);
     session.show({ ...outcome, preview }, () => [...changes, ...previewLines(preview)]);
     reportPreflight(session.terminal, outcome, release.preflight);
     return outcome.preflight?.isBlocked === true ? exitCodes.blocked : exitCodes.done;
@@ -77,7 +99,10 @@ export async function startRollout(
     session.show({ env, documents: [] }, () => [error.message]);
     return exitCodes.done;
   }
-  session.showLines([`started rollout ${rollout.id} of ${rollout.documents.map(refText).join(', ')} in '${env}'`, ...previewLines(preview)]);
+  session.showLines([
+    `started rollout ${rollout.id} of ${rollout.documents.map(refText).join(', ')} in '${env}'`,
+    ...previewLines(preview),
+  ]);
   if (options.wait !== undefined) return follow(session, rollout, timeoutMs);
   session.show(rollout, () => nextLines(rollout));
   return exitCodes.done;
@@ -85,10 +110,16 @@ export async function startRollout(
 
 export async function listRollouts(session: ConfigSession): Promise<void> {
   const rollouts = await session.center.rollouts.list(session.env);
-  session.show(rollouts, () => (rollouts.length === 0 ? [`no rollouts in '${session.env}'`] : rollouts.map(summaryLine)));
+  session.show(rollouts, () =>
+    rollouts.length === 0 ? [`no rollouts in '${session.env}'`] : rollouts.map(summaryLine),
+  );
 }
 
-export async function rolloutStatus(session: ConfigSession, name: string, options: WaitOptions): Promise<number> {
+export async function rolloutStatus(
+  session: ConfigSession,
+  name: string,
+  options: WaitOptions,
+): Promise<number> {
   const timeoutMs = durationOf('--timeout', options.timeout);
   const rollout = await find(session, name);
   if (options.wait !== undefined) return follow(session, rollout, timeoutMs);
@@ -107,9 +138,13 @@ export function controlRollout(action: 'pause' | 'resume' | 'promote' | 'abort')
 async function find({ center, env }: ConfigSession, name: string): Promise<Rollout> {
   if (!name.includes('/')) return center.rollouts.get({ env, id: name });
   const wanted = refText(namespaceOf(name, env));
-  const found = (await center.rollouts.list(env)).find(({ documents }) => documents.map(refText).includes(wanted));
+  const found = (await center.rollouts.list(env)).find(({ documents }) =>
+    documents.map(refText).includes(wanted),
+  );
   if (found !== undefined) return found;
-  throw new UsageError(`${wanted} has no recent rollout in '${env}'; to list rollouts, run: conclave config rollout list`);
+  throw new UsageError(
+    `${wanted} has no recent rollout in '${env}'; to list rollouts, run: conclave config rollout list`,
+  );
 }
 
 /** Prints the progress until the rollout ends, or a gray release has baked. Returns the exit code. */
@@ -119,7 +154,7 @@ async function follow(session: ConfigSession, first: Rollout, timeoutMs = Infini
   let rollout = first;
   let respondedAt = terminal.now();
   let line = stateLine(rollout);
-  for (let printed = ''; rollout.state === 'running' || rollout.state === 'paused'; ) {
+  for (let printed = ''; rollout.state === 'running' || rollout.state === 'paused';) {
     if (terminal.now() >= Math.min(deadline, respondedAt + silenceMaxMs)) break;
     if (line !== printed) terminal.tell((printed = line));
     await terminal.wait(pollIntervalMs);

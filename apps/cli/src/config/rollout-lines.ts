@@ -39,7 +39,9 @@ export function statusLines(rollout: Rollout): readonly string[] {
   const others = rollout.endedAt === undefined ? selected - listed.length : 0;
   return [
     `rollout ${id} in '${env}' by ${by.name}: steps ${plan.steps.join(',')}, bake ${durationText(plan.bakeMs)}${labels.join('')}`,
-    ...documents.map((document) => `  ${refText(document)}: ${document.paths.join(', ') || 'no value changes'}`),
+    ...documents.map(
+      (document) => `  ${refText(document)}: ${document.paths.join(', ') || 'no value changes'}`,
+    ),
     stateLine(rollout),
     ...listed.map(({ app, instance, state }) => `  ${state}  ${app}/${instance}`),
     ...(others > 0 ? [`  and ${others} more`] : []),
@@ -50,10 +52,15 @@ export function statusLines(rollout: Rollout): readonly string[] {
 /** What the user can do now. */
 export function nextLines({ id, env, state, documents, plan }: Rollout): readonly string[] {
   const command = (name: string): string => `conclave config rollout ${name} ${id} --env ${env}`;
-  if (state === 'promoted') return documents.map((each) => `released  ${refText(each)} in '${env}' as release ${each.release}`);
+  if (state === 'promoted')
+    return documents.map((each) => `released  ${refText(each)} in '${env}' as release ${each.release}`);
   if (state === 'aborted') return ['nothing was released; the changes are in the draft again'];
   if (state === 'paused') return [`to continue: ${command('resume')}`];
-  return [plan.manual ? `to release it to all instances: ${command('promote')}` : `to follow it: ${command('status')} --wait`];
+  return [
+    plan.manual
+      ? `to release it to all instances: ${command('promote')}`
+      : `to follow it: ${command('status')} --wait`,
+  ];
 }
 
 export function previewLines({ readers, eligible, unchecked, steps }: RolloutPreview): readonly string[] {

@@ -59,9 +59,10 @@ export function NeedsSomebody({
     <div className="panel">
       <h2>{say('needsSomebody')}</h2>
       <div className="list">
-        {needs.length + links.length + suspended.length + rollouts.length === 0 && (isKnown ? isClusterHealthy : hasFailed) && (
-          <div className="dim">{say(isKnown ? 'allGood' : 'notKnown')}</div>
-        )}
+        {needs.length + links.length + suspended.length + rollouts.length === 0 &&
+          (isKnown ? isClusterHealthy : hasFailed) && (
+            <div className="dim">{say(isKnown ? 'allGood' : 'notKnown')}</div>
+          )}
         {cluster.isError && isKnown && <div className="dim">{say('clusterNotKnown')}</div>}
         {problems.map((problem) => (
           <Link key={problemKey(problem)} to="/-/cluster">

@@ -211,7 +211,10 @@ function Confirm({
         <WriteButton className="button" needs={needs} disabled={isWrong} onClick={() => setIsTrying(true)}>
           {say('tryOnOne')}
         </WriteButton>
-        <RolloutButton release={{ env, comment, documents: documentsOf(states), preflight }} disabled={isWrong || preflight === undefined} />
+        <RolloutButton
+          release={{ env, comment, documents: documentsOf(states), preflight }}
+          disabled={isWrong || preflight === undefined}
+        />
         <WriteButton
           type="submit"
           className="button primary"

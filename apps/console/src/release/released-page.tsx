@@ -206,7 +206,11 @@ function Line({
       </td>
       <td>
         {release === undefined ? say('notReported') : say('release', { number: release })}{' '}
-        {runs.trial !== undefined && <span className="chip warn">{say(runs.trial.startsWith('rollout:') ? 'onRollout' : 'onTrial')}</span>}
+        {runs.trial !== undefined && (
+          <span className="chip warn">
+            {say(runs.trial.startsWith('rollout:') ? 'onRollout' : 'onTrial')}
+          </span>
+        )}
       </td>
     </tr>
   );

@@ -16,19 +16,42 @@ const namedMax = 5;
 
 /** A Chinese keyboard types full-width commas and percent signs. @throws CenterError for a malformed label. */
 function planOf({ steps, minutes, labels, manual }: typeof defaults): RolloutPlan {
-  const items = (text: string): readonly string[] => text.split(/[,，]/).map((item) => item.trim()).filter(Boolean);
-  return { steps: items(steps.normalize('NFKC')), bakeMs: Math.round(Number(minutes) * 60_000), labels: parseLabels(items(labels)), manual };
+  const items = (text: string): readonly string[] =>
+    text
+      .split(/[,，]/)
+      .map((item) => item.trim())
+      .filter(Boolean);
+  return {
+    steps: items(steps.normalize('NFKC')),
+    bakeMs: Math.round(Number(minutes) * 60_000),
+    labels: parseLabels(items(labels)),
+    manual,
+  };
 }
 
 /** The release page's button for a staged rollout or a gray release. */
-export function RolloutButton({ release, disabled }: { readonly release: Release; readonly disabled: boolean }) {
+export function RolloutButton({
+  release,
+  disabled,
+}: {
+  readonly release: Release;
+  readonly disabled: boolean;
+}) {
   const { say } = useTexts();
   const [isOpen, setIsOpen] = useState(false);
-  const { env, documents: [first] } = release;
+  const {
+    env,
+    documents: [first],
+  } = release;
   const scope = { env, app: first?.app, namespace: first?.namespace };
   return (
     <>
-      <WriteButton className="button" needs={{ role: 'releaser', scope }} disabled={disabled} onClick={() => setIsOpen(true)}>
+      <WriteButton
+        className="button"
+        needs={{ role: 'releaser', scope }}
+        disabled={disabled}
+        onClick={() => setIsOpen(true)}
+      >
         {say('rolloutButton')}
       </WriteButton>
       {isOpen && <RolloutDialog release={release} onClose={() => setIsOpen(false)} />}
@@ -60,7 +83,12 @@ function RolloutDialog({ release, onClose }: { readonly release: Release; readon
   return (
     <Ask title={say('rolloutButton')} onClose={onClose}>
       {/* Enter in a field would submit the surrounding form, which releases to all instances. */}
-      <div className="rollout-form" onKeyDown={(event) => event.key === 'Enter' && event.target instanceof HTMLInputElement && event.preventDefault()}>
+      <div
+        className="rollout-form"
+        onKeyDown={(event) =>
+          event.key === 'Enter' && event.target instanceof HTMLInputElement && event.preventDefault()
+        }
+      >
         <p className="dim">{say('rolloutDialogText')}</p>
         <Fields fields={fields} onChange={setFields} />
         {preview.data !== undefined && preview.error === null && <Preview preview={preview.data} />}
@@ -73,7 +101,11 @@ function RolloutDialog({ release, onClose }: { readonly release: Release; readon
           <button type="button" className="button" onClick={onClose}>
             {say('cancel')}
           </button>
-          <WriteButton className="button primary" disabled={starting.isPending || !preview.isSuccess} onClick={() => starting.mutate()}>
+          <WriteButton
+            className="button primary"
+            disabled={starting.isPending || !preview.isSuccess}
+            onClick={() => starting.mutate()}
+          >
             {say(fields.manual ? 'rolloutStartGray' : 'rolloutStart')}
           </WriteButton>
         </div>
@@ -82,7 +114,13 @@ function RolloutDialog({ release, onClose }: { readonly release: Release; readon
   );
 }
 
-function Fields({ fields, onChange }: { readonly fields: typeof defaults; readonly onChange: (fields: typeof defaults) => void }) {
+function Fields({
+  fields,
+  onChange,
+}: {
+  readonly fields: typeof defaults;
+  readonly onChange: (fields: typeof defaults) => void;
+}) {
   const { say } = useTexts();
   return (
     <>
@@ -90,12 +128,21 @@ function Fields({ fields, onChange }: { readonly fields: typeof defaults; readon
         {(['steps', 'minutes', 'labels'] as const).map((name) => (
           <label key={name}>
             <span className="small dim">{say(`rolloutField_${name}`)}</span>
-            <input className="field" value={fields[name]} placeholder={name === 'labels' ? 'zone=a, tier=web' : undefined} onChange={({ target }) => onChange({ ...fields, [name]: target.value })} />
+            <input
+              className="field"
+              value={fields[name]}
+              placeholder={name === 'labels' ? 'zone=a, tier=web' : undefined}
+              onChange={({ target }) => onChange({ ...fields, [name]: target.value })}
+            />
           </label>
         ))}
       </div>
       <label className="row">
-        <input type="checkbox" checked={fields.manual} onChange={({ target }) => onChange({ ...fields, manual: target.checked })} />
+        <input
+          type="checkbox"
+          checked={fields.manual}
+          onChange={({ target }) => onChange({ ...fields, manual: target.checked })}
+        />
         {say('rolloutField_manual')}
       </label>
     </>
@@ -116,7 +163,9 @@ function Preview({ preview: { readers, eligible, unchecked, steps } }: { readonl
             return (
               <div key={target}>
                 <span>{say('rolloutStep', { step: at + 1, target })}</span>
-                <span className="grow cut small dim">{[...names, ...(others > 0 ? [say('rolloutMore', { others })] : [])].join(', ')}</span>
+                <span className="grow cut small dim">
+                  {[...names, ...(others > 0 ? [say('rolloutMore', { others })] : [])].join(', ')}
+                </span>
                 <span className="chip">{size}</span>
               </div>
             );

@@ -1,5 +1,10 @@
 import './rollout.css';
-import { type ActivityEntry, type NamespaceName, type Rollout, type RolloutReasonCode } from '@conclave/center-api';
+import {
+  type ActivityEntry,
+  type NamespaceName,
+  type Rollout,
+  type RolloutReasonCode,
+} from '@conclave/center-api';
 import { useQuery } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
 import { read } from '../center.js';
@@ -20,8 +25,13 @@ export function useRolloutsToWatch(env: string): readonly Rollout[] {
     if (state !== 'aborted' || reason?.code === 'user' || Date.now() - endedAt > dayMs) return false;
     const isIn = (name: Omit<NamespaceName, 'env'>) => (each: Omit<NamespaceName, 'env'>) =>
       each.app === name.app && each.namespace === name.namespace;
-    const isRetried = data.some((other) => other.startedAt > startedAt && documents.some((name) => other.documents.some(isIn(name))));
-    return !isRetried && documents.some((name) => (namespaces.find(isIn(name))?.draftSavedAt ?? Infinity) <= endedAt);
+    const isRetried = data.some(
+      (other) => other.startedAt > startedAt && documents.some((name) => other.documents.some(isIn(name))),
+    );
+    return (
+      !isRetried &&
+      documents.some((name) => (namespaces.find(isIn(name))?.draftSavedAt ?? Infinity) <= endedAt)
+    );
   });
 }
 
@@ -39,11 +49,23 @@ export function RolloutLinks({ rollouts }: { readonly rollouts: readonly Rollout
 }
 
 /** Explains where a namespace's draft went, and what a release would do now. */
-export function RolloutNotes({ env, app, namespaces }: { readonly env: string; readonly app: string; readonly namespaces: readonly string[] }) {
+export function RolloutNotes({
+  env,
+  app,
+  namespaces,
+}: {
+  readonly env: string;
+  readonly app: string;
+  readonly namespaces: readonly string[];
+}) {
   const { say } = useTexts();
   const { data = [] } = useQuery(rolloutsQuery(env));
   return data
-    .filter((rollout) => isActive(rollout) && rollout.documents.some((each) => each.app === app && namespaces.includes(each.namespace)))
+    .filter(
+      (rollout) =>
+        isActive(rollout) &&
+        rollout.documents.some((each) => each.app === app && namespaces.includes(each.namespace)),
+    )
     .map((rollout) => (
       <div key={rollout.id} className="notice">
         <span className="grow">{say('rolloutNote', { name: namesOf(rollout, say) })}</span>{' '}
@@ -63,8 +85,13 @@ export function RolloutAction({ env, entry }: { readonly env: string; readonly e
   const { say } = useTexts();
   const { app, namespace, reason, detail: id = '' } = entry;
   const action = actions.find((each) => entry.action === `rollout-${each}`)!;
-  const name = (entry.namespaces ?? [{ app, namespace }]).map((ref) => `${ref.app} / ${ref.namespace}`).join(say('comma'));
-  const why = reason === undefined || reason === 'user' ? '' : say('colon') + reasonText({ code: reason as RolloutReasonCode }, say);
+  const name = (entry.namespaces ?? [{ app, namespace }])
+    .map((ref) => `${ref.app} / ${ref.namespace}`)
+    .join(say('comma'));
+  const why =
+    reason === undefined || reason === 'user'
+      ? ''
+      : say('colon') + reasonText({ code: reason as RolloutReasonCode }, say);
   return (
     <div className="cut">
       <Link to="/$env/-/rollouts/$id" params={{ env: entry.env ?? env, id }} data-line>

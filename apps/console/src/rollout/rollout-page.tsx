@@ -12,7 +12,14 @@ import { useTexts } from '../texts/texts.js';
 import { isActive, reloadRollouts, rolloutQuery } from './rollout-queries.js';
 import { namesOf, RolloutState, tones } from './rollout-state.js';
 
-const canaryTones = { healthy: '', pending: 'wait', stopping: 'warn', absent: 'warn', rejected: 'bad', unhealthy: 'bad' } as const;
+const canaryTones = {
+  healthy: '',
+  pending: 'wait',
+  stopping: 'warn',
+  absent: 'warn',
+  rejected: 'bad',
+  unhealthy: 'bad',
+} as const;
 
 /** The live view of one rollout, with its controls. */
 export function RolloutPage() {
@@ -65,8 +72,15 @@ function Controls({ rollout }: { readonly rollout: Rollout }) {
       return reloadRollouts();
     },
   });
-  const { env, state, documents: [first] } = rollout;
-  const shared = { needs: { role: 'releaser', scope: { env, app: first?.app, namespace: first?.namespace } }, disabled: control.isPending } as const;
+  const {
+    env,
+    state,
+    documents: [first],
+  } = rollout;
+  const shared = {
+    needs: { role: 'releaser', scope: { env, app: first?.app, namespace: first?.namespace } },
+    disabled: control.isPending,
+  } as const;
   const toggle = state === 'paused' ? 'resume' : 'pause';
   return (
     <div className="rollout-buttons">
@@ -81,7 +95,11 @@ function Controls({ rollout }: { readonly rollout: Rollout }) {
           {say(`rollout_${toggle}`)}
         </WriteButton>
       )}
-      <WriteButton {...shared} className={state === 'waiting' ? 'button primary' : 'button'} onClick={() => (state === 'waiting' ? control.mutate('promote') : setIsPromoting(true))}>
+      <WriteButton
+        {...shared}
+        className={state === 'waiting' ? 'button primary' : 'button'}
+        onClick={() => (state === 'waiting' ? control.mutate('promote') : setIsPromoting(true))}
+      >
         {say('rollout_promote')}
       </WriteButton>
       {isPromoting && (
@@ -116,14 +134,21 @@ function Steps({ rollout: { plan, step, bakedMs, state } }: { readonly rollout: 
               <span className="grow">{say('rolloutStep', { step: at + 1, target })}</span>
               <span className="small dim">{say('rolloutBaked', { baked, total })}</span>
               <div className="bar">
-                <i className={state === 'aborted' && at === step ? 'bad' : undefined} style={{ flex: baked }} />
+                <i
+                  className={state === 'aborted' && at === step ? 'bad' : undefined}
+                  style={{ flex: baked }}
+                />
                 <i className="wait" style={{ flex: total - baked }} />
               </div>
             </div>
           );
         })}
         <div className="dim">{say(plan.manual ? 'rolloutThenWaits' : 'rolloutThenPromotes')}</div>
-        {labels.length > 0 && <div className="dim rollout-wrap">{say('rolloutOnlyLabels', { labels: labels.join(say('comma')) })}</div>}
+        {labels.length > 0 && (
+          <div className="dim rollout-wrap">
+            {say('rolloutOnlyLabels', { labels: labels.join(say('comma')) })}
+          </div>
+        )}
       </div>
     </div>
   );
@@ -137,13 +162,20 @@ function Canaries({ rollout: { env, canaries, selected } }: { readonly rollout: 
       <div className="list">
         {selected === 0 && <div className="dim">{say('rolloutNoCanaries')}</div>}
         {canaries.map(({ app, instance, state }) => (
-          <Link key={`${app}/${instance}`} to="/$env/-/instances" params={{ env }} search={{ open: `${app}/${instance}` }}>
+          <Link
+            key={`${app}/${instance}`}
+            to="/$env/-/instances"
+            params={{ env }}
+            search={{ open: `${app}/${instance}` }}
+          >
             <span className={`dot ${canaryTones[state]}`} />
             <span className="grow cut mono">{instance}</span>
             <span className="small dim">{say(`canary_${state}`)}</span>
           </Link>
         ))}
-        {selected > canaries.length && <div className="dim">{say('rolloutMore', { others: selected - canaries.length })}</div>}
+        {selected > canaries.length && (
+          <div className="dim">{say('rolloutMore', { others: selected - canaries.length })}</div>
+        )}
       </div>
     </div>
   );

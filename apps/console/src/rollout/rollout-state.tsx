@@ -1,7 +1,13 @@
 import { type Rollout, type RolloutReason } from '@conclave/center-api';
 import { type Say, useTexts } from '../texts/texts.js';
 
-export const tones = { running: 'wait', paused: 'warn', waiting: 'warn', promoted: '', aborted: 'bad' } as const;
+export const tones = {
+  running: 'wait',
+  paused: 'warn',
+  waiting: 'warn',
+  promoted: '',
+  aborted: 'bad',
+} as const;
 
 export function namesOf({ documents }: Rollout, say: Say): string {
   return documents.map(({ app, namespace }) => `${app} / ${namespace}`).join(say('comma'));

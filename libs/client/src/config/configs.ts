@@ -267,11 +267,11 @@ export class Configs {
       respondsToChecks: () => this.responder?.isWatching === true,
       collect: () => this.running.collect(),
       spreadMs: () => reader.spreadMs,
- health: () => this.healthChecks.health,
- isInRollout: () => this.rollouts().isActive,
+      health: () => this.healthChecks.health,
+      isInRollout: () => this.rollouts().isActive,
     });
     this.report = report;
- this.subscriptions.add(reader.news$.subscribe(() => this.healthChecks.refresh()));
+    this.subscriptions.add(reader.news$.subscribe(() => this.healthChecks.refresh()));
     this.subscriptions.add(reader.news$.subscribe(() => report.due()));
     // A client that reads no configuration needs no watch for checks.
     const firstRequest$ = reader.news$.pipe(

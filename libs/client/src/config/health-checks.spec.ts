@@ -15,7 +15,10 @@ describe('health checks', () => {
     ['the check returned false', () => Promise.resolve(false)],
     ['queue is full', () => ({ healthy: false, reason: 'queue is full' })],
     ['no result within 5000 ms', () => new Promise(() => undefined)],
-    ['the check threw Error (ECONNREFUSED)', () => Promise.reject(Object.assign(new Error('postgres://app:hunter2@db'), { code: 'ECONNREFUSED' }))],
+    [
+      'the check threw Error (ECONNREFUSED)',
+      () => Promise.reject(Object.assign(new Error('postgres://app:hunter2@db'), { code: 'ECONNREFUSED' })),
+    ],
   ])('report "%s" after three failures', async (reason, check) => {
     const { clock, checks } = checking(check);
     await clock.advance(20_000);

@@ -38,7 +38,8 @@ const reasonMax = 200;
  */
 export class HealthChecks {
   private readonly checks = new Set<HealthCheck>();
-  private last: { readonly received: string; readonly failures: number; readonly reason?: string } | undefined;
+  private last:
+    { readonly received: string; readonly failures: number; readonly reason?: string } | undefined;
   private seen: RolloutPresence | undefined;
   private timer: Timer | undefined;
   private isRunning = false;
@@ -57,7 +58,8 @@ export class HealthChecks {
 
   /** @returns a function that removes the check. */
   add(check: HealthCheck): () => void {
-    if (typeof check !== 'function') throw new InvalidArgumentError('addHealthCheck: the check must be a function');
+    if (typeof check !== 'function')
+      throw new InvalidArgumentError('addHealthCheck: the check must be a function');
     this.checks.add(check);
     this.last = undefined;
     this.schedule(0);
@@ -87,7 +89,8 @@ export class HealthChecks {
   private schedule(ms: number): void {
     if (this.isRunning || this.isStopped) return;
     this.timer?.cancel();
-    this.timer = this.checks.size === 0 ? undefined : this.context.clock.setTimer(ms, () => void this.round());
+    this.timer =
+      this.checks.size === 0 ? undefined : this.context.clock.setTimer(ms, () => void this.round());
   }
 
   private async round(): Promise<void> {
@@ -101,7 +104,8 @@ export class HealthChecks {
     const failures = (this.last?.received === received ? this.last.failures : 0) + 1;
     this.last = reason === undefined ? { received, failures: 0 } : { received, failures, reason };
     if (JSON.stringify(this.health) !== before) this.context.changed();
-    const intervalMs = isActive || (reason !== undefined && failures < failuresMax) ? activeIntervalMs : idleIntervalMs;
+    const intervalMs =
+      isActive || (reason !== undefined && failures < failuresMax) ? activeIntervalMs : idleIntervalMs;
     this.schedule(this.isOutdated() ? 0 : intervalMs);
   }
 

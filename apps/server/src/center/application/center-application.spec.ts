@@ -146,7 +146,9 @@ describe('the HTTP API', () => {
       rollouts.list(''),
       rollouts.preview(rollout),
       rollouts.start(rollout),
-      ...(['get', 'pause', 'resume', 'promote', 'abort'] as const).map((call) => rollouts[call]({ env: '~env', id: '~id' })),
+      ...(['get', 'pause', 'resume', 'promote', 'abort'] as const).map((call) =>
+        rollouts[call]({ env: '~env', id: '~id' }),
+      ),
     ]);
     const described = Object.entries(center.openApi.paths).flatMap(([path, item]) =>
       Object.keys(item).map((method) => `${method.toUpperCase()} ${path}`),

@@ -6,7 +6,9 @@ import { type LiveRow } from '../store/live-rows.js';
 
 /** A rollout holds a draft and will write to its namespace. @throws CenterError `conflict` */
 export function checkNoRollout(object: CatalogueObject, config: StateView<LiveRow>): void {
-  for (const { value: { key } } of config.entries.values()) {
+  for (const {
+    value: { key },
+  } of config.entries.values()) {
     if (key.kind !== 'gray' || !isWithin(object, key.id)) continue;
     const rollout = rolloutOfRule(key.rule);
     if (rollout === undefined) continue;

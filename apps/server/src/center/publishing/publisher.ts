@@ -125,9 +125,7 @@ export class Publisher {
       conditions: [...conditions, ...validated, ...also.conditions],
       operations: [...own, ...rolloutEndings(request, inForce, own.length)],
     };
-    const revision = await this.write(plan, rows).catch(
-      (error: unknown) => this.revisionOf(audit, error),
-    );
+    const revision = await this.write(plan, rows).catch((error: unknown) => this.revisionOf(audit, error));
     return revision === undefined ? undefined : { revision, at, numbers };
   }
 

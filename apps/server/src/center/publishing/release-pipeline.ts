@@ -68,7 +68,10 @@ export class ReleasePipeline {
   }
 
   /** Makes the documents current. @throws the errors of the checks and of {@link Publisher.release} (rejects). */
-  release(proposal: Proposal, about: Pick<ReleaseRequest, 'comment' | 'instances' | 'also'>): Promise<Released> {
+  release(
+    proposal: Proposal,
+    about: Pick<ReleaseRequest, 'comment' | 'instances' | 'also'>,
+  ): Promise<Released> {
     const { kind, caller, documents } = proposal;
     const action = kind === 'rollback' ? 'rolled-back' : 'released';
     return this.publisher.release({ ...about, documents, by: caller.actor, action }, () =>

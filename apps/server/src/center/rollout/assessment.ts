@@ -30,7 +30,8 @@ export interface FleetMemory {
 export interface AssessedCanary {
   readonly canary: Canary;
   /** `left`: it stopped cleanly or runs a trial. `missing`: it has been absent for less than 30 s. */
-  readonly state: 'healthy' | 'pending' | 'rejected' | 'unhealthy' | 'left' | 'missing' | 'absent' | 'restarted';
+  readonly state:
+    'healthy' | 'pending' | 'rejected' | 'unhealthy' | 'left' | 'missing' | 'absent' | 'restarted';
   readonly detail?: string | undefined;
 }
 
@@ -53,7 +54,11 @@ export function assess(cohort: readonly Canary[], before: FleetMemory, observati
     if (state === 'rejected') return { canary, state, detail: reader?.error };
     if (state === 'stopping' || stopped.has(processOf(canary))) return { canary, state: 'left' };
     if (state !== 'absent')
-      return { canary, state: reader?.content === 'blocked' ? 'left' : state, detail: reader?.health?.reason };
+      return {
+        canary,
+        state: reader?.content === 'blocked' ? 'left' : state,
+        detail: reader?.health?.reason,
+      };
     // An earlier start time comes from a view that lags behind the center that selected the canary.
     if ((reader?.startedAt ?? 0) > (canary.startedAt ?? 0)) return { canary, state: 'restarted' };
     const ms = (before.absentMs.get(name) ?? -elapsedMs) + elapsedMs;
@@ -71,7 +76,9 @@ function assessOutside(
 ): Pick<Assessment, 'outside'> & Omit<FleetMemory, 'absentMs'> {
   const selected = new Set(cohort.map(nameOf));
   const running = new Set(readers.map(processOf));
-  const others = readers.filter((reader) => reader.isNewSdk && reader.isOwnApp && !selected.has(nameOf(reader)));
+  const others = readers.filter(
+    (reader) => reader.isNewSdk && reader.isOwnApp && !selected.has(nameOf(reader)),
+  );
   const crashes = [...before.outsiders].filter((process) => !running.has(process) && !stopped.has(process));
   const crashAgesMs = [...before.crashAgesMs.map((ms) => ms + elapsedMs), ...crashes.map(() => 0)].filter(
     (ms) => ms < 2 * patienceMs,

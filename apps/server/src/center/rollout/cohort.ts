@@ -38,7 +38,11 @@ function byPreference(a: Reader, b: Reader): number {
 }
 
 /** The canaries that bring a cohort up to the size of a step. */
-export function additions(step: string, cohort: readonly Canary[], readers: readonly Reader[]): readonly Canary[] {
+export function additions(
+  step: string,
+  cohort: readonly Canary[],
+  readers: readonly Reader[],
+): readonly Canary[] {
   const selected = new Set(cohort.map(nameOf));
   const others = readers.filter((reader) => !selected.has(nameOf(reader)));
   const eligible = others.filter(isEligible);

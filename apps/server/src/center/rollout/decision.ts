@@ -32,9 +32,7 @@ interface Continue {
 }
 
 export type Decision =
-  | Continue
-  | { readonly kind: 'promote' }
-  | { readonly kind: 'abort'; readonly reason: RolloutReason };
+  Continue | { readonly kind: 'promote' } | { readonly kind: 'abort'; readonly reason: RolloutReason };
 
 type Plan = Required<RolloutPlan>;
 
@@ -71,17 +69,31 @@ export function decide(
   const canaries = hold === undefined ? assessment.canaries : assessment.canaries.map(excused);
   const failure = failureOf({ ...assessment, canaries });
   if (failure !== undefined) {
-    if (!failure.isFleetWide || memory.stalledMs >= plan.deadlineMs) return { kind: 'abort', reason: failure.reason };
-    return held(progress, { ...memory, stalledMs: memory.stalledMs + patienceMs }, 'fleet-failing', patienceMs);
+    if (!failure.isFleetWide || memory.stalledMs >= plan.deadlineMs)
+      return { kind: 'abort', reason: failure.reason };
+    return held(
+      progress,
+      { ...memory, stalledMs: memory.stalledMs + patienceMs },
+      'fleet-failing',
+      patienceMs,
+    );
   }
-  const next = withoutLeavers({ kind: 'continue', progress: { ...progress, hold: undefined }, memory }, canaries);
+  const next = withoutLeavers(
+    { kind: 'continue', progress: { ...progress, hold: undefined }, memory },
+    canaries,
+  );
   if (next.kind !== 'continue') return next;
   if (next.progress.pause !== undefined)
     return { ...next, memory: { ...next.memory, wasHealthy: false, stalledMs: 0 } };
   return advanced(plan, next, canaries, observation);
 }
 
-function held(progress: RolloutProgress, memory: DriverMemory, reason: RolloutHold, leftMs: number): Continue {
+function held(
+  progress: RolloutProgress,
+  memory: DriverMemory,
+  reason: RolloutHold,
+  leftMs: number,
+): Continue {
   return {
     kind: 'continue',
     progress: { ...progress, hold: reason },
@@ -119,14 +131,17 @@ function failureOf({
 /** Drops the canaries that stopped or were lost, and restarts the bake. */
 function withoutLeavers(decision: Continue, canaries: readonly AssessedCanary[]): Decision {
   const { progress, memory } = decision;
-  const cohort = canaries.filter((each) => each.state !== 'left' && !isLost(each)).map(({ canary }) => canary);
+  const cohort = canaries
+    .filter((each) => each.state !== 'left' && !isLost(each))
+    .map(({ canary }) => canary);
   if (cohort.length === canaries.length) return decision;
   const replacements = progress.replacements + canaries.filter(({ state }) => state === 'left').length;
   if (replacements >= replacementsMax && cohort.every(({ isReplacement }) => isReplacement))
     return { kind: 'abort', reason: { code: 'no-survivor' } };
   const lost = canaries.find(isLost);
   // A deployment replaces each canary once. Far more replacements would restart the bake for ever.
-  const unstable = replacements > replacementsMax + 2 * canaries.length ? ({ code: 'unstable' } as const) : undefined;
+  const unstable =
+    replacements > replacementsMax + 2 * canaries.length ? ({ code: 'unstable' } as const) : undefined;
   const pause = progress.pause ?? (lost === undefined ? unstable : reasonOf('lost', lost));
   return {
     kind: 'continue',
@@ -143,14 +158,20 @@ function advanced(
   { readers, elapsedMs }: Observation,
 ): Decision {
   const mark = before.replacements > 0 ? ({ isReplacement: true } as const) : {};
-  const added = additions(plan.steps[before.step]!, before.cohort, readers).map((each) => ({ ...each, ...mark }));
+  const added = additions(plan.steps[before.step]!, before.cohort, readers).map((each) => ({
+    ...each,
+    ...mark,
+  }));
   const progress = added.length === 0 ? before : { ...before, cohort: [...before.cohort, ...added] };
   const lagging = canaries.find(({ state }) => state !== 'healthy');
   if (progress.cohort.length === 0 || added.length > 0 || lagging !== undefined) {
     const stalledMs = memory.stalledMs + elapsedMs;
     if (stalledMs < plan.deadlineMs)
       return { kind: 'continue', progress, memory: { ...memory, stalledMs, wasHealthy: false } };
-    return { kind: 'abort', reason: lagging === undefined ? { code: 'empty' } : reasonOf('not-applied', lagging) };
+    return {
+      kind: 'abort',
+      reason: lagging === undefined ? { code: 'empty' } : reasonOf('not-applied', lagging),
+    };
   }
   const bakedMs = Math.min(plan.bakeMs, memory.bakedMs + (memory.wasHealthy ? elapsedMs : 0));
   const baking = { ...memory, bakedMs, stalledMs: 0, wasHealthy: true };

@@ -47,13 +47,19 @@ export class DrivenRollout {
     try {
       const { steps, fence } = this.context;
       // The view can lag behind the rollout's row, so only the store can confirm that a release has ended it.
-      const isSuperseded = !looksIntact(stored.row, config) && (await steps.intactGray(stored.row)) === undefined;
+      const isSuperseded =
+        !looksIntact(stored.row, config) && (await steps.intactGray(stored.row)) === undefined;
       const now = this.context.clock.wall();
-      const decision: Decision = isSuperseded ? { kind: 'abort', reason: { code: 'superseded' } } : this.decide(stored.row, now);
-      const isSame = decision.kind === 'continue' && JSON.stringify(decision.progress) === JSON.stringify(stored.row.progress);
+      const decision: Decision = isSuperseded
+        ? { kind: 'abort', reason: { code: 'superseded' } }
+        : this.decide(stored.row, now);
+      const isSame =
+        decision.kind === 'continue' &&
+        JSON.stringify(decision.progress) === JSON.stringify(stored.row.progress);
       if (!isSame) {
         // A hold applies even if it cannot be written, which is likely during an outage.
-        if (decision.kind === 'continue' && decision.memory.hold !== undefined) this.keep(decision.memory, now);
+        if (decision.kind === 'continue' && decision.memory.hold !== undefined)
+          this.keep(decision.memory, now);
         if (!(await steps.apply(stored, decision, fence))) return false;
         this.replaced = stored.revision;
       }

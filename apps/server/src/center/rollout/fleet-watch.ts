@@ -29,7 +29,10 @@ export class FleetWatch {
   }
 
   reports(env: string): readonly Report[] {
-    const rows = ofKind([...(this.view?.entries.values() ?? [])].map(({ value }) => value), 'instance');
+    const rows = ofKind(
+      [...(this.view?.entries.values() ?? [])].map(({ value }) => value),
+      'instance',
+    );
     return rows.filter(({ key }) => key.id.env === env).map(({ key, row }) => ({ id: key.id, row }));
   }
 

@@ -1,4 +1,11 @@
-import { bytesOf, type DocumentHead, encodeGray, requestBytesMax, rolloutRulePrefix, type Row } from '@conclave/config-model';
+import {
+  bytesOf,
+  type DocumentHead,
+  encodeGray,
+  requestBytesMax,
+  rolloutRulePrefix,
+  type Row,
+} from '@conclave/config-model';
 import { activeKey, type Canary, encodeRollout, grayKeysOf, type RolloutRow } from './rollout-row.js';
 
 /** Just below a trial's, so that a trial on a canary still takes effect. */

@@ -57,7 +57,11 @@ export class Readers {
     const uses = [...row.namespaces].flatMap(([asked, applied]) =>
       [[asked, applied] as const, ...(applied.extends ?? [])]
         .filter(([name]) => this.documents.has(name))
-        .map(([name, running]) => ({ name, applied, content: this.contentOf(name, running, asked, applied) })),
+        .map(([name, running]) => ({
+          name,
+          applied,
+          content: this.contentOf(name, running, asked, applied),
+        })),
     );
     const content = mostUrgentFirst.find((state) => uses.some((use) => use.content === state));
     if (content === undefined) return undefined;
@@ -86,11 +90,15 @@ export class Readers {
     { state, source, causes = [asked] }: AppliedRelease,
   ): Reader['content'] {
     const rule = rolloutRulePrefix + this.subject.id;
-    if (source === 'pinned' || (gray !== rule && gray?.startsWith('trial:') === true && !gray.startsWith(rolloutRulePrefix)))
+    if (
+      source === 'pinned' ||
+      (gray !== rule && gray?.startsWith('trial:') === true && !gray.startsWith(rolloutRulePrefix))
+    )
       return 'blocked';
     const document = this.documents.get(name)!;
     // Released SDKs omit the rule of a base. An aborted rollout can have the same number and hash.
-    const isOurs = String(release) === document.release && sha256 === document.sha256 && (gray ?? rule) === rule;
+    const isOurs =
+      String(release) === document.release && sha256 === document.sha256 && (gray ?? rule) === rule;
     if (state !== 'rejected') return isOurs ? 'applied' : 'pending';
     if (!causes.some((cause) => this.documents.has(cause))) return 'blocked';
     return isOurs ? 'rejected' : 'pending';

@@ -58,7 +58,11 @@ export class RolloutDriver implements OnModuleInit {
     tick();
     const instances$ = this.rows.views$('instances').pipe(tap((view) => fleet.take(view)));
     await new Promise((resolve, reject) => {
-      const watching = combineLatest([this.rollouts.active$, this.rows.views$('config'), instances$]).subscribe({
+      const watching = combineLatest([
+        this.rollouts.active$,
+        this.rows.views$('config'),
+        instances$,
+      ]).subscribe({
         next: (newest) => {
           views = newest;
           schedule();

@@ -76,10 +76,20 @@ export class RolloutEndings {
     const ids = namespacesOf(row);
     const documents = ids.map((id, at) => {
       const { format, content, extends: bases, changes } = frozen[at]!;
-      return { id, format, content, extends: bases, changes, seenCurrent: BigInt(row.documents[at]!.seenCurrent) };
+      return {
+        id,
+        format,
+        content,
+        extends: bases,
+        changes,
+        seenCurrent: BigInt(row.documents[at]!.seenCurrent),
+      };
     });
     const also: ReleaseRequest['also'] = (numbers) => {
-      const released = row.documents.map((each) => ({ ...each, release: String(numbers.get(formatRef(each))) }));
+      const released = row.documents.map((each) => ({
+        ...each,
+        release: String(numbers.get(formatRef(each))),
+      }));
       return {
         conditions: [...fence, isUnchanged(stored)],
         operations: [

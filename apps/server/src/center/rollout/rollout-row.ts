@@ -1,5 +1,11 @@
 import { type RolloutHold, type RolloutPlan, type RolloutReason } from '@conclave/center-api';
-import { type Actor, encodeSegment, grayKey, type NamespaceId, rolloutRulePrefix } from '@conclave/config-model';
+import {
+  type Actor,
+  encodeSegment,
+  grayKey,
+  type NamespaceId,
+  rolloutRulePrefix,
+} from '@conclave/config-model';
 
 /** Only active rollouts are stored here, because any key under this prefix starts every member's center. */
 export const activeRoot = '/conclave/rollouts/';
@@ -82,7 +88,9 @@ export function frozenPrefix({ env, id }: RolloutName): string {
 
 /** Ids begin with this, so they sort by start time. */
 export function idPrefixAt(at: number): string {
-  return Math.max(0, Math.floor(at / 1_000)).toString(36).padStart(7, '0');
+  return Math.max(0, Math.floor(at / 1_000))
+    .toString(36)
+    .padStart(7, '0');
 }
 
 export function namespacesOf({ env, documents }: RolloutRow): readonly NamespaceId[] {

@@ -38,7 +38,11 @@ export class RolloutRows {
     const { kv } = this.client;
     const options = { prefix: true, sort: { by: 'key', order: 'descend' } } as const;
     const active = await kv.range(activeKey({ env, id: '' }), options);
-    const ended = await kv.range(endedKey({ env, id: '' }), { ...options, limit: resultsMax, revision: active.revision });
+    const ended = await kv.range(endedKey({ env, id: '' }), {
+      ...options,
+      limit: resultsMax,
+      revision: active.revision,
+    });
     return [...active.entries, ...ended.entries].flatMap(({ text }) => decodeRollout(text) ?? []);
   }
 }

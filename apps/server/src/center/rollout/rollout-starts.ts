@@ -69,7 +69,10 @@ export class RolloutStarts {
    * @returns undefined (resolves) when something has changed in the meantime.
    * @throws CenterError `invalid` (rejects) when a step would not fit into one transaction.
    */
-  async start(request: RolloutRequest, admit: () => Promise<readonly Comparison[]>): Promise<RolloutRow | undefined> {
+  async start(
+    request: RolloutRequest,
+    admit: () => Promise<readonly Comparison[]>,
+  ): Promise<RolloutRow | undefined> {
     const documents = request.drafts.map(({ document }) => document);
     const heads = await this.headsOf(documents);
     const empty = this.rowOf(request, heads);
@@ -78,7 +81,11 @@ export class RolloutStarts {
     checkSize(empty, heads, frozen, readers.of(await this.instances.reports(request.env)));
     const validated = await admit();
     // The checks can take seconds, so the cohort comes from later reports.
-    const cohort = additions(request.plan.steps[0]!, [], readers.of(await this.instances.reports(request.env)));
+    const cohort = additions(
+      request.plan.steps[0]!,
+      [],
+      readers.of(await this.instances.reports(request.env)),
+    );
     const row = { ...empty, startedAt: this.clock.wall(), progress: { ...empty.progress, cohort } };
     try {
       const { succeeded } = await this.client.kv
@@ -102,9 +109,18 @@ export class RolloutStarts {
     const inForce = await readInForce(this.client, ids);
     return documents.map(({ format, content, extends: bases }, at) => {
       const { current, lastNumber } = inForce[at]!;
-      const release = (current !== undefined && current.release > lastNumber ? current.release : lastNumber) + 1n;
+      const release =
+        (current !== undefined && current.release > lastNumber ? current.release : lastNumber) + 1n;
       const sha256 = createHash('sha256').update(content).digest('hex');
-      return { release, sha256, format, extends: bases, group: ids.length > 1 ? ids : [], content, spreadMs: 0 };
+      return {
+        release,
+        sha256,
+        format,
+        extends: bases,
+        group: ids.length > 1 ? ids : [],
+        content,
+        spreadMs: 0,
+      };
     });
   }
 
@@ -120,7 +136,10 @@ export class RolloutStarts {
   }
 }
 
-function documentOf({ stored: { current }, document }: ChangedDraft, { release, sha256 }: DocumentHead): RolloutDocument {
+function documentOf(
+  { stored: { current }, document }: ChangedDraft,
+  { release, sha256 }: DocumentHead,
+): RolloutDocument {
   const before = current && { format: current.row.format, content: current.content };
   const paths = changedValues(before, document).map(({ path }) => path);
   const { app, namespace } = document.id;
@@ -152,7 +171,9 @@ function checkSize(
   frozen: readonly Row[],
   readers: readonly Reader[],
 ): void {
-  const cohort = row.plan.steps.map((step) => additions(step, [], readers)).sort((a, b) => b.length - a.length)[0]!;
+  const cohort = row.plan.steps
+    .map((step) => additions(step, [], readers))
+    .sort((a, b) => b.length - a.length)[0]!;
   const rows = [...rowsOf({ ...row, progress: { ...row.progress, cohort } }, heads), ...frozen];
   if (fitsTransaction(rows)) return;
   const message =

@@ -58,7 +58,8 @@ export class RolloutSteps {
     try {
       return await this.endings.promote(stored, caller, driverActor, [fence]);
     } catch (error) {
-      const isRejected = error instanceof CenterError && !['unavailable', 'unknown-outcome'].includes(error.code);
+      const isRejected =
+        error instanceof CenterError && !['unavailable', 'unknown-outcome'].includes(error.code);
       if (!isRejected && !(error instanceof ReleaseRefusedError)) throw error;
       // The message is not stored, because it can name namespaces that the rollout's viewers cannot view.
       return this.pause(stored, { code: 'promotion-failed' }, fence);
@@ -77,20 +78,34 @@ export class RolloutSteps {
     if (JSON.stringify(idsOf(before.cohort)) !== JSON.stringify(idsOf(progress.cohort))) {
       const gray = await this.intactGray(row);
       if (gray === undefined) return false;
-      rows = rowsOf(row, gray.map(({ text, key }) => decodeGray(text, key)));
+      rows = rowsOf(
+        row,
+        gray.map(({ text, key }) => decodeGray(text, key)),
+      );
       if (!fitsTransaction(rows)) return this.pause(stored, { code: 'too-large' }, fence);
       // A step must not bring back the rows that a hotfix has just deleted.
-      conditions.push(...sameCurrent(row), ...gray.map(({ key, modRevision }) => compare.modRevision(key).equals(modRevision)));
+      conditions.push(
+        ...sameCurrent(row),
+        ...gray.map(({ key, modRevision }) => compare.modRevision(key).equals(modRevision)),
+      );
     }
     const operations: Operation[] = rows.map(({ key, value }) => op.put(key, value));
     if (progress.pause !== undefined && before.pause === undefined) {
       const change = { action: 'rollout-paused', reason: progress.pause.code } as const;
       operations.push(auditOfRollout(row, change, driverActor, this.clock.wall()));
     }
-    return (await this.client.kv.txn().if(...conditions).do(...operations).commit()).succeeded;
+    return (
+      await this.client.kv
+        .txn()
+        .if(...conditions)
+        .do(...operations)
+        .commit()
+    ).succeeded;
   }
 }
 
 function sameCurrent(row: RolloutRow): readonly Comparison[] {
-  return namespacesOf(row).map((id, at) => compare.modRevision(currentKey(id)).equals(BigInt(row.documents[at]!.seenCurrent)));
+  return namespacesOf(row).map((id, at) =>
+    compare.modRevision(currentKey(id)).equals(BigInt(row.documents[at]!.seenCurrent)),
+  );
 }

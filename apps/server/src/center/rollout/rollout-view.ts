@@ -1,4 +1,9 @@
-import { type Rollout, type RolloutCanary, type RolloutPreview, type RolloutReason } from '@conclave/center-api';
+import {
+  type Rollout,
+  type RolloutCanary,
+  type RolloutPreview,
+  type RolloutReason,
+} from '@conclave/center-api';
 import { type Principal } from '../access/principal.js';
 import { additions, isEligible, nameOf, stateOf } from './cohort.js';
 import { type Reader } from './readers.js';
@@ -65,6 +70,10 @@ function visibleReason(principal: Principal, env: string, reason: RolloutReason)
   return app === undefined || principal.may('viewer', { env, app }) ? reason : { code };
 }
 
-function named<T extends { readonly app: string }>(principal: Principal, env: string, instances: readonly T[]): readonly T[] {
+function named<T extends { readonly app: string }>(
+  principal: Principal,
+  env: string,
+  instances: readonly T[],
+): readonly T[] {
   return instances.filter(({ app }) => principal.may('viewer', { env, app })).slice(0, namedMax);
 }

@@ -1,7 +1,16 @@
 import { type CreateRollout, type PreviewRollout, type RolloutPlan } from '@conclave/center-api';
 import { ApiProperty, ApiPropertyOptional, OmitType, PickType } from '@nestjs/swagger';
 import { Type } from 'class-transformer';
-import { IsArray, IsBoolean, IsInt, IsObject, IsOptional, IsString, Matches, ValidateNested } from 'class-validator';
+import {
+  IsArray,
+  IsBoolean,
+  IsInt,
+  IsObject,
+  IsOptional,
+  IsString,
+  Matches,
+  ValidateNested,
+} from 'class-validator';
 import { CreateReleaseDto } from '../release/release.dto.js';
 
 export class RolloutPlanDto implements RolloutPlan {
@@ -31,7 +40,10 @@ export class RolloutPlanDto implements RolloutPlan {
   readonly manual?: boolean;
 }
 
-export class CreateRolloutDto extends OmitType(CreateReleaseDto, ['dryRun', 'skipUnchanged']) implements CreateRollout {
+export class CreateRolloutDto
+  extends OmitType(CreateReleaseDto, ['dryRun', 'skipUnchanged'])
+  implements CreateRollout
+{
   @ApiProperty({ type: RolloutPlanDto })
   @IsObject()
   @ValidateNested()
@@ -39,7 +51,9 @@ export class CreateRolloutDto extends OmitType(CreateReleaseDto, ['dryRun', 'ski
   readonly plan!: RolloutPlanDto;
 }
 
-export class PreviewRolloutDto extends PickType(CreateRolloutDto, ['env', 'documents', 'plan']) implements PreviewRollout {}
+export class PreviewRolloutDto
+  extends PickType(CreateRolloutDto, ['env', 'documents', 'plan'])
+  implements PreviewRollout {}
 
 /** The parts of the path that identify a rollout. */
 export class RolloutParams {
@@ -48,7 +62,9 @@ export class RolloutParams {
   readonly env!: string;
 
   @ApiProperty({ description: 'The id of the rollout.' })
-  @Matches(/^[0-9a-z]{1,40}$/, { message: 'id must be a rollout id, which has only digits and lowercase letters' })
+  @Matches(/^[0-9a-z]{1,40}$/, {
+    message: 'id must be a rollout id, which has only digits and lowercase letters',
+  })
   readonly id!: string;
 }
 

@@ -18,7 +18,13 @@ import { CenterClock, StoreClient } from '../runtime/runtime.js';
 import { Readers } from './readers.js';
 import { auditOfRollout } from './rollout-audit.js';
 import { RolloutEndings } from './rollout-endings.js';
-import { activeKey, encodeRollout, namespacesOf, type RolloutRow, type StoredRollout } from './rollout-row.js';
+import {
+  activeKey,
+  encodeRollout,
+  namespacesOf,
+  type RolloutRow,
+  type StoredRollout,
+} from './rollout-row.js';
 import { isUnchanged, resultRetentionMs, RolloutRows } from './rollout-rows.js';
 import { type ChangedDraft, RolloutStarts } from './rollout-starts.js';
 import { RolloutSteps } from './rollout-steps.js';
@@ -60,8 +66,14 @@ export class RolloutService {
     return this.shown(principal, (await this.find(principal, name)).row);
   }
 
-  async preview(principal: Principal, { env, documents: refs, plan: given }: PreviewRollout): Promise<RolloutPreview> {
-    principal.check('viewer', refs.map(({ app, namespace }) => ({ env, app, namespace })));
+  async preview(
+    principal: Principal,
+    { env, documents: refs, plan: given }: PreviewRollout,
+  ): Promise<RolloutPreview> {
+    principal.check(
+      'viewer',
+      refs.map(({ app, namespace }) => ({ env, app, namespace })),
+    );
     checkNamespaceList(refs);
     const plan = completePlan(given);
     const documents = refs.map((ref) => ({ ...ref, release: '', sha256: '' }));
@@ -81,7 +93,9 @@ export class RolloutService {
     const plan = completePlan(create.plan);
     const preflight = { ...create.preflight, block: true };
     for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
-      await this.starts.checkNoRollout(create.documents.map(({ app, namespace }) => ({ env, app, namespace })));
+      await this.starts.checkNoRollout(
+        create.documents.map(({ app, namespace }) => ({ env, app, namespace })),
+      );
       const drafts = await this.changedDrafts(create);
       const documents = drafts.map(({ document }) => document);
       const request = { env, drafts, plan, comment: create.comment ?? '', by: principal.actor };
@@ -113,7 +127,9 @@ export class RolloutService {
 
   abort(principal: Principal, name: RolloutName): Promise<Rollout> {
     const reason = { code: 'user', by: principal.actor.name } as const;
-    return this.control(principal, name, 'aborted', (stored) => this.endings.abort(stored, reason, principal.actor));
+    return this.control(principal, name, 'aborted', (stored) =>
+      this.endings.abort(stored, reason, principal.actor),
+    );
   }
 
   /** @param goal the end that makes the request a repetition, which succeeds. */
@@ -131,7 +147,10 @@ export class RolloutService {
         if (await change(stored)) return this.get(principal, name);
       } else if (row.end.state === goal) return this.shown(principal, row);
       else {
-        const remedy = row.end.state === 'promoted' ? 'to undo it, roll back the release' : 'its changes are in the draft again';
+        const remedy =
+          row.end.state === 'promoted'
+            ? 'to undo it, roll back the release'
+            : 'its changes are in the draft again';
         const message = `rollout ${row.id} was already ${row.end.state}; nothing was changed; ${remedy}`;
         throw new CenterError({ code: 'conflict', message });
       }
@@ -142,9 +161,13 @@ export class RolloutService {
   private async setPaused({ actor }: Principal, stored: StoredRollout, isPaused: boolean): Promise<boolean> {
     const { progress } = stored.row;
     if ((progress.pause !== undefined) === isPaused) return true;
-    const change = isPaused ? ({ pause: { code: 'user', by: actor.name } } as const) : { pause: undefined, replacements: 0 };
+    const change = isPaused
+      ? ({ pause: { code: 'user', by: actor.name } } as const)
+      : { pause: undefined, replacements: 0 };
     const row = { ...stored.row, progress: { ...progress, ...change } };
-    const event = isPaused ? ({ action: 'rollout-paused', reason: 'user' } as const) : ({ action: 'rollout-resumed' } as const);
+    const event = isPaused
+      ? ({ action: 'rollout-paused', reason: 'user' } as const)
+      : ({ action: 'rollout-resumed' } as const);
     const { succeeded } = await this.client.kv
       .txn()
       .if(isUnchanged(stored))
@@ -155,16 +178,21 @@ export class RolloutService {
 
   private async changedDrafts({ env, documents }: CreateRollout): Promise<readonly ChangedDraft[]> {
     if (documents.some(({ without }) => (without?.length ?? 0) > 0)) {
-      const message = 'a rollout takes whole drafts; nothing was changed; undo the changes that you want to leave out';
+      const message =
+        'a rollout takes whole drafts; nothing was changed; undo the changes that you want to leave out';
       throw new CenterError({ code: 'invalid', field: 'without', message });
     }
     const planned = await Promise.all(documents.map((document) => planRelease(this.client, env, document)));
-    const unknown = planned.find(({ stored }) => stored.declared === undefined && stored.current === undefined);
+    const unknown = planned.find(
+      ({ stored }) => stored.declared === undefined && stored.current === undefined,
+    );
     if (unknown !== undefined) {
       const message = `namespace '${refText(unknown.stored.id)}' does not exist; nothing was changed; check the name`;
       throw new CenterError({ code: 'invalid', reason: 'unknown-name', message });
     }
-    const drafts = planned.flatMap(({ stored, document }) => (document === undefined ? [] : [{ stored, document }]));
+    const drafts = planned.flatMap(({ stored, document }) =>
+      document === undefined ? [] : [{ stored, document }],
+    );
     if (drafts.length > 0) return drafts;
     const message = `no changes in ${documents.map(refText).join(', ')} in '${env}': there is nothing to roll out`;
     throw new CenterError({ code: 'invalid', reason: 'nothing-to-release', message });
@@ -196,5 +224,8 @@ function checkReleaser(principal: Principal, row: RolloutRow): void {
 }
 
 function busy(): CenterError {
-  return new CenterError({ code: 'conflict', message: 'concurrent changes kept interfering; nothing was changed; retry' });
+  return new CenterError({
+    code: 'conflict',
+    message: 'concurrent changes kept interfering; nothing was changed; retry',
+  });
 }

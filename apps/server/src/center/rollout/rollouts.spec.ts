@@ -19,13 +19,22 @@ async function after(time: `${number}s` | `${number}ms`, rollout: Rollout): Prom
   return world.any.rollouts.get(ann, rollout);
 }
 const draftOf = async (name = billing) => (await world.any.center.drafts.read(ann, name)).draft?.content;
-const keysUnder = async (prefix: string) => (await world.store.kv.range(prefix, { prefix: true })).entries.map(({ key }) => key);
+const keysUnder = async (prefix: string) =>
+  (await world.store.kv.range(prefix, { prefix: true })).entries.map(({ key }) => key);
 
 describe('a staged rollout', () => {
   it('follows its preview, and writes history only when it is promoted', async () => {
     world = await RolloutWorld.open(5);
-    const preview = await world.any.rollouts.preview(ann, { env: 'prod', documents: [billing], plan: staged });
-    expect(preview.steps.map(({ added }) => added.map(({ instance }) => instance))).toEqual([['pod-1'], ['pod-2', 'pod-3'], ['pod-4', 'pod-5']]);
+    const preview = await world.any.rollouts.preview(ann, {
+      env: 'prod',
+      documents: [billing],
+      plan: staged,
+    });
+    expect(preview.steps.map(({ added }) => added.map(({ instance }) => instance))).toEqual([
+      ['pod-1'],
+      ['pod-2', 'pod-3'],
+      ['pod-4', 'pod-5'],
+    ]);
     const rollout = await world.rollOut(staged);
     expect(await after('19s', rollout)).toMatchObject({ state: 'running', step: 0, healthy: 1 });
     expect([world.running(2), await draftOf()]).toEqual([['pod-1'], undefined]);
@@ -33,8 +42,13 @@ describe('a staged rollout', () => {
     expect(world.running(2)).toEqual(['pod-1', 'pod-2', 'pod-3']);
     expect(await keysUnder('/conclave/releases/prod/shop/billing/')).toHaveLength(1);
     expect(await after('45s', rollout)).toMatchObject({ state: 'promoted', selected: 5 });
-    expect((await world.any.center.drafts.read(ann, billing)).current).toMatchObject({ release: '2', content: 'version: 2\n' });
-    const left = (await keysUnder('/conclave/')).filter((key) => /gray|rollouts|rollout-drafts|drivers/.test(key));
+    expect((await world.any.center.drafts.read(ann, billing)).current).toMatchObject({
+      release: '2',
+      content: 'version: 2\n',
+    });
+    const left = (await keysUnder('/conclave/')).filter((key) =>
+      /gray|rollouts|rollout-drafts|drivers/.test(key),
+    );
     expect(left).toEqual([]);
   });
 
@@ -46,7 +60,13 @@ describe('a staged rollout', () => {
     world.isHealthy = ({ versions }) => versions[0] !== 2;
     const rollout = await world.rollOut(staged, set);
     const { state, reason } = await after(time, rollout);
-    expect({ state, ...reason }).toEqual({ state: 'aborted', code, app: 'shop', instance: 'pod-1', detail: expect.stringMatching(detail) as string });
+    expect({ state, ...reason }).toEqual({
+      state: 'aborted',
+      code,
+      app: 'shop',
+      instance: 'pod-1',
+      detail: expect.stringMatching(detail) as string,
+    });
     expect([world.running(1).length, await draftOf()]).toEqual([3, expect.stringContaining('version: 2')]);
   });
 
@@ -63,7 +83,10 @@ describe('a staged rollout', () => {
     world = await RolloutWorld.open(5);
     const rollout = await world.rollOut(staged);
     for (const name of ['pod-1', 'pod-2', 'pod-3']) {
-      expect(await after('15s', rollout)).toMatchObject({ step: 0, canaries: [{ instance: name, state: 'healthy' }] });
+      expect(await after('15s', rollout)).toMatchObject({
+        step: 0,
+        canaries: [{ instance: name, state: 'healthy' }],
+      });
       await world.instances.get(name)!.client.close();
     }
     expect(await after('1s', rollout)).toMatchObject({ state: 'aborted', reason: { code: 'no-survivor' } });
@@ -72,14 +95,21 @@ describe('a staged rollout', () => {
   it('selects an older SDK last, and pauses when it loses one', async () => {
     world = await RolloutWorld.open(1);
     const id = { env: 'prod', app: 'shop', instance: 'pod-1' };
-    const { capabilities: _, health: __, ...row } = decodeInstance((await world.store.kv.get(instanceKey(id)))!.text);
+    const {
+      capabilities: _,
+      health: __,
+      ...row
+    } = decodeInstance((await world.store.kv.get(instanceKey(id)))!.text);
     const old = instanceKey({ ...id, instance: 'an-old-one' });
     await world.store.kv.put(old, encodeInstance(row));
     const rollout = await world.rollOut({ steps: ['1', '2'], bakeMs: 2_000 });
     expect(rollout.canaries).toMatchObject([{ instance: 'pod-1' }]);
     expect(await after('10s', rollout)).toMatchObject({ step: 1, selected: 2, healthy: 1, bakedMs: 0 });
     await world.store.kv.delete(old);
-    expect(await after('35s', rollout)).toMatchObject({ state: 'paused', reason: { code: 'lost', instance: 'an-old-one' } });
+    expect(await after('35s', rollout)).toMatchObject({
+      state: 'paused',
+      reason: { code: 'lost', instance: 'an-old-one' },
+    });
     await world.any.rollouts.resume(ann, rollout);
     expect(await after('5s', rollout)).toMatchObject({ state: 'promoted' });
   });
@@ -113,7 +143,11 @@ describe('a staged rollout', () => {
     world = await RolloutWorld.open(3);
     const rollout = await world.rollOut(staged);
     await world.any.rollouts.pause(ann, rollout);
-    expect(await after('60s', rollout)).toMatchObject({ state: 'paused', step: 0, reason: { code: 'user', by: 'Ann' } });
+    expect(await after('60s', rollout)).toMatchObject({
+      state: 'paused',
+      step: 0,
+      reason: { code: 'user', by: 'Ann' },
+    });
     world.isHealthy = ({ name }) => name !== 'pod-1';
     expect(await after('8s', rollout)).toMatchObject({ state: 'aborted', reason: { code: 'unhealthy' } });
   });
@@ -125,7 +159,8 @@ describe('a gray release', () => {
     const rollout = await world.rollOut({ ...gray, steps: ['100%'], labels: { zone: ['b'] } });
     expect(await after('60s', rollout)).toMatchObject({ state: 'waiting' });
     expect(world.running(2)).toEqual(['pod-2', 'pod-4']);
-    for (const _ of [1, 2]) expect(await world.any.rollouts.promote(ann, rollout)).toMatchObject({ state: 'promoted' });
+    for (const _ of [1, 2])
+      expect(await world.any.rollouts.promote(ann, rollout)).toMatchObject({ state: 'promoted' });
     await expect(world.any.rollouts.abort(ann, rollout)).rejects.toThrow(/already promoted/);
     await world.conclave.advance('1s');
     expect(world.running(2)).toHaveLength(4);
@@ -163,13 +198,17 @@ describe('a gray release', () => {
     world = await RolloutWorld.open(0);
     const { id } = await world.rollOut(gray);
     await expect(world.rollOut(gray)).rejects.toThrow(`already in rollout ${id}`);
-    const deletion = world.any.center.app.get(DeletionService).delete(ann, { kind: 'namespace', app: 'shop', namespace: 'limits' });
+    const deletion = world.any.center.app
+      .get(DeletionService)
+      .delete(ann, { kind: 'namespace', app: 'shop', namespace: 'limits' });
     await expect(deletion).rejects.toThrow(`in use by rollout ${id}`);
   });
 
   it('rejects an oversized plan, and keeps the drafts', async () => {
     world = await RolloutWorld.open(1);
-    await expect(world.rollOut(gray, { text: 'x'.repeat(400_000) })).rejects.toThrow(/bytes in one transaction/);
+    await expect(world.rollOut(gray, { text: 'x'.repeat(400_000) })).rejects.toThrow(
+      /bytes in one transaction/,
+    );
     expect(await draftOf()).toContain('version: 2');
   });
 
@@ -178,7 +217,10 @@ describe('a gray release', () => {
     await world.startInstance('private-pod', { app: 'cart' });
     await world.conclave.advance('2s');
     const { rollouts } = world.any;
-    const [owner, other] = [userWith('o', 'config:viewer:prod/shop/*'), userWith('c', 'config:releaser:prod/cart/*')];
+    const [owner, other] = [
+      userWith('o', 'config:viewer:prod/shop/*'),
+      userWith('c', 'config:releaser:prod/cart/*'),
+    ];
     const preview = await rollouts.preview(owner, { env: 'prod', documents: [billing], plan: gray });
     const rollout = await world.rollOut(gray, { max: 'seven' });
     const running = await rollouts.get(owner, rollout);

@@ -31,7 +31,11 @@ describe('rollouts under faults', () => {
   it('finds a planted bug: an abort that leaves one namespace behind', async () => {
     const prototype = RolloutEndings.prototype as { abort: RolloutEndings['abort'] };
     const { abort } = prototype;
-    vi.spyOn(prototype, 'abort').mockImplementation(function (this: RolloutEndings, { row, revision }, ...rest) {
+    vi.spyOn(prototype, 'abort').mockImplementation(function (
+      this: RolloutEndings,
+      { row, revision },
+      ...rest
+    ) {
       return abort.call(this, { row: { ...row, documents: row.documents.slice(0, 1) }, revision }, ...rest);
     });
     expect(await violationsOf(1)).toContainEqual(expect.stringContaining('a mix of namespaces'));

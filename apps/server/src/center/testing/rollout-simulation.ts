@@ -2,7 +2,16 @@ import { type Rollout } from '@conclave/center-api';
 import { ann, billing, limits, RolloutWorld, type WorldInstance } from './rollout-world.js';
 
 /** What version 2 does. `hotfix` is healthy, and a release interrupts it. */
-const scenarios = ['healthy', 'unhealthy', 'hotfix', 'crashes', 'healthy', 'rejected', 'killed', 'unhealthy-in-zone'] as const;
+const scenarios = [
+  'healthy',
+  'unhealthy',
+  'hotfix',
+  'crashes',
+  'healthy',
+  'rejected',
+  'killed',
+  'unhealthy-in-zone',
+] as const;
 const fleetSize = 6;
 const faultsMax = 5;
 const secondsMax = 1_500;
@@ -99,7 +108,9 @@ export class RolloutSimulation {
 
   private isSick({ name, versions }: WorldInstance): boolean {
     if (versions[0] !== 2) return false;
-    return this.scenario === 'unhealthy' || (this.scenario === 'unhealthy-in-zone' && /^pod-[456]/.test(name));
+    return (
+      this.scenario === 'unhealthy' || (this.scenario === 'unhealthy-in-zone' && /^pod-[456]/.test(name))
+    );
   }
 
   private onReceive(instance: WorldInstance): void {
@@ -114,10 +125,12 @@ export class RolloutSimulation {
 
   private check({ state, reason }: Rollout): void {
     const expected = this.scenario === 'healthy' ? 'promoted' : 'aborted';
-    if (state !== expected) this.violations.push(`a rollout that is ${this.scenario} was ${state} (${reason?.code})`);
+    if (state !== expected)
+      this.violations.push(`a rollout that is ${this.scenario} was ${state} (${reason?.code})`);
     for (const { name, versions } of this.world.instances.values()) {
       const wanted = state === 'promoted' ? '2,2' : this.hasHotfix ? '1,3' : '1,1';
-      if ([...versions].sort().join() !== wanted) this.violations.push(`${name} ends with ${versions.join()}`);
+      if ([...versions].sort().join() !== wanted)
+        this.violations.push(`${name} ends with ${versions.join()}`);
     }
     this.violations.push(...this.world.defects.map((error) => `internal error: ${String(error)}`));
   }

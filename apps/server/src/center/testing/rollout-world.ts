@@ -12,7 +12,8 @@ const Retries = configClass<{ readonly max: number }>({
   name: 'Retries',
   namespace: 'shop/billing',
   properties: { max: { default: 0 } },
-  validate: ({ max }) => (typeof max === 'number' ? { value: { max } } : { violations: ['max must be a number'] }),
+  validate: ({ max }) =>
+    typeof max === 'number' ? { value: { max } } : { violations: ['max must be a number'] },
 });
 
 /** The timers of one process. While it is suspended, it renews no lease, reports nothing and decides nothing. */
@@ -33,7 +34,9 @@ export class ProcessClock implements Clock {
   setTimer(ms: number, callback: () => void): { cancel(): void } {
     let isCancelled = false;
     const fire = (): void => void (isCancelled || callback());
-    const timer = this.clock.setTimer(ms, () => (this.overdue === undefined ? fire() : this.overdue.push(fire)));
+    const timer = this.clock.setTimer(ms, () =>
+      this.overdue === undefined ? fire() : this.overdue.push(fire),
+    );
     return {
       cancel: () => {
         isCancelled = true;
@@ -82,9 +85,11 @@ export class RolloutWorld {
     const { catalogue } = world.any.center;
     await catalogue.createEnv(ann, { name: 'prod', isProduction: true });
     await catalogue.createApp(ann, { name: 'shop' });
-    for (const name of ['billing', 'limits']) await catalogue.createNamespace(ann, 'shop', { name, isPublic: true });
+    for (const name of ['billing', 'limits'])
+      await catalogue.createNamespace(ann, 'shop', { name, isPublic: true });
     await world.release({ version: 1 }, [billing, limits]);
-    for (let at = 1; at <= instances; at += 1) await world.startInstance(`pod-${at}`, { labels: { zone: at % 2 ? 'a' : 'b' } });
+    for (let at = 1; at <= instances; at += 1)
+      await world.startInstance(`pod-${at}`, { labels: { zone: at % 2 ? 'a' : 'b' } });
     await world.conclave.advance('2s');
     return world;
   }
@@ -96,14 +101,29 @@ export class RolloutWorld {
 
   async startCenter(): Promise<void> {
     const clock = new ProcessClock(this.conclave.clock);
-    const options = { wall: () => clock.wall(), clock, onDefect: (error: unknown) => this.defects.push(error) };
+    const options = {
+      wall: () => clock.wall(),
+      clock,
+      onDefect: (error: unknown) => this.defects.push(error),
+    };
     const center = await openTestCenter(this.conclave.client({ clock }), options);
     this.centers.push({ center, rollouts: center.app.get(RolloutService), clock });
   }
 
-  async startInstance(name: string, options: { app?: string; labels?: Record<string, string> } = {}): Promise<void> {
+  async startInstance(
+    name: string,
+    options: { app?: string; labels?: Record<string, string> } = {},
+  ): Promise<void> {
     const clock = new ProcessClock(this.conclave.clock);
-    const config = { app: 'shop', env: 'prod', instanceId: name, report: true, build: '1', environment: {}, ...options };
+    const config = {
+      app: 'shop',
+      env: 'prod',
+      instanceId: name,
+      report: true,
+      build: '1',
+      environment: {},
+      ...options,
+    };
     const client = this.conclave.client({ clock, config });
     const instance: WorldInstance = { name, client, clock, versions: [] };
     this.instances.set(name, instance);
@@ -141,7 +161,7 @@ export class RolloutWorld {
   async whileTimePasses<T>(request: Promise<T>): Promise<T> {
     let isSettled = false;
     void Promise.allSettled([request]).then(() => (isSettled = true));
-    for (await this.conclave.settle(); !isSettled; ) await this.conclave.advance('10ms');
+    for (await this.conclave.settle(); !isSettled;) await this.conclave.advance('10ms');
     return request;
   }
 

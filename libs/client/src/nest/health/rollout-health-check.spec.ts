@@ -34,7 +34,8 @@ it('reports the terminus indicators that are down, without their messages', asyn
   app.get(Connections).client('default').config.document$('billing').subscribe();
   const healthAfter = async (time: `${number}s`) => {
     await conclave.advance(time);
-    return decodeInstance((await conclave.client().kv.get('/conclave/instances/dev/shop/pod-1'))!.text).health;
+    return decodeInstance((await conclave.client().kv.get('/conclave/instances/dev/shop/pod-1'))!.text)
+      .health;
   };
   expect(await healthAfter('2s')).toEqual({ state: 'healthy' });
   app.get(HealthController).status = 'down';

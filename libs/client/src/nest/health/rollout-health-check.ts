@@ -15,7 +15,11 @@ const key = Symbol.for('@conclave/client/nest/rollout-health-check');
  */
 export function RolloutHealthCheck(
   options: RolloutHealthCheckOptions = {},
-): <M extends () => unknown>(target: object, property: string | symbol, descriptor: TypedPropertyDescriptor<M>) => void {
+): <M extends () => unknown>(
+  target: object,
+  property: string | symbol,
+  descriptor: TypedPropertyDescriptor<M>,
+) => void {
   return (_, __, { value: method }) => {
     if (method !== undefined) Reflect.defineMetadata(key, options, method);
   };
