@@ -37,3 +37,6 @@ export * from './securing.js';
 export * from './trial.js';
 export * from './sharing.js';
 export * from './users.js';
+export * from './rollout.js';
+export * from './rollout-client.js';
+export * from './rollout-plan.js';

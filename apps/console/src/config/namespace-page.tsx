@@ -8,6 +8,7 @@ import { Failure, Skeleton } from '../parts/failure.js';
 import { When } from '../parts/when.js';
 import { WriteButton } from '../parts/write-button.js';
 import { type NamespaceView, namespaceViews } from '../router.js';
+import { RolloutNotes } from '../rollout/rollout-links.js';
 import { NamespaceLinks } from '../sharing/private-links.js';
 import { useTexts } from '../texts/texts.js';
 import { TrialNotes, useTrials } from '../trial/trial-notes.js';
@@ -96,6 +97,7 @@ function Namespace(name: Name) {
   return (
     <div className="grow">
       <Heading {...name} state={state.data} />
+      <RolloutNotes env={name.env} app={name.app} namespaces={[name.namespace]} />
       <TrialNotes trials={trials} states={[state.data]} />
       <Views {...name} views={views} view={view} />
       {isReadOnly && <div className="notice">{say('publicReadOnly', { app: name.app })}</div>}
