@@ -4,6 +4,7 @@ import { clusterEn } from './cluster.js';
 import { compareEn } from './compare.js';
 import { findingEn } from './finding.js';
 import { importEn } from './import-export.js';
+import { lifecycleEn } from './lifecycle.js';
 import { loginEn } from './login.js';
 import { restoreEn } from './restore.js';
 import { trialEn } from './trial.js';
@@ -174,6 +175,7 @@ export const en = {
   ...compareEn,
   ...clusterEn,
   ...findingEn,
+  ...lifecycleEn,
   ...trialEn,
   ...restoreEn,
   ...importEn,
