@@ -1,12 +1,13 @@
 /**
- * The roles of the config center. Each includes those before it.
+ * The roles of the config center. Each includes those before it, except that only `admin` includes `revealer`.
  *
  * - `viewer` reads configuration, releases and instances.
+ * - `revealer` also decrypts secrets and reads keys.
  * - `editor` changes drafts.
  * - `releaser` releases, rolls back and tries drafts on instances.
  * - `admin` makes and changes apps, environments and namespaces.
  */
-export const configRoles = ['viewer', 'editor', 'releaser', 'admin'] as const;
+export const configRoles = ['viewer', 'revealer', 'editor', 'releaser', 'admin'] as const;
 export type ConfigRole = (typeof configRoles)[number];
 
 /** A role for the namespaces that fit. `*` stands for every name. */
@@ -38,7 +39,7 @@ export function formatGrant({ role, env, app, namespace }: Grant): string {
 
 /** Returns the grant of a role of the store. Undefined for roles with another purpose. */
 export function parseGrant(role: string): Grant | undefined {
-  const match = /^config:(viewer|editor|releaser|admin):([^/]+)\/([^/]+)\/([^/]+)$/.exec(role);
+  const match = /^config:(viewer|revealer|editor|releaser|admin):([^/]+)\/([^/]+)\/([^/]+)$/.exec(role);
   if (match === null) return undefined;
   const [, name, ...names] = match;
   try {
@@ -55,11 +56,16 @@ export function allows(grants: readonly Grant[], role: ConfigRole, scope: Scope)
     granted === '*' || wanted === undefined || granted === wanted;
   return grants.some(
     (grant) =>
-      configRoles.indexOf(grant.role) >= configRoles.indexOf(role) &&
+      includesRole(grant.role, role) &&
       fits(grant.env, scope.env) &&
       fits(grant.app, scope.app) &&
       fits(grant.namespace, scope.namespace),
   );
+}
+
+function includesRole(granted: ConfigRole, wanted: ConfigRole): boolean {
+  if (wanted === 'revealer') return granted === 'revealer' || granted === 'admin';
+  return configRoles.indexOf(granted) >= configRoles.indexOf(wanted);
 }
 
 export interface Login {

@@ -33,6 +33,7 @@ import {
   type ReleaseSummary,
 } from './release.js';
 import { type SearchQuery, type SearchResult } from './search.js';
+import { SecretsClient } from './secrets-client.js';
 import {
   type AppRights,
   type AppToken,
@@ -64,6 +65,12 @@ type Query = Readonly<Record<string, string | number | undefined>>;
 export class CenterClient {
   /** Changes, clones, deletes and restores environments, apps and namespaces. */
   readonly lifecycle = new LifecycleClient({
+    get: (path) => this.get(path),
+    send: (...call) => this.send(...call),
+  });
+
+  /** Encrypted values and their keys. */
+  readonly secrets = new SecretsClient({
     get: (path) => this.get(path),
     send: (...call) => this.send(...call),
   });

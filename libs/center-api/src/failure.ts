@@ -30,6 +30,10 @@ export type FailureReason =
   | 'deleted'
   /** Instances or other namespaces use what was to be deleted. */
   | 'in-use'
+  /** The config center lacks the master key, so secret operations are disabled. */
+  | 'no-master-key'
+  /** Running instances have not reported a key for the release's secrets. `allowMissingKeys` overrides that. */
+  | 'missing-keys'
   /** The store has reached its quota. */
   | 'store-full'
   /** Set by the client, with any code: the response came from another server, such as a proxy. */

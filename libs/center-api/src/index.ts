@@ -35,3 +35,5 @@ export * from './search.js';
 export * from './securing.js';
 export * from './trial.js';
 export * from './sharing.js';
+export type * from './secrets.js';
+export { type SecretsClient } from './secrets-client.js';

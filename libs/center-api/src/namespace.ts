@@ -86,6 +86,11 @@ export interface SaveDraft {
    * in force now.
    */
   readonly basedOn?: Int64;
+  /**
+   * Another environment. Secrets of its current release that the content contains are encrypted again for this
+   * one. It needs the role `revealer` there.
+   */
+  readonly secretsFrom?: string;
 }
 
 /** Changes single values of a document. Comments, order and all other values stay as they are. */

@@ -24,6 +24,8 @@ export interface CreateRelease {
   readonly dryRun?: boolean;
   /** Releases only the namespaces that changed, possibly none. By default an unchanged one is an error. */
   readonly skipUnchanged?: boolean;
+  /** The reason for releasing secrets whose key running instances have not reported. It is audited. */
+  readonly allowMissingKeys?: string;
 }
 
 /** The outcome of a release for one namespace. */

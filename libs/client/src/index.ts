@@ -171,3 +171,4 @@ export {
   type WatchOptions,
   type WatchSurroundings,
 } from './watch/watches.js';
+export { decryptSealed, encryptSealed, type NamedKey } from './config/secret-keys.js';

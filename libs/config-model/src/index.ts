@@ -147,3 +147,31 @@ export {
 } from './secrets/sealed-text.js';
 export { type ConfigTree, type ConfigValue, isTree, sameValue, setMember } from './value.js';
 export { atOnce } from './steps.js';
+export {
+  type AppId,
+  decodeKeysRow,
+  decodeMasterRow,
+  decodeReaderKey,
+  encodeKeysRow,
+  encodeMasterRow,
+  encodeReaderKey,
+  keysRoot,
+  type KeysRow,
+  keysRowKey,
+  type MasterRow,
+  masterRowKey,
+  readerKeyPlace,
+  type ReaderKeyRow,
+  readerKeysPrefix,
+  type StoredKey,
+  storedKeyPlace,
+} from './secrets/key-rows.js';
+export {
+  dataKeyIdOf,
+  dataKeyIdsIn,
+  dataKeyPrefix,
+  type FoundSecret,
+  mapSealed,
+  sealedTextsIn,
+  secretsOf,
+} from './secrets/secret-values.js';

@@ -69,3 +69,22 @@ export {
   type TriedDraft,
 } from '@conclave/center-api';
 export type { Actor, CatalogueObject, ConfigValue, DocumentFormat } from '@conclave/config-model';
+export type {
+  AppKeys,
+  DataKeys,
+  ExportedDataKeys,
+  KeyringStatus,
+  KeySummary,
+  PurgeCleartext,
+  PurgedCleartext,
+  RetireAppKeys,
+  RetiredKeys,
+  RevealedAppKey,
+  RevealedSecret,
+  RevealSecret,
+  Rewrap,
+  RotatedDataKey,
+  SavedSecrets,
+  SecretsClient,
+  SecretValue,
+} from '@conclave/center-api';

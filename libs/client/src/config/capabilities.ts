@@ -1,2 +1,2 @@
 /** The optional protocols that this SDK implements. The center uses one only with instances that report it. */
-export const capabilities: readonly string[] = [];
+export const capabilities: readonly string[] = ['secrets'];

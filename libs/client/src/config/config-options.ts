@@ -78,6 +78,11 @@ export interface ConfigOptions extends ConfigIdentity {
    */
   readonly build?: string;
   /**
+   * The app key that decrypts the config center's secrets, from `conclave config keys show`. Default: the
+   * environment variable `CONCLAVE_SECRET_KEY`. Separate several keys with commas.
+   */
+  readonly appKey?: string;
+  /**
    * Keys of 32 bytes by key id. They open values that the center has sealed for this app. A release with a
    * value that none of them opens is refused, and the last good one stays in force. Default none.
    */
@@ -117,6 +122,7 @@ export function settingsOf(options: ConfigOptions, warn: OnConfigWarning): Confi
   const instanceId = options.instanceId ?? `${hostname()}-${process.pid}`;
   const env = options.env ?? 'dev';
   const build = options.build ?? '';
+  const environment = options.environment ?? process.env;
   const address = options.address ?? hostAddress();
   const holdMs = durationMs(options.holdRelease ?? '500ms', 'config.holdRelease');
   if (holdMs === 0) throw new InvalidArgumentError('config.holdRelease: must be greater than 0');
@@ -135,11 +141,11 @@ export function settingsOf(options: ConfigOptions, warn: OnConfigWarning): Confi
     overrideFile: options.overrideFile,
     files: options.files ?? nodeCacheFiles,
     moduleValue: options.moduleValues ?? (() => undefined),
-    environment: options.environment ?? process.env,
+    environment,
     report: options.report ?? true,
     // Deployments often pass an unset variable as an empty string.
     build: build === '' ? undefined : named(() => encodeSegment(build, 'config.build') && build),
-    secretKeys: new SecretKeys(options.secretKeys ?? {}),
+    secretKeys: new SecretKeys(options.secretKeys ?? {}, options.appKey ?? environment['CONCLAVE_SECRET_KEY']),
     warn,
   };
 }

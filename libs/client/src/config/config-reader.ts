@@ -8,6 +8,7 @@ import { ClosedError, type ConclaveError, UnavailableError } from '../base/error
 import { type KvStore } from '../base/kv-store.js';
 import { type BatchCause } from '../watch/revision-batch.js';
 import { type ConfigSettings, namespaceName, shownName } from './config-options.js';
+import { DataKeys } from './data-keys.js';
 import { type ConfigFreshness, type DocumentView, type NamespaceStatus } from './document-view.js';
 import { type DocumentLayers, documentOrRefusal, extendedNames } from './effective-document.js';
 import { LocalFiles } from './local-files.js';
@@ -18,7 +19,7 @@ import { type NamespaceState, ReleaseGate } from './release-gate.js';
 import { StateCache } from './state-cache.js';
 import { type ClassIdentity, type ClassRejection, TrackedNamespace } from './tracked-namespace.js';
 
-export interface ReaderDependencies extends Omit<FeedDependencies, 'traits'> {
+export interface ReaderDependencies extends Omit<FeedDependencies, 'traits' | 'dataKeys'> {
   readonly store: KvStore;
 }
 
@@ -47,6 +48,7 @@ export class ConfigReader {
   private readonly gate: ReleaseGate;
   private readonly cache: StateCache | undefined;
   private readonly files: LocalFiles;
+  private readonly dataKeys: DataKeys;
   private readonly changes = new Subject<ViewChange>();
   private readonly news = new Subject<void>();
   /** Hot. The new views are in place before it emits. */
@@ -76,6 +78,7 @@ export class ConfigReader {
     const collect = (): ReadonlyMap<string, StoredRows> => this.rowsToKeep();
     this.cache = cache && new StateCache({ store: cache, id, clock, traits, warn, collect });
     this.files = new LocalFiles(settings, id, clock, () => this.refresh('change'));
+    this.dataKeys = new DataKeys(context, settings, () => this.onNewKeys());
     const error = new UnavailableError('the store has not been reached yet');
     this.unknown = { kind: 'stale', since: clock.wall(), error };
   }
@@ -193,7 +196,7 @@ export class ConfigReader {
     this.gate.close();
     this.files.close();
     this.replaced?.unsubscribe();
-    await this.cache?.close();
+    await Promise.all([this.cache?.close(), this.dataKeys.close()]);
     this.changes.complete();
     this.news.complete();
   }
@@ -201,7 +204,7 @@ export class ConfigReader {
   private start(): void {
     if (this.isStarted) return;
     this.isStarted = true;
-    const ready = Promise.all([this.cache?.load(), this.files.start()]);
+    const ready = Promise.all([this.cache?.load(), this.files.start(), this.dataKeys.start()]);
     void ready.then(() => {
       this.isPrepared = true;
       this.refresh('initial');
@@ -247,7 +250,7 @@ export class ConfigReader {
     this.gate.watch(name);
     tracked.feed = new NamespaceFeed(
       { ...parseRef(name), env },
-      { ...this.context, traits },
+      { ...this.context, traits, dataKeys: this.dataKeys },
       {
         state: (state) => {
           // The namespaces that this one extends must be read too, before the gate can let it pass.
@@ -320,6 +323,13 @@ export class ConfigReader {
     }
     for (const tracked of this.asked) tracked.keepDocuments();
     this.cache?.saveSoon();
+  }
+
+  /** Retries the documents that could not be decrypted. */
+  private onNewKeys(): void {
+    const refused = this.asked.filter(({ refusal }) => refusal !== undefined);
+    for (const tracked of refused) tracked.inputs = [];
+    if (refused.length > 0) this.onShown(refused.flatMap(({ live }) => live ?? []));
   }
 
   /** Renews the views whose inputs have changed, and emits them together. */

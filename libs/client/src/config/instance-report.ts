@@ -120,6 +120,7 @@ export class InstanceReport {
       startedAt,
       coordination,
       capabilities,
+      keyIds: settings.secretKeys.ids,
       build,
       ...shared,
     });

@@ -16,6 +16,7 @@ import { type Kv, type RangeResult } from '../kv/kv.js';
 import { type WatchSignal } from '../watch/resuming-watch.js';
 import { type RevisionBatch } from '../watch/revision-batch.js';
 import { type Watches } from '../watch/watches.js';
+import { type DataKeys } from './data-keys.js';
 import { isPast } from './past-revision.js';
 import {
   chooseRelease,
@@ -24,6 +25,7 @@ import {
   type ReleaseChoice,
   type StoredRow,
   type StoredRows,
+  textOf,
 } from './release-choice.js';
 import {
   correctionsOf,
@@ -40,6 +42,7 @@ export interface FeedDependencies {
   readonly clock: Clock;
   readonly newBackoff: () => Backoff;
   readonly traits: InstanceTraits;
+  readonly dataKeys: Pick<DataKeys, 'lacks' | 'fetch'>;
 }
 
 export interface FeedObserver {
@@ -178,12 +181,12 @@ export class NamespaceFeed {
     if (good !== undefined && intake.cause !== 'store-replaced' && isSameChoice(good, chosen)) {
       return this.tell(intake, good, undefined, needs);
     }
-    if (chosen.head.content !== undefined) {
+    if (chosen.head.content !== undefined && !this.context.dataKeys.lacks(chosen.head.content)) {
       const { release, problem: refusal } = yield* this.load(chosen, undefined);
       return this.tell(intake, release, refusal, needs);
     }
     this.isBusy = true;
-    this.fetch(chosen.head.release).then(
+    this.fetch(chosen.head).then(
       (row) => this.parsing.add(this.fetched(intake, chosen, row, needs)),
       // `fetch` retries until the feed is closed, so this rejection means nothing else.
       () => undefined,
@@ -254,13 +257,16 @@ export class NamespaceFeed {
     }
   }
 
-  private async fetch(release: bigint): Promise<StoredRow | undefined> {
-    const { kv, clock } = this.context;
+  /** Reads what a head lacks: its document, and the data keys of its secrets. */
+  private async fetch({ release, content }: ReleaseChoice['head']): Promise<StoredRow | undefined> {
+    const { kv, clock, dataKeys } = this.context;
     const { signal } = this.stopping;
     const backoff = this.context.newBackoff();
     for (;;) {
       try {
-        return await fetchContent(kv, this.id, release, signal);
+        const row = content === undefined ? await fetchContent(kv, this.id, release, signal) : undefined;
+        if (dataKeys.lacks(row === undefined ? (content ?? '') : textOf(row.value))) await dataKeys.fetch(signal);
+        return row;
       } catch (error) {
         if (signal.aborted) throw error;
         this.observer.stale(asConclaveError(error));

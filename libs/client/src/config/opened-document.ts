@@ -2,14 +2,14 @@ import {
   ConfigModelError,
   type ConfigValue,
   type EffectiveDocument,
-  isSealed,
-  isTree,
+  mapSealed,
   mergeTrees,
   parseRef,
+  sealedTextsIn,
   unflatten,
 } from '@conclave/config-model';
 import { type ValueOrigin } from './document-view.js';
-import { type SecretKeys, type SecretLocation } from './secret-keys.js';
+import { type SecretKeys } from './secret-keys.js';
 
 /** Opens the sealed values of a document. */
 export interface SecretOpening {
@@ -41,7 +41,7 @@ export function openedDocument(
     try {
       // The value was sealed for the path as the document spells it.
       const place = { id, path: document.written?.get(path) ?? path };
-      values.set(path, opened(value, place, opening.keys));
+      values.set(path, mapSealed(value, (text) => opening.keys.open(text, place)));
       if (origin !== undefined) origins.set(path, { ...origin, secret: true });
     } catch (error) {
       if (!(error instanceof ConfigModelError)) throw error;
@@ -54,16 +54,5 @@ export function openedDocument(
 }
 
 function containsSealed(value: ConfigValue): boolean {
-  if (typeof value === 'string') return isSealed(value);
-  if (typeof value !== 'object' || value === null) return false;
-  return Object.values(value).some((member) => containsSealed(member as ConfigValue));
-}
-
-function opened(value: ConfigValue, place: SecretLocation, keys: SecretKeys): ConfigValue {
-  if (typeof value === 'string') return isSealed(value) ? keys.open(value, place) : value;
-  if (Array.isArray(value)) return value.map((item) => opened(item as ConfigValue, place, keys));
-  if (!isTree(value)) return value;
-  return Object.fromEntries(
-    Object.entries(value).map(([name, member]) => [name, opened(member, place, keys)]),
-  );
+  return sealedTextsIn(value).length > 0;
 }

@@ -68,6 +68,8 @@ export interface InstanceRow {
   readonly capabilities?: readonly string[];
   /** Identifies the application's code. Absent for older SDKs. */
   readonly build?: string;
+  /** The IDs of the configured app keys and data keys. Absent for older SDKs, and without keys. */
+  readonly keyIds?: readonly string[];
 }
 
 /** The traits by which the client of a row chooses its gray release. @param instance the name in its key. */
@@ -91,6 +93,7 @@ export function encodeInstance(row: InstanceRow): string {
     sharedId,
     capabilities: row.capabilities,
     build: row.build,
+    keyIds: row.keyIds?.length === 0 ? undefined : row.keyIds,
     coordination: coordinationField(row.coordination),
   });
 }
@@ -132,6 +135,7 @@ export function decodeInstance(text: string): InstanceRow {
     ...(row.has('sharedId') ? sharedIdOf(row.object('sharedId')) : {}),
     ...(coordination === undefined ? {} : { coordination }),
     ...(row.has('capabilities') ? { capabilities: row.strings('capabilities') } : {}),
+    ...(row.has('keyIds') ? { keyIds: row.strings('keyIds') } : {}),
     ...(row.has('build') ? { build: row.string('build') } : {}),
   };
 }

@@ -1,0 +1,105 @@
+import { type DraftDocument, type Int64 } from './namespace.js';
+
+export interface SecretValue {
+  readonly path: string;
+  /** The cleartext. Without it, the value that the draft already has at this path is encrypted. */
+  readonly value?: string;
+}
+
+/** Encrypts values and writes them into the draft. */
+export interface SetSecrets {
+  readonly secrets: readonly SecretValue[];
+}
+
+export interface SavedSecrets {
+  readonly draft: DraftDocument;
+  /** True when the current release has cleartext at one of the paths. Change that credential, and purge. */
+  readonly wasReleasedInCleartext: boolean;
+}
+
+export interface RevealSecret {
+  readonly path: string;
+  /** `draft` or a release number; default: the current release. */
+  readonly from?: string;
+}
+
+export interface RevealedSecret {
+  readonly value: string;
+}
+
+export interface PurgeCleartext {
+  /** Report the outcome without changing anything. */
+  readonly dryRun?: boolean;
+}
+
+export interface PurgedCleartext {
+  /** The paths that are encrypted in the current release and have cleartext in earlier ones. */
+  readonly paths: readonly string[];
+  /** The deleted releases. */
+  readonly releases: readonly Int64[];
+}
+
+export interface KeySummary {
+  readonly id: string;
+  /** Milliseconds since the Unix epoch. */
+  readonly createdAt: number;
+}
+
+/** The keys of an app in one environment, without key material. */
+export interface AppKeys {
+  /** Oldest first, each with the number of running instances that report it. */
+  readonly keys: readonly (KeySummary & { readonly instances: number })[];
+  /** The number of running instances. */
+  readonly instances: number;
+}
+
+export interface RevealedAppKey {
+  readonly id: string;
+  /** The value for `CONCLAVE_SECRET_KEY`. */
+  readonly value: string;
+}
+
+export interface RetireAppKeys {
+  /** Retire keys although running instances have only those. */
+  readonly force?: boolean;
+}
+
+export interface RetiredKeys {
+  readonly retired: readonly string[];
+}
+
+/** The data keys of a namespace, without key material. */
+export interface DataKeys {
+  /** Oldest first. New secrets are encrypted with the last one. */
+  readonly keys: readonly KeySummary[];
+  /** The other apps that have received them. */
+  readonly readers: readonly string[];
+}
+
+export interface RotatedDataKey {
+  readonly id: string;
+  /** The number of secrets that were encrypted again in the draft. They take effect with its release. */
+  readonly reencrypted: number;
+}
+
+export interface ExportedDataKeys {
+  /** Keys in base64 by ID, for the `secretKeys` option of SDKs without `CONCLAVE_SECRET_KEY`. */
+  readonly keys: Readonly<Record<string, string>>;
+}
+
+/** The master keyring of the config center that responds. Keys are identified by their fingerprints. */
+export interface KeyringStatus {
+  /** The keys in its keyring file. */
+  readonly available: readonly string[];
+  /** The keys that the stored data needs. The first one wraps new keys. Empty before the first secret. */
+  readonly needed: readonly string[];
+  /** The keyring file, if one is configured. */
+  readonly file?: string;
+  /** Why secret operations are disabled. */
+  readonly problem?: string;
+}
+
+export interface Rewrap {
+  /** The fingerprint of the new master key; default: the last key in the keyring file. */
+  readonly to?: string;
+}
