@@ -22,7 +22,7 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   cluster: [],
 
-  draft: ['catalogue', 'history', 'namespace'],
+  draft: ['catalogue', 'history', 'keys', 'namespace'],
 
   history: ['namespace', 'publishing'],
 
@@ -32,13 +32,17 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   instance: ['namespace'],
 
-  lifecycle: ['catalogue', 'draft', 'namespace', 'token'],
+  keys: ['instance', 'namespace', 'publishing'],
+
+  lifecycle: ['catalogue', 'draft', 'keys', 'namespace', 'token'],
 
   live: [],
 
-  release: ['catalogue', 'draft', 'instance', 'namespace', 'publishing', 'sharing'],
+  release: ['catalogue', 'draft', 'instance', 'keys', 'namespace', 'publishing', 'sharing'],
 
   search: ['catalogue', 'index', 'instance'],
+
+  secret: ['catalogue', 'draft', 'keys', 'namespace', 'publishing'],
 
   securing: [],
 

@@ -8,6 +8,8 @@ export const exitCodes = {
   conflict: 3,
   /** The release is in force, but not all instances have applied it in time. */
   notApplied: 4,
+  /** A check blocked the release, or it awaits approval. Nothing was released. */
+  blocked: 5,
 } as const;
 
 /** Codes of `conclave lock`. Commands rarely use them, so a script can distinguish them from the command's own. */

@@ -2,12 +2,12 @@ import {
   type ConfigValue,
   type DocumentFormat,
   type DocumentText,
-  isSealed,
   parseRef,
   parseStored,
   plainPath,
   refText,
   sameValue,
+  sealedTextsIn,
   valuesOf,
 } from '@conclave/config-model';
 import { type CenterClient } from './center-client.js';
@@ -36,7 +36,7 @@ export interface ComparedValue extends DraftMarks {
   readonly before?: ConfigValue;
   /** The source's value; absent when it has none. */
   readonly after?: ConfigValue;
-  /** One of the values is or contains a secret. Both are left out, and the path cannot be promoted. */
+  /** One of the values is or contains a secret. Both are left out, and promoting it needs `secrets`. */
   readonly isSecret?: true;
 }
 
@@ -156,8 +156,7 @@ function isSame(a: Value, b: Value): boolean {
 }
 
 function hasSecret(value: Value): boolean {
-  if (typeof value === 'string') return isSealed(value);
-  return typeof value === 'object' && value !== null && Object.values(value).some(hasSecret);
+  return sealedTextsIn(value).length > 0;
 }
 
 function basesOf(document: { readonly extends: readonly string[] } | null): readonly string[] {

@@ -1,11 +1,13 @@
 import {
   type ConfigValue,
+  dataKeyIdOf,
   type DocumentText,
   editDocument,
   familyOf,
   plainPath,
   refText,
   sameValue,
+  sealedTextsIn,
 } from '@conclave/config-model';
 import { type CenterClient } from './center-client.js';
 import {
@@ -31,6 +33,8 @@ export interface PromotionOptions {
   readonly prune?: boolean;
   /** Replaces selected values that the target's draft has changed. By default they are a conflict. */
   readonly overwrite?: boolean;
+  /** Also promotes the selected secrets, which the center encrypts again. It needs the role `revealer` in the source. */
+  readonly secrets?: boolean;
 }
 
 export interface PromotionPlan {
@@ -38,7 +42,7 @@ export interface PromotionPlan {
   /** The selected differences, including those that the target's draft already has. */
   readonly values: readonly ComparedValue[];
   readonly extends: ComparedExtends | null;
-  /** Differences within the selection that stay: secrets, and values that only the target has. */
+  /** Differences within the selection that stay: secrets that were not requested, and values that only the target has. */
   readonly skipped: readonly ComparedValue[];
   /** The paths of the other changes in the target's draft. They stay, and its next release includes them. */
   readonly otherDraftPaths: readonly string[];
@@ -77,6 +81,7 @@ export function planPromotion(pair: EnvironmentPair, options: PromotionOptions =
   const save = (): SaveDraft => ({
     ...promotedText(pair, release, pending),
     ...(setsBases ? { extends: release.extends } : {}),
+    ...(pending.some(({ isSecret }) => isSecret) ? { secretsFrom: pair.source.env } : {}),
     seen: draft?.revision ?? '0',
     basedOn: current?.release ?? '0',
   });
@@ -135,20 +140,25 @@ function checkedSource(pair: EnvironmentPair): CurrentDocument {
 function select(
   pair: EnvironmentPair,
   differences: readonly ComparedValue[],
-  { paths, prune = false }: PromotionOptions,
+  { paths, prune = false, secrets = false }: PromotionOptions,
 ): Pick<PromotionPlan, 'values' | 'skipped'> {
   const named = new Set(paths?.map(plainPath));
   const keys = paths && keysAt(pair, named);
   const values: ComparedValue[] = [];
   const skipped: ComparedValue[] = [];
+  const source = entriesOf(pair.source.current);
   for (const value of differences) {
     const key = plainPath(value.path);
     if (keys?.has(key) === false) continue;
-    if (value.isSecret === true && named.has(key)) {
+    // Only the center's own ciphertext can be encrypted again, and cleartext must not replace a secret.
+    const sealed = sealedTextsIn(source.get(key)?.value);
+    const isMovable = sealed.length > 0 && sealed.every((text) => dataKeyIdOf(text) !== undefined);
+    const isHeld = value.isSecret === true && !(secrets && isMovable);
+    if (isHeld && named.has(key)) {
       const problem = `${nameOf(value.path)} holds a secret, which is encrypted for one environment`;
-      throw rejected('invalid', problem, `set it in '${pair.target.env}' directly`);
+      throw rejected('invalid', problem, `set it in '${pair.target.env}' directly${isMovable ? ', or add --secrets' : ''}`);
     }
-    const stays = value.isSecret === true || (value.after === undefined && !prune && !named.has(key));
+    const stays = isHeld || (!source.has(key) && !prune && !named.has(key));
     (stays ? skipped : values).push(value);
   }
   return { values, skipped };
@@ -173,12 +183,13 @@ function promotedText(
   pending: readonly ComparedValue[],
 ): DocumentText {
   const base = pair.target.draft ?? pair.target.current;
+  const source = entriesOf(release);
   // A new document also gets the comments and order of the source.
-  if (base === null && pending.length === entriesOf(release).size) {
+  if (base === null && pending.length === source.size) {
     return { format: release.format, content: release.content };
   }
   const format = base?.format ?? release.format;
-  const edits = new Map(pending.map(({ path, after }) => [path, after]));
+  const edits = new Map(pending.map(({ path }) => [path, source.get(plainPath(path))?.value]));
   const edited = { format, content: editDocument(format, base?.content ?? '', edits) };
   // Setting `db` replaces the whole map `db`, with values that were not selected.
   const before = entriesOf(base);

@@ -106,8 +106,6 @@ export {
   type EnvRow,
   type NamespaceRow,
 } from './rows/catalogue-rows.js';
-export { type Coordination, type DeclaredName } from './rows/coordination.js';
-export { decodeTombstone, encodeTombstone, type TombstoneRow, type Usage } from './rows/tombstone-row.js';
 export { decodeTombstone, encodeTombstone, type TombstoneRow, type Usage } from './rows/tombstone-row.js';
 export { type Coordination, type DeclaredName } from './rows/coordination.js';
 export { type CurrentRow, decodeCurrent, encodeCurrent } from './rows/current-row.js';

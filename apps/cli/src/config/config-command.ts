@@ -9,6 +9,7 @@ import { importArguments, importFiles } from './import-command.js';
 import { addLifecycle } from './lifecycle-arguments.js';
 import { compare, compareArguments, promote, promoteArguments } from './promote-commands.js';
 import { release, rollback } from './release-commands.js';
+import { addSecrets } from './secret-arguments.js';
 import { type ConfigFlags, ConfigSession } from './session.js';
 import { history, instances, watch } from './status-commands.js';
 import { tryOn } from './try-command.js';
@@ -71,6 +72,7 @@ export function configCommand(terminal: InteractiveTerminal, done: (exitCode: nu
   addEditing(make);
   addReleasing(make);
   addLifecycle(config, make, withEnv);
+  addSecrets(config, make, withEnv);
   return config;
 }
 
@@ -102,6 +104,7 @@ function addEditing(make: MakeCommand): void {
   make('set', 'change values in the draft; `release` publishes them', set)
     .argument('<namespace>', namespaceHelp)
     .argument('[path=value...]', 'values to set; parsed as JSON if valid, otherwise strings')
+    .option('--secret <path>', 'encrypt the value from stdin and set it at this path')
     .option('--unset <path...>', 'delete these values, maps or list items')
     .option('--create', 'create the environment, app and namespace if they do not exist')
     .addOption(
@@ -122,6 +125,7 @@ function addReleasing(make: MakeCommand): void {
   waiting(make('release', 'release the namespaces that changed, in one transaction', release))
     .argument('<namespace...>', namespaceHelp)
     .option('--without <path...>', 'keep the changes at these paths in the draft')
+    .option('--allow-missing-keys <reason>', 'release secrets although instances have not reported their key')
     .option('--rollback-on-failure', 'roll back this release if --wait fails');
   waiting(make('rollback', 'roll back the current release and all namespaces released with it', rollback))
     .argument('<namespace>', namespaceHelp)

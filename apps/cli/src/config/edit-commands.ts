@@ -23,6 +23,7 @@ import { editAndSave } from '../editor.js';
 import { UsageError } from '../exit-codes.js';
 import { changedSettingLines, changeLines, counted, settingLines } from './changes.js';
 import { requireEnv } from './known-names.js';
+import { readSecret, saveSecrets } from './secret-commands.js';
 import { type ConfigSession } from './session.js';
 import { assignmentOf, namespaceOf } from './words.js';
 
@@ -63,6 +64,7 @@ function hintFor({ draft }: NamespaceState, isDraft: boolean): string {
 
 interface SetOptions {
   readonly unset?: readonly string[];
+  readonly secret?: string;
   readonly create?: boolean;
   readonly format?: DocumentFormat;
 }
@@ -72,11 +74,16 @@ export async function set(
   session: ConfigSession,
   ref: string,
   words: readonly string[],
-  { unset = [], create = false, format }: SetOptions,
+  { unset = [], secret, create = false, format }: SetOptions,
 ): Promise<void> {
-  if (words.length + unset.length === 0) {
+  if (words.length + unset.length === 0 && secret === undefined) {
     throw new UsageError('nothing to set; pass path=value or --unset path');
   }
+  // A word after the path is probably the secret, so the error must not repeat it.
+  if (words.length + unset.length > 0 && secret !== undefined) {
+    throw new UsageError('--secret sets one value, from stdin; nothing was changed; set other values separately');
+  }
+  const secrets = secret === undefined ? [] : [await readSecret(session.terminal, secret)];
   const name = namespaceOf(ref, session.env);
   const edit = {
     set: Object.fromEntries(words.map(assignmentOf)) as Record<string, ConfigValue>,
@@ -89,7 +96,8 @@ export async function set(
     if (!(await names.has(name))) editDocument(format ?? 'yaml', '', editsOf(edit));
     await names.make(name, format === undefined ? {} : { format });
   }
-  const draft = await session.center.editDraft(name, edit).catch((error: unknown) => {
+  const saving = secrets.length > 0 ? saveSecrets(session, ref, secrets) : session.center.editDraft(name, edit);
+  const draft = await saving.catch((error: unknown) => {
     if (!(error instanceof CenterError) || error.code !== 'not-found') throw error;
     throw new UsageError(`${error.message}, or add --create`);
   });

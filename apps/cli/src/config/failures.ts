@@ -13,7 +13,9 @@ const ofFailure: Readonly<Partial<Record<FailureCode, number>>> = {
 export function exitCodeOf(error: unknown): number {
   if (error instanceof UsageError || error instanceof ConfigModelError) return exitCodes.usage;
   if (!(error instanceof CenterError)) return exitCodes.failed;
+  if (error.reason === 'missing-keys') return exitCodes.blocked;
   // Their codes blame the request, but the same command succeeds once the server is repaired.
+  if (error.reason === 'no-master-key') return exitCodes.failed;
   if (error.reason === 'store-full' || error.reason === 'not-a-center') return exitCodes.failed;
   return ofFailure[error.code] ?? exitCodes.failed;
 }

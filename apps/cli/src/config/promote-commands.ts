@@ -27,6 +27,7 @@ export function promoteArguments(command: Command): void {
     .argument('[path...]', 'values or maps to promote (default: all values and the extended namespaces)')
     .requiredOption('--to <env>', 'environment whose draft receives the values')
     .option('--extends', 'promote the list of extended namespaces, and only the values that you name')
+    .option('--secrets', 'also promote secrets; needs the role revealer in the source environment')
     .option('--prune', 'also delete values that only the target environment has')
     .option('--overwrite', 'replace conflicting changes in the target draft')
     .option('--dry-run', 'show the changes without saving them');
@@ -53,6 +54,7 @@ export async function compare(
 interface PromoteOptions {
   readonly to: string;
   readonly extends?: boolean;
+  readonly secrets?: boolean;
   readonly prune?: boolean;
   readonly overwrite?: boolean;
   readonly dryRun?: boolean;
@@ -63,13 +65,13 @@ export async function promote(
   session: ConfigSession,
   ref: string,
   paths: readonly string[],
-  { to, extends: bases = false, prune = false, overwrite = false, dryRun = false }: PromoteOptions,
+  { to, extends: bases = false, secrets = false, prune = false, overwrite = false, dryRun = false }: PromoteOptions,
 ): Promise<void> {
   const pair = await readEnvironments(session.center, namespaceOf(ref, session.env), to);
   const selection = paths.length > 0 || bases ? { paths, extends: bases } : {};
   let plan: PromotionPlan;
   try {
-    plan = planPromotion(pair, { ...selection, prune, overwrite });
+    plan = planPromotion(pair, { ...selection, secrets, prune, overwrite });
   } catch (error) {
     if (!(error instanceof CenterError) || error.field !== 'overwrite') throw error;
     throw new CenterError({ code: error.code, message: `${error.message} with --overwrite` });
@@ -123,7 +125,7 @@ function differenceLines(
 
 function skippedLine({ path, isSecret }: ComparedValue, target: string): string {
   const reason = isSecret
-    ? 'secrets are encrypted per environment'
+    ? 'secrets are encrypted per environment; see --secrets'
     : `only in '${target}'; --prune deletes it`;
   return `skipped  ${pathName(path)}: ${reason}`;
 }

@@ -22,6 +22,7 @@ interface PublishOptions {
 interface ReleaseOptions extends PublishOptions {
   readonly without?: readonly string[];
   readonly rollbackOnFailure?: boolean;
+  readonly allowMissingKeys?: string;
 }
 
 interface RollbackOptions extends PublishOptions {
@@ -47,7 +48,7 @@ export async function release(
     const { app, namespace } = namespaceOf(ref, env);
     return { app, namespace, ...(without.length === 0 ? {} : { without }) };
   });
-  const request = { env, documents, comment, dryRun };
+  const request = { env, documents, comment, dryRun, allowMissingKeys: options.allowMissingKeys };
   const outcome = await center
     .release(request)
     .catch(

@@ -3,7 +3,7 @@ import { readCredentials } from '../connection/credentials.js';
 import { httpsFetch } from '../connection/https-fetch.js';
 import { type SharedFlags, wantsJson } from '../connection/options.js';
 import { readTls } from '../connection/tls.js';
-import { type InteractiveTerminal, type Terminal } from '../terminal.js';
+import { type InteractiveTerminal } from '../terminal.js';
 
 /** The flags of every `conclave config` command. */
 export interface ConfigFlags extends SharedFlags {
@@ -18,7 +18,7 @@ export class ConfigSession {
   readonly env: string;
 
   private constructor(
-    readonly terminal: Terminal,
+    readonly terminal: InteractiveTerminal,
     private readonly flags: ConfigFlags,
     readonly center: CenterClient,
   ) {

@@ -7,7 +7,7 @@ import { AuthState } from '../engine/auth/auth-state.js';
 import { type AppliedMark, type Backend } from '../engine/backend/backend.js';
 import { inspectLmdb } from '../engine/backend/lmdb-inspection.js';
 import { type SnapshotOrigin } from '../engine/backend/snapshot-origin.js';
-import { loadState } from '../engine/mvcc/state-row.js';
+import { MvccStore } from '../engine/mvcc/mvcc-store.js';
 import { type SnapshotSource } from './snapshot-source.js';
 
 export interface SnapshotContents {
@@ -21,6 +21,8 @@ export interface SnapshotContents {
   readonly isAuthEnabled: boolean;
   readonly members: readonly etcdserverpb.Member[];
   readonly hasRemovedMembers: boolean;
+  /** The fingerprints of the master keys that the config center's secrets need. */
+  readonly masterKeys: readonly string[];
 }
 
 /** Reads a snapshot, which may be on a read-only volume. */
@@ -39,8 +41,9 @@ export async function readSnapshotContents(source: SnapshotSource): Promise<Snap
 /** Reads an LMDB file in a writable directory. */
 export function readContents(path: string): Promise<SnapshotContents> {
   return inspectLmdb(path, ({ rows, mark, origin }) => {
-    const { currentRevision, liveKeys } = loadState(rows);
     // The constructors only read.
+    const store = MvccStore.open(rows as Backend);
+    const { currentRevision, liveKeys } = store;
     const cluster = new ClusterState(rows as Backend);
     const auth = new AuthState(rows as Backend);
     return {
@@ -53,6 +56,13 @@ export function readContents(path: string): Promise<SnapshotContents> {
       isAuthEnabled: auth.isEnabled,
       members: cluster.members,
       hasRemovedMembers: cluster.removedCount > 0,
+      masterKeys: masterKeysOf(store),
     };
   });
+}
+
+/** The row is that of @conclave/config-model, which a member does not load. */
+function masterKeysOf(store: MvccStore): readonly string[] {
+  const row = store.get('/conclave/meta/keys/_master');
+  return (row && Buffer.from(row.value).toString().match(/\bmk-[0-9a-f]{16}\b/g)) ?? [];
 }

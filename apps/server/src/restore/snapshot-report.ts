@@ -14,7 +14,7 @@ export interface Report {
 
 /** `hash`, `revision`, `totalKey` and `totalSize` have etcdutl's names. The revision is a string, as in every command. */
 export function statusReport(snapshot: SnapshotSource, contents: SnapshotContents): Report {
-  const { origin, revision, keys, leases, users, isAuthEnabled } = contents;
+  const { origin, revision, keys, leases, users, isAuthEnabled, masterKeys } = contents;
   const clusterId = origin?.clusterId.toString(16) ?? null;
   const takenAt = origin === undefined ? null : isoTime(origin.takenAt);
   const rows: readonly (readonly [string, string | number])[] = [
@@ -27,12 +27,14 @@ export function statusReport(snapshot: SnapshotSource, contents: SnapshotContent
     ['Users', `${users} (authentication ${isAuthEnabled ? 'enabled' : 'disabled'})`],
     ['Size', formatBytes(snapshot.bytes)],
     ['Checksum', snapshot.digest],
+    ...keyringNote(contents).map((note) => ['Master keys', note] as const),
   ];
   return {
     json: {
       ...{ hash: Number.parseInt(snapshot.digest.slice(0, 8), 16), revision: String(revision) },
       ...{ totalKey: keys, totalSize: snapshot.bytes, checksum: snapshot.digest },
       ...{ format: snapshot.format, takenAt, clusterId, leases, users, authEnabled: isAuthEnabled },
+      ...(masterKeys.length === 0 ? {} : { masterKeys }),
     },
     lines: rows.map(([name, value]) => `${name.padEnd(12)}${value}`),
   };
@@ -61,10 +63,16 @@ export function restoreReport(plan: RestorePlan, result: RestoredMember | Skippe
       plan.revision === 'exact'
         ? 'Revisions, history and leases are unchanged. Fencing tokens issued after the backup will repeat.'
         : 'Once started, the cluster waits for --restore-grace, raises its revision, and then serves clients.',
+      ...keyringNote(contents).map((note) => `Secrets need these master keys: ${note}.`),
       'Keep the old cluster stopped.',
     ],
     warnings: identity.clusterIdSource === 'flags' ? [guessedIdWarning(clusterId)] : [],
   };
+}
+
+function keyringNote({ masterKeys }: SnapshotContents): readonly string[] {
+  if (masterKeys.length === 0) return [];
+  return [`${masterKeys.join(', ')} (not in the snapshot; without that keyring file, its secrets are lost)`];
 }
 
 function guessedIdWarning(clusterId: string): string {

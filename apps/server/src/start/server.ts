@@ -264,6 +264,7 @@ class RunningServer implements Server {
       history: { releases, auditDays },
       directory,
       publicHosts: this.options.hostWhitelist,
+      keyring: this.options.centerKeyring,
       index: centerDatabase === '' ? own : centerDatabase,
       administratorLink: this.options.requireAuth ? administratorLinkOf(dataDir) : undefined,
       logger: this.parts.logger,

@@ -16,6 +16,7 @@ import { type CenterOptions } from '../runtime/center-options.js';
 import { type CenterRuntime } from '../runtime/runtime.js';
 import { RuntimeModule } from '../runtime/runtime.module.js';
 import { SearchModule } from '../search/search.module.js';
+import { SecretModule } from '../secret/secret.module.js';
 import { SecuringModule } from '../securing/securing.module.js';
 import { TokenModule } from '../token/token.module.js';
 import { TrialModule } from '../trial/trial.module.js';
@@ -36,6 +37,7 @@ const features: readonly Type[] = [
   LiveModule,
   ReleaseModule,
   SearchModule,
+  SecretModule,
   SecuringModule,
   TokenModule,
   TrialModule,

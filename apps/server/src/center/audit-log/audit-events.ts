@@ -5,6 +5,12 @@ interface Namespace {
   readonly namespace: string;
 }
 
+interface KeyOwner {
+  readonly env: string;
+  readonly app: string;
+  readonly namespace?: string;
+}
+
 interface Release {
   readonly env: string;
   readonly releases: NonNullable<AuditRow['releases']>;
@@ -48,6 +54,20 @@ interface AuditFields extends LifecycleFields {
   // Tokens. `subject` is the token's name.
   readonly 'token-created': { readonly env: string; readonly app: string; readonly subject: string };
   readonly 'token-deleted': { readonly env: string; readonly app: string; readonly subject: string };
+
+  // Secrets. Without a namespace, a key event is about app keys.
+  readonly 'secret-revealed': KeyOwner & { readonly subject: string };
+  readonly 'secrets-copied': KeyOwner & { readonly detail: string };
+  readonly 'cleartext-purged': KeyOwner & { readonly detail: string };
+  readonly 'app-key-revealed': KeyOwner & { readonly subject: string };
+  readonly 'data-keys-exported': KeyOwner;
+  readonly 'key-rotated': KeyOwner;
+  readonly 'keys-retired': KeyOwner & { readonly detail: string };
+  readonly 'key-reader-added': KeyOwner & { readonly subject: string };
+  readonly 'key-reader-removed': KeyOwner & { readonly subject: string };
+  readonly 'master-key-changed': { readonly subject: string };
+  /** `detail` is the number of instances without a key. */
+  readonly 'missing-keys-overridden': Pick<Trial, 'env' | 'drafts'> & { readonly comment: string; readonly detail: string };
 
   // Users. `subject` is the user's name.
   readonly 'user-created': { readonly subject: string };

@@ -27,6 +27,11 @@ export class SaveDraftDto implements SaveDraft {
 
   @IsOptionalInt64('The release that was current when the draft was loaded.')
   readonly basedOn?: Int64;
+
+  @ApiPropertyOptional({ description: "Encrypt the content's secrets from this environment for the draft." })
+  @IsOptional()
+  @IsString()
+  readonly secretsFrom?: string;
 }
 
 export class EditDraftDto implements EditDraft {

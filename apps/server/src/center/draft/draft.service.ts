@@ -14,10 +14,10 @@ import {
   bytesOf,
   type ChangeNote,
   ConfigModelError,
-  type ConfigValue,
   currentKey,
   documentBytesMax,
   type DocumentFormat,
+  type DocumentText,
   draftBytesMax,
   draftKey,
   type DraftRow,
@@ -35,6 +35,7 @@ import { type Principal } from '../access/principal.js';
 import { AuditWriter } from '../audit-log/audit-writer.js';
 import { Catalogue } from '../catalogue/catalogue.js';
 import { ReleaseDigests } from '../history/release-digests.js';
+import { DocumentSecrets } from '../keys/document-secrets.js';
 import { changedValues, shownChange } from '../namespace/changed-values.js';
 import { checkNotDeleted, notDeleted } from '../namespace/deleted.js';
 import { includesRef } from '../namespace/dependents.js';
@@ -50,6 +51,8 @@ import { KeyedQueue } from './keyed-queue.js';
  * succeeded, so this is the number of concurrent writes that an edit is certain to outlast.
  */
 const attemptsMax = 500;
+
+type TextChange = (before: DocumentText, stored: StoredNamespace) => string | Promise<string>;
 
 interface NextDraft {
   /** The release that the author saw in force; default: the current one. */
@@ -74,6 +77,7 @@ export class DraftService {
     private readonly clock: CenterClock,
     private readonly audit: AuditWriter,
     private readonly digests: ReleaseDigests,
+    private readonly secrets: DocumentSecrets,
   ) {}
 
   /** @throws CenterError `not-found` (rejects). */
@@ -104,8 +108,12 @@ export class DraftService {
     const stored = await this.writable(principal, id);
     if ((stored.draft?.revision ?? 0n).toString() !== save.seen) throw draftMoved(id);
     const before = (await effectiveDraft(this.client, stored)) ?? inForceText(stored);
-    const { format = before.format, content } = save;
-    checkLimits(format, content);
+    const { format = before.format, secretsFrom: env } = save;
+    checkLimits(format, save.content);
+    const content =
+      env === undefined
+        ? save.content
+        : await this.secrets.copied(principal, { ...id, env }, stored, { format, content: save.content });
     const below = save.extends?.map(parseRef) ?? before.extends;
     if (save.extends !== undefined) await checkShared(this.client.kv, id, below, stored.current?.row.extends);
     await checkNotDeleted(
@@ -130,12 +138,18 @@ export class DraftService {
   async edit(principal: Principal, id: NamespaceId, edit: EditDraft): Promise<DraftDocument> {
     principal.check('editor', [id]);
     const edits = editsOf(edit);
-    return this.editQueue.run(draftKey(id), () => this.applyEdits(id, edits, principal));
+    return this.rewrite(principal, id, (before) => editDocument(before.format, before.content, edits));
+  }
+
+  /** Replaces the draft's text. `change` runs again if another write comes first. */
+  async rewrite(principal: Principal, id: NamespaceId, change: TextChange): Promise<DraftDocument> {
+    principal.check('editor', [id]);
+    return this.editQueue.run(draftKey(id), () => this.applyEdits(id, change, principal));
   }
 
   private async applyEdits(
     id: NamespaceId,
-    edits: ReadonlyMap<string, ConfigValue | undefined>,
+    change: TextChange,
     principal: Principal,
   ): Promise<DraftDocument> {
     for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
@@ -143,7 +157,7 @@ export class DraftService {
       const draft = await effectiveDraft(this.client, stored);
       const before = draft ?? inForceText(stored);
       const { format, extends: below } = before;
-      const next = { format, extends: below, content: editedContent(before, edits) };
+      const next = { format, extends: below, content: await editedContent(before, stored, change) };
       const written = await this.write(stored, next, principal.actor);
       if (written !== undefined) return written;
     }
@@ -200,12 +214,14 @@ export class DraftService {
     };
     const key = draftKey(id);
     const { row, value } = fittedRow(key, noted, note);
+    const keysUnchanged = await this.secrets.checkDraft(stored, next);
     const { succeeded, revision } = await this.client.kv
       .txn()
       .if(
         compare.modRevision(key).equals(draft?.revision ?? 0n),
         compare.modRevision(currentKey(id)).equals(current?.revision ?? 0n),
         ...notDeleted(id),
+        ...keysUnchanged,
       )
       .do(op.put(key, value))
       .commit();
@@ -279,9 +295,9 @@ export function problemOf({
 }
 
 /** @throws ConfigModelError, or CenterError when the draft was already invalid. */
-function editedContent(before: NextDraft, edits: ReadonlyMap<string, ConfigValue | undefined>): string {
+async function editedContent(before: NextDraft, stored: StoredNamespace, change: TextChange): Promise<string> {
   try {
-    return editDocument(before.format, before.content, edits);
+    return await change(before, stored);
   } catch (error) {
     const problem = problemOf(before);
     if (problem === undefined || (error as Error).message !== problem) throw error;

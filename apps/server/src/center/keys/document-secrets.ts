@@ -84,6 +84,17 @@ export class DocumentSecrets {
     return content;
   }
 
+  /** Without the permission or the master key, the clone keeps ciphertext that must be replaced before a release. */
+  async cloned(principal: Principal, from: NamespaceId, to: NamespaceId, document: DocumentText): Promise<string> {
+    if (secretsOf(document).length === 0 || !principal.may('revealer', from)) return document.content;
+    try {
+      return await this.copied(principal, from, await readNamespace(this.client, to), document);
+    } catch (error) {
+      if (!isSecretsDisabled(error)) throw error;
+      return document.content;
+    }
+  }
+
   private recordCopy(by: Actor, { env, app, namespace }: NamespaceId, to: NamespaceId): Promise<void> {
     const detail = `${to.env}/${refText(to)}`;
     return this.audit.record(by, { action: 'secrets-copied', env, app, namespace, detail });

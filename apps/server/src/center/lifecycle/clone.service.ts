@@ -49,7 +49,7 @@ export class CloneService {
     for (let at = 0; at < keys.length; at += rowsAtOnce) {
       const copies = keys
         .slice(at, at + rowsAtOnce)
-        .map((key) => this.copier.copy(key, { source, target }, principal.actor));
+        .map((key) => this.copier.copy(key, { source, target }, principal));
       copied.push(...(await Promise.all(copies)));
     }
     await checkNotDeleted(this.client, [target]);

@@ -1,6 +1,7 @@
 import { Module } from '@nestjs/common';
 import { AuditLogModule } from '../audit-log/audit-log.module.js';
 import { CatalogueModule } from '../catalogue/catalogue.module.js';
+import { KeysModule } from '../keys/keys.module.js';
 import { MemberModule } from '../member/member.module.js';
 import { StoreModule } from '../store/store.module.js';
 import { CloneService } from './clone.service.js';
@@ -12,7 +13,7 @@ import { ReaderWatch } from './reader-watch.js';
 import { RowCopier } from './row-copier.js';
 
 @Module({
-  imports: [AuditLogModule, CatalogueModule, MemberModule, StoreModule],
+  imports: [AuditLogModule, CatalogueModule, KeysModule, MemberModule, StoreModule],
   controllers: [LifecycleController],
   providers: [CloneService, DeletionService, Purger, PurgeSteps, ReaderWatch, RowCopier],
 })

@@ -8,6 +8,7 @@ import {
   encodeSegment,
   encodeTombstone,
   isWithin,
+  keysRoot,
   objectKey,
   objectPlace,
   purgedKey,
@@ -99,7 +100,7 @@ export class PurgeSteps {
 
   private async rowsOf(object: CatalogueObject): Promise<readonly KeyRange[]> {
     const ranges: KeyRange[] = [];
-    for (const root of [configRoot, centerPrefixes.drafts, releaseRoot, decisionRoot]) {
+    for (const root of [configRoot, centerPrefixes.drafts, releaseRoot, decisionRoot, keysRoot]) {
       ranges.push(...(await rangesOf(this.client, root, object)));
     }
     if (object.kind !== 'app') return ranges;

@@ -19,7 +19,9 @@ import {
   refText,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
+import { type Principal } from '../access/principal.js';
 import { fittedRow } from '../draft/draft.service.js';
+import { DocumentSecrets } from '../keys/document-secrets.js';
 import { notDeleted } from '../namespace/deleted.js';
 import { publicOnly } from '../namespace/sharing.js';
 import { readNamespace } from '../namespace/stored-namespace.js';
@@ -43,17 +45,18 @@ export class RowCopier {
     private readonly client: StoreClient,
     private readonly tombstones: Tombstones,
     private readonly clock: CenterClock,
+    private readonly secrets: DocumentSecrets,
   ) {}
 
   /** @param key the key of a current release, or of a row that declares a namespace. */
-  async copy(key: string, cloning: Cloning, by: Actor): Promise<Copied> {
+  async copy(key: string, cloning: Cloning, principal: Principal): Promise<Copied> {
     const parsed = parseKey(key) ?? parseCenterKey(key);
     const deletions = await this.tombstones.read();
     if (parsed?.kind === 'namespace' && !deletions.hides(parsed.ref))
-      await this.declare(parsed.ref, cloning, by);
+      await this.declare(parsed.ref, cloning, principal.actor);
     if (parsed?.kind !== 'current' || deletions.hides(parsed.id)) return {};
     try {
-      return await this.draft(parsed.id, cloning, by);
+      return await this.draft(parsed.id, cloning, principal);
     } catch (error) {
       const isBadRow =
         error instanceof ConfigModelError || (error instanceof CenterError && error.code === 'invalid');
@@ -77,7 +80,8 @@ export class RowCopier {
     if (succeeded) this.tombstones.wrote(revision);
   }
 
-  private async draft(from: NamespaceId, cloning: Cloning, by: Actor): Promise<Copied> {
+  private async draft(from: NamespaceId, cloning: Cloning, principal: Principal): Promise<Copied> {
+    const by = principal.actor;
     const { current } = await readNamespace(this.client, from);
     if (current === undefined) return {};
     const to = moved(from, cloning);
@@ -85,7 +89,8 @@ export class RowCopier {
       isWithin(cloning.source, base) ? moved(base, cloning) : base,
     );
     const allowed = await this.extendable(to, bases);
-    const text = { format: current.row.format, content: current.content };
+    const original = { format: current.row.format, content: current.content };
+    const text = { ...original, content: await this.secrets.cloned(principal, from, to, original) };
     const note = { by, at: this.clock.wall() };
     const changes = notesAfter(undefined, undefined, text, note);
     const row = { ...text, extends: allowed, basedOn: 0n, changes, savedAt: note.at, savedBy: by };
@@ -97,7 +102,8 @@ export class RowCopier {
     const warnings = bases
       .filter((base) => !allowed.includes(base))
       .map((base): CloneWarning => ({ ...to, kind: 'link-removed', base: refText(base) }));
-    if (/\benc:v\d+:/.test(text.content)) warnings.push({ ...to, kind: 'encrypted' });
+    const ciphertexts = original.content.match(/\benc:v\d+:[\w.:-]*/g) ?? [];
+    if (ciphertexts.some((each) => text.content.includes(each))) warnings.push({ ...to, kind: 'encrypted' });
     // An interrupted run has lost its warnings, so a repeated one gives them again.
     return { outcome: succeeded ? 'draft' : 'skipped', warnings };
   }

@@ -4,7 +4,7 @@ import {
   type ConfigValue,
   differenceOf,
   type DocumentText,
-  isSealed,
+  sealedTextsIn,
   type ValueChange,
   valuesOf,
 } from '@conclave/config-model';
@@ -53,5 +53,5 @@ export function shownChange(
 }
 
 function isSecret(value: ConfigValue | undefined): boolean {
-  return typeof value === 'string' && isSealed(value);
+  return sealedTextsIn(value).length > 0;
 }

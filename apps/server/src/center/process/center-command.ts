@@ -19,6 +19,8 @@ export interface CenterCommandOptions {
   readonly auditDays: string;
   /** Default: a temporary file that is deleted at the end of the process. */
   readonly database?: string;
+  /** The master keyring file. Without one, secret operations are disabled. */
+  readonly keyring?: string;
 }
 
 /** Exit codes of the process. */
@@ -47,6 +49,7 @@ export async function runCenter(options: CenterCommandOptions, environment = pro
       version: productVersion,
       history: { releases, auditDays },
       index,
+      ...(options.keyring === undefined ? {} : { keyring: { file: options.keyring } }),
       onDefect: (error) => tell(error instanceof Error ? (error.stack ?? error.message) : String(error)),
     });
     process.stdout.write(`config center  ${center.url}  for ${options.endpoints}\n`);

@@ -1,6 +1,6 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { nodeRuntime, openPort, type Pipe, type Port } from '@conclave/grpc';
 import { type KeptHistory } from '../publishing/kept-history.js';
@@ -18,6 +18,8 @@ export interface CenterSupervisorOptions {
   readonly administratorLink?: string | undefined;
   /** See {@link RunningCenter}. */
   readonly publicHosts?: readonly string[];
+  /** The master keyring file; empty or undefined for the one in `directory`. */
+  readonly keyring?: string;
   readonly logger: {
     info(message: string, fields?: object): void;
     warn(message: string, fields?: object): void;
@@ -126,7 +128,9 @@ export class CenterSupervisor {
     const { program = centerProgram, version, history, administratorLink, publicHosts = [] } = this.options;
     const index = this.options.index ?? join(folder, 'index.sqlite');
     const link = administratorLink === undefined ? {} : { administratorLink };
-    const place: RunningCenter = { folder, version, history, index, publicHosts, ...link };
+    const { keyring: file = '', directory = folder } = this.options;
+    const keyring = { file: resolve(file || join(directory, 'master.keys')), isDefault: file === '' };
+    const place: RunningCenter = { folder, version, history, index, keyring, publicHosts, ...link };
     return fork(program, [], {
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
       execArgv: [],

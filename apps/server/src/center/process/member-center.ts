@@ -7,7 +7,7 @@ import { openCenterSockets } from './center-folder.js';
 import { placeVariable, type RunningCenter, type CenterReport } from './running-center.js';
 import { serveCenter } from './serve-center.js';
 
-const { folder, publicHosts, version, history, index, administratorLink } = JSON.parse(
+const { folder, publicHosts, version, history, index, keyring, administratorLink } = JSON.parse(
   process.env[placeVariable] ?? '',
 ) as RunningCenter;
 
@@ -51,6 +51,7 @@ const center = await serveCenter({
   version,
   history,
   index,
+  keyring,
   onDefect,
 });
 process.on('SIGTERM', () => void center.close().finally(() => process.exit(0)));

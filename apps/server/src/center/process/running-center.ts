@@ -13,6 +13,7 @@ export interface RunningCenter {
   readonly history: KeptHistory;
   /** The database for search and audit. */
   readonly index: string;
+  readonly keyring: { readonly file: string; readonly isDefault: boolean };
   /** The file with the link for the first administrator. Undefined when the member also serves a store without users. */
   readonly administratorLink?: string;
 }

@@ -30,6 +30,8 @@ export interface Proposal {
   readonly caller: Releaser;
   readonly env: string;
   readonly documents: readonly DocumentToRelease[];
+  /** The reason for releasing secrets whose key running instances have not reported. */
+  readonly allowMissingKeys?: string | undefined;
 }
 
 /**

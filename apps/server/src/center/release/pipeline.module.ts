@@ -1,4 +1,6 @@
 import { Module } from '@nestjs/common';
+import { KeysModule } from '../keys/keys.module.js';
+import { ReleaseKeys } from '../keys/release-keys.js';
 import { deletionCheck } from '../publishing/deletion-check.js';
 import { ReleasePipeline } from '../publishing/release-pipeline.js';
 import { type CenterOptions, centerOptionsToken } from '../runtime/center-options.js';
@@ -8,22 +10,23 @@ import { SharingModule } from '../sharing/sharing.module.js';
 
 /** Provides the release pipeline. Checks and preparations that need other providers are added here. */
 @Module({
-  imports: [SharingModule],
+  imports: [KeysModule, SharingModule],
   providers: [
     {
       provide: ReleasePipeline,
-      inject: [StoreClient, CenterClock, ExtendsGrants, centerOptionsToken],
+      inject: [StoreClient, CenterClock, ExtendsGrants, ReleaseKeys, centerOptionsToken],
       useFactory: (
         client: StoreClient,
         clock: CenterClock,
         grants: ExtendsGrants,
+        keys: ReleaseKeys,
         { history }: CenterOptions,
       ): ReleasePipeline =>
         new ReleasePipeline(client, {
           wall: () => clock.wall(),
           history,
-          checks: [deletionCheck],
-          preparations: [({ proposal }) => grants.letReadExtended(proposal.documents)],
+          checks: [deletionCheck, (candidate) => keys.check(candidate)],
+          preparations: [(candidate) => keys.prepare(candidate), ({ proposal }) => grants.letReadExtended(proposal.documents)],
         }),
     },
   ],

@@ -59,6 +59,12 @@ export class CreateReleaseDto implements CreateRelease {
   @IsOptional()
   @IsBoolean()
   readonly skipUnchanged?: boolean;
+
+  @ApiPropertyOptional({ description: 'The reason for releasing secrets whose key instances have not reported.' })
+  @IsOptional()
+  @IsString()
+  @MaxLength(commentMax)
+  readonly allowMissingKeys?: string;
 }
 
 export class CreateRollbackDto implements CreateRollback {

@@ -47,7 +47,7 @@ export class ReleaseService {
   }
 
   private async attempt(caller: Principal, create: CreateRelease): Promise<ReleaseOutcome> {
-    const { env, comment = '' } = create;
+    const { env, comment = '', allowMissingKeys } = create;
     const planned = await Promise.all(
       create.documents.map((document) => planRelease(this.client, env, document)),
     );
@@ -61,7 +61,7 @@ export class ReleaseService {
     const skipped = names.length === 0 ? {} : { skipped: names };
     const shown = await Promise.all(changed.map(({ stored, document }) => this.shown(stored, document)));
     const documents = changed.map(({ document }) => document);
-    const proposal = { kind: 'release', caller, env, documents } as const;
+    const proposal = { kind: 'release', caller, env, documents, allowMissingKeys } as const;
     if (create.dryRun === true || documents.length === 0) {
       if (documents.length > 0) await this.pipeline.validate(proposal);
       return { env, documents: shown, ...skipped };

@@ -15,6 +15,7 @@ import {
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../access/principal.js';
 import { Instances } from '../instance/instances.js';
+import { DocumentSecrets } from '../keys/document-secrets.js';
 import { changedValues } from '../namespace/changed-values.js';
 import { isDeletedError } from '../namespace/deleted.js';
 import {
@@ -48,6 +49,7 @@ export class RollbackService {
     private readonly client: StoreClient,
     private readonly pipeline: ReleasePipeline,
     private readonly instances: Instances,
+    private readonly secrets: DocumentSecrets,
   ) {}
 
   /**
@@ -125,8 +127,9 @@ export class RollbackService {
       const message = `${app}/${namespace} has only one release, so there is nothing to roll back to; release corrected values instead`;
       throw new CenterError({ code: 'invalid', reason: 'no-earlier-release', message });
     }
-    const former = await readRelease(this.client, id, number);
-    if (former === undefined) throw new CenterError(notKept(id, `release ${number}`));
+    const kept = await readRelease(this.client, id, number);
+    if (kept === undefined) throw new CenterError(notKept(id, `release ${number}`));
+    const former = { ...kept, content: await this.secrets.restored(stored, kept) };
     const inForce = current && { format: current.row.format, content: current.content };
     const shown: ReleasedDocument = {
       app,

@@ -26,4 +26,10 @@ export const centerFlags = {
     'Index database for search and the audit log: a file path or a `postgres://…` URL. It is rebuilt from the store if missing.',
     { defaultNote: 'a file in the data directory' },
   ),
+  centerKeyring: text(
+    'center-keyring',
+    '',
+    'File with the master keys for secrets, the same on every member. Snapshots do not contain it, so back it up separately.',
+    { defaultNote: 'center/master.keys in the data directory, which only a single member generates' },
+  ),
 } as const;

@@ -1,0 +1,108 @@
+import { type DataKeys, type KeyringStatus, type RevealedAppKey, type RotatedDataKey } from '@conclave/center-api';
+import { exitCodes } from '../exit-codes.js';
+import { counted } from './changes.js';
+import { type ConfigSession } from './session.js';
+import { namespaceOf } from './words.js';
+
+/** `conclave config keys list`: an app's keys, or the data keys of `app/namespace`. */
+export async function listKeys(session: ConfigSession, owner: string): Promise<void> {
+  const { center, env } = session;
+  if (owner.includes('/')) return showDataKeys(session, await center.secrets.dataKeys(namespaceOf(owner, env)));
+  const listed = await center.secrets.appKeys({ env, app: owner });
+  const lines = listed.keys.map(
+    ({ id, createdAt, instances }) =>
+      `${id}  ${new Date(createdAt).toISOString()}  on ${instances} of ${counted(listed.instances, 'instance')}`,
+  );
+  session.show(listed, () => (lines.length === 0 ? [`${owner} has no key in '${env}'`] : lines));
+}
+
+/** `conclave config keys show` */
+export async function showKey(session: ConfigSession, app: string): Promise<void> {
+  printAppKey(session, await session.center.secrets.revealAppKey({ env: session.env, app }));
+}
+
+/** `conclave config keys export` */
+export async function exportKeys(session: ConfigSession, ref: string): Promise<void> {
+  const exported = await session.center.secrets.exportDataKeys(namespaceOf(ref, session.env));
+  session.show(exported, () => [JSON.stringify(exported.keys)]);
+}
+
+/** `conclave config keys rotate` */
+export async function rotateKey(session: ConfigSession, owner: string): Promise<void> {
+  const { center, env } = session;
+  if (owner.includes('/')) return showRotation(session, owner, await center.secrets.rotateDataKey(namespaceOf(owner, env)));
+  printAppKey(session, await center.secrets.rotateAppKey({ env, app: owner }));
+  session.terminal.tell(`deploy it as CONCLAVE_SECRET_KEY, then run: conclave config keys retire ${owner} --env ${env}`);
+}
+
+/** `conclave config keys retire` */
+export async function retireKeys(
+  session: ConfigSession,
+  owner: string,
+  { force = false }: { readonly force?: boolean },
+): Promise<void> {
+  const { center, env } = session;
+  const outcome = owner.includes('/')
+    ? await center.secrets.retireDataKeys(namespaceOf(owner, env))
+    : await center.secrets.retireAppKeys({ env, app: owner }, { force });
+  const lines = outcome.retired.map((id) => `retired  ${id}`);
+  session.show(outcome, () => (lines.length === 0 ? [`nothing to retire: ${owner} has no unused earlier key`] : lines));
+}
+
+/** `conclave config keys add-reader` */
+export async function addReader(session: ConfigSession, ref: string, app: string): Promise<void> {
+  showDataKeys(session, await session.center.secrets.addReader(namespaceOf(ref, session.env), app));
+}
+
+/** `conclave config keys remove-reader` */
+export async function removeReader(session: ConfigSession, ref: string, app: string): Promise<void> {
+  showRotation(session, ref, await session.center.secrets.removeReader(namespaceOf(ref, session.env), app));
+  session.terminal.tell(`${app} could read the present secrets, so change those credentials`);
+}
+
+/** `conclave config keyring status`. Returns the exit code. */
+export async function keyringStatus(session: ConfigSession): Promise<number> {
+  return showKeyring(session, await session.center.secrets.keyring());
+}
+
+/** `conclave config keyring rewrap`. Returns the exit code. */
+export async function rewrap(session: ConfigSession, { to }: { readonly to?: string }): Promise<number> {
+  session.terminal.tell('rewrapping the stored keys; if this is interrupted, run it again');
+  return showKeyring(session, await session.center.secrets.rewrap({ to }));
+}
+
+function showKeyring(session: ConfigSession, status: KeyringStatus): number {
+  const { file, available, needed, problem } = status;
+  const stateOf = (id: string): string => {
+    const use = id === needed[0] ? 'active' : needed.includes(id) ? 'needed until the rewrap is complete' : 'unused';
+    return available.includes(id) ? use : `${use}, but missing`;
+  };
+  session.show(status, () => [
+    `keyring  ${file ?? 'none'}`,
+    ...[...new Set([...available, ...needed])].map((id) => `${id}  ${stateOf(id)}`),
+    problem ??
+      (needed.length === 0
+        ? 'no secret has been set yet'
+        : 'snapshots do not contain this file: back it up separately, or a restore loses the secrets'),
+  ]);
+  return problem === undefined ? exitCodes.done : exitCodes.failed;
+}
+
+function printAppKey(session: ConfigSession, key: RevealedAppKey): void {
+  session.show(key, () => [key.value]);
+}
+
+function showDataKeys(session: ConfigSession, listed: DataKeys): void {
+  session.show(listed, () => [
+    ...listed.keys.map(({ id, createdAt }) => `${id}  ${new Date(createdAt).toISOString()}`),
+    listed.keys.length === 0 ? 'no data key yet' : `other readers: ${listed.readers.join(', ') || 'none'}`,
+  ]);
+}
+
+function showRotation(session: ConfigSession, ref: string, rotated: RotatedDataKey): void {
+  const { env } = session;
+  session.show(rotated, () => [
+    `rotated  ${ref} in '${env}' to ${rotated.id}; ${counted(rotated.reencrypted, 'secret')} encrypted again in the draft`,
+    ...(rotated.reencrypted === 0 ? [] : [`to release it: conclave config release ${ref} --env ${env}`]),
+  ]);
+}
