@@ -33,6 +33,7 @@ export const overrides = {
   ],
   mutants: ['test/simulator/mutants/'],
   upgrade: [
+    'test/e2e/center/secrets.spec.ts',
     'test/e2e/cluster/upgrade.spec.ts',
     'test/e2e/cluster/disaster-drill.spec.ts',
     'test/e2e/cluster/restore-rollback.spec.ts',

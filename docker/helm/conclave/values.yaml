@@ -52,6 +52,9 @@ tls:
   # Members present this certificate to each other, as both server and client.
   peerSecret: ''
 
+# A Secret whose entry master.keys has the master keys for configuration secrets. Backups do not contain it: keep a copy elsewhere.
+keyringSecret: ''
+
 # Restrict the peer port to the members. This needs a network plugin that enforces policies.
 networkPolicy: true
 # Create a PodMonitor for the Prometheus Operator.

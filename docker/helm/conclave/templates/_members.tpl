@@ -54,6 +54,9 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- if .Values.requireAuth }}
 - --require-auth
 {{- end }}
+{{- if .Values.keyringSecret }}
+- --center-keyring=/etc/conclave/keyring/master.keys
+{{- end }}
 {{- if .Values.tls.clientSecret }}
 - --cert-file=/etc/conclave/client-tls/tls.crt
 - --key-file=/etc/conclave/client-tls/tls.key
@@ -100,6 +103,9 @@ volumeMounts:
   - { name: data, mountPath: /var/lib/conclave }
   - { name: backups, mountPath: /var/backups/conclave }
   - { name: temporary, mountPath: /tmp }
+  {{- if .Values.keyringSecret }}
+  - { name: keyring, mountPath: /etc/conclave/keyring, readOnly: true }
+  {{- end }}
   {{- if .Values.tls.clientSecret }}
   - { name: client-tls, mountPath: /etc/conclave/client-tls, readOnly: true }
   {{- end }}

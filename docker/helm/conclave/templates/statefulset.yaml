@@ -99,7 +99,7 @@ spec:
         # `conclave snapshot status` unpacks a snapshot here.
         - name: temporary
           emptyDir: {}
-        {{- range $name, $secret := dict "client-tls" .Values.tls.clientSecret "peer-tls" .Values.tls.peerSecret }}
+        {{- range $name, $secret := dict "client-tls" .Values.tls.clientSecret "peer-tls" .Values.tls.peerSecret "keyring" .Values.keyringSecret }}
         {{- if $secret }}
         - name: {{ $name }}
           secret:

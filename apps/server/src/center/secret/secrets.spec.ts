@@ -113,7 +113,7 @@ describe('earlier cleartext', () => {
     await expect(purges.purge(userWith('li', 'config:releaser:*/*/*'), billing, {})).rejects.toThrow('admin');
     expect(await purges.purge(root, billing, {})).toEqual(outcome);
     expect(await world.stored()).not.toContain('hunter');
-    expect(JSON.stringify(await world.center.activity.list(root, { env: 'prod' }))).not.toContain('hunter');
+    expect(JSON.stringify(await world.center.activity.list(root, 'prod'))).not.toContain('hunter');
     expect(await purges.purge(root, billing, {})).toEqual({ paths: [], releases: [] });
   });
 });

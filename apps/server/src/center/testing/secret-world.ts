@@ -98,7 +98,7 @@ export class SecretWorld {
   /** Starts an instance in `prod` that reads one namespace. */
   async instance(app: string, namespace: string, options: Partial<ConfigOptions>): Promise<RunningInstance> {
     const instanceId = `pod-${this.closers.length}`;
-    const config = { app, env: 'prod', instanceId, cache: false, report: true, environment: {}, ...options } as const;
+    const config = { app, env: 'prod', instanceId, cache: false, report: true, build: 'test', environment: {}, ...options } as const;
     const client = this.conclave.client({ config });
     this.closers.push(client);
     const views: DocumentView[] = [];
