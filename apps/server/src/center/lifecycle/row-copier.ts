@@ -23,7 +23,7 @@ import { type Principal } from '../access/principal.js';
 import { fittedRow } from '../draft/draft.service.js';
 import { DocumentSecrets } from '../keys/document-secrets.js';
 import { notDeleted } from '../namespace/deleted.js';
-import { publicOnly } from '../namespace/sharing.js';
+import { isSharedWith } from '../namespace/sharing.js';
 import { readNamespace } from '../namespace/stored-namespace.js';
 import { CenterClock, StoreClient } from '../runtime/runtime.js';
 import { Tombstones } from '../store/tombstones.js';
@@ -114,11 +114,10 @@ export class RowCopier {
     bases: readonly NamespaceRef[],
   ): Promise<readonly NamespaceRef[]> {
     const deletions = await this.tombstones.read();
-    const foreign = bases.filter(({ app }) => app !== id.app);
-    const shared = new Set((await publicOnly(this.client.kv, foreign)).map(refText));
-    return bases.filter(
-      (base) => !deletions.hides(base) && (base.app === id.app || shared.has(refText(base))),
+    const isShared = await Promise.all(
+      bases.map((base) => isSharedWith(this.client.kv, { ...base, env: id.env }, id.app)),
     );
+    return bases.filter((base, at) => isShared[at] === true && !deletions.hides(base));
   }
 }
 
