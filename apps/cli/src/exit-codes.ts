@@ -8,7 +8,7 @@ export const exitCodes = {
   conflict: 3,
   /** The release is in force, but not all instances have applied it in time. */
   notApplied: 4,
-  /** Nothing was released, because the release is blocked or awaits approval. */
+  /** A check blocked the release, or it awaits approval. Nothing was released. */
   blocked: 5,
 } as const;
 

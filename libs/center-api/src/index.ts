@@ -39,3 +39,5 @@ export * from './sharing.js';
 export * from './rollout.js';
 export * from './rollout-client.js';
 export * from './rollout-plan.js';
+export type * from './secrets.js';
+export { type SecretsClient } from './secrets-client.js';
