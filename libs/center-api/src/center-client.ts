@@ -46,6 +46,7 @@ import {
 } from './securing.js';
 import { type EffectiveConfig, type LinkDecision, type PrivateLink } from './sharing.js';
 import { type CreateTrial, type Trial } from './trial.js';
+import { UsersClient } from './users.js';
 
 export interface CenterClientOptions {
   /** The address of the center, such as `http://127.0.0.1:2379`. Pages of the console use the empty text. */
@@ -70,6 +71,8 @@ export class CenterClient {
     get: (path) => this.get(path),
     send: (...call) => this.send(...call),
   });
+  /** Users, roles and passwords. */
+  readonly users = new UsersClient({ get: this.get.bind(this), send: this.send.bind(this) });
 
   /** Gray releases and staged rollouts. */
   readonly rollouts = new RolloutClient({

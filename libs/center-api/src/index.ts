@@ -41,3 +41,4 @@ export * from './rollout-client.js';
 export * from './rollout-plan.js';
 export type * from './secrets.js';
 export { type SecretsClient } from './secrets-client.js';
+export * from './users.js';

@@ -12,6 +12,7 @@ import { preflightZh } from './preflight.js';
 import { restoreZh } from './restore.js';
 import { sharingZh } from './sharing.js';
 import { trialZh } from './trial.js';
+import { usersZh } from './users.js';
 
 export const zh: Texts = {
   overview: '总览',
@@ -44,6 +45,8 @@ export const zh: Texts = {
   allApps: '{{env}} 环境的全部应用',
   nothingChanged: '暂无发布记录',
   release: '版本 {{number}}',
+  stillRuns: '仍在运行版本 {{number}}',
+  lacksBase: '缺少继承的值',
   andMore_one: '另有 {{count, number}} 项',
   andMore_other: '另有 {{count, number}} 项',
   undone: '已回滚',
@@ -172,4 +175,5 @@ export const zh: Texts = {
   ...sharingZh,
   ...importZh,
   ...loginZh,
+  ...usersZh,
 };

@@ -14,6 +14,7 @@ export {
   type ChangedValue,
   type ChangeEnv,
   type ChangeNamespace,
+  type ChangePassword,
   type Clone,
   type CloneResult,
   type CloneWarning,
@@ -29,6 +30,7 @@ export {
   type CreateRollback,
   type CreateRollout,
   type CreateTrial,
+  type CreateUser,
   type CurrentDocument,
   type DeletedObject,
   type DraftDocument,
@@ -89,6 +91,8 @@ export {
   type Suspension,
   type Trial,
   type TriedDraft,
+  type User,
+  type UsersClient,
 } from '@conclave/center-api';
 export type { Actor, CatalogueObject, ConfigValue, DocumentFormat } from '@conclave/config-model';
 export type {
