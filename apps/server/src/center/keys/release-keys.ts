@@ -69,8 +69,8 @@ export class ReleaseKeys {
       await this.pin(candidate, source, stored);
       for (const name of await this.withoutKey(source, stored, takers.get(source.document)!)) lacking.add(name);
     }
-    // A rollback is urgent, and a trial shows a missing key by itself.
-    if (lacking.size === 0 || proposal.kind === 'rollback' || proposal.kind === 'trial') return;
+    // A rollback is urgent, and a trial shows a missing key by itself. A rollout was checked at its start.
+    if (lacking.size === 0 || ['rollback', 'trial', 'promotion'].includes(proposal.kind)) return;
     if ((proposal.allowMissingKeys ?? '').trim() === '') throw missingKeys(proposal, [...lacking]);
     if (!this.overridden.has(proposal)) this.overridden.set(proposal, String(lacking.size));
   }

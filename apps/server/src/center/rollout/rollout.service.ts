@@ -13,6 +13,7 @@ import { type Principal } from '../access/principal.js';
 import { Instances } from '../instance/instances.js';
 import { checkNamespaceList } from '../publishing/publisher.js';
 import { ReleasePipeline } from '../publishing/release-pipeline.js';
+import { ReleaseConflictError } from '../publishing/release-request.js';
 import { planRelease } from '../release/planned-release.js';
 import { CenterClock, StoreClient } from '../runtime/runtime.js';
 import { Readers } from './readers.js';
@@ -88,7 +89,7 @@ export class RolloutService {
    * looked; `invalid` for a bad or oversized plan; the errors of the pipeline's checks.
    */
   async start(principal: Principal, create: CreateRollout): Promise<Rollout> {
-    const { env } = create;
+    const { env, allowMissingKeys } = create;
     this.pipeline.authorize(principal, env, create.documents);
     const plan = completePlan(create.plan);
     const preflight = { ...create.preflight, block: true };
@@ -99,9 +100,8 @@ export class RolloutService {
       const drafts = await this.changedDrafts(create);
       const documents = drafts.map(({ document }) => document);
       const request = { env, drafts, plan, comment: create.comment ?? '', by: principal.actor };
-      const row = await this.starts.start(request, () =>
-        this.pipeline.admit({ kind: 'rollout', caller: principal, env, documents, plan, preflight }),
-      );
+      const proposal = { kind: 'rollout', caller: principal, env, documents, plan, preflight, allowMissingKeys } as const;
+      const row = await this.starts.start(request, () => this.pipeline.admit(proposal)).catch(retryOnConflict);
       if (row !== undefined) return this.shown(principal, row);
     }
     throw busy();
@@ -214,6 +214,11 @@ export class RolloutService {
     const reports = row.end === undefined ? await this.instances.reports(row.env) : [];
     return rolloutView(principal, row, new Readers(row).of(reports));
   }
+}
+
+function retryOnConflict(error: unknown): undefined {
+  if (error instanceof ReleaseConflictError) return undefined;
+  throw error;
 }
 
 function checkReleaser(principal: Principal, row: RolloutRow): void {
