@@ -34,6 +34,7 @@ import {
 } from './release.js';
 import { RolloutClient } from './rollout-client.js';
 import { type SearchQuery, type SearchResult } from './search.js';
+import { SecretsClient } from './secrets-client.js';
 import {
   type AppRights,
   type AppToken,
@@ -75,6 +76,12 @@ export class CenterClient {
 
   /** Gray releases and staged rollouts. */
   readonly rollouts = new RolloutClient({
+    get: (path) => this.get(path),
+    send: (...call) => this.send(...call),
+  });
+
+  /** Encrypted values and their keys. */
+  readonly secrets = new SecretsClient({
     get: (path) => this.get(path),
     send: (...call) => this.send(...call),
   });

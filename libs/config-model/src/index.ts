@@ -171,3 +171,31 @@ export { type ConfigTree, type ConfigValue, isTree, sameValue, setMember } from 
 export { atOnce } from './steps.js';
 export { rolloutOfRule, rolloutRulePrefix } from './gray/rollout-rule.js';
 export { type InstanceHealth } from './rows/instance-health.js';
+export {
+  type AppId,
+  decodeKeysRow,
+  decodeMasterRow,
+  decodeReaderKey,
+  encodeKeysRow,
+  encodeMasterRow,
+  encodeReaderKey,
+  keysRoot,
+  type KeysRow,
+  keysRowKey,
+  type MasterRow,
+  masterRowKey,
+  readerKeyPlace,
+  type ReaderKeyRow,
+  readerKeysPrefix,
+  type StoredKey,
+  storedKeyPlace,
+} from './secrets/key-rows.js';
+export {
+  dataKeyIdOf,
+  dataKeyIdsIn,
+  dataKeyPrefix,
+  type FoundSecret,
+  mapSealed,
+  sealedTextsIn,
+  secretsOf,
+} from './secrets/secret-values.js';

@@ -14,6 +14,7 @@ import { compare, compareArguments, promote, promoteArguments } from './promote-
 import { links, linksArguments } from './link-commands.js';
 import { release, rollback } from './release-commands.js';
 import { addRollouts, rolloutArguments } from './rollout-arguments.js';
+import { addSecrets } from './secret-arguments.js';
 import { type ConfigFlags, ConfigSession } from './session.js';
 import { history, instances, watch } from './status-commands.js';
 import { tryOn } from './try-command.js';
@@ -78,6 +79,7 @@ export function configCommand(terminal: InteractiveTerminal, done: (exitCode: nu
   addReleasing(make);
   addRollouts(config, make, withEnv);
   addLifecycle(config, make, withEnv);
+  addSecrets(config, make, withEnv);
   addUserCommands(config, make, terminal);
   return config;
 }
@@ -112,6 +114,7 @@ function addEditing(make: MakeCommand): void {
   make('set', 'change values in the draft; `release` publishes them', set)
     .argument('<namespace>', namespaceHelp)
     .argument('[path=value...]', 'values to set; parsed as JSON if valid, otherwise strings')
+    .option('--secret <path>', 'encrypt the value from stdin and set it at this path')
     .option('--unset <path...>', 'delete these values, maps or list items')
     .option('--create', 'create the environment, app and namespace if they do not exist')
     .addOption(
@@ -138,6 +141,7 @@ function addReleasing(make: MakeCommand): void {
   )
     .argument('<namespace...>', namespaceHelp)
     .option('--without <path...>', 'keep the changes at these paths in the draft')
+    .option('--allow-missing-keys <reason>', 'release secrets although instances have not reported their key')
     .option('--rollback-on-failure', 'roll back this release if --wait fails; implies --check');
   waiting(make('rollback', 'roll back the current release and all namespaces released with it', rollback))
     .argument('<namespace>', namespaceHelp)

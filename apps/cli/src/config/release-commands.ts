@@ -24,6 +24,7 @@ interface PublishOptions extends PreflightFlags {
 interface ReleaseOptions extends PublishOptions, RolloutOptions {
   readonly without?: readonly string[];
   readonly rollbackOnFailure?: boolean;
+  readonly allowMissingKeys?: string;
 }
 
 interface RollbackOptions extends PublishOptions {
@@ -50,10 +51,10 @@ export async function release(
     const { app, namespace } = namespaceOf(ref, env);
     return { app, namespace, ...(without.length === 0 ? {} : { without }) };
   });
-  if (plan !== undefined) return startRollout(session, { env, documents, comment, dryRun }, plan, options);
+  if (plan !== undefined) return startRollout(session, { env, documents, comment, dryRun, allowMissingKeys: options.allowMissingKeys }, plan, options);
   const preflight = preflightOptions(rollbackOnFailure ? { ...options, check: true } : options);
   const outcome = await withPreflight(session.terminal, preflight, (field) => {
-    const request = { env, documents, comment, dryRun, ...field };
+    const request = { env, documents, comment, dryRun, allowMissingKeys: options.allowMissingKeys, ...field };
     const retry = () => center.release({ ...request, skipUnchanged: true });
     return center.release(request).catch(onReason(['nothing-to-release', 'partly-unchanged'], retry));
   });

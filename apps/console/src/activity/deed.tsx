@@ -29,8 +29,8 @@ export function Deed({ env, entry }: { readonly env: string; readonly entry: Act
   const { say } = useTexts();
   const { action, app, namespace, instance } = entry;
   if (isLifecycleAction(action)) return <LifecycleAction entry={entry} />;
-  if (isAccessAction(action)) return <AccessDeed action={action} entry={entry} />;
   if (isRolloutAction(action)) return <RolloutAction env={env} entry={entry} />;
+  if (isAccessAction(action)) return <AccessDeed action={action} entry={entry} />;
   const names = (entry.namespaces ?? [{ app, namespace }]).map((ref) =>
     [ref.app, ref.namespace].filter((part) => part !== undefined).join(' / '),
   );

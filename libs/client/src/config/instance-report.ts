@@ -157,6 +157,7 @@ export class InstanceReport {
       stopping: this.isStopAnnounced && this.context.isInRollout() ? true : undefined,
       coordination,
       capabilities: this.context.respondsToChecks() ? [...capabilities, preflightCapability] : capabilities,
+      keyIds: settings.secretKeys.ids,
       build,
       ...shared,
     });
