@@ -17,6 +17,8 @@ const foundation: Readonly<Record<string, readonly string[]>> = {
 const features: Readonly<Record<string, readonly string[]>> = {
   activity: ['history', 'index'],
 
+  approval: ['catalogue', 'cluster', 'namespace', 'protection', 'publishing', 'release'],
+
   audit: ['activity', 'index'],
 
   catalogue: ['namespace'],
@@ -25,7 +27,7 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   draft: ['catalogue', 'history', 'keys', 'namespace'],
 
-  history: ['namespace', 'publishing'],
+  history: ['namespace', 'protection', 'publishing'],
 
   index: ['namespace'],
 
@@ -33,7 +35,7 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   instance: ['namespace'],
 
-  keys: ['instance', 'namespace', 'publishing'],
+  keys: ['protection', 'instance', 'namespace', 'publishing'],
 
   lifecycle: ['catalogue', 'draft', 'keys', 'namespace', 'token'],
 
@@ -41,7 +43,9 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   preflight: ['instance', 'namespace', 'publishing'],
 
-  release: ['catalogue', 'draft', 'instance', 'keys', 'namespace', 'preflight', 'publishing', 'sharing'],
+  protection: ['namespace', 'publishing'],
+
+  release: ['catalogue', 'draft', 'instance', 'keys', 'namespace', 'preflight', 'protection', 'publishing', 'sharing'],
 
   rollout: ['draft', 'instance', 'namespace', 'publishing', 'release'],
 

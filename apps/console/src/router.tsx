@@ -90,6 +90,16 @@ const rollout = createRoute({
   path: '/-/rollouts/$id',
   component: lazyRouteComponent(() => import('./rollout/rollout-page.js'), 'RolloutPage'),
 });
+const approvals = createRoute({
+  getParentRoute: () => env,
+  path: '/-/approvals',
+  component: lazyRouteComponent(() => import('./approval/approvals-page.js'), 'ApprovalsPage'),
+});
+const review = createRoute({
+  getParentRoute: () => env,
+  path: '/-/approvals/$id',
+  component: lazyRouteComponent(() => import('./approval/review-page.js'), 'ReviewPage'),
+});
 const audit = createRoute({
   getParentRoute: () => env,
   path: '/-/audit',
@@ -147,6 +157,8 @@ export const router = createRouter({
           instances,
           rollouts,
           rollout,
+          approvals,
+          review,
           audit,
           app,
           release,

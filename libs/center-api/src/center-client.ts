@@ -1,6 +1,7 @@
 import { type Actor } from '@conclave/config-model';
 import { type Login, type Session } from './access.js';
 import { type ActivityEntry } from './activity.js';
+import { ApprovalClient } from './approval-client.js';
 import { type AuditPage, type AuditQuery } from './audit.js';
 import { authorHeader, formatAuthor } from './author.js';
 import {
@@ -73,6 +74,9 @@ export class CenterClient {
   });
   /** Users, roles and passwords. */
   readonly users = new UsersClient({ get: this.get.bind(this), send: this.send.bind(this) });
+
+  /** Protected environments and approval requests. */
+  readonly approvals = new ApprovalClient({ get: this.get.bind(this), send: this.send.bind(this) });
 
   /** Gray releases and staged rollouts. */
   readonly rollouts = new RolloutClient({
@@ -307,13 +311,14 @@ function basicOf({ name, password }: { readonly name: string; readonly password:
 /** Reads the error from an answer. Proxies between the client and the center may answer in another format. */
 function failureOf(status: number, text: string): Failure {
   try {
-    const { code, message, field, reason } = JSON.parse(text) as Partial<Failure>;
+    const { code, message, field, reason, approval } = JSON.parse(text) as Partial<Failure>;
     if (typeof code === 'string' && typeof message === 'string') {
       return {
         code,
         message,
         ...(field === undefined ? {} : { field }),
         ...(reason === undefined ? {} : { reason }),
+...(approval === undefined ? {} : { approval }),
       };
     }
   } catch {

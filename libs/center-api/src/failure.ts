@@ -38,6 +38,8 @@ export type FailureReason =
   | 'no-master-key'
   /** Running instances have not reported a key for the release's secrets. `allowMissingKeys` overrides that. */
   | 'missing-keys'
+  /** The environment is protected, and the request in `approval` is pending or was rejected. */
+  | 'approval-required'
   /** The store has reached its quota. */
   | 'store-full'
   /** Set by the client, with any code: the response came from another server, such as a proxy. */
@@ -50,6 +52,8 @@ export interface Failure {
   /** The wrong field of the request. */
   readonly field?: string;
   readonly reason?: FailureReason;
+  /** The id of the approval request, for the reason `approval-required`. */
+  readonly approval?: string;
 }
 
 /** The HTTP status for each code. */
@@ -71,11 +75,13 @@ export class CenterError extends Error {
   readonly code: FailureCode;
   readonly field: string | undefined;
   readonly reason?: FailureReason | undefined;
+  readonly approval?: string | undefined;
 
   constructor(failure: Failure, options?: ErrorOptions) {
     super(failure.message, options);
     this.code = failure.code;
     this.field = failure.field;
     this.reason = failure.reason;
+    this.approval = failure.approval;
   }
 }

@@ -36,6 +36,8 @@ export * from './search.js';
 export * from './securing.js';
 export * from './trial.js';
 export * from './sharing.js';
+export type * from './approval.js';
+export * from './approval-client.js';
 export * from './rollout.js';
 export * from './rollout-client.js';
 export * from './rollout-plan.js';

@@ -92,6 +92,10 @@ export interface ReleaseSummary extends NamespaceName {
    */
   readonly group?: Readonly<Record<string, Int64>>;
   readonly isInForce: boolean;
+  /** In lists: the user who approved it, in a protected environment. */
+  readonly approvedBy?: string;
+  /** In lists: true when it bypassed the approval that its environment requires. */
+  readonly isUnapproved?: true;
   /** In lists: the restores of the store between this release and the next one, newest first. */
   readonly storeRestores?: readonly StoreRestore[];
 }

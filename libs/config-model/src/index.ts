@@ -132,7 +132,7 @@ export { decodeTombstone, encodeTombstone, type TombstoneRow, type Usage } from 
 export { type Coordination, type DeclaredName } from './rows/coordination.js';
 export { type CurrentRow, decodeCurrent, encodeCurrent } from './rows/current-row.js';
 export { type DocumentHead } from './rows/document-head.js';
-export { decodeDraft, type DraftRow, encodeDraft } from './rows/draft-row.js';
+export { decodeDraft, type DraftRow, editorsOf, encodeDraft } from './rows/draft-row.js';
 export { decodeGray, encodeGray, type GrayRow } from './rows/gray-row.js';
 export {
   type AppliedRelease,
@@ -155,7 +155,7 @@ export {
   requestBytesMax,
   type Row,
 } from './rows/publication.js';
-export { decodeRelease, encodeRelease, type ReleaseDiff, type ReleaseRow } from './rows/release-row.js';
+export { decodeRelease, encodeRelease, type ReleaseDiff, type ReleaseApproval, type ReleaseRow } from './rows/release-row.js';
 export { type ReleaseNumbers } from './rows/release-numbers.js';
 export { rowVersion } from './rows/row-reader.js';
 export { decodeTrial, encodeTrial, type TrialRow } from './rows/trial-row.js';

@@ -2,6 +2,7 @@ import { Command, Option } from 'commander';
 import { documentFormats } from '@conclave/config-model';
 import { addSharedOptions } from '../connection/options.js';
 import { type InteractiveTerminal } from '../terminal.js';
+import { addApprovals } from './approval-commands.js';
 import { check } from './check-command.js';
 import { diff, edit, set } from './edit-commands.js';
 import { exportArguments, exportFolder } from './export-command.js';
@@ -78,6 +79,7 @@ export function configCommand(terminal: InteractiveTerminal, done: (exitCode: nu
   addEditing(make);
   addReleasing(make);
   addRollouts(config, make, withEnv);
+  addApprovals(config, make, withEnv);
   addLifecycle(config, make, withEnv);
   addSecrets(config, make, withEnv);
   addUserCommands(config, make, terminal);

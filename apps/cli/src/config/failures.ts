@@ -16,6 +16,7 @@ export function exitCodeOf(error: unknown): number {
   if (error.reason === 'preflight-rejected' || error.reason === 'preflight-unacknowledged')
     return exitCodes.blocked;
   if (error.reason === 'missing-keys') return exitCodes.blocked;
+  if (error.reason === 'approval-required') return exitCodes.blocked;
   // Their codes blame the request, but the same command succeeds once the server is repaired.
   if (error.reason === 'no-master-key') return exitCodes.failed;
   if (error.reason === 'store-full' || error.reason === 'not-a-center') return exitCodes.failed;
@@ -29,6 +30,8 @@ export function errorLines(error: unknown): readonly string[] {
   if (!(error instanceof CenterError)) return [error.message];
   if (error.reason === 'preflight-rejected') return [`${error.message}: --override-check REASON`];
   if (error.reason === 'preflight-unacknowledged') return [`${error.message}: --acknowledge APP`];
+  if (error.approval !== undefined)
+    return [error.message, `to review it, run with the same --env: conclave config approval show ${error.approval}`];
   if (error.code === 'login-needed') return [`${error.message}; pass --user NAME:PASSWORD`];
   if (error.reason === 'not-a-center')
     return [

@@ -26,10 +26,10 @@ export async function history(
     tableLines(
       ['RELEASE', 'TIME (UTC)', 'AUTHOR', 'COMMENT'],
       releases.flatMap(
-        ({ release: number, releasedAt, releasedBy, comment, restores, isInForce, storeRestores = [] }) => [
+        ({ release: number, releasedAt, releasedBy, comment, restores, isInForce, isUnapproved, storeRestores = [] }) => [
           ...storeRestores.map(restoreRow),
           [
-            `${number}${isInForce ? ' (current)' : ''}`,
+            `${number}${isInForce ? ' (current)' : ''}${isUnapproved ? ' (unapproved)' : ''}`,
             utcTime(releasedAt),
             releasedBy.name,
             restores === undefined

@@ -1,6 +1,7 @@
 import { type ActivityEntry } from '@conclave/center-api';
 import { Link } from '@tanstack/react-router';
 import { type ReactNode } from 'react';
+import { ApprovalAction, isApprovalAction } from '../approval/approval-links.js';
 import { isLifecycleAction, LifecycleAction } from '../lifecycle/lifecycle-action.js';
 import { isRolloutAction, RolloutAction } from '../rollout/rollout-links.js';
 import { sharingSentence } from '../sharing/sharing-sentence.js';
@@ -20,6 +21,8 @@ const known = [
   'action_namespace-changed',
   'action_app-changed',
   'action_env-changed',
+  'action_env-protected',
+  'action_env-unprotected',
 ] as const;
 
 /**
@@ -29,6 +32,7 @@ export function Deed({ env, entry }: { readonly env: string; readonly entry: Act
   const { say } = useTexts();
   const { action, app, namespace, instance } = entry;
   if (isLifecycleAction(action)) return <LifecycleAction entry={entry} />;
+  if (isApprovalAction(action)) return <ApprovalAction action={action} entry={entry} />;
   if (isRolloutAction(action)) return <RolloutAction env={env} entry={entry} />;
   if (isAccessAction(action)) return <AccessDeed action={action} entry={entry} />;
   const names = (entry.namespaces ?? [{ app, namespace }]).map((ref) =>

@@ -1,6 +1,7 @@
 import { useQuery } from '@tanstack/react-query';
 import { Link, Outlet, useLocation, useParams } from '@tanstack/react-router';
 import { useEffect, useState } from 'react';
+import { useApprovalRedirect } from '../approval/approval-queries.js';
 import { authorName, follow, read } from '../center.js';
 import { KeysDialog } from '../keys/keys-dialog.js';
 import { useKeys } from '../keys/use-keys.js';
@@ -44,6 +45,7 @@ export function Frame() {
   const close = (): void => setOpened(undefined);
   const denial = useKeys(env, app, { search, help });
   useKeptFocus();
+  useApprovalRedirect(env);
   return (
     <div className="frame">
       <TopBar env={shown} app={app} namespace={namespace} search={search} />

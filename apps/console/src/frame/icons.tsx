@@ -2,6 +2,7 @@ const shapes = {
   overview: 'M2 8.5 8 3l6 5.5M4 7.5V13h8V7.5',
   config: 'M3 4h10M3 8h10M3 12h6',
   instances: 'M2.5 3.5h11v4h-11zM2.5 9h11v4h-11z',
+  approvals: 'M8 2l5 2v4c0 3-2 5-5 6-3-1-5-3-5-6V4zM6 8l1.5 1.5L10 6.5',
   rollouts: 'M2 13h4V9.5h4V6h4V3',
   audit: 'M8 2.5a5.5 5.5 0 1 0 0 11 5.5 5.5 0 0 0 0-11M8 5v3l2 1.5',
   environments: 'M8 2.5 14 5.5 8 8.5 2 5.5zM2 8.2l6 3 6-3M2 10.8l6 3 6-3',

@@ -4,6 +4,7 @@ export const pages = [
   { name: 'config', to: '/$env/-/config', letter: 'c' },
   { name: 'instances', to: '/$env/-/instances', letter: 'i' },
   { name: 'rollouts', to: '/$env/-/rollouts', letter: 'r' },
+  { name: 'approvals', to: '/$env/-/approvals', letter: 'p' },
   { name: 'audit', to: '/$env/-/audit', letter: 'a' },
 ] as const;
 

@@ -97,7 +97,7 @@ function RestoreMark({ restore: { at, backupAt } }: { readonly restore: StoreRes
 
 function Summary({
   name,
-  release: { release, releasedBy, releasedAt, comment, restores, isInForce },
+  release: { release, releasedBy, releasedAt, comment, restores, isInForce, isUnapproved, approvedBy },
   isChosen,
 }: {
   readonly name: NamespaceName;
@@ -123,8 +123,10 @@ function Summary({
         </span>
         <span className="small dim">
           {releasedBy.name} · <When at={releasedAt} />
+          {approvedBy !== undefined && ` · ${say('approvalApprovedBy', { name: approvedBy })}`}
         </span>
       </span>
+      {isUnapproved && <span className="chip bad">{say('approvalUnapproved')}</span>}
       {isInForce && <span className="chip good">{say('inForce')}</span>}
     </Link>
   );

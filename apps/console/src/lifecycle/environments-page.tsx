@@ -2,6 +2,7 @@ import { type ChangeEnv, type Env } from '@conclave/center-api';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
 import { useState } from 'react';
+import { ProtectEnv } from '../approval/protect-env.js';
 import { center, read } from '../center.js';
 import { NameForm } from '../config/new-names.js';
 import { Failure, Skeleton } from '../parts/failure.js';
@@ -97,6 +98,7 @@ function EnvPanel({
           isSaving={isPending}
           save={(text) => mutate({ description: text })}
         />
+        <ProtectEnv env={name} />
         <EnforcePreflight
           isEnforced={enforcePreflight}
           denial={denial}

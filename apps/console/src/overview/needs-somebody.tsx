@@ -1,6 +1,8 @@
 import { type Progress } from '@conclave/center-api';
 import { useQuery, type UseQueryResult } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
+import { ApprovalLinks } from '../approval/approval-links.js';
+import { useApprovalsToWatch } from '../approval/approval-queries.js';
 import { read } from '../center.js';
 import { clusterQuery } from '../cluster/cluster-queries.js';
 import { isOutage, Problem, problemKey } from '../cluster/problem.js';
@@ -32,6 +34,7 @@ export function NeedsSomebody({
   const cluster = useQuery(clusterQuery(10_000));
   const suspended = useSuspendedPurges();
   const rollouts = useRolloutsToWatch(env);
+  const approvals = useApprovalsToWatch(env);
   const links = useOpenLinks(env);
   const problems = cluster.data?.problems ?? [];
   const isClusterHealthy = cluster.isSuccess && problems.length === 0;
@@ -59,7 +62,7 @@ export function NeedsSomebody({
     <div className="panel">
       <h2>{say('needsSomebody')}</h2>
       <div className="list">
-        {needs.length + links.length + suspended.length + rollouts.length === 0 &&
+        {needs.length + links.length + suspended.length + rollouts.length + approvals.count === 0 &&
           (isKnown ? isClusterHealthy : hasFailed) && (
             <div className="dim">{say(isKnown ? 'allGood' : 'notKnown')}</div>
           )}
@@ -70,6 +73,7 @@ export function NeedsSomebody({
             <Problem problem={problem} />
           </Link>
         ))}
+        <ApprovalLinks approvals={approvals} />
         <RolloutLinks rollouts={rollouts} />
         <SuspendedPurges suspended={suspended} />
         <LinkLines links={links} />

@@ -10,6 +10,7 @@ import {
 import { useMutation, useQueries, useQuery } from '@tanstack/react-query';
 import { useNavigate, useParams } from '@tanstack/react-router';
 import { useState } from 'react';
+import { ReleaseLabel } from '../approval/release-label.js';
 import { center, queries, read } from '../center.js';
 import { takenBy } from '../instances/taking.js';
 import { Failure, Skeleton } from '../parts/failure.js';
@@ -221,7 +222,7 @@ function Confirm({
           needs={needs}
           disabled={releasing.isPending || isWrong || preflight === undefined}
         >
-          {say(isTried ? 'releaseToAll' : 'releaseToInstances', { count: takers.length })}
+          <ReleaseLabel env={env} isTried={isTried} count={takers.length} />
         </WriteButton>
       </form>
       {isTrying && (

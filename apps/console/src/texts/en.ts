@@ -1,4 +1,5 @@
 import { accessEn } from './access.js';
+import { approvalsEn } from './approvals.js';
 import { bringingEn } from './bringing.js';
 import { clusterEn } from './cluster.js';
 import { compareEn } from './compare.js';
@@ -184,6 +185,7 @@ export const en = {
   ...findingEn,
   ...lifecycleEn,
   ...rolloutsEn,
+  ...approvalsEn,
   ...trialEn,
   ...restoreEn,
   ...sharingEn,

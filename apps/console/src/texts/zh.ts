@@ -1,4 +1,5 @@
 import { accessZh } from './access.js';
+import { approvalsZh } from './approvals.js';
 import { bringingZh } from './bringing.js';
 import { clusterZh } from './cluster.js';
 import { compareZh } from './compare.js';
@@ -170,6 +171,7 @@ export const zh: Texts = {
   ...findingZh,
   ...lifecycleZh,
   ...rolloutsZh,
+  ...approvalsZh,
   ...trialZh,
   ...restoreZh,
   ...sharingZh,

@@ -15,6 +15,15 @@ export interface DraftRow {
   /** Milliseconds since the Unix epoch. */
   readonly savedAt: number;
   readonly savedBy: Actor;
+  /** The names of the other users who have saved this draft. Notes keep only the last author of each value. */
+  readonly earlierEditors?: readonly string[];
+}
+
+/** The names of all users who contributed to a draft. */
+export function editorsOf(draft: DraftRow | undefined): readonly string[] {
+  if (draft === undefined) return [];
+  const noted = [...draft.changes.values()].map(({ by }) => by.name);
+  return [...new Set([...(draft.earlierEditors ?? []), ...noted, draft.savedBy.name])];
 }
 
 /** @throws ConfigModelError `invalid-row`, `newer-format`, `invalid-name`. */
@@ -28,6 +37,7 @@ export function decodeDraft(text: string): DraftRow {
     changes: readNotes(row, 'changes'),
     savedAt: row.integer('savedAt'),
     savedBy: readActor(row, 'savedBy'),
+    ...(row.has('earlierEditors') ? { earlierEditors: row.strings('earlierEditors') } : {}),
   };
 }
 
@@ -38,5 +48,6 @@ export function encodeDraft(draft: DraftRow): string {
     basedOn: draft.basedOn.toString(),
     extends: draft.extends.length === 0 ? undefined : draft.extends.map(formatRef),
     changes: notesField(draft.changes),
+    earlierEditors: draft.earlierEditors?.length === 0 ? undefined : draft.earlierEditors,
   });
 }

@@ -4,7 +4,7 @@ import { currentKey, type NamespaceId, releaseKey } from '../keyspace/keys.js';
 import { formatRef, type NamespaceRef } from '../keyspace/namespace-ref.js';
 import { type Actor, type ChangeNotes } from './actor.js';
 import { encodeCurrent } from './current-row.js';
-import { encodeRelease, type ReleaseDiff } from './release-row.js';
+import { encodeRelease, type ReleaseApproval, type ReleaseDiff } from './release-row.js';
 
 /** A document to put in force. */
 export interface PublishedDocument {
@@ -36,6 +36,7 @@ export interface Publication {
   readonly createdAt: number;
   /** The author with more details; `author` has only the name. */
   readonly by?: Actor;
+  readonly approval?: ReleaseApproval;
 }
 
 export interface Row {

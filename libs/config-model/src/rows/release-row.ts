@@ -28,6 +28,14 @@ export interface ReleaseRow {
   readonly changes?: ChangeNotes;
   /** Lets lists show the release without parsing two documents. Absent in releases of older programs. */
   readonly diff?: ReleaseDiff;
+  /** Present when the release passed the gate of a protected environment. */
+  readonly approval?: ReleaseApproval;
+}
+
+/** The request and its approver. Both are absent for an undo, which needs no approval. */
+export interface ReleaseApproval {
+  readonly request?: string;
+  readonly by?: string;
 }
 
 /** A summary of the differences from the previous release. */
@@ -55,7 +63,13 @@ export function decodeRelease(text: string): ReleaseRow {
     ...(row.has('restores') ? { restores: row.bigint('restores') } : {}),
     ...(row.has('changes') ? { changes: readNotes(row, 'changes') } : {}),
     ...(row.has('diff') ? { diff: readDiff(row) } : {}),
+    ...(row.has('approval') ? { approval: readApproval(row) } : {}),
   };
+}
+
+function readApproval(row: RowReader): ReleaseApproval {
+  const { request, by } = row.object('approval');
+  return typeof request === 'string' && typeof by === 'string' ? { request, by } : {};
 }
 
 function readDiff(row: RowReader): ReleaseDiff {

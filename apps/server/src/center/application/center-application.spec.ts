@@ -157,6 +157,12 @@ describe('the HTTP API', () => {
         rollouts[call]({ env: '~env', id: '~id' }),
       ),
     ]);
+    const { approvals } = spied;
+    await Promise.all([
+      approvals.list('~env'),
+      approvals.setProtected('~env', true),
+      ...(['get', 'approve', 'reject', 'withdraw'] as const).map((call) => approvals[call]({ env: '~env', id: '~id' })),
+    ]);
     const described = Object.entries(center.openApi.paths).flatMap(([path, item]) =>
       Object.keys(item).map((method) => `${method.toUpperCase()} ${path}`),
     );

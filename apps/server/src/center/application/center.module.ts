@@ -2,6 +2,7 @@ import { type DynamicModule, Module, type Type } from '@nestjs/common';
 import { APP_FILTER, APP_PIPE } from '@nestjs/core';
 import { AccessModule } from '../access/access.module.js';
 import { ActivityModule } from '../activity/activity.module.js';
+import { ApprovalModule } from '../approval/approval.module.js';
 import { AuditModule } from '../audit/audit.module.js';
 import { CatalogueModule } from '../catalogue/catalogue.module.js';
 import { ClusterModule } from '../cluster/cluster.module.js';
@@ -39,7 +40,7 @@ const features: readonly Type[] = [
   LifecycleModule,
   LiveModule,
   ReleaseModule,
-  RolloutModule,
+  RolloutModule, ApprovalModule,
   SearchModule,
   SecretModule,
   SecuringModule,

@@ -24,13 +24,14 @@ export class FailureFilter implements ExceptionFilter {
       void reply.code(status).send(failure);
       return;
     }
-    const { code, message, field, reason } = failureOf(error);
+    const { code, message, field, reason, approval } = failureOf(error);
     if (code === 'defect') this.defects.report(error);
     const failure: Failure = {
       code,
       message,
       ...(field === undefined ? {} : { field }),
       ...(reason === undefined ? {} : { reason }),
+...(approval === undefined ? {} : { approval }),
     };
     void reply.code(failureStatus[code]).send(failure);
   }

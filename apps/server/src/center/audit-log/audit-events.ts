@@ -41,6 +41,16 @@ interface Rollout extends Partial<Namespace> {
   readonly detail: string;
 }
 
+interface Approval {
+  readonly env: string;
+  readonly drafts: readonly string[];
+  /** The request's id. */
+  readonly subject: string;
+  /** The kind of change. */
+  readonly detail: string;
+  readonly comment?: string;
+}
+
 /** The fields of each audited action. Its `env`, `app`, `namespace` and `releases` decide who can read the entry. */
 interface AuditFields extends LifecycleFields {
   // Releases
@@ -78,6 +88,14 @@ interface AuditFields extends LifecycleFields {
   readonly 'rollout-resumed': Rollout;
   readonly 'rollout-promoted': Rollout;
   readonly 'rollout-aborted': Rollout & { readonly reason: string };
+
+  // Protected environments
+  readonly 'env-protected': { readonly env: string };
+  readonly 'env-unprotected': { readonly env: string };
+  readonly 'approval-requested': Approval;
+  readonly 'approval-granted': Approval;
+  readonly 'approval-rejected': Approval;
+  readonly 'approval-withdrawn': Approval;
 
   // Tokens. `subject` is the token's name.
   readonly 'token-created': { readonly env: string; readonly app: string; readonly subject: string };

@@ -19,5 +19,6 @@ import { MemberSource } from './member-source.js';
           : new EndpointSource(client.cluster, () => clock.wall()),
     },
   ],
+  exports: [ClusterService],
 })
 export class ClusterModule {}

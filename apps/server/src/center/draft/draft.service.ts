@@ -22,6 +22,7 @@ import {
   draftKey,
   type DraftRow,
   editDocument,
+  editorsOf,
   encodeDraft,
   formatRef,
   type NamespaceId,
@@ -239,6 +240,7 @@ export class DraftService {
       changes: notesAfter(inForce, draft?.row, next, note),
       savedAt,
       savedBy: by,
+      earlierEditors: editorsOf(draft?.row).filter((name) => name !== by.name),
     };
     const key = draftKey(id);
     const { row, value } = fittedRow(key, noted, note);

@@ -1,9 +1,11 @@
 import { Module } from '@nestjs/common';
+import { ProtectionModule } from '../protection/protection.module.js';
 import { HistoryController } from './history.controller.js';
 import { HistoryService } from './history.service.js';
 import { ReleaseDigests } from './release-digests.js';
 
 @Module({
+  imports: [ProtectionModule],
   controllers: [HistoryController],
   providers: [HistoryService, ReleaseDigests],
   exports: [ReleaseDigests],

@@ -6,6 +6,7 @@ import { type Principal } from '../access/principal.js';
 import { changedValues } from '../namespace/changed-values.js';
 import { extendsChangeOf } from '../namespace/inheritance.js';
 import { readNamespace, readRelease } from '../namespace/stored-namespace.js';
+import { isUnapproved, Protections } from '../protection/protections.js';
 import { releasesPrefix } from '../publishing/in-force.js';
 import { StoreClient } from '../runtime/runtime.js';
 import { authorOf, ReleaseDigests, type ReleaseHead } from './release-digests.js';
@@ -28,6 +29,7 @@ export class HistoryService {
   constructor(
     private readonly client: StoreClient,
     private readonly digests: ReleaseDigests,
+    private readonly protections: Protections,
   ) {}
 
   /** The releases, newest first. */
@@ -52,6 +54,7 @@ export class HistoryService {
       if (release !== undefined) found.push({ release, from: entry.createRevision });
     }
     const restores = await readRestores(this.client);
+    const since = await this.protections.since(id.env);
     // The previous page has shown the restores after its last release.
     let until = before === undefined ? undefined : (await this.client.kv.get(rangeEnd))?.createRevision;
     return found.slice(0, limit).map(({ release, from }) => {
@@ -59,7 +62,9 @@ export class HistoryService {
         .filter(({ revision }) => revision > from && (until === undefined || revision < until))
         .map(({ restore }) => restore);
       until = from;
-      const summary = summaryOf(id, release, current?.row.release);
+      const summary: ReleaseSummary = {
+...summaryOf(id, release, current?.row.release),
+...(isUnapproved({ createRevision: from }, release, since) ? { isUnapproved: true } : {}),};
       return storeRestores.length === 0 ? summary : { ...summary, storeRestores };
     });
   }
@@ -102,7 +107,7 @@ function hasChanged(notes: ChangeNotes | undefined, text: string): boolean {
 }
 
 function summaryOf(id: NamespaceId, release: ReleaseHead, inForce: bigint | undefined): ReleaseSummary {
-  const { number, createdAt, comment, restores, group } = release;
+  const { number, createdAt, comment, restores, group, approval } = release;
   const numbers = [...(group ?? [])].map(([name, each]) => [name, each.toString()]);
   return {
     ...id,
@@ -111,6 +116,7 @@ function summaryOf(id: NamespaceId, release: ReleaseHead, inForce: bigint | unde
     releasedBy: authorOf(release),
     comment,
     isInForce: number === inForce,
+    ...(approval?.by === undefined ? {} : { approvedBy: approval.by }),
     ...(restores === undefined ? {} : { restores: restores.toString() }),
     ...(numbers.length === 0 ? {} : { group: Object.fromEntries(numbers) as Record<string, string> }),
   };

@@ -12,6 +12,7 @@ import { Injectable } from '@nestjs/common';
 import { type Principal } from '../access/principal.js';
 import { AuditWriter } from '../audit-log/audit-writer.js';
 import { readNamespace, type StoredNamespace } from '../namespace/stored-namespace.js';
+import { Protections } from '../protection/protections.js';
 import { StoreClient } from '../runtime/runtime.js';
 import { KeyReaders } from './key-readers.js';
 import { isUnchanged, KeyStore, type StoredKeys } from './key-store.js';
@@ -26,6 +27,7 @@ export class DocumentSecrets {
     private readonly keys: KeyStore,
     private readonly readers: KeyReaders,
     private readonly audit: AuditWriter,
+    private readonly protections: Protections,
   ) {}
 
   async forDecrypting(id: NamespaceId): Promise<NamespaceCipher> {
@@ -71,6 +73,7 @@ export class DocumentSecrets {
   /** Encrypts for the target the secrets that a document has from the source's current release. */
   async copied(principal: Principal, from: NamespaceId, to: StoredNamespace, document: DocumentText): Promise<string> {
     principal.check('revealer', [from]);
+    await this.protections.checkLogin(principal, from.env);
     const used = new Set(secretsOf(document).map(({ text }) => text));
     const released = secretsOf(currentText(await readNamespace(this.client, from)));
     const secrets = released.filter(({ text }) => used.has(text));

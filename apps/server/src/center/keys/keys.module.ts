@@ -1,6 +1,7 @@
 import { Module } from '@nestjs/common';
 import { AuditLogModule } from '../audit-log/audit-log.module.js';
 import { InstanceModule } from '../instance/instance.module.js';
+import { ProtectionModule } from '../protection/protection.module.js';
 import { StoreModule } from '../store/store.module.js';
 import { DocumentSecrets } from './document-secrets.js';
 import { KeyCopies } from './key-copies.js';
@@ -12,5 +13,5 @@ import { ReleaseKeys } from './release-keys.js';
 const providers = [DocumentSecrets, KeyCopies, KeyReaders, KeyStore, MasterKeyring, ReleaseKeys];
 
 /** The key hierarchy, for drafts and releases. `secret/` has its routes. */
-@Module({ imports: [AuditLogModule, InstanceModule, StoreModule], providers, exports: providers })
+@Module({ imports: [ProtectionModule, AuditLogModule, InstanceModule, StoreModule], providers, exports: providers })
 export class KeysModule {}

@@ -11,6 +11,7 @@ import {
   formatRef,
   type NamespaceRef,
   parseKey,
+  type ReleaseApproval,
 } from '@conclave/config-model';
 import { type Dependent, dependentsOf, type ReleasedRow } from '../namespace/dependents.js';
 import { type RoleHolder } from '../namespace/sharing.js';
@@ -31,6 +32,14 @@ export interface Proposal {
   readonly kind: 'release' | 'rollback' | 'trial' | 'rollout' | 'promotion';
   /** For a rollout and its promotion. */
   readonly plan?: Required<RolloutPlan>;
+  /** For a promotion: the approval of the rollout, and whether the plan has steps left. */
+  readonly promotion?: { readonly approval?: ReleaseApproval; readonly skipsSteps: boolean };
+  /** For a trial. */
+  readonly target?: { readonly app: string; readonly instance: string };
+  /** True for a rollback that undoes the latest release. */
+  readonly isUndo?: boolean;
+  /** For the approver. */
+  readonly comment?: string;
   readonly caller: Releaser;
   readonly env: string;
   readonly documents: readonly DocumentToRelease[];

@@ -27,6 +27,7 @@ import { type InForce, readInForce, releasesPrefix, trialsPrefix } from './in-fo
 import { auditSince, defaultHistory, firstKeptRelease, type KeptHistory } from './kept-history.js';
 import { changesOf } from './release-changes.js';
 import {
+  type Admission,
   type DocumentToRelease,
   type Moved,
   ReleaseConflictError,
@@ -79,12 +80,12 @@ export class Publisher {
   /**
    * Releases documents. This is the last step of `ReleasePipeline`.
    *
-   * @param admit runs before each attempt, and returns further conditions for its commit.
+   * @param admit runs before each attempt, and returns further parts of its commit.
    * @throws ReleaseConflictError (rejects) when another user has released or edited since the author looked;
    * ReleaseRefusedError when no store would accept the release; ConclaveError. `MaybeAppliedError` means that
    * the release may be in force.
    */
-  async release(request: ReleaseRequest, admit?: () => Promise<readonly Comparison[]>): Promise<Released> {
+  async release(request: ReleaseRequest, admit?: () => Promise<Admission>): Promise<Released> {
     checkNamespaceList(request.documents.map(({ id }) => id));
     for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
       const inForce = await readInForce(
@@ -93,7 +94,7 @@ export class Publisher {
       );
       const moved = request.documents.filter(({ seenCurrent }, at) => seenCurrent !== inForce[at]?.revision);
       if (moved.length > 0) throw new ReleaseConflictError(moved.map(({ id }) => ({ id, what: 'current' })));
-      const released = await this.attempt(request, inForce, (await admit?.()) ?? []);
+      const released = await this.attempt(request, inForce, await admit?.());
       if (released !== undefined) return released;
       const edited = await this.movedDrafts(request.documents);
       if (edited.length > 0) throw new ReleaseConflictError(edited);
@@ -104,7 +105,7 @@ export class Publisher {
   private async attempt(
     request: ReleaseRequest,
     inForce: readonly InForce[],
-    validated: readonly Comparison[],
+    admission: Admission = { conditions: [], operations: [] },
   ): Promise<Released | undefined> {
     const at = this.options.wall();
     const { by, comment } = request;
@@ -115,14 +116,14 @@ export class Publisher {
       spreadMs,
       diff: diffs[index],
     }));
-    const rows = documentRows(published, { author: by.name, comment, createdAt: at, by });
+    const rows = documentRows(published, { author: by.name, comment, createdAt: at, by, approval: admission.approval });
     const numbers = new Map(published.map(({ id, number }) => [formatRef(id), number]));
     const audit = auditOf(request, at, numbers, packedPaths);
     const { conditions, operations } = this.planOf(request, published, inForce, audit);
     const also = request.also?.(numbers) ?? { conditions: [], operations: [] };
-    const own = [...operations, ...also.operations];
+    const own = [...operations, ...also.operations, ...admission.operations];
     const plan = {
-      conditions: [...conditions, ...validated, ...also.conditions],
+      conditions: [...conditions, ...admission.conditions, ...also.conditions],
       operations: [...own, ...rolloutEndings(request, inForce, own.length)],
     };
     const revision = await this.write(plan, rows).catch((error: unknown) => this.revisionOf(audit, error));

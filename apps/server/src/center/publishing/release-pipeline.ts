@@ -1,11 +1,13 @@
-import { type Comparison, type ConclaveClient } from '@conclave/client';
+import { type ConclaveClient } from '@conclave/client';
 import { type NamespaceRef } from '@conclave/config-model';
 import { Candidate, type Proposal, type ReleaseCheck, type Releaser } from './candidate.js';
 import { extendsChecks } from './extends-checks.js';
 import { checkNamespaceList, Publisher, type PublisherOptions } from './publisher.js';
-import { type Released, type ReleaseRequest } from './release-request.js';
+import { type Admission, type Clearance, type Released, type ReleaseRequest } from './release-request.js';
 
 export interface PipelineOptions extends PublisherOptions {
+  /** Runs between validation and the preparations, but not for a dry run. */
+  readonly gate?: (candidate: Candidate) => Promise<Clearance>;
   /** Run after validation and before the commit, but not for a dry run. They must be idempotent. */
   readonly preparations?: readonly ((candidate: Candidate) => Promise<void>)[];
   /** Run after the checks that every release has. */
@@ -20,7 +22,7 @@ const comparisonsMax = 128;
 /** A commit compares up to three rows per document by itself. */
 const comparisonsPerDocument = 3;
 
-/** The path of every release, rollback and trial: authorize, resolve, validate, prepare, commit. */
+/** The path of every release, rollback and trial: authorize, resolve, validate, approve, prepare, commit. */
 export class ReleasePipeline {
   private readonly publisher: Publisher;
 
@@ -59,12 +61,14 @@ export class ReleasePipeline {
 
   /**
    * All steps before the commit, for a caller that writes other rows than current releases. Its transaction must
-   * contain the returned comparisons, and compare each document's `seenCurrent`.
+   * contain the returned conditions and operations, and compare each document's `seenCurrent`.
    */
-  async admit(proposal: Proposal): Promise<readonly Comparison[]> {
+  async admit(proposal: Proposal): Promise<Admission> {
     const candidate = await this.validate(proposal);
+    const clearance = (await this.options.gate?.(candidate)) ?? { operations: [] };
     for (const prepare of this.options.preparations ?? []) await prepare(candidate);
-    return candidate.reads.conditions(comparisonsMax - comparisonsPerDocument * proposal.documents.length);
+    const limit = comparisonsMax - comparisonsPerDocument * proposal.documents.length;
+    return { ...clearance, conditions: candidate.reads.conditions(limit) };
   }
 
   /** Makes the documents current. @throws the errors of the checks and of {@link Publisher.release} (rejects). */
@@ -75,7 +79,7 @@ export class ReleasePipeline {
     const { kind, caller, documents } = proposal;
     const action = kind === 'rollback' ? 'rolled-back' : 'released';
     return this.publisher.release({ ...about, documents, by: caller.actor, action }, () =>
-      this.admit(proposal),
+      this.admit({ ...proposal, comment: about.comment }),
     );
   }
 }

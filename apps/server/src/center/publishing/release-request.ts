@@ -6,6 +6,7 @@ import {
   type DraftRow,
   type NamespaceId,
   type NamespaceRef,
+  type ReleaseApproval,
 } from '@conclave/config-model';
 
 /** A document to put in force. */
@@ -29,6 +30,21 @@ export interface DocumentToRelease {
   readonly changes?: ChangeNotes;
   /** For a rollback: the release whose content is restored. */
   readonly restores?: bigint;
+  /** For a draft: the names of its editors, and the changed paths that were left out. */
+  readonly editors?: readonly string[];
+  readonly without?: readonly string[];
+}
+
+/** What the approval gate adds to a commit. */
+export interface Clearance {
+  /** They mark the approval as used. */
+  readonly operations: readonly Operation[];
+  readonly approval?: ReleaseApproval;
+}
+
+/** The pipeline's part of a commit. */
+export interface Admission extends Clearance {
+  readonly conditions: readonly Comparison[];
 }
 
 export interface ReleaseRequest {

@@ -3,6 +3,8 @@ import { KeysModule } from '../keys/keys.module.js';
 import { ReleaseKeys } from '../keys/release-keys.js';
 import { PreflightCheck } from '../preflight/preflight-check.js';
 import { PreflightModule } from '../preflight/preflight.module.js';
+import { ApprovalGate } from '../protection/approval-gate.js';
+import { ProtectionModule } from '../protection/protection.module.js';
 import { deletionCheck } from '../publishing/deletion-check.js';
 import { ReleasePipeline } from '../publishing/release-pipeline.js';
 import { type CenterOptions, centerOptionsToken } from '../runtime/center-options.js';
@@ -12,17 +14,18 @@ import { SharingModule } from '../sharing/sharing.module.js';
 
 /** Provides the release pipeline. Checks and preparations that need other providers are added here. */
 @Module({
-  imports: [KeysModule, PreflightModule, SharingModule],
+  imports: [KeysModule, PreflightModule, ProtectionModule, SharingModule],
   providers: [
     {
       provide: ReleasePipeline,
-      inject: [StoreClient, CenterClock, ExtendsGrants, ReleaseKeys, PreflightCheck, centerOptionsToken],
+      inject: [StoreClient, CenterClock, ExtendsGrants, ReleaseKeys, PreflightCheck, ApprovalGate, centerOptionsToken],
       useFactory: (
         client: StoreClient,
         clock: CenterClock,
         grants: ExtendsGrants,
         keys: ReleaseKeys,
         preflight: PreflightCheck,
+        gate: ApprovalGate,
         { history }: CenterOptions,
       ): ReleasePipeline =>
         new ReleasePipeline(client, {
@@ -34,6 +37,7 @@ import { SharingModule } from '../sharing/sharing.module.js';
             (candidate) => keys.check(candidate),
             (candidate) => preflight.check(candidate),
           ],
+          gate: (candidate) => gate.clear(candidate),
           preparations: [
             (candidate) => keys.prepare(candidate),
             ({ proposal }) => grants.letReadExtended(proposal.documents, proposal.caller.actor),

@@ -3,6 +3,7 @@ import { type ConclaveClient } from '@conclave/client';
 import {
   type ConfigValue,
   editDocument,
+  editorsOf,
   type NamespaceId,
   parseReleased,
   wholeDocument,
@@ -69,6 +70,8 @@ function documentOf(
     extends: below,
     seenCurrent: current?.revision ?? 0n,
     draft: { seen: revision, rest },
+    editors: editorsOf(saved?.row),
+    ...(without.size === 0 ? {} : { without: [...without] }),
     // Without notes, readers of a release find its changed paths by comparing it with the previous one.
     changes: new Map([...changes].filter(([path]) => !without.has(path) && isByPath(path))),
   };

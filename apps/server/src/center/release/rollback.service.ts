@@ -76,8 +76,9 @@ export class RollbackService {
     const documents = restored.map(({ document }) => document);
     const { request, response: checked } = requestPreflight(create);
     // Undoing the latest release must work while instances are failing.
-    const preflight = to === undefined || BigInt(to) === inForce.release?.basedOn ? 'skip' : request;
-    const proposal = { kind: 'rollback', caller: principal, env, documents, preflight } as const;
+    const isUndo = to === undefined || BigInt(to) === inForce.release?.basedOn;
+    const preflight = isUndo ? 'skip' : request;
+    const proposal = { kind: 'rollback', caller: principal, env, documents, preflight, isUndo } as const;
     if (create.dryRun === true || documents.length === 0) {
       if (documents.length > 0) await this.pipeline.validate(proposal);
       return { env, documents: shown, ...untouched, ...checked };

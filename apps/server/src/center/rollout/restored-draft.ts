@@ -4,6 +4,7 @@ import {
   decodeDraft,
   draftKey,
   type DraftRow,
+  editorsOf,
   encodeDraft,
   mergeDrafts,
   type NamespaceId,
@@ -45,6 +46,7 @@ async function merged(
       content: mergeDrafts(base, newer, frozen).content,
       extends: sameExtends(newer, base) ? frozen.extends : newer.extends,
       changes: new Map([...frozen.changes, ...newer.changes]),
+      earlierEditors: [...new Set([...editorsOf(frozen), ...editorsOf(newer)])],
     };
   } catch (error) {
     if (error instanceof ConfigModelError) return newer;

@@ -1,6 +1,6 @@
 import { type RolloutHold, type RolloutPlan, type RolloutReason } from '@conclave/center-api';
 import {
-  type Actor,
+  type Actor, type ReleaseApproval,
   encodeSegment,
   grayKey,
   type NamespaceId,
@@ -54,6 +54,8 @@ export interface RolloutRow {
   readonly plan: Required<RolloutPlan>;
   readonly comment: string;
   readonly by: Actor;
+  /** In a protected environment. The promotion's release records it. */
+  readonly approval?: ReleaseApproval;
   readonly startedAt: number;
   readonly progress: RolloutProgress;
   /** Set in the result, whose cohort is empty. */

@@ -19,7 +19,7 @@ import { Instances } from '../instance/instances.js';
 import { changedValues } from '../namespace/changed-values.js';
 import { type StoredNamespace } from '../namespace/stored-namespace.js';
 import { readInForce } from '../publishing/in-force.js';
-import { type DocumentToRelease } from '../publishing/release-request.js';
+import { type Admission, type DocumentToRelease } from '../publishing/release-request.js';
 import { CenterClock, StoreClient } from '../runtime/runtime.js';
 import { additions } from './cohort.js';
 import { fitsTransaction, rowsOf, transactionBytesMax } from './gray-rows.js';
@@ -65,13 +65,13 @@ export class RolloutStarts {
   }
 
   /**
-   * @param admit runs the release pipeline, and returns its conditions.
+   * @param admit runs the release pipeline.
    * @returns undefined (resolves) when something has changed in the meantime.
    * @throws CenterError `invalid` (rejects) when a step would not fit into one transaction.
    */
   async start(
     request: RolloutRequest,
-    admit: () => Promise<readonly Comparison[]>,
+    admit: () => Promise<Admission>,
   ): Promise<RolloutRow | undefined> {
     const documents = request.drafts.map(({ document }) => document);
     const heads = await this.headsOf(documents);
@@ -79,21 +79,22 @@ export class RolloutStarts {
     const frozen = frozenRows(empty, request.drafts);
     const readers = new Readers(empty);
     checkSize(empty, heads, frozen, readers.of(await this.instances.reports(request.env)));
-    const validated = await admit();
+    const { conditions, operations, approval } = await admit();
     // The checks can take seconds, so the cohort comes from later reports.
     const cohort = additions(
       request.plan.steps[0]!,
       [],
       readers.of(await this.instances.reports(request.env)),
     );
-    const row = { ...empty, startedAt: this.clock.wall(), progress: { ...empty.progress, cohort } };
+    const row = { ...empty, approval, startedAt: this.clock.wall(), progress: { ...empty.progress, cohort } };
     try {
       const { succeeded } = await this.client.kv
         .txn()
-        .if(...validated, ...documents.flatMap(conditionsOf))
+        .if(...conditions, ...documents.flatMap(conditionsOf))
         .do(
           ...[...rowsOf(row, heads), ...frozen].map(({ key, value }) => op.put(key, value)),
           ...documents.map(({ id }) => op.delete(draftKey(id))),
+          ...operations,
           auditOfRollout(row, { action: 'rollout-started' }, row.by, row.startedAt),
         )
         .commit();

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { CenterError } from '@conclave/center-api';
-import { compare, type Comparison, op, type Revision } from '@conclave/client';
+import { compare, op, type Revision } from '@conclave/client';
 import {
   type Actor,
   currentKey,
@@ -14,7 +14,7 @@ import {
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { readInForce } from '../publishing/in-force.js';
-import { type DocumentToRelease } from '../publishing/release-request.js';
+import { type Admission, type DocumentToRelease } from '../publishing/release-request.js';
 import { CenterClock, StoreClient } from '../runtime/runtime.js';
 import { type Ending, TrialEndings } from './trial-endings.js';
 import { auditOfTrial, draftRevisions, triedKey, writeTried } from './trial-rows.js';
@@ -47,7 +47,7 @@ export class TrialStarts {
 
   /**
    * @param lease the lease of the written rows.
-   * @param validated the conditions from the release pipeline.
+   * @param admission the result of the release pipeline.
    * @returns undefined (resolves) when something has changed in the meantime.
    * @throws CenterError `conflict` (rejects) when another user already tries one of the namespaces on this
    * instance.
@@ -58,7 +58,7 @@ export class TrialStarts {
     by: Actor,
     forMs: number,
     lease: bigint,
-    validated: readonly Comparison[],
+    admission: Admission,
   ): Promise<StartedTrial | undefined> {
     const ids = documents.map(({ id }) => id);
     const keys = ids.map((id) => triedKey(id, instance));
@@ -79,13 +79,14 @@ export class TrialStarts {
     const { succeeded, revision } = await this.client.kv
       .txn()
       .if(
-        ...validated,
+        ...admission.conditions,
         ...documents.map(({ id, seenCurrent }) => compare.modRevision(currentKey(id)).equals(seenCurrent)),
         ...keys.map((key) => compare.modRevision(key).equals(seen.get(key) ?? 0n)),
         ...endings.flatMap(({ conditions }) => conditions),
       )
       .do(
         ...puts,
+        ...admission.operations,
         op.put(trialKey(env, trial), encodeTrial(row)),
         auditOfTrial(env, row, { at: startedAt, by, action: 'trial-started' }),
         ...endings.flatMap(({ operations }) => operations),

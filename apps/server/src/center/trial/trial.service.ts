@@ -91,10 +91,12 @@ export class TrialService {
     caller: Principal,
   ): Promise<StartedTrial | undefined> {
     const { starts, leases } = this;
-    const validated = await this.pipeline.admit({ kind: 'trial', caller, env: create.env, documents });
+    const { env, app, instance } = create;
+    const target = { app, instance };
+    const admission = await this.pipeline.admit({ kind: 'trial', caller, env, documents, target });
     const lease = await leases.grant();
     try {
-      const started = await starts.start(create, documents, caller.actor, trialMs, lease.id, validated);
+      const started = await starts.start(create, documents, caller.actor, trialMs, lease.id, admission);
       if (started === undefined) await lease.revoke();
       else leases.keep(create.env, started, lease);
       return started;

@@ -1,0 +1,100 @@
+import { type ApprovalRequest, type ApprovalReview, type ApprovalStep } from '@conclave/center-api';
+import { refText } from '@conclave/config-model';
+import { type Command } from 'commander';
+import { tableLines } from '../table.js';
+import { changedSettingLines, changeLines } from './changes.js';
+import { type MakeCommand } from './config-command.js';
+import { requireEnv } from './known-names.js';
+import { enforcementWarning } from './preflight-flags.js';
+import { type ConfigSession } from './session.js';
+import { utcTime } from './status-commands.js';
+
+const decisions = {
+  approve: 'allow the change of a request once; you must not have edited or requested it',
+  reject: 'reject a request, or revoke an unused approval',
+  withdraw: 'withdraw your own request',
+} as const;
+
+/** `conclave config approval`. Attempting a change in a protected environment creates its request. */
+export function addApprovals(config: Command, make: MakeCommand, withEnv: (command: Command) => Command): void {
+  const group = config.command('approval').description('protect environments, and review their requests');
+  const withId = (command: Command): Command => withEnv(command).argument('<id>', 'request id');
+  make('enable', "require a second user's approval in an environment; needs root", protect(true), group).argument('<env>', 'environment name');
+  make('disable', 'stop requiring approval in an environment; needs root', protect(false), group).argument('<env>', 'environment name');
+  withEnv(make('list', 'list requests, and current releases that bypassed approval', list, group));
+  withId(make('show', 'show the change of a request', show, group));
+  for (const action of ['approve', 'reject', 'withdraw'] as const) {
+    withId(make(action, decisions[action], decide(action), group)).option('-m, --message <text>', 'comment for the requester and the audit log');
+  }
+  withId(make('apply', 'apply an approved request without waiting for instances', apply, group));
+}
+
+const protect =
+  (isProtected: boolean) =>
+  async (session: ConfigSession, env: string): Promise<void> => {
+    const protection = await session.center.approvals.setProtected(env, isProtected);
+    if (isProtected) session.terminal.tell(enforcementWarning);
+    session.show(protection, () => [`'${env}' is ${isProtected ? 'protected' : 'not protected'}`]);
+  };
+
+async function list(session: ConfigSession): Promise<void> {
+  const { center, env } = session;
+  const approvals = await center.approvals.list(env);
+  if (!approvals.isProtected) await requireEnv(session, env);
+  const rows = approvals.requests.map(({ id, state, kind, documents, requested: { by, at } }) => [
+    id, state, kind, documents.map(refText).join(', '), by.name, utcTime(at),
+  ]);
+  session.show(approvals, () => [
+    ...(rows.length > 0
+      ? tableLines(['ID', 'STATE', 'KIND', 'NAMESPACES', 'REQUESTER', 'TIME (UTC)'], rows)
+      : [approvals.isProtected ? `no requests in '${env}'` : `'${env}' is not protected`]),
+    ...approvals.unapproved.map((each) => `unapproved  release ${each.release} of ${refText(each)} is current, and bypassed approval`),
+  ]);
+}
+
+async function show(session: ConfigSession, id: string): Promise<void> {
+  const review = await session.center.approvals.get({ env: session.env, id });
+  session.show(review, () => reviewLines(review));
+}
+
+const decide =
+  (action: keyof typeof decisions) =>
+  async (session: ConfigSession, id: string, { message: comment }: { readonly message?: string }): Promise<void> => {
+    const review = await session.center.approvals[action]({ env: session.env, id }, { comment });
+    session.show(review, () => reviewLines(review));
+  };
+
+async function apply(session: ConfigSession, id: string): Promise<void> {
+  const result = await session.center.approvals.apply({ env: session.env, id });
+  session.show(result, () => [`applied request ${id} to ${result.documents.map(refText).join(', ')} in '${result.env}'`]);
+}
+
+function reviewLines(review: ApprovalReview): readonly string[] {
+  const { id, kind, env, state, requested, decided, editors, diffs, documents } = review;
+  const stepText = ({ by, at, comment }: ApprovalStep): string => `${by.name}, ${utcTime(at)} UTC${comment === '' ? '' : `: ${comment}`}`;
+  return [
+    `${state}  ${kind} of ${documents.map(refText).join(', ')} in '${env}', request ${id}`,
+    `requested by ${stepText(requested)}`,
+    ...(editors.length === 0 ? [] : [`edited by ${editors.join(', ')}`]),
+    ...(decided === undefined ? [] : [`decided by ${stepText(decided)}`]),
+    ...termLines(review),
+    ...diffs.flatMap(({ changes, settings, ...name }) => [
+      refText(name),
+      ...changeLines(changes, Infinity),
+      ...changedSettingLines(settings),
+      ...(changes.length + settings.length === 0 ? ['  no value changes'] : []),
+    ]),
+  ];
+}
+
+function termLines({ documents, plan, target, preflight, allowMissingKeys }: ApprovalRequest): readonly string[] {
+  const labels = Object.entries(plan?.labels ?? {}).map(([name, values]) => `; ${name}=${values.join('|')}`);
+  return [
+    documents[0]?.restores && `restores release ${documents[0].restores}`,
+    target && `runs on ${target.app}/${target.instance}`,
+    plan && `steps ${plan.steps.join(',')}; bake ${plan.bakeMs / 1_000}s; step deadline ${plan.deadlineMs / 1_000}s${labels.join('')}${plan.manual ? '; manual promotion' : ''}`,
+    preflight?.override && `overrides preflight: ${preflight.override}`,
+    preflight?.acknowledge?.join(', ').replace(/^(?=.)/, 'accepts rejections by '),
+    allowMissingKeys && `allows missing secret keys: ${allowMissingKeys}`,
+  ].filter((line): line is string => Boolean(line));
+}

@@ -1,0 +1,63 @@
+import { type ActivityEntry, type ApprovalRequest, type Approvals, type ApprovalState } from '@conclave/center-api';
+import { parseRef } from '@conclave/config-model';
+import { Link } from '@tanstack/react-router';
+import { type ReactElement } from 'react';
+import { useTexts } from '../texts/texts.js';
+
+const actions = ['approval-requested', 'approval-granted', 'approval-rejected', 'approval-withdrawn'] as const;
+
+export const tones: Readonly<Record<ApprovalState, string>> = {
+  pending: 'warn',
+  approved: 'good',
+  rejected: 'bad',
+  withdrawn: '',
+  used: '',
+  outdated: '',
+};
+
+export function RequestTitle({ request: { kind, documents } }: { readonly request: ApprovalRequest }): string {
+  const { say } = useTexts();
+  const name = documents.map(({ app, namespace }) => `${app} / ${namespace}`).join(say('comma'));
+  return say(`approvalKind_${kind}`, { name });
+}
+
+/** Rows for a list, such as "Needs attention". */
+export function ApprovalLinks({ approvals: { env, requests, unapproved } }: { readonly approvals: Approvals }): ReactElement {
+  const { say } = useTexts();
+  return (
+    <>
+      {unapproved.map(({ app, namespace, release }) => (
+        <Link key={`${app}/${namespace}`} to="/$env/$app/$namespace" params={{ env, app, namespace }} search={{ view: 'history' }}>
+          <span className="dot bad" />
+          <span className="grow">{say('approvalBypassed', { number: release, name: `${app} / ${namespace}` })}</span>
+        </Link>
+      ))}
+      {requests.map((request) => (
+        <Link key={request.id} to="/$env/-/approvals/$id" params={{ env, id: request.id }}>
+          <span className={`dot ${tones[request.state]}`} />
+          <span className="grow">
+            <RequestTitle request={request} /> · {say(`approvalState_${request.state}`)}
+          </span>
+          <span className="small dim">{request.requested.by.name}</span>
+        </Link>
+      ))}
+    </>
+  );
+}
+
+export function isApprovalAction(action: string): action is (typeof actions)[number] {
+  return actions.some((each) => each === action);
+}
+
+/** The sentence for an audit entry about a request. */
+export function ApprovalAction({ action, entry: { env = '', drafts = [], subject: id = '' } }: { readonly action: (typeof actions)[number]; readonly entry: ActivityEntry }): ReactElement {
+  const { say } = useTexts();
+  const name = drafts.map(parseRef).map(({ app, namespace }) => `${app} / ${namespace}`).join(say('comma'));
+  return (
+    <div className="cut">
+      <Link to="/$env/-/approvals/$id" params={{ env, id }} data-line>
+        {say(`action_${action}`, { name })}
+      </Link>
+    </div>
+  );
+}

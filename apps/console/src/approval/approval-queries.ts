@@ -1,0 +1,52 @@
+import { type Approvals, CenterError } from '@conclave/center-api';
+import { queryOptions, useQuery } from '@tanstack/react-query';
+import { useNavigate } from '@tanstack/react-router';
+import { useEffect } from 'react';
+import { center, queries } from '../center.js';
+
+/** Decisions cause no live event, so they are polled. */
+const pollMs = 5_000;
+
+export const approvalsQuery = (env: string) =>
+  queryOptions({
+    queryKey: ['config', env, '/approvals'],
+    queryFn: () => center().approvals.list(env),
+    refetchInterval: ({ state }) => (state.data?.isProtected === true ? pollMs : false),
+  });
+
+export const reviewQuery = (env: string, id: string) =>
+  queryOptions({
+    queryKey: ['config', env, '/approvals', id],
+    queryFn: () => center().approvals.get({ env, id }),
+    refetchInterval: ({ state }) => (state.data === undefined ? false : pollMs),
+  });
+
+export function reloadApprovals(): Promise<void> {
+  return queries.invalidateQueries({ queryKey: ['config'] });
+}
+
+export function useIsProtected(env: string): boolean {
+  return useQuery(approvalsQuery(env)).data?.isProtected === true;
+}
+
+/** Open requests, and releases that bypassed approval. */
+export function useApprovalsToWatch(env: string): Approvals & { readonly count: number } {
+  const { isProtected = false, requests = [], unapproved = [] } = useQuery(approvalsQuery(env)).data ?? {};
+  const open = requests.filter(({ state }) => state === 'pending' || state === 'approved');
+  return { env, isProtected, requests: open, unapproved, count: open.length + unapproved.length };
+}
+
+/** Opens the request when a release, rollback, trial or rollout on any page needs approval. */
+export function useApprovalRedirect(env: string | undefined): void {
+  const navigate = useNavigate();
+  useEffect(
+    () =>
+      queries.getMutationCache().subscribe((event) => {
+        const error: unknown = event.type === 'updated' && event.action.type === 'error' && event.action.error;
+        if (env === undefined || !(error instanceof CenterError) || error.approval === undefined) return;
+        void reloadApprovals();
+        void navigate({ to: '/$env/-/approvals/$id', params: { env, id: error.approval } });
+      }),
+    [env, navigate],
+  );
+}

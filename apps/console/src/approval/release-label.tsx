@@ -1,0 +1,9 @@
+import { useTexts } from '../texts/texts.js';
+import { useIsProtected } from './approval-queries.js';
+
+/** The text of the release button. In a protected environment, the button releases only what is approved. */
+export function ReleaseLabel({ env, isTried, count }: { readonly env: string; readonly isTried: boolean; readonly count: number }): string {
+  const { say } = useTexts();
+  const isProtected = useIsProtected(env);
+  return isProtected ? say('approvalRequest') : say(isTried ? 'releaseToAll' : 'releaseToInstances', { count });
+}

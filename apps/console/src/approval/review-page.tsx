@@ -1,0 +1,140 @@
+import './approval.css';
+import { type ApprovalReview, type ApprovalStep } from '@conclave/center-api';
+import { useMutation, useQuery } from '@tanstack/react-query';
+import { useNavigate, useParams } from '@tanstack/react-router';
+import { type ReactElement, useState } from 'react';
+import { center, read } from '../center.js';
+import { Failure, Skeleton } from '../parts/failure.js';
+import { Diff } from '../parts/values.js';
+import { When } from '../parts/when.js';
+import { ReasonButton, useDenial, useNeedsAll } from '../parts/write-button.js';
+import { useTexts } from '../texts/texts.js';
+import { RequestTitle, tones } from './approval-links.js';
+import { reloadApprovals, reviewQuery } from './approval-queries.js';
+
+type Action = 'approve' | 'reject' | 'withdraw' | 'apply';
+
+/** The last action is the primary one. */
+const actionsIn: Partial<Record<ApprovalReview['state'], readonly Action[]>> = {
+  pending: ['withdraw', 'reject', 'approve'],
+  approved: ['withdraw', 'reject', 'apply'],
+  rejected: ['withdraw'],
+};
+
+/** Shows exactly what a request would change, with the decisions that are possible now. */
+export function ReviewPage(): ReactElement {
+  const { say } = useTexts();
+  const { env = '', id = '' } = useParams({ strict: false });
+  const { data: review, error, isPending, refetch } = useQuery(reviewQuery(env, id));
+  if (isPending) return <Skeleton />;
+  if (review === undefined) return <Failure error={error} retry={() => void refetch()} />;
+  const { state, diffs } = review;
+  return (
+    <>
+      <div className="title">
+        <div className="grow">
+          <h1>
+            <RequestTitle request={review} />
+          </h1>
+          <p>{say('releaseTo', { env })}</p>
+        </div>
+        <span className={`chip ${tones[state]}`}>{say(`approvalState_${state}`)}</span>
+      </div>
+      <div className="approval">
+        <Terms review={review} />
+        <div className="panel">
+          <h2>{say('whatChanges')}</h2>
+          {diffs.length === 0 && <div className="empty">{say(state === 'used' ? 'approvalUsed' : 'approvalGone')}</div>}
+          {diffs.map(({ app, namespace, changes, settings }) => {
+            const name = `${app} / ${namespace}`;
+            return changes.length + settings.length === 0 ? (
+              <p key={name} className="body">{say('approvalNoValues', { name })}</p>
+            ) : (
+              <Diff key={name} name={name} changes={changes} settings={settings} />
+            );
+          })}
+        </div>
+        <Actions key={id} review={review} />
+      </div>
+    </>
+  );
+}
+
+function Terms({ review }: { readonly review: ApprovalReview }): ReactElement {
+  const { say } = useTexts();
+  const { requested, decided, editors, documents, plan, target, preflight, allowMissingKeys } = review;
+  const labels = Object.entries(plan?.labels ?? {}).map(([name, values]) => `${name}=${values.join('|')}`).join(say('comma'));
+  const acknowledged = preflight?.acknowledge?.join(say('comma'));
+  const terms = [
+    editors.length > 0 && say('approvalEditedBy', { name: editors.join(say('comma')) }),
+    documents[0]?.restores && say('approvalRestores', { number: documents[0].restores }),
+    target && say('approvalTarget', { name: `${target.app} / ${target.instance}` }),
+    plan && say('approvalPlan', { steps: plan.steps.join(', '), bake: plan.bakeMs / 1_000, deadline: plan.deadlineMs / 1_000 }),
+    labels && say('approvalLabels', { labels }),
+    plan?.manual && say('approvalManual'),
+    preflight?.override && say('approvalOverride', { reason: preflight.override }),
+    acknowledged && say('approvalAcknowledged', { name: acknowledged }),
+    allowMissingKeys && say('approvalMissingKeys', { reason: allowMissingKeys }),
+  ].filter((term): term is string => Boolean(term));
+  const step = (text: 'approvalRequestedBy' | 'approvalDecidedBy', { by, at, comment }: ApprovalStep): ReactElement => (
+    <div>
+      <span className="grow">{say(text, { name: by.name }) + (comment === '' ? '' : say('colon') + comment)}</span>
+      <span className="small dim">
+        <When at={at} />
+      </span>
+    </div>
+  );
+  return (
+    <div className="panel">
+      <div className="list">
+        {step('approvalRequestedBy', requested)}
+        {terms.map((term) => (
+          <div key={term}>{term}</div>
+        ))}
+        {decided !== undefined && step('approvalDecidedBy', decided)}
+      </div>
+    </div>
+  );
+}
+
+function Actions({ review }: { readonly review: ApprovalReview }): ReactElement | null {
+  const { say } = useTexts();
+  const { env, kind, documents, requested, editors, state } = review;
+  const [comment, setComment] = useState('');
+  const navigate = useNavigate();
+  const { user = '', isAdministrator } = useQuery(read.session()).data ?? {};
+  const denial = useDenial(useNeedsAll('releaser', documents.map((each) => ({ env, ...each }))));
+  const { mutate, isPending, error } = useMutation({
+    mutationFn: async (action: Action) => {
+      const { approvals } = center();
+      if (action !== 'apply') return void (await approvals[action](review, { comment }));
+      const result = await approvals.apply(review);
+      const { app, namespace } = documents[0]!;
+      if (!('id' in result)) await navigate({ to: '/$env/$app/$namespace/released', params: { env, app, namespace } });
+      else if (kind === 'rollout') await navigate({ to: '/$env/-/rollouts/$id', params: { env, id: result.id } });
+      else await navigate({ to: '/$env/-/instances', params: { env } });
+    },
+    onSuccess: () => setComment(''),
+    onSettled: reloadApprovals,
+  });
+  const isRequester = user === requested.by.name;
+  const reasons: Partial<Record<Action, string>> = {
+    ...(isRequester || editors.includes(user) ? { approve: say('approvalOwn') } : {}),
+    ...(isRequester || isAdministrator === true ? {} : { withdraw: say('approvalNotOwn') }),
+  };
+  const actions = actionsIn[state];
+  if (actions === undefined) return <Failure error={error} />;
+  return (
+    <>
+      <Failure error={error} />
+      <div className="panel row confirm">
+        <input className="field grow" aria-label={say('approvalComment')} placeholder={say('approvalComment')} maxLength={2_000} value={comment} onChange={({ target }) => setComment(target.value)} />
+        {actions.map((action) => (
+          <ReasonButton key={action} className={action === actions.at(-1) ? 'button primary' : 'button'} reason={denial ?? reasons[action]} disabled={isPending} onClick={() => mutate(action)}>
+            {say(`approval_${action}`)}
+          </ReasonButton>
+        ))}
+      </div>
+    </>
+  );
+}

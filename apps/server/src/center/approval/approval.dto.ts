@@ -1,0 +1,29 @@
+import { type DecideApproval } from '@conclave/center-api';
+import { ApiProperty, ApiPropertyOptional } from '@nestjs/swagger';
+import { IsBoolean, IsOptional, IsString, Matches, MaxLength } from 'class-validator';
+
+export class ProtectedEnvParams {
+  @ApiProperty({ example: 'prod' })
+  @IsString()
+  readonly env!: string;
+}
+
+export class ApprovalParams extends ProtectedEnvParams {
+  @ApiProperty({ description: 'The id of the request.' })
+  @Matches(/^[0-9a-f]{32}$/, { message: 'id must be the whole request id, which has 32 hexadecimal digits' })
+  readonly id!: string;
+}
+
+export class SetProtectionDto {
+  @ApiProperty({ description: "Require a second user's approval for changes." })
+  @IsBoolean()
+  readonly isProtected!: boolean;
+}
+
+export class DecideApprovalDto implements DecideApproval {
+  @ApiPropertyOptional()
+  @IsOptional()
+  @IsString()
+  @MaxLength(2_000)
+  readonly comment?: string;
+}

@@ -1,0 +1,16 @@
+import { Module } from '@nestjs/common';
+import { CatalogueModule } from '../catalogue/catalogue.module.js';
+import { ClusterModule } from '../cluster/cluster.module.js';
+import { ProtectionModule } from '../protection/protection.module.js';
+import { StoreModule } from '../store/store.module.js';
+import { ApprovalController } from './approval.controller.js';
+import { ApprovalService } from './approval.service.js';
+import { ProtectionService } from './protection.service.js';
+import { UnapprovedReleases } from './unapproved-releases.js';
+
+@Module({
+  imports: [CatalogueModule, ClusterModule, ProtectionModule, StoreModule],
+  controllers: [ApprovalController],
+  providers: [ApprovalService, ProtectionService, UnapprovedReleases],
+})
+export class ApprovalModule {}

@@ -1,0 +1,89 @@
+import { type Actor } from '@conclave/config-model';
+import { type ChangedSetting } from './draft-changes.js';
+import { type ChangedValue, type Int64 } from './namespace.js';
+import { type PreflightOptions } from './preflight.js';
+import { type RolloutInstance, type RolloutPlan } from './rollout.js';
+
+/** Whether changes in an environment need a second user's approval. */
+export interface Protection {
+  readonly env: string;
+  readonly isProtected: boolean;
+}
+
+/**
+ * `outdated`: a draft, a current release or an extended namespace has changed since the request. `used`: the
+ * approved change was applied.
+ */
+export type ApprovalState = 'pending' | 'approved' | 'rejected' | 'withdrawn' | 'used' | 'outdated';
+
+export interface ApprovalDocument {
+  readonly app: string;
+  readonly namespace: string;
+  /** For a rollback: the release to restore. */
+  readonly restores?: Int64;
+  /** Changed paths that stay in the draft. */
+  readonly without?: readonly string[];
+}
+
+/** One user's step in a request. */
+export interface ApprovalStep {
+  readonly by: Actor;
+  /** Milliseconds since the Unix epoch. */
+  readonly at: number;
+  readonly comment: string;
+}
+
+/** A change in a protected environment. Attempting the change creates the request. */
+export interface ApprovalRequest {
+  readonly env: string;
+  /** A hash of everything that the approval covers, so an id never means other content. */
+  readonly id: string;
+  readonly kind: 'release' | 'rollback' | 'trial' | 'rollout';
+  readonly state: ApprovalState;
+  readonly documents: readonly ApprovalDocument[];
+  /** For a rollout. */
+  readonly plan?: Required<RolloutPlan>;
+  /** For a trial. */
+  readonly target?: RolloutInstance;
+  /** The requester's preflight options, including the reason for an override. */
+  readonly preflight?: PreflightOptions;
+  /** The requester's reason for releasing secrets whose key instances have not reported. */
+  readonly allowMissingKeys?: string;
+  /** The users who edited the drafts. They cannot approve. */
+  readonly editors: readonly string[];
+  readonly requested: ApprovalStep;
+  /** The approval, rejection or withdrawal. */
+  readonly decided?: ApprovalStep;
+  /** Milliseconds since the Unix epoch. */
+  readonly expiresAt: number;
+}
+
+/** What a request changes in one namespace. Secret values are left out. */
+export interface ApprovalDiff {
+  readonly app: string;
+  readonly namespace: string;
+  readonly changes: readonly ChangedValue[];
+  readonly settings: readonly ChangedSetting[];
+}
+
+export interface ApprovalReview extends ApprovalRequest {
+  /** Empty once the drafts or releases differ from what was requested. */
+  readonly diffs: readonly ApprovalDiff[];
+}
+
+/** A current release that bypassed approval, through an older config center or a direct write. */
+export interface UnapprovedRelease {
+  readonly app: string;
+  readonly namespace: string;
+  readonly release: Int64;
+}
+
+export interface Approvals extends Protection {
+  /** The requests of the last 7 days, at most 200, whose namespaces you can all view, newest first. */
+  readonly requests: readonly ApprovalRequest[];
+  readonly unapproved: readonly UnapprovedRelease[];
+}
+
+export interface DecideApproval {
+  readonly comment?: string;
+}
