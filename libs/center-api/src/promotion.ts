@@ -156,7 +156,11 @@ function select(
     const isHeld = value.isSecret === true && !(secrets && isMovable);
     if (isHeld && named.has(key)) {
       const problem = `${nameOf(value.path)} holds a secret, which is encrypted for one environment`;
-      throw rejected('invalid', problem, `set it in '${pair.target.env}' directly${isMovable ? ', or add --secrets' : ''}`);
+      throw rejected(
+        'invalid',
+        problem,
+        `set it in '${pair.target.env}' directly${isMovable ? ', or add --secrets' : ''}`,
+      );
     }
     const stays = isHeld || (!source.has(key) && !prune && !named.has(key));
     (stays ? skipped : values).push(value);

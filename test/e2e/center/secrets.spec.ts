@@ -1,5 +1,13 @@
 import { randomBytes } from 'node:crypto';
-import { appendFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { CenterClient } from '@conclave/center-api';
@@ -57,8 +65,16 @@ describe('a secret that is encrypted from its first write', () => {
   };
 
   async function conclave(command: string, input = '', expectedCode = 0): Promise<string> {
-    const environment = { CONCLAVE_CENTER_URL: member.url, CONCLAVE_ENDPOINTS: member.address, CONCLAVE_USER: `root:${password}` };
-    const { code, stdout, stderr } = await runCommand(process.execPath, [conclaveProgram, ...command.split(' ')], { input, environment });
+    const environment = {
+      CONCLAVE_CENTER_URL: member.url,
+      CONCLAVE_ENDPOINTS: member.address,
+      CONCLAVE_USER: `root:${password}`,
+    };
+    const { code, stdout, stderr } = await runCommand(
+      process.execPath,
+      [conclaveProgram, ...command.split(' ')],
+      { input, environment },
+    );
     expect(code, stderr).toBe(expectedCode);
     printed.push(stdout.toString() + stderr);
     return expectedCode === 0 ? stdout.toString().trim() : stderr;
@@ -81,7 +97,8 @@ describe('a secret that is encrypted from its first write', () => {
   }
 
   const closeInstances = () => Promise.all(clients.map((client) => client.close()));
-  const release = (name: typeof dev) => center.release({ env: name.env, documents: [{ app: name.app, namespace: name.namespace }] });
+  const release = (name: typeof dev) =>
+    center.release({ env: name.env, documents: [{ app: name.app, namespace: name.namespace }] });
   const reveal = async () => (await center.secrets.reveal(prod, { path: 'db.password' })).value;
 
   beforeAll(async () => {
@@ -138,34 +155,53 @@ describe('a secret that is encrypted from its first write', () => {
     expect(await reveal()).toBe(first);
   }, 60_000);
 
-  it.runIf(hasRelease('6c23ad2'))('reaches a released SDK with exported data keys and an override', async () => {
-    const exported = JSON.parse(await conclave('config keys export shop/billing --env prod')) as Record<string, string>;
-    const secretKeys = Object.fromEntries(Object.entries(exported).map(([id, key]) => [id, Buffer.from(key, 'base64')]));
-    const old = instance({ secretKeys, cache: false }, (await import(releasedSdk('6c23ad2'))) as typeof sdk);
-    const value = read(old);
-    await expect.poll(value, patience).toBe(first);
-    await expect.poll(async () => (await center.instances('prod')).length, patience).toBe(2);
-    await center.secrets.set(prod, [{ path: 'db.password', value: second }]);
-    expect(await conclave('config release shop/billing --env prod', '', 5)).toContain('--allow-missing-keys');
-    await conclave('config release shop/billing --env prod --allow-missing-keys exported');
-    await expect.poll(value, patience).toBe(second);
-    await center.rollback(prod);
-    await expect.poll(value, patience).toBe(first);
-  }, 300_000);
+  it.runIf(hasRelease('6c23ad2'))(
+    'reaches a released SDK with exported data keys and an override',
+    async () => {
+      const exported = JSON.parse(await conclave('config keys export shop/billing --env prod')) as Record<
+        string,
+        string
+      >;
+      const secretKeys = Object.fromEntries(
+        Object.entries(exported).map(([id, key]) => [id, Buffer.from(key, 'base64')]),
+      );
+      const old = instance(
+        { secretKeys, cache: false },
+        (await import(releasedSdk('6c23ad2'))) as typeof sdk,
+      );
+      const value = read(old);
+      await expect.poll(value, patience).toBe(first);
+      await expect.poll(async () => (await center.instances('prod')).length, patience).toBe(2);
+      await center.secrets.set(prod, [{ path: 'db.password', value: second }]);
+      expect(await conclave('config release shop/billing --env prod', '', 5)).toContain(
+        '--allow-missing-keys',
+      );
+      await conclave('config release shop/billing --env prod --allow-missing-keys exported');
+      await expect.poll(value, patience).toBe(second);
+      await center.rollback(prod);
+      await expect.poll(value, patience).toBe(first);
+    },
+    300_000,
+  );
 
   it('is absent from files, logs and responses', async () => {
     await center.secrets.set(dev, [{ path: 'db.password', value: second }]);
     const badPath = center.secrets.set(dev, [{ path: 'a.'.repeat(2_000), value: second }]);
     await expect(badPath).rejects.toMatchObject({ code: 'invalid' });
-    await expect.poll(async () => JSON.stringify(await center.search({ text: planted })), patience).toContain(planted);
-    const { paths } = (await (await fetch(`${member.url}/api/docs/openapi.json`, { headers: basic })).json()) as { paths: Record<string, { get?: unknown }> };
+    await expect
+      .poll(async () => JSON.stringify(await center.search({ text: planted })), patience)
+      .toContain(planted);
+    const { paths } = (await (
+      await fetch(`${member.url}/api/docs/openapi.json`, { headers: basic })
+    ).json()) as { paths: Record<string, { get?: unknown }> };
     const routes = Object.keys(paths).filter((path) => paths[path]?.get !== undefined);
     expect(routes.length).toBeGreaterThan(20);
     for (const name of [dev, prod]) {
       const values: Record<string, string> = { ...name, release: '1' };
       for (const route of routes) {
         const url = member.url + route.replace(/\{(\w+)\}/g, (_, part: string) => values[part] ?? 'x');
-        for (const query of ['', `?env=${name.env}`, '?text=password']) await recorded(url + query, { headers: basic });
+        for (const query of ['', `?env=${name.env}`, '?text=password'])
+          await recorded(url + query, { headers: basic });
       }
       await conclave(`config export ${join(folder, 'export', name.env)} --env ${name.env}`);
     }
@@ -180,13 +216,23 @@ describe('a secret that is encrypted from its first write', () => {
       cache: filesIn(join(folder, 'cache')),
       exports: filesIn(join(folder, 'export')),
     };
-    const contents = Object.entries(places).map(([name, files]) => [name, Buffer.concat(files.map((file) => readFileSync(file)))] as const);
-    const all = [...contents, ['responses', Buffer.from(responses.join())] as const, ['logs', Buffer.from(member.output + printed.join())] as const];
+    const contents = Object.entries(places).map(
+      ([name, files]) => [name, Buffer.concat(files.map((file) => readFileSync(file)))] as const,
+    );
+    const all = [
+      ...contents,
+      ['responses', Buffer.from(responses.join())] as const,
+      ['logs', Buffer.from(member.output + printed.join())] as const,
+    ];
     expect(all.filter(([, bytes]) => !contains(bytes, planted)).map(([name]) => name)).toEqual([]);
-    expect(all.filter(([, bytes]) => contains(bytes, first) || contains(bytes, second)).map(([name]) => name)).toEqual([]);
+    expect(
+      all.filter(([, bytes]) => contains(bytes, first) || contains(bytes, second)).map(([name]) => name),
+    ).toEqual([]);
     const keys = [readFileSync(keyring, 'utf8').trim(), appKey.split(':')[1]!];
     const forms = keys.flatMap((key) => [Buffer.from(key), Buffer.from(key, 'base64')]);
-    const withKeys = contents.filter(([name, bytes]) => name !== 'data' && forms.some((form) => bytes.includes(form)));
+    const withKeys = contents.filter(
+      ([name, bytes]) => name !== 'data' && forms.some((form) => bytes.includes(form)),
+    );
     expect(withKeys.map(([name]) => name)).toEqual([]);
   }, 120_000);
 
@@ -194,7 +240,9 @@ describe('a secret that is encrypted from its first write', () => {
     const files = filesIn(join(folder, 'export', 'dev')).filter((file) => file.endsWith('billing.yaml'));
     const { draft } = await center.namespace(prod);
     const save = { content: readFileSync(files[0]!, 'utf8'), seen: draft?.revision ?? '0' };
-    await expect(center.saveDraft(prod, save)).rejects.toThrow('was encrypted for another path, namespace, environment');
+    await expect(center.saveDraft(prod, save)).rejects.toThrow(
+      'was encrypted for another path, namespace, environment',
+    );
   });
 
   it('survives an offline start, and a restore with the keyring', async () => {
@@ -202,12 +250,16 @@ describe('a secret that is encrypted from its first write', () => {
     const saved = readFileSync(keyring);
     await member.stop();
     await expect.poll(read(instance({ start: { timeout: '200ms' } })), patience).toBe(first);
-    expect(await conclave(`snapshot status ${snapshot}`)).toContain(`Master keys ${masterKey} (not in the snapshot`);
+    expect(await conclave(`snapshot status ${snapshot}`)).toContain(
+      `Master keys ${masterKey} (not in the snapshot`,
+    );
     rmSync(member.dataDirectory, { recursive: true });
     await restoreMember(member, snapshot);
     await member.start();
     await expect.poll(read(instance({ cache: false })), patience).toBe(first);
-    await expect.poll(() => reveal().catch(String), patience).toContain(`copy the file with the master key ${masterKey}`);
+    await expect
+      .poll(() => reveal().catch(String), patience)
+      .toContain(`copy the file with the master key ${masterKey}`);
     writeFileSync(keyring, saved);
     expect(await conclave('config secret reveal shop/billing db.password --env prod')).toBe(first);
   }, 120_000);
@@ -215,30 +267,37 @@ describe('a secret that is encrypted from its first write', () => {
 
 const basic = { authorization: `Basic ${btoa(`root:${password}`)}` };
 
-it.runIf(hasProgram('etcd'))('a standalone center on etcd encrypts with its keyring file', async () => {
-  const etcd = await MemberProcess.create('etcd');
-  await etcd.start();
-  const keyring = join(etcd.directory, 'master.keys');
-  const standalone = await CenterProcess.start(etcd.address, ['--keyring', keyring]);
-  onTestFinished(async () => {
-    await standalone.end();
-    await etcd.stop();
-    await etcd.remove();
-  });
-  const center = new CenterClient({ url: standalone.url, author });
-  await center.createEnv({ name: 'prod' });
-  await center.createApp({ name: 'shop' });
-  await center.createNamespace('shop', { name: 'billing' });
-  const set = () => center.secrets.set(prod, [{ path: 'db.password', value: first }]);
-  await expect(set()).rejects.toMatchObject({ reason: 'no-master-key' });
-  writeFileSync(keyring, randomBytes(32).toString('base64'));
-  await set();
-  await center.release({ env: 'prod', documents: [{ app: 'shop', namespace: 'billing' }] });
-  const { value: appKey } = await center.secrets.revealAppKey(prod);
-  const client = sdk.createClient({ endpoints: [etcd.address], config: { env: 'prod', app: 'shop', appKey, cache: false } });
-  try {
-    await expect.poll(read(client), patience).toBe(first);
-  } finally {
-    await client.close();
-  }
-}, 60_000);
+it.runIf(hasProgram('etcd'))(
+  'a standalone center on etcd encrypts with its keyring file',
+  async () => {
+    const etcd = await MemberProcess.create('etcd');
+    await etcd.start();
+    const keyring = join(etcd.directory, 'master.keys');
+    const standalone = await CenterProcess.start(etcd.address, ['--keyring', keyring]);
+    onTestFinished(async () => {
+      await standalone.end();
+      await etcd.stop();
+      await etcd.remove();
+    });
+    const center = new CenterClient({ url: standalone.url, author });
+    await center.createEnv({ name: 'prod' });
+    await center.createApp({ name: 'shop' });
+    await center.createNamespace('shop', { name: 'billing' });
+    const set = () => center.secrets.set(prod, [{ path: 'db.password', value: first }]);
+    await expect(set()).rejects.toMatchObject({ reason: 'no-master-key' });
+    writeFileSync(keyring, randomBytes(32).toString('base64'));
+    await set();
+    await center.release({ env: 'prod', documents: [{ app: 'shop', namespace: 'billing' }] });
+    const { value: appKey } = await center.secrets.revealAppKey(prod);
+    const client = sdk.createClient({
+      endpoints: [etcd.address],
+      config: { env: 'prod', app: 'shop', appKey, cache: false },
+    });
+    try {
+      await expect.poll(read(client), patience).toBe(first);
+    } finally {
+      await client.close();
+    }
+  },
+  60_000,
+);

@@ -43,7 +43,9 @@ export async function set(
   }
   // A word after the path is probably the secret, so the error must not repeat it.
   if (words.length + unset.length > 0 && secret !== undefined) {
-    throw new UsageError('--secret sets one value, from stdin; nothing was changed; set other values separately');
+    throw new UsageError(
+      '--secret sets one value, from stdin; nothing was changed; set other values separately',
+    );
   }
   const secrets = secret === undefined ? [] : [await readSecret(session.terminal, secret)];
   const name = namespaceOf(ref, session.env);
@@ -58,7 +60,8 @@ export async function set(
     if (!(await names.has(name))) editDocument(format ?? 'yaml', '', editsOf(edit));
     await names.make(name, format === undefined ? {} : { format });
   }
-  const saving = secrets.length > 0 ? saveSecrets(session, ref, secrets) : session.center.editDraft(name, edit);
+  const saving =
+    secrets.length > 0 ? saveSecrets(session, ref, secrets) : session.center.editDraft(name, edit);
   const draft = await saving.catch((error: unknown) => {
     if (!(error instanceof CenterError) || error.code !== 'not-found') throw error;
     throw new UsageError(`${error.message}, or add --create`);

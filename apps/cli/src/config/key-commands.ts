@@ -1,4 +1,9 @@
-import { type DataKeys, type KeyringStatus, type RevealedAppKey, type RotatedDataKey } from '@conclave/center-api';
+import {
+  type DataKeys,
+  type KeyringStatus,
+  type RevealedAppKey,
+  type RotatedDataKey,
+} from '@conclave/center-api';
 import { exitCodes } from '../exit-codes.js';
 import { counted } from './changes.js';
 import { type ConfigSession } from './session.js';
@@ -7,7 +12,8 @@ import { namespaceOf } from './words.js';
 /** `conclave config keys list`: an app's keys, or the data keys of `app/namespace`. */
 export async function listKeys(session: ConfigSession, owner: string): Promise<void> {
   const { center, env } = session;
-  if (owner.includes('/')) return showDataKeys(session, await center.secrets.dataKeys(namespaceOf(owner, env)));
+  if (owner.includes('/'))
+    return showDataKeys(session, await center.secrets.dataKeys(namespaceOf(owner, env)));
   const listed = await center.secrets.appKeys({ env, app: owner });
   const lines = listed.keys.map(
     ({ id, createdAt, instances }) =>
@@ -30,9 +36,12 @@ export async function exportKeys(session: ConfigSession, ref: string): Promise<v
 /** `conclave config keys rotate` */
 export async function rotateKey(session: ConfigSession, owner: string): Promise<void> {
   const { center, env } = session;
-  if (owner.includes('/')) return showRotation(session, owner, await center.secrets.rotateDataKey(namespaceOf(owner, env)));
+  if (owner.includes('/'))
+    return showRotation(session, owner, await center.secrets.rotateDataKey(namespaceOf(owner, env)));
   printAppKey(session, await center.secrets.rotateAppKey({ env, app: owner }));
-  session.terminal.tell(`deploy it as CONCLAVE_SECRET_KEY, then run: conclave config keys retire ${owner} --env ${env}`);
+  session.terminal.tell(
+    `deploy it as CONCLAVE_SECRET_KEY, then run: conclave config keys retire ${owner} --env ${env}`,
+  );
 }
 
 /** `conclave config keys retire` */
@@ -46,7 +55,9 @@ export async function retireKeys(
     ? await center.secrets.retireDataKeys(namespaceOf(owner, env))
     : await center.secrets.retireAppKeys({ env, app: owner }, { force });
   const lines = outcome.retired.map((id) => `retired  ${id}`);
-  session.show(outcome, () => (lines.length === 0 ? [`nothing to retire: ${owner} has no unused earlier key`] : lines));
+  session.show(outcome, () =>
+    lines.length === 0 ? [`nothing to retire: ${owner} has no unused earlier key`] : lines,
+  );
 }
 
 /** `conclave config keys add-reader` */
@@ -74,7 +85,8 @@ export async function rewrap(session: ConfigSession, { to }: { readonly to?: str
 function showKeyring(session: ConfigSession, status: KeyringStatus): number {
   const { file, available, needed, problem } = status;
   const stateOf = (id: string): string => {
-    const use = id === needed[0] ? 'active' : needed.includes(id) ? 'needed until the rewrap is complete' : 'unused';
+    const use =
+      id === needed[0] ? 'active' : needed.includes(id) ? 'needed until the rewrap is complete' : 'unused';
     return available.includes(id) ? use : `${use}, but missing`;
   };
   session.show(status, () => [

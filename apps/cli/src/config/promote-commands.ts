@@ -65,7 +65,14 @@ export async function promote(
   session: ConfigSession,
   ref: string,
   paths: readonly string[],
-  { to, extends: bases = false, secrets = false, prune = false, overwrite = false, dryRun = false }: PromoteOptions,
+  {
+    to,
+    extends: bases = false,
+    secrets = false,
+    prune = false,
+    overwrite = false,
+    dryRun = false,
+  }: PromoteOptions,
 ): Promise<void> {
   const pair = await readEnvironments(session.center, namespaceOf(ref, session.env), to);
   const selection = paths.length > 0 || bases ? { paths, extends: bases } : {};

@@ -13,10 +13,13 @@ export async function readSecret(terminal: InteractiveTerminal, path: string): P
       '--secret takes only a path, and reads the value from stdin; nothing was changed; remove the value from your shell history',
     );
   }
-  const text = terminal.isInputTerminal ? await terminal.askSecret(`Value of ${path}: `) : await pipedText(terminal);
+  const text = terminal.isInputTerminal
+    ? await terminal.askSecret(`Value of ${path}: `)
+    : await pipedText(terminal);
   // `echo` adds a line break to a password, but that of a PEM file belongs to it.
   const value = text.replace(/^([^\r\n]*)\r?\n$/, '$1');
-  if (value === '') throw new UsageError(`the secret for '${path}' is empty; nothing was changed; pipe it into stdin`);
+  if (value === '')
+    throw new UsageError(`the secret for '${path}' is empty; nothing was changed; pipe it into stdin`);
   return { path, value };
 }
 
@@ -37,16 +40,26 @@ export async function saveSecrets(
 ): Promise<SavedSecrets['draft']> {
   const { draft, wasReleasedInCleartext } = await session.center.secrets.set(nameOf(session, ref), secrets);
   if (wasReleasedInCleartext) {
-    session.terminal.tell('warning: the cleartext was released, so logs, backups and caches keep it; change the credential');
-    session.terminal.tell(`after the next release, delete the releases that contain it: conclave config secret purge ${ref} --env ${session.env}`);
+    session.terminal.tell(
+      'warning: the cleartext was released, so logs, backups and caches keep it; change the credential',
+    );
+    session.terminal.tell(
+      `after the next release, delete the releases that contain it: conclave config secret purge ${ref} --env ${session.env}`,
+    );
   }
   return draft;
 }
 
 /** `conclave config secret encrypt` */
 export async function encrypt(session: ConfigSession, ref: string, paths: readonly string[]): Promise<void> {
-  const draft = await saveSecrets(session, ref, paths.map((path) => ({ path })));
-  session.show(draft, () => [`drafted  ${ref} in '${session.env}': ${counted(draft.changes.length, 'change')} to release`]);
+  const draft = await saveSecrets(
+    session,
+    ref,
+    paths.map((path) => ({ path })),
+  );
+  session.show(draft, () => [
+    `drafted  ${ref} in '${session.env}': ${counted(draft.changes.length, 'change')} to release`,
+  ]);
 }
 
 /** `conclave config secret reveal` */

@@ -3,6 +3,7 @@ import { Link } from '@tanstack/react-router';
 import { type ReactNode } from 'react';
 import { isLifecycleAction, LifecycleAction } from '../lifecycle/lifecycle-action.js';
 import { sharingSentence } from '../sharing/sharing-sentence.js';
+import { isSecretAction, SecretAuditLine } from '../secrets/secret-audit-line.js';
 import { useTexts } from '../texts/texts.js';
 import { TrialDeed } from '../trial/trial-deed.js';
 
@@ -23,6 +24,7 @@ const known = [
 export function Deed({ env, entry }: { readonly env: string; readonly entry: ActivityEntry }) {
   const { say } = useTexts();
   const { action, app, namespace, instance } = entry;
+  if (isSecretAction(action)) return <SecretAuditLine entry={entry} />;
   if (isLifecycleAction(action)) return <LifecycleAction entry={entry} />;
   const names = (entry.namespaces ?? [{ app, namespace }]).map((ref) =>
     [ref.app, ref.namespace].filter((part) => part !== undefined).join(' / '),

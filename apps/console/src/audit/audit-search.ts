@@ -12,6 +12,7 @@ export const auditActions = [
   'namespace-deleted',
   'app-deleted',
   'env-deleted',
+  'secret-revealed',
   'trial-started',
   'trial-ended',
   'restored',

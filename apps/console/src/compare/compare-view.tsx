@@ -160,7 +160,12 @@ function Promote({ pair, rows, obstacle, onSaved }: PromoteProps) {
   const promoting = useMutation({
     mutationFn: () => {
       const paths = rows.filter(({ id }) => id !== extendsId).map(({ path }) => path);
-      const plan = planPromotion(pair, { paths, extends: paths.length < rows.length, overwrite });
+      const plan = planPromotion(pair, {
+        paths,
+        extends: paths.length < rows.length,
+        overwrite,
+        secrets: true,
+      });
       return applyPromotion(center(), plan);
     },
     onSuccess: onSaved,

@@ -5,9 +5,11 @@ import {
   lineDiff,
 } from '@conclave/center-api';
 import { type ConfigValue } from '@conclave/config-model';
+import { useParams } from '@tanstack/react-router';
 import { useMemo } from 'react';
 import { DiffLines } from '../parts/line-diff.js';
 import { textOf } from '../parts/values.js';
+import { useDenial } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
 
 /** A value, or the list of extended namespaces. The id tells that list from a value named `extends`. */
@@ -24,8 +26,8 @@ export function rowsOf({ values, extends: bases }: Comparison): readonly Row[] {
   ];
 }
 
-export function isPromotable({ isSecret, targetDraft }: Row): boolean {
-  return isSecret !== true && targetDraft !== 'promoted';
+export function isPromotable({ targetDraft }: Row): boolean {
+  return targetDraft !== 'promoted';
 }
 
 interface Selection {
@@ -74,6 +76,8 @@ export function DifferenceTable({ rows, ...selection }: Selection & { readonly r
 function DifferenceRow({ row, comparison, selected, select, isReadOnly }: Selection & { readonly row: Row }) {
   const { say } = useTexts();
   const lines = useMemo(() => (row.id === extendsId ? undefined : lineDiff(row)), [row]);
+  const { env, app, namespace } = useParams({ strict: false });
+  const denial = useDenial(row.isSecret ? { role: 'revealer', scope: { env, app, namespace } } : undefined);
   const name = row.id === extendsId ? say('extendsTitle') : row.path || say('compareText');
   return (
     <tr>
@@ -81,8 +85,8 @@ function DifferenceRow({ row, comparison, selected, select, isReadOnly }: Select
         <input
           type="checkbox"
           aria-label={name}
-          disabled={isReadOnly || !isPromotable(row)}
-          title={row.isSecret ? say('secretStays') : undefined}
+          disabled={isReadOnly || !isPromotable(row) || denial !== undefined}
+          title={denial ?? (row.isSecret ? say('secretPromoted') : undefined)}
           checked={isPromotable(row) && selected.has(row.id)}
           onChange={({ target }) => select([row], target.checked)}
         />
@@ -120,7 +124,9 @@ function Marks({ row, comparison }: { readonly row: Row; readonly comparison: Co
       )}
       {row.targetDraft === 'promoted' && <span className="chip good">{say('markPromoted', { env })}</span>}
       {row.targetDraft === 'conflict' && <span className="chip warn">{say('markConflict', { env })}</span>}
-      {isPromotable(row) && row.after === undefined && <span className="chip bad">{say('markDeletes')}</span>}
+      {isPromotable(row) && row.after === undefined && !row.isSecret && (
+        <span className="chip bad">{say('markDeletes')}</span>
+      )}
     </div>
   );
 }

@@ -4,6 +4,7 @@ import { useConnection } from '../parts/connection.js';
 import { Change, textOf, valueOf } from '../parts/values.js';
 import { When } from '../parts/when.js';
 import { type Needs, useDenial, WriteButton } from '../parts/write-button.js';
+import { SecretActions } from '../secrets/secret-actions.js';
 import { useTexts } from '../texts/texts.js';
 import { type ValueRow } from './value-rows.js';
 
@@ -40,7 +41,10 @@ export function ValueLine({
     >
       <td className="mono">{path}</td>
       <td>
-        <ValueCell needs={needs} row={row} typed={typed} set={set} />
+        <div className="row">
+          <ValueCell needs={needs} row={row} typed={typed} set={set} />
+          {origin === undefined && <SecretActions path={path} value={value} />}
+        </div>
       </td>
       <td className="dim">
         <span className="row">

@@ -13,6 +13,7 @@ import { center, queries } from '../center.js';
 import { Failure } from '../parts/failure.js';
 import { textOf } from '../parts/values.js';
 import { type Needs, WriteButton } from '../parts/write-button.js';
+import { AddSecret } from '../secrets/secret-actions.js';
 import { useTexts } from '../texts/texts.js';
 import { ago } from '../texts/time.js';
 import { AddKey } from './add-key.js';
@@ -150,6 +151,7 @@ function Tools({
           <WriteButton className="button quiet" needs={needs} onClick={() => open('add')}>
             + {say('addKey')}
           </WriteButton>
+          <AddSecret />
         </>
       )}
     </div>

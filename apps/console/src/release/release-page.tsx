@@ -14,6 +14,7 @@ import { takenBy } from '../instances/taking.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { Diff } from '../parts/values.js';
 import { useNeedsAll, WriteButton } from '../parts/write-button.js';
+import { MissingKeys } from '../secrets/missing-keys.js';
 import { useTexts } from '../texts/texts.js';
 import { TrialNotes, useTrials } from '../trial/trial-notes.js';
 import { TryDialog } from '../trial/try-dialog.js';
@@ -164,7 +165,13 @@ function Confirm({
   const navigate = useNavigate();
   const [first] = states;
   const releasing = useMutation({
-    mutationFn: () => center().release({ env, comment, documents: documentsOf(states) }),
+    mutationFn: (allowMissingKeys: string | void) =>
+      center().release({
+        env,
+        comment,
+        documents: documentsOf(states),
+        allowMissingKeys: allowMissingKeys ?? undefined,
+      }),
     onSuccess: async () => {
       await queries.invalidateQueries({ queryKey: ['config'] });
       if (first === undefined) return;
@@ -177,6 +184,7 @@ function Confirm({
   return (
     <>
       <Failure error={releasing.error} />
+      <MissingKeys error={releasing.error} override={releasing.mutate} />
       <form
         className="panel row confirm"
         onSubmit={(event) => {

@@ -4,7 +4,13 @@ import { WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
 
 /** Offers the override after a release was blocked because instances lack a key. */
-export function MissingKeys({ error, override }: { readonly error: unknown; readonly override: (reason: string) => void }) {
+export function MissingKeys({
+  error,
+  override,
+}: {
+  readonly error: unknown;
+  readonly override: (reason: string) => void;
+}) {
   const { say } = useTexts();
   const [reason, setReason] = useState('');
   if (!(error instanceof CenterError) || error.reason !== 'missing-keys') return null;

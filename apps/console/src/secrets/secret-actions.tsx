@@ -21,7 +21,11 @@ export function AddSecret() {
   const [isOpen, setIsOpen] = useState(false);
   return (
     <>
-      <WriteButton className="button quiet" needs={{ role: 'editor', scope: name }} onClick={() => setIsOpen(true)}>
+      <WriteButton
+        className="button quiet"
+        needs={{ role: 'editor', scope: name }}
+        onClick={() => setIsOpen(true)}
+      >
         + {say('addSecret')}
       </WriteButton>
       {isOpen && <SecretDialog name={name} onClose={() => setIsOpen(false)} />}
@@ -30,7 +34,13 @@ export function AddSecret() {
 }
 
 /** The buttons of a table row: encrypt a value, or change and reveal a secret. */
-export function SecretActions({ path, value }: { readonly path: string; readonly value: ConfigValue | undefined }) {
+export function SecretActions({
+  path,
+  value,
+}: {
+  readonly path: string;
+  readonly value: ConfigValue | undefined;
+}) {
   const { say } = useTexts();
   const name = useNamespaceName();
   const [isOpen, setIsOpen] = useState(false);
@@ -47,7 +57,9 @@ export function SecretActions({ path, value }: { readonly path: string; readonly
       >
         {say(isEncrypted ? 'secretChange' : 'secretEncrypt')}
       </WriteButton>
-      {isOpen && <SecretDialog name={name} path={path} hasCleartext={!isEncrypted} onClose={() => setIsOpen(false)} />}
+      {isOpen && (
+        <SecretDialog name={name} path={path} hasCleartext={!isEncrypted} onClose={() => setIsOpen(false)} />
+      )}
     </>
   );
 }
@@ -63,10 +75,17 @@ function Reveal({ name, path }: { readonly name: NamespaceName; readonly path: s
   const title = say('secretRevealPath', { path });
   return (
     <>
-      <WriteButton className="way secret-action" needs={{ role: 'revealer', scope: name }} aria-label={title} onClick={() => mutate()}>
+      <WriteButton
+        className="way secret-action"
+        needs={{ role: 'revealer', scope: name }}
+        aria-label={title}
+        onClick={() => mutate()}
+      >
         {say('secretReveal')}
       </WriteButton>
-      {data !== undefined && <RevealedDialog title={path || name.namespace} text={data.value} onClose={reset} />}
+      {data !== undefined && (
+        <RevealedDialog title={path || name.namespace} text={data.value} onClose={reset} />
+      )}
       {error !== null && (
         <Ask title={title} onClose={reset}>
           <Failure error={error} />

@@ -33,7 +33,9 @@ export function SecretDialog({ name, path: fixed, hasCleartext = false, onClose 
     },
   });
   const [title] = useState(
-    fixed === undefined ? say('addSecret') : say(hasCleartext ? 'secretEncryptPath' : 'secretChangePath', { path }),
+    fixed === undefined
+      ? say('addSecret')
+      : say(hasCleartext ? 'secretEncryptPath' : 'secretChangePath', { path }),
   );
   if (saving.data?.wasReleasedInCleartext === true) return <CleartextAdvice {...{ name, title, onClose }} />;
   const isReady = (fixed !== undefined || path !== '') && (hasCleartext || value !== '');
@@ -43,7 +45,13 @@ export function SecretDialog({ name, path: fixed, hasCleartext = false, onClose 
       <div className="secret-form">
         <Failure error={saving.error} />
         {fixed === undefined && (
-          <input className="field mono" aria-label={say('key')} placeholder="db.password" value={path} onChange={({ target }) => setPath(target.value)} />
+          <input
+            className="field mono"
+            aria-label={say('key')}
+            placeholder="db.password"
+            value={path}
+            onChange={({ target }) => setPath(target.value)}
+          />
         )}
         <textarea
           className="field mono"
@@ -56,7 +64,11 @@ export function SecretDialog({ name, path: fixed, hasCleartext = false, onClose 
           onChange={({ target }) => setValue(target.value)}
         />
         <div className="row">
-          <WriteButton className="button primary" disabled={!isReady || saving.isPending} onClick={() => saving.mutate()}>
+          <WriteButton
+            className="button primary"
+            disabled={!isReady || saving.isPending}
+            onClick={() => saving.mutate()}
+          >
             {say('secretSave')}
           </WriteButton>
           <button type="button" className="button quiet" onClick={onClose}>
@@ -68,7 +80,11 @@ export function SecretDialog({ name, path: fixed, hasCleartext = false, onClose 
   );
 }
 
-function CleartextAdvice({ name, title, onClose }: Pick<SecretDialogProps, 'name' | 'onClose'> & { readonly title: string }) {
+function CleartextAdvice({
+  name,
+  title,
+  onClose,
+}: Pick<SecretDialogProps, 'name' | 'onClose'> & { readonly title: string }) {
   const { say } = useTexts();
   return (
     <Ask title={title} onClose={onClose}>
@@ -86,7 +102,15 @@ function CleartextAdvice({ name, title, onClose }: Pick<SecretDialogProps, 'name
 }
 
 /** Shows a decrypted value or a key until the dialog closes. */
-export function RevealedDialog({ title, text, onClose }: { readonly title: string; readonly text: string; readonly onClose: () => void }) {
+export function RevealedDialog({
+  title,
+  text,
+  onClose,
+}: {
+  readonly title: string;
+  readonly text: string;
+  readonly onClose: () => void;
+}) {
   const { say } = useTexts();
   return (
     <Ask title={title} onClose={onClose}>

@@ -48,11 +48,19 @@ function KeyActions({ title, actions }: { readonly title: string; readonly actio
       <Failure error={error} />
       <div className="row secret-buttons">
         {actions.map((action) => (
-          <WriteButton key={action.label} className="button" needs={action.needs} disabled={isPending || action.isDisabled} onClick={() => mutate(action)}>
+          <WriteButton
+            key={action.label}
+            className="button"
+            needs={action.needs}
+            disabled={isPending || action.isDisabled}
+            onClick={() => mutate(action)}
+          >
             {action.label}
           </WriteButton>
         ))}
-        {typeof data === 'object' && <span role="status">{say('keysRetired', { number: data.retired.length })}</span>}
+        {typeof data === 'object' && (
+          <span role="status">{say('keysRetired', { number: data.retired.length })}</span>
+        )}
       </div>
       {typeof data === 'string' && <RevealedDialog title={title} text={data} onClose={reset} />}
     </>
@@ -63,14 +71,31 @@ function AppKey({ name: { env, app } }: Named) {
   const { say } = useTexts();
   const owner = { env, app };
   const { secrets } = center();
-  const { data } = useQuery({ queryKey: ['config', env, app, '', 'keys'], queryFn: () => secrets.appKeys(owner) });
+  const { data } = useQuery({
+    queryKey: ['config', env, app, '', 'keys'],
+    queryFn: () => secrets.appKeys(owner),
+  });
   const { keys = [], instances: all = 0 } = data ?? {};
   const scope = { ...owner, namespace: '*' };
   const admin = { role: 'admin', scope } as const;
   const actions: readonly KeyAction[] = [
-    { label: say('appKeyShow'), needs: { role: 'revealer', scope }, run: async () => (await secrets.revealAppKey(owner)).value },
-    { label: say('appKeyRotate'), needs: admin, isDisabled: keys.length === 0, run: async () => (await secrets.rotateAppKey(owner)).value },
-    { label: say('appKeyRetire'), needs: admin, isDisabled: keys.length < 2, run: () => secrets.retireAppKeys(owner) },
+    {
+      label: say('appKeyShow'),
+      needs: { role: 'revealer', scope },
+      run: async () => (await secrets.revealAppKey(owner)).value,
+    },
+    {
+      label: say('appKeyRotate'),
+      needs: admin,
+      isDisabled: keys.length === 0,
+      run: async () => (await secrets.rotateAppKey(owner)).value,
+    },
+    {
+      label: say('appKeyRetire'),
+      needs: admin,
+      isDisabled: keys.length < 2,
+      run: () => secrets.retireAppKeys(owner),
+    },
   ];
   return (
     <div>
@@ -90,13 +115,27 @@ function DataKey({ name }: Named) {
   const { say } = useTexts();
   const { secrets } = center();
   const queryKey = ['config', name.env, name.app, name.namespace, 'keys'];
-  const { keys = [], readers = [] } = useQuery({ queryKey, queryFn: () => secrets.dataKeys(name) }).data ?? {};
+  const { keys = [], readers = [] } =
+    useQuery({ queryKey, queryFn: () => secrets.dataKeys(name) }).data ?? {};
   if (keys.length === 0) return null;
   const admin = { role: 'admin', scope: name } as const;
   const actions: readonly KeyAction[] = [
-    { label: say('dataKeyRotate'), needs: admin, run: () => secrets.rotateDataKey(name).then(() => undefined) },
-    { label: say('dataKeyRetire'), needs: admin, isDisabled: keys.length < 2, run: () => secrets.retireDataKeys(name) },
-    { label: say('dataKeyExport'), needs: { role: 'revealer', scope: name }, run: async () => JSON.stringify((await secrets.exportDataKeys(name)).keys) },
+    {
+      label: say('dataKeyRotate'),
+      needs: admin,
+      run: () => secrets.rotateDataKey(name).then(() => undefined),
+    },
+    {
+      label: say('dataKeyRetire'),
+      needs: admin,
+      isDisabled: keys.length < 2,
+      run: () => secrets.retireDataKeys(name),
+    },
+    {
+      label: say('dataKeyExport'),
+      needs: { role: 'revealer', scope: name },
+      run: async () => JSON.stringify((await secrets.exportDataKeys(name)).keys),
+    },
   ];
   return (
     <div>
@@ -116,7 +155,13 @@ function DataKey({ name }: Named) {
 /** The search reads every retained release, so it runs only on request. */
 function Purge({ name }: Named) {
   const { say } = useTexts();
-  const { mutate, data, variables: wasDryRun, error, isPending } = useMutation({
+  const {
+    mutate,
+    data,
+    variables: wasDryRun,
+    error,
+    isPending,
+  } = useMutation({
     mutationFn: (dryRun: boolean) => center().secrets.purgeCleartext(name, { dryRun }),
     onSuccess: () => queries.invalidateQueries({ queryKey: ['config'] }),
   });
@@ -127,9 +172,18 @@ function Purge({ name }: Named) {
     <div>
       <h3>{say('purgeTitle')}</h3>
       <Failure error={error} />
-      {data !== undefined && <p role="status">{isFound ? say('purgeFound', listed) : say(wasDryRun ? 'purgeNone' : 'purgeDone')}</p>}
+      {data !== undefined && (
+        <p role="status">
+          {isFound ? say('purgeFound', listed) : say(wasDryRun ? 'purgeNone' : 'purgeDone')}
+        </p>
+      )}
       <div className="row secret-buttons">
-        <WriteButton className="button" needs={{ role: 'admin', scope: name }} disabled={isPending} onClick={() => mutate(!isFound)}>
+        <WriteButton
+          className="button"
+          needs={{ role: 'admin', scope: name }}
+          disabled={isPending}
+          onClick={() => mutate(!isFound)}
+        >
           {say(isFound ? 'purgeConfirm' : 'purgeFind')}
         </WriteButton>
       </div>

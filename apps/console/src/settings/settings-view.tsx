@@ -8,6 +8,7 @@ import { ObjectPanel } from '../lifecycle/object-actions.js';
 import { useConnection } from '../parts/connection.js';
 import { Failure } from '../parts/failure.js';
 import { useDenial } from '../parts/write-button.js';
+import { SecretsPanel } from '../secrets/secrets-panel.js';
 import { useTexts } from '../texts/texts.js';
 import { ExtendsList } from './extends-list.js';
 import { converted, FormatChoice } from './format-choice.js';
@@ -72,6 +73,7 @@ export default function SettingsView({
         </section>
         <FormatChoice format={state.format} choose={(format) => saving.mutate({ format })} />
       </fieldset>
+      <SecretsPanel name={name} />
       <ObjectPanel env={name.env} object={{ kind: 'namespace', app: name.app, namespace: name.namespace }} />
     </fieldset>
   );

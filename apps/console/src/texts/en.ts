@@ -5,6 +5,7 @@ import { compareEn } from './compare.js';
 import { findingEn } from './finding.js';
 import { importEn } from './import-export.js';
 import { lifecycleEn } from './lifecycle.js';
+import { secretsEn } from './secrets.js';
 import { loginEn } from './login.js';
 import { restoreEn } from './restore.js';
 import { sharingEn } from './sharing.js';
@@ -177,6 +178,7 @@ export const en = {
   ...clusterEn,
   ...findingEn,
   ...lifecycleEn,
+  ...secretsEn,
   ...trialEn,
   ...restoreEn,
   ...sharingEn,

@@ -17,7 +17,8 @@ export const secretsEn = {
     'The previous value was released in cleartext. Logs, backups and caches keep it, so change the credential. After the next release, you can purge the cleartext releases in Settings.',
   secretOpenSettings: 'Open Settings',
   secretsTitle: 'Secrets',
-  secretsBackup: 'Snapshots do not contain the master keyring. Back it up separately, or a restore loses the secrets.',
+  secretsBackup:
+    'Snapshots do not contain the master keyring. Back it up separately, or a restore loses the secrets.',
   appKeyText: 'Instances of {{app}} in {{env}} need this key as CONCLAVE_SECRET_KEY.',
   appKeyTitle: 'App key',
   appKeyUse: 'on {{has}} of {{all}} instances',
@@ -34,9 +35,11 @@ export const secretsEn = {
   purgeTitle: 'Cleartext in earlier releases',
   purgeFind: 'Find cleartext releases',
   purgeNone: 'No retained release has cleartext where the current release has a secret.',
-  purgeFound: 'These releases have cleartext at {{paths}}: {{releases}}. You cannot roll back to them after a purge.',
+  purgeFound:
+    'These releases have cleartext at {{paths}}: {{releases}}. You cannot roll back to them after a purge.',
   purgeConfirm: 'Purge these releases',
-  purgeDone: 'The releases were purged. Logs, backups and caches keep the cleartext, so change the credentials.',
+  purgeDone:
+    'The releases were purged. Logs, backups and caches keep the cleartext, so change the credentials.',
   missingKeysReason: 'Reason for releasing without the key',
   missingKeysRelease: 'Release anyway',
   'secretAction_secret-revealed': 'Revealed {{subject}} in {{name}}',
@@ -49,7 +52,8 @@ export const secretsEn = {
   'secretAction_key-reader-added': 'Gave {{subject}} the data keys of {{name}}',
   'secretAction_key-reader-removed': 'Removed {{subject}} as a reader of {{name}}',
   'secretAction_master-key-changed': 'Changed the master key to {{subject}}',
-  'secretAction_missing-keys-overridden': 'Overrode the key check for {{name}} (instances without a key: {{detail}}): {{comment}}',
+  'secretAction_missing-keys-overridden':
+    'Overrode the key check for {{name}} (instances without a key: {{detail}}): {{comment}}',
   'kind_secret-revealed': 'Secret revealed',
 } as const;
 
@@ -67,7 +71,8 @@ export const secretsZh: Readonly<Record<keyof typeof secretsEn, string>> = {
   secretKeepValue: '留空则加密现有的值',
   secretSave: '加密并保存',
   secretDone: '完成',
-  secretWasCleartext: '原值曾以明文发布，仍留在日志、备份和缓存中，请更换该凭据。下次发布后，可在设置中清除含明文的版本。',
+  secretWasCleartext:
+    '原值曾以明文发布，仍留在日志、备份和缓存中，请更换该凭据。下次发布后，可在设置中清除含明文的版本。',
   secretOpenSettings: '打开设置',
   secretsTitle: '密文',
   secretsBackup: '快照不包含主密钥文件。请单独备份，否则恢复后将无法解密。',
@@ -102,6 +107,7 @@ export const secretsZh: Readonly<Record<keyof typeof secretsEn, string>> = {
   'secretAction_key-reader-added': '将 {{name}} 的数据密钥授予了 {{subject}}',
   'secretAction_key-reader-removed': '移除了 {{name}} 的读取方 {{subject}}',
   'secretAction_master-key-changed': '将主密钥更换为 {{subject}}',
-  'secretAction_missing-keys-overridden': '跳过了 {{name}} 的密钥检查（{{detail}} 个实例缺少密钥）：{{comment}}',
+  'secretAction_missing-keys-overridden':
+    '跳过了 {{name}} 的密钥检查（{{detail}} 个实例缺少密钥）：{{comment}}',
   'kind_secret-revealed': '查看明文',
 };

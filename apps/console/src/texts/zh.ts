@@ -6,6 +6,7 @@ import { type Texts } from './en.js';
 import { findingZh } from './finding.js';
 import { importZh } from './import-export.js';
 import { lifecycleZh } from './lifecycle.js';
+import { secretsZh } from './secrets.js';
 import { loginZh } from './login.js';
 import { restoreZh } from './restore.js';
 import { sharingZh } from './sharing.js';
@@ -163,6 +164,7 @@ export const zh: Texts = {
   ...clusterZh,
   ...findingZh,
   ...lifecycleZh,
+  ...secretsZh,
   ...trialZh,
   ...restoreZh,
   ...sharingZh,

@@ -64,5 +64,11 @@ export function readContents(path: string): Promise<SnapshotContents> {
 /** The row is that of @conclave/config-model, which a member does not load. */
 function masterKeysOf(store: MvccStore): readonly string[] {
   const row = store.get('/conclave/meta/keys/_master');
-  return (row && Buffer.from(row.value).toString().match(/\bmk-[0-9a-f]{16}\b/g)) ?? [];
+  return (
+    (row &&
+      Buffer.from(row.value)
+        .toString()
+        .match(/\bmk-[0-9a-f]{16}\b/g)) ??
+    []
+  );
 }

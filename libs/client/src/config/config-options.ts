@@ -145,7 +145,10 @@ export function settingsOf(options: ConfigOptions, warn: OnConfigWarning): Confi
     report: options.report ?? true,
     // Deployments often pass an unset variable as an empty string.
     build: build === '' ? undefined : named(() => encodeSegment(build, 'config.build') && build),
-    secretKeys: new SecretKeys(options.secretKeys ?? {}, options.appKey ?? environment['CONCLAVE_SECRET_KEY']),
+    secretKeys: new SecretKeys(
+      options.secretKeys ?? {},
+      options.appKey ?? environment['CONCLAVE_SECRET_KEY'],
+    ),
     warn,
   };
 }

@@ -114,9 +114,11 @@ export class DataKeys {
     const { cache, warn } = this.settings;
     // Key IDs are random, so these rows need no cluster ID to tell stores apart.
     const state = { clusterId: 0n, revision: 0n, savedAt: this.context.clock.wall() };
-    await cache?.save(this.cacheId, { ...state, entries: [...this.rows.values()] }).catch((error: unknown) => {
-      const message = `the data keys could not be cached: ${asConclaveError(error).message}`;
-      warn({ code: 'cache-not-written', message });
-    });
+    await cache
+      ?.save(this.cacheId, { ...state, entries: [...this.rows.values()] })
+      .catch((error: unknown) => {
+        const message = `the data keys could not be cached: ${asConclaveError(error).message}`;
+        warn({ code: 'cache-not-written', message });
+      });
   }
 }

@@ -265,7 +265,8 @@ export class NamespaceFeed {
     for (;;) {
       try {
         const row = content === undefined ? await fetchContent(kv, this.id, release, signal) : undefined;
-        if (dataKeys.lacks(row === undefined ? (content ?? '') : textOf(row.value))) await dataKeys.fetch(signal);
+        if (dataKeys.lacks(row === undefined ? (content ?? '') : textOf(row.value)))
+          await dataKeys.fetch(signal);
         return row;
       } catch (error) {
         if (signal.aborted) throw error;

@@ -41,7 +41,10 @@ export function openedDocument(
     try {
       // The value was sealed for the path as the document spells it.
       const place = { id, path: document.written?.get(path) ?? path };
-      values.set(path, mapSealed(value, (text) => opening.keys.open(text, place)));
+      values.set(
+        path,
+        mapSealed(value, (text) => opening.keys.open(text, place)),
+      );
       if (origin !== undefined) origins.set(path, { ...origin, secret: true });
     } catch (error) {
       if (!(error instanceof ConfigModelError)) throw error;

@@ -81,7 +81,8 @@ export class SecretKeys {
     const { keyId } = parseSealed(text);
     const key = this.keys.get(keyId);
     if (key === undefined) {
-      const reason = dataKeyIdOf(text) === undefined ? 'which is missing from config.secretKeys' : this.remedy(id);
+      const reason =
+        dataKeyIdOf(text) === undefined ? 'which is missing from config.secretKeys' : this.remedy(id);
       throw new ConfigModelError('invalid-secret', `it is encrypted with the key '${keyId}', ${reason}`);
     }
     const opened = decryptSealed(key, sealedPlace(id, path), text);
@@ -121,7 +122,11 @@ export function encryptSealed(key: NamedKey, place: readonly string[], bytes: Ui
 }
 
 /** Reverses {@link encryptSealed}. Undefined when the key or the place differs, or the text is damaged. */
-export function decryptSealed(key: Uint8Array, place: readonly string[], text: string): Uint8Array | undefined {
+export function decryptSealed(
+  key: Uint8Array,
+  place: readonly string[],
+  text: string,
+): Uint8Array | undefined {
   try {
     return decrypted(key, place, parseSealed(text));
   } catch (error) {

@@ -43,5 +43,7 @@ export function mapSealed(value: ConfigValue, replace: (text: string) => string)
   if (typeof value === 'string') return isSealed(value) ? replace(value) : value;
   if (Array.isArray(value)) return value.map((item) => mapSealed(item as ConfigValue, replace));
   if (!isTree(value)) return value;
-  return Object.fromEntries(Object.entries(value).map(([name, member]) => [name, mapSealed(member, replace)]));
+  return Object.fromEntries(
+    Object.entries(value).map(([name, member]) => [name, mapSealed(member, replace)]),
+  );
 }

@@ -73,7 +73,10 @@ interface AuditFields extends LifecycleFields {
   readonly 'key-reader-removed': KeyOwner & { readonly subject: string };
   readonly 'master-key-changed': { readonly subject: string };
   /** `detail` is the number of instances without a key. */
-  readonly 'missing-keys-overridden': Pick<Trial, 'env' | 'drafts'> & { readonly comment: string; readonly detail: string };
+  readonly 'missing-keys-overridden': Pick<Trial, 'env' | 'drafts'> & {
+    readonly comment: string;
+    readonly detail: string;
+  };
 
   // Users. `subject` is the user's name.
   readonly 'user-created': { readonly subject: string };

@@ -337,7 +337,11 @@ export function problemOf({
 }
 
 /** @throws ConfigModelError, or CenterError when the draft was already invalid. */
-async function editedContent(before: NextDraft, stored: StoredNamespace, change: TextChange): Promise<string> {
+async function editedContent(
+  before: NextDraft,
+  stored: StoredNamespace,
+  change: TextChange,
+): Promise<string> {
   try {
     return await change(before, stored);
   } catch (error) {

@@ -69,7 +69,12 @@ export class DocumentSecrets {
   }
 
   /** Encrypts for the target the secrets that a document has from the source's current release. */
-  async copied(principal: Principal, from: NamespaceId, to: StoredNamespace, document: DocumentText): Promise<string> {
+  async copied(
+    principal: Principal,
+    from: NamespaceId,
+    to: StoredNamespace,
+    document: DocumentText,
+  ): Promise<string> {
     principal.check('revealer', [from]);
     const used = new Set(secretsOf(document).map(({ text }) => text));
     const released = secretsOf(currentText(await readNamespace(this.client, from)));
@@ -85,7 +90,12 @@ export class DocumentSecrets {
   }
 
   /** Without the permission or the master key, the clone keeps ciphertext that must be replaced before a release. */
-  async cloned(principal: Principal, from: NamespaceId, to: NamespaceId, document: DocumentText): Promise<string> {
+  async cloned(
+    principal: Principal,
+    from: NamespaceId,
+    to: NamespaceId,
+    document: DocumentText,
+  ): Promise<string> {
     if (secretsOf(document).length === 0 || !principal.may('revealer', from)) return document.content;
     try {
       return await this.copied(principal, from, await readNamespace(this.client, to), document);

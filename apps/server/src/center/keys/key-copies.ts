@@ -61,12 +61,16 @@ export class KeyCopies {
       const all = await this.keys.unwrap(own);
       const wanted = all.filter(({ id }) => !retiring.includes(id));
       const prefix = readerKeysPrefix(reader);
-      for (const { key, text, modRevision } of (await this.client.kv.range(prefix, { prefix: true })).entries) {
+      for (const { key, text, modRevision } of (await this.client.kv.range(prefix, { prefix: true }))
+        .entries) {
         const { namespace, wrapped } = decodeReaderKey(text);
-        if (wrapped.map((one) => parseSealed(one).keyId).join() === wanted.map(({ id }) => id).join()) continue;
+        if (wrapped.map((one) => parseSealed(one).keyId).join() === wanted.map(({ id }) => id).join())
+          continue;
         const id = key.slice(prefix.length);
         const place = readerKeyPlace(reader.env, namespace, id);
-        const [bytes] = wrapped.flatMap((one) => all.flatMap((each) => decryptSealed(each.bytes, place, one) ?? []));
+        const [bytes] = wrapped.flatMap((one) =>
+          all.flatMap((each) => decryptSealed(each.bytes, place, one) ?? []),
+        );
         // A copy from before the keys were reset still serves the instances that have the old app key.
         if (bytes === undefined) continue;
         const { succeeded } = await this.client.kv
@@ -86,7 +90,11 @@ export class KeyCopies {
     const rows = apps.flatMap((app) => keyIds.map((keyId) => readerKeysPrefix({ env, app }) + keyId));
     for (const chunk of chunksOf(rows)) {
       const deletions = chunk.map((row) => op.delete(row));
-      await this.client.kv.txn().if(isUnchanged(stored)).do(...deletions).commit();
+      await this.client.kv
+        .txn()
+        .if(isUnchanged(stored))
+        .do(...deletions)
+        .commit();
     }
   }
 
@@ -97,7 +105,10 @@ export class KeyCopies {
     const lacking = new Set<string>();
     for (const chunk of chunksOf(copies)) {
       const gets = chunk.map(({ key }) => op.range(key, { keysOnly: true }));
-      const { results } = await this.client.kv.txn().do(...gets).commit();
+      const { results } = await this.client.kv
+        .txn()
+        .do(...gets)
+        .commit();
       for (const [at, result] of results.entries()) {
         if (result.kind === 'range' && result.entries.length === 0) lacking.add(chunk[at]!.app);
       }
@@ -106,7 +117,12 @@ export class KeyCopies {
   }
 }
 
-function copyOf(reader: AppId, namespace: NamespaceRef, key: NamedKey, appKeys: readonly NamedKey[]): Operation {
+function copyOf(
+  reader: AppId,
+  namespace: NamespaceRef,
+  key: NamedKey,
+  appKeys: readonly NamedKey[],
+): Operation {
   const place = readerKeyPlace(reader.env, namespace, key.id);
   const wrapped = appKeys.map((appKey) => encryptSealed(appKey, place, key.bytes));
   return op.put(readerKeysPrefix(reader) + key.id, encodeReaderKey({ namespace, wrapped }));

@@ -49,7 +49,8 @@ export class KeyReaders {
       const wanted = await this.authorized(id, stored, merged(await this.users(id), future));
       const readers = distinct([...stored.readers, ...wanted.linked, ...wanted.direct]);
       const directReaders = distinct([...stored.directReaders, ...wanted.direct]);
-      const isSame = readers.length === stored.readers.length && directReaders.length === stored.directReaders.length;
+      const isSame =
+        readers.length === stored.readers.length && directReaders.length === stored.directReaders.length;
       const next = isSame ? stored : await this.keys.change(stored, { row: { readers, directReaders } });
       return next !== undefined && (await this.copies.complete(id, next)) ? next : undefined;
     });
@@ -61,9 +62,13 @@ export class KeyReaders {
       const stored = await this.keys.ensure(id);
       const users = await this.users(id);
       const { linked, direct } = await this.authorized(id, stored, users);
-      const [gone, more] = chunksOf(stored.readers.filter((app) => !linked.includes(app) && !direct.includes(app)));
+      const [gone, more] = chunksOf(
+        stored.readers.filter((app) => !linked.includes(app) && !direct.includes(app)),
+      );
       if (gone === undefined) return true;
-      return (await this.remove(stored, gone, users.revision)) !== undefined && more === undefined ? true : undefined;
+      return (await this.remove(stored, gone, users.revision)) !== undefined && more === undefined
+        ? true
+        : undefined;
     });
     return this.distribute(id);
   }
@@ -83,7 +88,12 @@ export class KeyReaders {
         compare.modRevision(configPrefix({ env, app }), { prefix: true }).lessThan(seen + 1n),
       ),
     });
-    if (next !== undefined) await this.copies.delete(next, apps, stored.keys.map((key) => key.id));
+    if (next !== undefined)
+      await this.copies.delete(
+        next,
+        apps,
+        stored.keys.map((key) => key.id),
+      );
     return next;
   }
 
@@ -105,11 +115,15 @@ export class KeyReaders {
     const shared = async (apps: readonly string[]): Promise<readonly string[]> => {
       const found: string[] = [];
       for (const app of distinct(apps)) {
-        if (app !== id.app && !deletions.hides({ app }) && (await isSharedWith(reads, id, app))) found.push(app);
+        if (app !== id.app && !deletions.hides({ app }) && (await isSharedWith(reads, id, app)))
+          found.push(app);
       }
       return found;
     };
-    return { linked: await shared(users.linked), direct: await shared([...stored.directReaders, ...users.direct]) };
+    return {
+      linked: await shared(users.linked),
+      direct: await shared([...stored.directReaders, ...users.direct]),
+    };
   }
 }
 

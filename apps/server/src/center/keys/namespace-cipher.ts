@@ -37,7 +37,11 @@ export class NamespaceCipher {
    *
    * @param existing secrets whose ciphertext is kept if path and value are the same.
    */
-  write(document: DocumentText, values: ReadonlyMap<string, string>, existing: readonly FoundSecret[]): string {
+  write(
+    document: DocumentText,
+    values: ReadonlyMap<string, string>,
+    existing: readonly FoundSecret[],
+  ): string {
     const { format } = document;
     // Only the edited document shows how it spells a path, and which list contains it.
     const markers = [...values].map(([path, value], at) => ({ path, value, marker: `enc:v0:${at}` }));
@@ -96,7 +100,10 @@ export function cleartextAt(
 }
 
 /** The secrets of a document that none of the earlier ones has at the same path. */
-export function newSecrets(document: DocumentText, ...earlier: readonly (DocumentText | undefined)[]): readonly FoundSecret[] {
+export function newSecrets(
+  document: DocumentText,
+  ...earlier: readonly (DocumentText | undefined)[]
+): readonly FoundSecret[] {
   const secrets = secretsOf(document);
   if (secrets.length === 0) return [];
   const known = new Set(earlier.flatMap(secretsOf).map(({ path, text }) => `${text} ${path}`));

@@ -33,6 +33,8 @@ interface Source {
 }
 
 const namedMax = 5;
+/** A rollback is urgent, a trial shows a missing key by itself, and a rollout is checked when it starts. */
+const blockedKinds: readonly string[] = ['release', 'rollout'];
 
 /** The release check for secrets: they belong to their location, and every reader can decrypt them. */
 @Injectable()
@@ -56,21 +58,27 @@ export class ReleaseKeys {
     const sources = await this.sourcesOf(candidate);
     if (sources.length === 0) return;
     const takers = new Map<DocumentToRelease, readonly Report[]>();
-    for (const { document } of sources) takers.set(document, takers.get(document) ?? (await this.takers(document.id)));
+    for (const { document } of sources)
+      takers.set(document, takers.get(document) ?? (await this.takers(document.id)));
     const distributed = new Map<string, StoredKeys>();
     for (const { id, document } of sources) {
-      const requesting = takers.get(document)!.filter(({ namespaces }) => namespaces.has(formatRef(document.id)));
+      const requesting = takers
+        .get(document)!
+        .filter(({ namespaces }) => namespaces.has(formatRef(document.id)));
       const direct = requesting.map(({ app }) => app).filter((app) => app !== document.id.app);
-      distributed.set(formatRef(id), await this.readers.distribute(id, { linked: [document.id.app], direct }));
+      distributed.set(
+        formatRef(id),
+        await this.readers.distribute(id, { linked: [document.id.app], direct }),
+      );
     }
     const lacking = new Set<string>();
     for (const source of sources) {
       const stored = distributed.get(formatRef(source.id))!;
       await this.pin(candidate, source, stored);
-      for (const name of await this.withoutKey(source, stored, takers.get(source.document)!)) lacking.add(name);
+      for (const name of await this.withoutKey(source, stored, takers.get(source.document)!))
+        lacking.add(name);
     }
-    // A rollback is urgent, and a trial shows a missing key by itself.
-    if (lacking.size === 0 || proposal.kind === 'rollback' || proposal.kind === 'trial') return;
+    if (lacking.size === 0 || !blockedKinds.includes(proposal.kind)) return;
     if ((proposal.allowMissingKeys ?? '').trim() === '') throw missingKeys(proposal, [...lacking]);
     if (!this.overridden.has(proposal)) this.overridden.set(proposal, String(lacking.size));
   }
@@ -82,7 +90,13 @@ export class ReleaseKeys {
     this.overridden.set(proposal, undefined);
     const { env, documents, caller, allowMissingKeys: comment = '' } = proposal;
     const drafts = documents.map(({ id }) => formatRef(id));
-    await this.audit.record(caller.actor, { action: 'missing-keys-overridden', env, drafts, comment, detail });
+    await this.audit.record(caller.actor, {
+      action: 'missing-keys-overridden',
+      env,
+      drafts,
+      comment,
+      detail,
+    });
   }
 
   /** Each with the keys that it needs and the current release does not. */
@@ -113,14 +127,22 @@ export class ReleaseKeys {
     if (id === document.id) await this.secrets.checkPlaced(id, stored, secretsOf(document));
   }
 
-  private async withoutKey({ id, keyIds }: Source, stored: StoredKeys, takers: readonly Report[]): Promise<readonly string[]> {
+  private async withoutKey(
+    { id, keyIds }: Source,
+    stored: StoredKeys,
+    takers: readonly Report[],
+  ): Promise<readonly string[]> {
     const appKeys = new Map<string, readonly string[]>();
     for (const app of new Set(keyIds.length === 0 ? [] : takers.map((taker) => taker.app))) {
       if (app !== id.app && !stored.readers.includes(app)) continue;
-      appKeys.set(app, (await this.keys.read({ env: id.env, app })).keys.map((key) => key.id));
+      appKeys.set(
+        app,
+        (await this.keys.read({ env: id.env, app })).keys.map((key) => key.id),
+      );
     }
     const canDecrypt = ({ app, keyIds: has = [] }: Report): boolean =>
-      keyIds.every((keyId) => has.includes(keyId)) || (appKeys.get(app) ?? []).some((keyId) => has.includes(keyId));
+      keyIds.every((keyId) => has.includes(keyId)) ||
+      (appKeys.get(app) ?? []).some((keyId) => has.includes(keyId));
     return takers.filter((taker) => !canDecrypt(taker)).map(({ app, instance }) => `${app}/${instance}`);
   }
 

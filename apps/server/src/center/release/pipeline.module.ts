@@ -26,7 +26,10 @@ import { SharingModule } from '../sharing/sharing.module.js';
           wall: () => clock.wall(),
           history,
           checks: [deletionCheck, (candidate) => keys.check(candidate)],
-          preparations: [(candidate) => keys.prepare(candidate), ({ proposal }) => grants.letReadExtended(proposal.documents, proposal.caller.actor)],
+          preparations: [
+            (candidate) => keys.prepare(candidate),
+            ({ proposal }) => grants.letReadExtended(proposal.documents, proposal.caller.actor),
+          ],
         }),
     },
   ],

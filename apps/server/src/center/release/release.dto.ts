@@ -60,7 +60,9 @@ export class CreateReleaseDto implements CreateRelease {
   @IsBoolean()
   readonly skipUnchanged?: boolean;
 
-  @ApiPropertyOptional({ description: 'The reason for releasing secrets whose key instances have not reported.' })
+  @ApiPropertyOptional({
+    description: 'The reason for releasing secrets whose key instances have not reported.',
+  })
   @IsOptional()
   @IsString()
   @MaxLength(commentMax)

@@ -13,25 +13,42 @@ export class AppKeyController {
   constructor(private readonly keys: AppKeyService) {}
 
   @Get()
-  appKeys(@Caller() principal: Principal, @Param('env') env: string, @Param('app') app: string): Promise<AppKeys> {
+  appKeys(
+    @Caller() principal: Principal,
+    @Param('env') env: string,
+    @Param('app') app: string,
+  ): Promise<AppKeys> {
     return this.keys.list(principal, { env, app });
   }
 
   @Post('reveal')
   @HttpCode(200)
-  revealAppKey(@Author() principal: Principal, @Param('env') env: string, @Param('app') app: string): Promise<RevealedAppKey> {
+  revealAppKey(
+    @Author() principal: Principal,
+    @Param('env') env: string,
+    @Param('app') app: string,
+  ): Promise<RevealedAppKey> {
     return this.keys.reveal(principal, { env, app });
   }
 
   @Post('rotate')
   @HttpCode(200)
-  rotateAppKey(@Author() principal: Principal, @Param('env') env: string, @Param('app') app: string): Promise<RevealedAppKey> {
+  rotateAppKey(
+    @Author() principal: Principal,
+    @Param('env') env: string,
+    @Param('app') app: string,
+  ): Promise<RevealedAppKey> {
     return this.keys.rotate(principal, { env, app });
   }
 
   @Post('retire')
   @HttpCode(200)
-  retireAppKeys(@Author() principal: Principal, @Param('env') env: string, @Param('app') app: string, @Body() retire: RetireAppKeysDto): Promise<RetiredKeys> {
+  retireAppKeys(
+    @Author() principal: Principal,
+    @Param('env') env: string,
+    @Param('app') app: string,
+    @Body() retire: RetireAppKeysDto,
+  ): Promise<RetiredKeys> {
     return this.keys.retire(principal, { env, app }, retire);
   }
 }

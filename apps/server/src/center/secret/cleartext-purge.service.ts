@@ -39,7 +39,13 @@ export class CleartextPurgeService {
     if (dryRun === true || steps.length === 0) return outcome;
     await this.checkUnused(stored, releases);
     const { env, app, namespace } = id;
-    const event = { action: 'cleartext-purged', env, app, namespace, detail: outcome.releases.join(', ') } as const;
+    const event = {
+      action: 'cleartext-purged',
+      env,
+      app,
+      namespace,
+      detail: outcome.releases.join(', '),
+    } as const;
     for (const [at, step] of steps.entries()) {
       const { succeeded } = await this.client.kv
         .txn()

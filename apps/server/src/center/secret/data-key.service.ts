@@ -54,13 +54,17 @@ export class DataKeyService {
     await this.existing(principal, id);
     const keys = await this.keys.unwrap(await this.readers.forEncrypting(id));
     await this.audit.record(principal.actor, { action: 'data-keys-exported', ...id });
-    return { keys: Object.fromEntries(keys.map((key) => [key.id, Buffer.from(key.bytes).toString('base64')])) };
+    return {
+      keys: Object.fromEntries(keys.map((key) => [key.id, Buffer.from(key.bytes).toString('base64')])),
+    };
   }
 
   async rotate(principal: Principal, id: NamespaceId): Promise<RotatedDataKey> {
     principal.check('admin', [id]);
     const operations = [this.audit.operation(principal.actor, { action: 'key-rotated', ...id })];
-    await retried(async () => this.keys.change(await this.existing(principal, id), { addsKey: true, operations }));
+    await retried(async () =>
+      this.keys.change(await this.existing(principal, id), { addsKey: true, operations }),
+    );
     return this.reencrypt(principal, id);
   }
 

@@ -81,7 +81,16 @@ export class KeyringService {
     return this.commit(conditions, op.put(key, encodeKeysRow({ ...row, keys })));
   }
 
-  private async commit(conditions: readonly Comparison[], ...operations: readonly Operation[]): Promise<boolean> {
-    return (await this.client.kv.txn().if(...conditions).do(...operations).commit()).succeeded;
+  private async commit(
+    conditions: readonly Comparison[],
+    ...operations: readonly Operation[]
+  ): Promise<boolean> {
+    return (
+      await this.client.kv
+        .txn()
+        .if(...conditions)
+        .do(...operations)
+        .commit()
+    ).succeeded;
   }
 }

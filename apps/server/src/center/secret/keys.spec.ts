@@ -47,7 +47,9 @@ describe('the master keyring', () => {
     const secrets = other.app.get(SecretService);
     const disabled = { reason: 'no-master-key', message: expect.stringContaining('mk-') as string };
     await expect(secrets.reveal(root, billing, { path: 'p' })).rejects.toMatchObject(disabled);
-    await expect(secrets.set(root, pay, { secrets: [{ path: 'p', value: 'x' }] })).rejects.toMatchObject(disabled);
+    await expect(secrets.set(root, pay, { secrets: [{ path: 'p', value: 'x' }] })).rejects.toMatchObject(
+      disabled,
+    );
     expect((await other.app.get(KeyringService).status(root)).problem).toContain('disabled');
     await other.drafts.edit(root, billing, { set: { a: 1 } });
     await other.releases.release(root, { env: 'prod', documents: [billing] });
@@ -68,12 +70,16 @@ describe('an app key', () => {
     const oldKey = await world.keyOf('shop');
     const old = await world.instance('shop', 'billing', { appKey: oldKey });
     const { value } = await world.appKeys.rotate(root, shop);
-    const next = await world.instance('shop', 'billing', { environment: { CONCLAVE_SECRET_KEY: `${value}\n` } });
+    const next = await world.instance('shop', 'billing', {
+      environment: { CONCLAVE_SECRET_KEY: `${value}\n` },
+    });
     await world.dataKeys.rotate(root, billing);
     await world.set(billing, 'p', 'second');
     await world.release(billing);
     expect([old.value('p'), next.value('p'), world.conclave.warnings]).toEqual(['second', 'second', []]);
-    await expect(world.appKeys.retire(root, shop, {})).rejects.toThrow('still use an earlier key (1 running)');
+    await expect(world.appKeys.retire(root, shop, {})).rejects.toThrow(
+      'still use an earlier key (1 running)',
+    );
     await old.client.close();
     await world.conclave.settle();
     expect((await world.appKeys.retire(root, shop, {})).retired).toHaveLength(1);
@@ -124,7 +130,9 @@ describe('a data key', () => {
 
   it('works as an exported key in secretKeys', async () => {
     const { keys } = await world.dataKeys.export(root, billing);
-    const secretKeys = Object.fromEntries(Object.entries(keys).map(([id, key]) => [id, Buffer.from(key, 'base64')]));
+    const secretKeys = Object.fromEntries(
+      Object.entries(keys).map(([id, key]) => [id, Buffer.from(key, 'base64')]),
+    );
     expect((await world.instance('shop', 'billing', { secretKeys })).value('p')).toBe('private');
     await world.dataKeys.rotate(root, billing);
     await expect(world.release(billing)).rejects.toMatchObject({ reason: 'missing-keys' });

@@ -12,23 +12,38 @@ import { SecretService } from './secret.service.js';
 @ApiTags('secrets')
 @Controller('api/v1/envs/:env/apps/:app/namespaces/:namespace/secrets')
 export class SecretController {
-  constructor(private readonly secrets: SecretService, private readonly purges: CleartextPurgeService) {}
+  constructor(
+    private readonly secrets: SecretService,
+    private readonly purges: CleartextPurgeService,
+  ) {}
 
   @Post()
   @HttpCode(200)
-  setSecrets(@Author() principal: Principal, @Param() name: NamespaceParams, @Body() set: SetSecretsDto): Promise<SavedSecrets> {
+  setSecrets(
+    @Author() principal: Principal,
+    @Param() name: NamespaceParams,
+    @Body() set: SetSecretsDto,
+  ): Promise<SavedSecrets> {
     return this.secrets.set(principal, name, set);
   }
 
   @Post('reveal')
   @HttpCode(200)
-  revealSecret(@Author() principal: Principal, @Param() name: NamespaceParams, @Body() reveal: RevealSecretDto): Promise<RevealedSecret> {
+  revealSecret(
+    @Author() principal: Principal,
+    @Param() name: NamespaceParams,
+    @Body() reveal: RevealSecretDto,
+  ): Promise<RevealedSecret> {
     return this.secrets.reveal(principal, name, reveal);
   }
 
   @Post('purge')
   @HttpCode(200)
-  purgeCleartext(@Author() principal: Principal, @Param() name: NamespaceParams, @Body() purge: PurgeCleartextDto): Promise<PurgedCleartext> {
+  purgeCleartext(
+    @Author() principal: Principal,
+    @Param() name: NamespaceParams,
+    @Body() purge: PurgeCleartextDto,
+  ): Promise<PurgedCleartext> {
     return this.purges.purge(principal, name, purge);
   }
 }

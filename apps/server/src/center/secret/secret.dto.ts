@@ -70,7 +70,9 @@ export class RetireAppKeysDto implements RetireAppKeys {
 }
 
 export class RewrapDto implements Rewrap {
-  @ApiPropertyOptional({ description: 'The fingerprint of the new master key. Default: the last in the keyring.' })
+  @ApiPropertyOptional({
+    description: 'The fingerprint of the new master key. Default: the last in the keyring.',
+  })
   @IsOptional()
   @IsString()
   readonly to?: string;

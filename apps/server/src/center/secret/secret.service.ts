@@ -58,21 +58,30 @@ export class SecretService {
     const text = document && valueIn(document, path);
     const secret = secretsOf(document).find((each) => each.text === text);
     if (secret === undefined) {
-      const place = from === undefined ? 'the current release' : from === 'draft' ? 'the draft' : `release ${from}`;
+      const place =
+        from === undefined ? 'the current release' : from === 'draft' ? 'the draft' : `release ${from}`;
       const message = `${place} of ${refText(id)} has no value at '${path}' that the config center encrypted; check the path`;
       throw new CenterError({ code: 'not-found', message, field: 'path' });
     }
     const value = (await this.documents.forDecrypting(id)).decrypt(secret);
     if (value === undefined) throw misplacedError(id, secret);
     const { env, app, namespace } = id;
-    await this.audit.record(principal.actor, { action: 'secret-revealed', env, app, namespace, subject: path });
+    await this.audit.record(principal.actor, {
+      action: 'secret-revealed',
+      env,
+      app,
+      namespace,
+      subject: path,
+    });
     return { value };
   }
 
   private async document(id: NamespaceId, from: string | undefined): Promise<DocumentText | undefined> {
     const stored = await readNamespace(this.client, id);
     if (from === undefined) return currentText(stored);
-    return from === 'draft' ? effectiveDraft(this.client, stored) : readRelease(this.client, id, BigInt(from));
+    return from === 'draft'
+      ? effectiveDraft(this.client, stored)
+      : readRelease(this.client, id, BigInt(from));
   }
 }
 
@@ -82,7 +91,10 @@ function valueIn({ format, content }: DocumentText, path: string): ConfigValue |
 }
 
 /** Empty for a value that is already encrypted. */
-function cleartextOf(draft: DocumentText, { path, value }: SecretValue): readonly (readonly [string, string])[] {
+function cleartextOf(
+  draft: DocumentText,
+  { path, value }: SecretValue,
+): readonly (readonly [string, string])[] {
   if (value !== undefined) return [[path, value]];
   const present = valueIn(draft, path);
   if (typeof present === 'number') return [[path, String(present)]];

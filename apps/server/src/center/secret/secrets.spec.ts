@@ -33,7 +33,9 @@ describe('setting a secret', () => {
   it('keeps the ciphertext of an unchanged secret, so a repeated pipeline releases nothing', async () => {
     await world.set(billing, 'p', 'one');
     await world.release(billing);
-    expect((await world.set(billing, 'p', 'two')).draft.changes).toMatchObject([{ path: 'p', isSecret: true }]);
+    expect((await world.set(billing, 'p', 'two')).draft.changes).toMatchObject([
+      { path: 'p', isSecret: true },
+    ]);
     expect((await world.set(billing, 'p', 'one')).draft.changes).toEqual([]);
     await expect(world.release(billing)).rejects.toMatchObject({ reason: 'nothing-to-release' });
   });
@@ -42,7 +44,11 @@ describe('setting a secret', () => {
     const other = (await world.openCenter(world.keyring)).app.get(world.secrets.constructor);
     const paths = ['a', 'b', 'c', 'd'];
     await Promise.all(
-      paths.map((path, at) => (at % 2 === 0 ? world.secrets : (other as typeof world.secrets)).set(root, billing, { secrets: [{ path, value: path }] })),
+      paths.map((path, at) =>
+        (at % 2 === 0 ? world.secrets : (other as typeof world.secrets)).set(root, billing, {
+          secrets: [{ path, value: path }],
+        }),
+      ),
     );
     expect(await Promise.all(paths.map((path) => world.reveal(billing, path, 'draft')))).toEqual(paths);
     expect((await world.dataKeys.list(root, billing)).keys).toHaveLength(1);
@@ -72,7 +78,8 @@ describe('reveal', () => {
   it('needs the role revealer or admin, and is audited without the value', async () => {
     await world.set(billing, 'p', 'hunter2');
     await world.release(billing);
-    const reveal = (role: string) => world.secrets.reveal(userWith('li', `config:${role}`), billing, { path: 'p' });
+    const reveal = (role: string) =>
+      world.secrets.reveal(userWith('li', `config:${role}`), billing, { path: 'p' });
     for (const role of ['releaser:*/*/*', 'revealer:dev/*/*', 'admin:*/pay/*'])
       await expect(reveal(role)).rejects.toMatchObject({ code: 'forbidden' });
     expect(await world.stored('/conclave/audit/')).not.toContain('secret-revealed');
@@ -126,12 +133,16 @@ describe('a copy to another place', () => {
   });
 
   it('is promoted only on request, and with reveal on the source', async () => {
-    const [source, target] = await Promise.all([dev, billing].map((id) => world.center.drafts.read(root, id)));
+    const [source, target] = await Promise.all(
+      [dev, billing].map((id) => world.center.drafts.read(root, id)),
+    );
     const pair = { source: source!, target: target! };
     expect(planPromotion(pair).skipped).toEqual(compareReleases(pair).values.slice(1));
     const save = planPromotion(pair, { secrets: true }).save!;
     const roles = ['config:viewer:dev/shop/*', 'config:admin:prod/shop/*'];
-    await expect(world.center.drafts.save(userWith('li', ...roles), billing, save)).rejects.toThrow('revealer');
+    await expect(world.center.drafts.save(userWith('li', ...roles), billing, save)).rejects.toThrow(
+      'revealer',
+    );
     await world.center.drafts.save(userWith('li', ...roles, 'config:revealer:dev/shop/*'), billing, save);
     await world.release(billing);
     expect(await world.reveal(billing, 'db.password')).toBe('hunter2');

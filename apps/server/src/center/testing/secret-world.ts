@@ -77,7 +77,11 @@ export class SecretWorld {
   }
 
   async release(id: NamespaceName, allowMissingKeys?: string): Promise<ReleaseOutcome> {
-    const outcome = await this.center.releases.release(root, { env: id.env, documents: [id], allowMissingKeys });
+    const outcome = await this.center.releases.release(root, {
+      env: id.env,
+      documents: [id],
+      allowMissingKeys,
+    });
     await this.conclave.advance('2s');
     return outcome;
   }
@@ -98,7 +102,16 @@ export class SecretWorld {
   /** Starts an instance in `prod` that reads one namespace. */
   async instance(app: string, namespace: string, options: Partial<ConfigOptions>): Promise<RunningInstance> {
     const instanceId = `pod-${this.closers.length}`;
-    const config = { app, env: 'prod', instanceId, cache: false, report: true, build: 'test', environment: {}, ...options } as const;
+    const config = {
+      app,
+      env: 'prod',
+      instanceId,
+      cache: false,
+      report: true,
+      build: 'test',
+      environment: {},
+      ...options,
+    } as const;
     const client = this.conclave.client({ config });
     this.closers.push(client);
     const views: DocumentView[] = [];
