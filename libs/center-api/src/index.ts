@@ -37,3 +37,4 @@ export * from './trial.js';
 export * from './sharing.js';
 export type * from './secrets.js';
 export { type SecretsClient } from './secrets-client.js';
+export * from './users.js';

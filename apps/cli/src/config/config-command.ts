@@ -15,6 +15,7 @@ import { addSecrets } from './secret-arguments.js';
 import { type ConfigFlags, ConfigSession } from './session.js';
 import { history, instances, watch } from './status-commands.js';
 import { tryOn } from './try-command.js';
+import { addUserCommands } from './user-commands.js';
 
 type Run<Arguments extends readonly unknown[]> = (
   session: ConfigSession,
@@ -75,6 +76,7 @@ export function configCommand(terminal: InteractiveTerminal, done: (exitCode: nu
   addReleasing(make);
   addLifecycle(config, make, withEnv);
   addSecrets(config, make, withEnv);
+  addUserCommands(config, make, terminal);
   return config;
 }
 

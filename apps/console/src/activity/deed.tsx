@@ -6,6 +6,8 @@ import { sharingSentence } from '../sharing/sharing-sentence.js';
 import { isSecretAction, SecretAuditLine } from '../secrets/secret-audit-line.js';
 import { useTexts } from '../texts/texts.js';
 import { TrialDeed } from '../trial/trial-deed.js';
+import { isAccessAction } from '../users/access-actions.js';
+import { AccessDeed } from '../users/access-deed.js';
 
 const known = [
   'action_released',
@@ -26,6 +28,7 @@ export function Deed({ env, entry }: { readonly env: string; readonly entry: Act
   const { action, app, namespace, instance } = entry;
   if (isSecretAction(action)) return <SecretAuditLine entry={entry} />;
   if (isLifecycleAction(action)) return <LifecycleAction entry={entry} />;
+  if (isAccessAction(action)) return <AccessDeed action={action} entry={entry} />;
   const names = (entry.namespaces ?? [{ app, namespace }]).map((ref) =>
     [ref.app, ref.namespace].filter((part) => part !== undefined).join(' / '),
   );

@@ -10,6 +10,7 @@ import { loginEn } from './login.js';
 import { restoreEn } from './restore.js';
 import { sharingEn } from './sharing.js';
 import { trialEn } from './trial.js';
+import { usersEn } from './users.js';
 
 /** All texts of the console. `zh.ts` must have the same keys: a missing one is a compile error. */
 export const en = {
@@ -47,6 +48,8 @@ export const en = {
   allApps: 'All apps in {{env}}',
   nothingChanged: 'No releases yet',
   release: 'release {{number}}',
+  stillRuns: 'still runs release {{number}}',
+  lacksBase: 'inherited values missing',
   andMore_one: 'and {{count, number}} more',
   andMore_other: 'and {{count, number}} more',
   undone: 'Rolled back',
@@ -184,6 +187,7 @@ export const en = {
   ...sharingEn,
   ...importEn,
   ...loginEn,
+  ...usersEn,
 } as const;
 
 export type TextKey = keyof typeof en;
