@@ -36,24 +36,23 @@ describe.skipIf(browserPath === undefined)('secrets in the console', () => {
     await click('+ Add secret');
     await page.getByRole('dialog').getByLabel('Key').fill('db.password');
     await page.getByLabel('New value').fill('hunter2');
-    await page.screenshot({ path: '/tmp/secrets-1.png' });
     expect(await obstacles(page)).toEqual([]);
     await click('Encrypt and save');
     await click('Encrypt api.token');
     await click('Encrypt and save');
     await page.getByText('so change the credential').waitFor();
-    await click('Done');
     await page.screenshot({ path: '/tmp/secrets-2.png' });
+    await click('Done');
     expect(await page.content()).not.toMatch(/hunter2|was-cleartext/);
     await click('Reveal db.password');
     await page.getByText('hunter2').waitFor();
+    await page.screenshot({ path: '/tmp/secrets-1.png' });
     await click('Done');
     await expect.poll(() => page.content()).not.toContain('hunter2');
 
     await page.goto(`${fixture.url}/console/dev/shop/-/release`);
     await page.getByRole('button', { name: /^Release to/ }).click();
     await page.getByLabel('Reason for releasing without the key').fill('being replaced');
-    await page.screenshot({ path: '/tmp/secrets-3.png' });
     await click('Release anyway');
     await page.waitForURL(/released/);
 
@@ -62,8 +61,7 @@ describe.skipIf(browserPath === undefined)('secrets in the console', () => {
     await page.getByText((await center.secrets.revealAppKey(billing)).value).waitFor();
     await click('Done');
     await click('Find cleartext releases');
-    await page.getByText('cleartext at api.token: 1.').waitFor();
-    await page.screenshot({ path: '/tmp/secrets-4.png' });
+    await page.getByText('Releases with cleartext: 1 (at api.token)').waitFor();
     expect(await obstacles(page)).toEqual([]);
     await click('Purge these releases');
     await page.getByText('The releases were purged.').waitFor();
@@ -80,6 +78,5 @@ describe.skipIf(browserPath === undefined)('secrets in the console', () => {
 
     await page.goto(`${fixture.url}/console/dev`);
     await page.getByText('Revealed db.password in shop/billing').waitFor();
-    await page.screenshot({ path: '/tmp/secrets-5.png' });
   }, 120_000);
 });

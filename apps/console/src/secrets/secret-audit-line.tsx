@@ -12,13 +12,13 @@ export function isSecretAction(action: string): boolean {
 /** The sentence for an audit entry about secrets or keys. */
 export function SecretAuditLine({ entry }: { readonly entry: ActivityEntry }) {
   const { say } = useTexts();
-  const { action, app, namespace, drafts, subject = '', detail = '', comment } = entry;
+  const { action, app, namespace, drafts, subject = '', detail = '' } = entry;
   const name =
     drafts?.map(parseRef).map(refText).join(say('listSeparator')) ??
     [app, namespace].filter((part) => part !== undefined).join('/');
   return (
     <div className="cut">
-      {say(`secretAction_${action}` as ActionText, { name, subject, detail, comment })}
+      {say(`secretAction_${action}` as ActionText, { name, subject, detail })}
     </div>
   );
 }

@@ -36,7 +36,7 @@ export const secretsEn = {
   purgeFind: 'Find cleartext releases',
   purgeNone: 'No retained release has cleartext where the current release has a secret.',
   purgeFound:
-    'These releases have cleartext at {{paths}}: {{releases}}. You cannot roll back to them after a purge.',
+    'Releases with cleartext: {{releases}} (at {{paths}}). You cannot roll back to them after a purge.',
   purgeConfirm: 'Purge these releases',
   purgeDone:
     'The releases were purged. Logs, backups and caches keep the cleartext, so change the credentials.',
@@ -53,7 +53,7 @@ export const secretsEn = {
   'secretAction_key-reader-removed': 'Removed {{subject}} as a reader of {{name}}',
   'secretAction_master-key-changed': 'Changed the master key to {{subject}}',
   'secretAction_missing-keys-overridden':
-    'Overrode the key check for {{name}} (instances without a key: {{detail}}): {{comment}}',
+    'Overrode the key check for {{name}} (instances without a key: {{detail}})',
   'kind_secret-revealed': 'Secret revealed',
 } as const;
 
@@ -108,6 +108,6 @@ export const secretsZh: Readonly<Record<keyof typeof secretsEn, string>> = {
   'secretAction_key-reader-removed': '移除了 {{name}} 的读取方 {{subject}}',
   'secretAction_master-key-changed': '将主密钥更换为 {{subject}}',
   'secretAction_missing-keys-overridden':
-    '跳过了 {{name}} 的密钥检查（{{detail}} 个实例缺少密钥）：{{comment}}',
+    '跳过了 {{name}} 的密钥检查（{{detail}} 个实例缺少密钥）',
   'kind_secret-revealed': '查看明文',
 };

@@ -35,7 +35,7 @@ export function canonicalRole(role: string): string {
     throw invalid(
       'role',
       `'${role}' is not a valid role; use root, keys:readwrite:PREFIX, or config:ROLE:ENV/APP/NAMESPACE ` +
-        'with viewer, editor, releaser or admin as ROLE',
+        'with viewer, revealer, editor, releaser or admin as ROLE',
     );
   }
   for (const kind of ['env', 'app', 'namespace'] as const) {
