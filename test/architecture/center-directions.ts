@@ -23,6 +23,9 @@ const features: Readonly<Record<string, readonly string[]>> = {
   cluster: [],
 
   draft: ['catalogue', 'history', 'keys', 'namespace'],
+  coordination: [],
+
+  draft: ['catalogue', 'history', 'namespace'],
 
   history: ['namespace', 'publishing'],
 

@@ -4,7 +4,6 @@ import {
   type DraftDocument,
   editsOf,
   type NamespaceName,
-  type NamespaceState,
   settingsBetween,
 } from '@conclave/center-api';
 import { ExistingNames } from '@conclave/center-api/archive';

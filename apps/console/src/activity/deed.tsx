@@ -4,6 +4,7 @@ import { type ReactNode } from 'react';
 import { isLifecycleAction, LifecycleAction } from '../lifecycle/lifecycle-action.js';
 import { sharingSentence } from '../sharing/sharing-sentence.js';
 import { isSecretAction, SecretAuditLine } from '../secrets/secret-audit-line.js';
+import { CoordinationAction, coordinationActions } from '../coordination/coordination-action.js';
 import { useTexts } from '../texts/texts.js';
 import { TrialDeed } from '../trial/trial-deed.js';
 import { isAccessAction } from '../users/access-actions.js';
@@ -29,6 +30,8 @@ export function Deed({ env, entry }: { readonly env: string; readonly entry: Act
   if (isSecretAction(action)) return <SecretAuditLine entry={entry} />;
   if (isLifecycleAction(action)) return <LifecycleAction entry={entry} />;
   if (isAccessAction(action)) return <AccessDeed action={action} entry={entry} />;
+  const onLocks = coordinationActions.find((each) => each === action);
+  if (onLocks !== undefined) return <CoordinationAction env={env} action={onLocks} entry={entry} />;
   const names = (entry.namespaces ?? [{ app, namespace }]).map((ref) =>
     [ref.app, ref.namespace].filter((part) => part !== undefined).join(' / '),
   );

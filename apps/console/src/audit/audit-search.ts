@@ -16,6 +16,11 @@ export const auditActions = [
   'secret-revealed',
   'trial-started',
   'trial-ended',
+  'lock-force-released',
+  'leader-stepped-down',
+  'key-prefix-added',
+  'key-prefix-removed',
+  'token-upgraded',
   'restored',
   ...accessActions,
 ] as const;

@@ -3,6 +3,7 @@ import { bringingZh } from './bringing.js';
 import { clusterZh } from './cluster.js';
 import { compareZh } from './compare.js';
 import { type Texts } from './en.js';
+import { coordinationZh } from './coordination.js';
 import { findingZh } from './finding.js';
 import { importZh } from './import-export.js';
 import { lifecycleZh } from './lifecycle.js';
@@ -171,6 +172,7 @@ export const zh: Texts = {
   ...trialZh,
   ...restoreZh,
   ...sharingZh,
+  ...coordinationZh,
   ...importZh,
   ...loginZh,
   ...usersZh,

@@ -1,3 +1,4 @@
+import { Buffer } from 'node:buffer';
 import { CenterError } from '@conclave/center-api';
 import { decryptSealed, encryptSealed, type NamedKey } from '@conclave/client';
 import {
