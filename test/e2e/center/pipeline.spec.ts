@@ -108,7 +108,7 @@ describe('--rollback-on-failure', () => {
     for (const release of [3, 5]) {
       for (const namespace of ['fresh', 'limits', 'billing']) await set('undo', namespace, 50);
       const { code } = await config(
-        'release undo/fresh undo/limits undo/billing --wait 100% --rollback-on-failure',
+        'release undo/fresh undo/limits undo/billing --wait 100% --rollback-on-failure --override-check test',
       );
       expect(code).toBe(4);
       expect(await current('undo')).toBe(`release ${release}, max: 1`);

@@ -1,15 +1,7 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { CenterClient, type KeyRight } from '@conclave/center-api';
+import { CenterClient } from '@conclave/center-api';
 import * as currentSdk from '@conclave/client';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import {
-  conclaveProgram,
-  freePorts,
-  hasProgram,
-  type MemberKind,
-  MemberProcess,
-} from '../../members/member-process.js';
+import { conclaveProgram, hasProgram, type MemberKind, MemberProcess } from '../../members/member-process.js';
 import { hasRelease, releasedProgram, releasedSdk } from '../../members/released-program.js';
 import { CenterProcess } from '../center/center-process.js';
 import { runCommand } from '../server/command.js';
@@ -20,7 +12,6 @@ const kinds: readonly MemberKind[] = hasProgram('etcd') ? ['conclave', 'etcd'] :
 const env = 'prod';
 const billing = { env, app: 'shop', namespace: 'billing' };
 const root = { name: 'root', password: 'a-password-for-root' };
-const token = { username: 'shop-token', password: 'a-password-for-shop' };
 const author = { kind: 'person', name: 'Ann' } as const;
 
 /** The pipeline that the previous release documented. Users have copied it, so it must not be updated. */
@@ -43,63 +34,70 @@ describe.runIf(hasRelease(previousCommit)).each(kinds)(
     const refs: currentSdk.ConfigRef<{ max: number }>[] = [];
     let member: MemberProcess;
     let url: string;
+    let auth = { username: 'shop', password: 'a-password-for-shop' };
     let center: CenterClient;
     const running = (): readonly number[] => refs.map(({ value }) => value.max);
 
-    /** The previous center creates the configuration, and determines the permissions of the token. */
-    async function prepareWithPreviousCenter(): Promise<readonly KeyRight[]> {
-      const listen = `127.0.0.1:${(await freePorts(1))[0]}`;
-      const args = [
-        releasedProgram(previousCommit),
-        'center',
-        '--endpoints',
-        member.address,
-        '--listen',
-        listen,
-      ];
-      const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
-      const exited = once(child, 'exit');
-      try {
-        await once(child.stdout, 'data');
-        const previous = new CenterClient({ url: `http://${listen}`, author });
-        await previous.createEnv({ name: env });
-        await previous.createApp({ name: 'shop' });
-        await previous.createNamespace('shop', { name: 'billing' });
-        await previous.editDraft(billing, { set: { 'retry.max': 3 } });
-        await previous.release({ env, documents: [{ app: 'shop', namespace: 'billing' }] });
-        return (await previous.appRights(env, 'shop')).always;
-      } finally {
-        child.kill();
-        await exited;
-      }
+    async function fill(previous: CenterClient): Promise<void> {
+      await previous.createEnv({ name: env });
+      await previous.createApp({ name: 'shop' });
+      await previous.createNamespace('shop', { name: 'billing' });
+      await previous.editDraft(billing, { set: { 'retry.max': 3 } });
+      await previous.release({ env, documents: [{ app: 'shop', namespace: 'billing' }] });
     }
 
-    async function enableAuthentication(rights: readonly KeyRight[]): Promise<void> {
-      const { username, password } = token;
+    /** The previous release creates the token, and then the member is upgraded. Returns the center's URL. */
+    async function startConclave(): Promise<string> {
+      member.program = releasedProgram(previousCommit);
+      await member.start();
+      const previous = new CenterClient({ url: member.url, author });
+      await fill(previous);
+      await previous.createAdministrator({ password: root.password });
+      const { token } = await previous.createAppToken({ app: 'shop', env, rights: [] });
+      const [username = '', password = ''] = token.split(/:(.*)/s);
+      auth = { username, password };
+      await previous.enableAuthentication({ mayShutOut: 10 });
+      await member.stop();
+      member.program = conclaveProgram;
+      await member.start();
+      return member.url;
+    }
+
+    /** On etcd, operators create a user with the permissions of the previous release's tokens. */
+    async function startEtcd(): Promise<string> {
+      await member.start();
+      const { username, password } = auth;
       const commands = [
         `user add root:${root.password}`,
+        'role add root',
         'user grant-role root root',
         `user add ${username}:${password}`,
-        `role add ${username}`,
-        ...rights.map(({ access, key }) => `role grant-permission ${username} ${access} --prefix ${key}`),
-        `user grant-role ${username} ${username}`,
+        'role add shop',
+        'role grant-permission shop read --prefix /conclave/config/prod/shop/',
+        'role grant-permission shop read --prefix /conclave/releases/prod/shop/',
+        'role grant-permission shop readwrite --prefix /conclave/instances/prod/shop/',
+        `user grant-role ${username} shop`,
         'auth enable',
       ];
-      for (const command of ['role add root', ...commands]) {
+      for (const command of commands) {
         const { code, stderr } = await runCommand('etcdctl', [
           '--endpoints',
           member.address,
           ...command.split(' '),
         ]);
-        if (command !== 'role add root') expect(code, stderr).toBe(0);
+        expect(code, stderr).toBe(0);
       }
+      const standalone = await CenterProcess.start(member.address, ['--user', `root:${root.password}`]);
+      cleanups.push(() => standalone.end());
+      await fill(new CenterClient({ url: standalone.url, author, user: root }));
+      return standalone.url;
     }
 
     async function startInstance(sdk: typeof currentSdk, instanceId: string): Promise<void> {
       const config = { app: 'shop', env, instanceId, cache: false, environment: {} } as const;
       const client = sdk.createClient({
         endpoints: [member.address],
-        auth: token,
+        auth,
         config,
         onWarning: () => undefined,
       });
@@ -128,15 +126,8 @@ describe.runIf(hasRelease(previousCommit)).each(kinds)(
     beforeAll(async () => {
       member = await MemberProcess.create(kind);
       cleanups.push(() => member.remove());
-      await member.start();
       cleanups.push(() => member.stop());
-      await enableAuthentication(await prepareWithPreviousCenter());
-      const standalone =
-        kind === 'etcd'
-          ? await CenterProcess.start(member.address, ['--user', `root:${root.password}`])
-          : undefined;
-      cleanups.push(() => standalone?.end());
-      url = standalone?.url ?? member.url;
+      url = await (kind === 'conclave' ? startConclave() : startEtcd());
       center = new CenterClient({ url, author, user: root });
       await startInstance((await import(releasedSdk(previousCommit))) as typeof currentSdk, 'old');
       await startInstance(currentSdk, 'new');

@@ -8,7 +8,7 @@ import { type LoadedRelease, loadRelease } from './release-content.js';
 import { type Validators } from './validators.js';
 
 export interface CheckContext {
-  readonly reader: Pick<ConfigReader, 'asked' | 'find' | 'partsWith'>;
+  readonly reader: Pick<ConfigReader, 'asked' | 'dataKeys' | 'find' | 'partsWith'>;
   readonly validators: Validators;
   /** The violations of each config class that reads the namespace. */
   readonly classViolations: (name: string, view: DocumentView) => readonly (readonly string[])[];
@@ -42,6 +42,9 @@ export async function checkCandidates(
   signal: AbortSignal,
 ): Promise<Omit<VerdictRow, 'hash'>> {
   const { reader } = context;
+  // Data keys are written before the check, but its watch can be faster than theirs.
+  if (candidates.some(({ release }) => reader.dataKeys.lacks(release.text)))
+    await reader.dataKeys.fetch(signal);
   const current: FindRelease = (name) => reader.find(name)?.live?.release;
   const proposed: FindRelease = (name) => {
     const candidate = candidates.find((one) => one.name === name);

@@ -51,7 +51,7 @@ export class ConfigReader {
   private readonly admission: ReleaseAdmission;
   private readonly cache: StateCache | undefined;
   private readonly files: LocalFiles;
-  private readonly dataKeys: DataKeys;
+  readonly dataKeys: DataKeys;
   private readonly changes = new Subject<ViewChange>();
   private readonly news = new Subject<void>();
   /** Hot. The new views are in place before it emits. */
