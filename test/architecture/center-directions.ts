@@ -22,10 +22,9 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   cluster: [],
 
-  draft: ['catalogue', 'history', 'keys', 'namespace'],
   coordination: [],
 
-  draft: ['catalogue', 'history', 'namespace'],
+  draft: ['catalogue', 'history', 'keys', 'namespace'],
 
   history: ['namespace', 'publishing'],
 
@@ -41,7 +40,9 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   live: [],
 
-  release: ['catalogue', 'draft', 'instance', 'keys', 'namespace', 'publishing', 'sharing'],
+  preflight: ['instance', 'namespace', 'publishing'],
+
+  release: ['catalogue', 'draft', 'instance', 'keys', 'namespace', 'preflight', 'publishing', 'sharing'],
 
   search: ['catalogue', 'index', 'instance'],
 

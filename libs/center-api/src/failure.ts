@@ -30,6 +30,10 @@ export type FailureReason =
   | 'deleted'
   /** Instances or other namespaces use what was to be deleted. */
   | 'in-use'
+  /** Instances of a released app reject the values. `preflight.override` releases them anyway. */
+  | 'preflight-rejected'
+  /** Instances of other apps reject the values. `preflight.acknowledge` releases them anyway. */
+  | 'preflight-unacknowledged'
   /** The config center lacks the master key, so secret operations are disabled. */
   | 'no-master-key'
   /** Running instances have not reported a key for the release's secrets. `allowMissingKeys` overrides that. */

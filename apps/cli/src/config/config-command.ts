@@ -2,12 +2,14 @@ import { Command, Option } from 'commander';
 import { documentFormats } from '@conclave/config-model';
 import { addSharedOptions } from '../connection/options.js';
 import { type InteractiveTerminal } from '../terminal.js';
+import { check } from './check-command.js';
 import { diff, edit, set } from './edit-commands.js';
 import { exportArguments, exportFolder } from './export-command.js';
 import { errorLines, exitCodeOf } from './failures.js';
 import { get } from './get-command.js';
 import { importArguments, importFiles } from './import-command.js';
 import { addLifecycle } from './lifecycle-arguments.js';
+import { preflightArguments } from './preflight-flags.js';
 import { compare, compareArguments, promote, promoteArguments } from './promote-commands.js';
 import { links, linksArguments } from './link-commands.js';
 import { release, rollback } from './release-commands.js';
@@ -45,6 +47,7 @@ export function configCommand(terminal: InteractiveTerminal, done: (exitCode: nu
   addEditing(make);
   addReleasing(make);
   addLifecycle(config, make, (command) => withEnv(command, terminal));
+  addSecrets(config, make, (command) => withEnv(command, terminal));
   addUserCommands(config, make, terminal);
   return config;
 }
@@ -88,13 +91,6 @@ export function centerCommands(
           done(exitCodeOf(error));
         }
       });
-  addReading(make);
-  addEditing(make);
-  addReleasing(make);
-  addLifecycle(config, make, withEnv);
-  addSecrets(config, make, withEnv);
-  addUserCommands(config, make, terminal);
-  return config;
 }
 
 function addReading(make: MakeCommand): void {
@@ -145,18 +141,22 @@ function addReleasing(make: MakeCommand): void {
   make('try', 'run drafts on one instance until you press Ctrl+C', tryOn)
     .argument('<namespace...>', namespaceHelp)
     .requiredOption('--on <instance>', 'instance name, or app/instance');
+  make('check', 'validate drafts on running instances without releasing them', check).argument(
+    '<namespace...>',
+    namespaceHelp,
+  );
   waiting(make('release', 'release the namespaces that changed, in one transaction', release))
     .argument('<namespace...>', namespaceHelp)
     .option('--without <path...>', 'keep the changes at these paths in the draft')
     .option('--allow-missing-keys <reason>', 'release secrets although instances have not reported their key')
-    .option('--rollback-on-failure', 'roll back this release if --wait fails');
+    .option('--rollback-on-failure', 'roll back this release if --wait fails; implies --check');
   waiting(make('rollback', 'roll back the current release and all namespaces released with it', rollback))
     .argument('<namespace>', namespaceHelp)
     .option('--to <release>', 'restore this release number instead, in this namespace only');
 }
 
 function waiting(command: Command): Command {
-  return command
+  return preflightArguments(command)
     .option('-m, --message <text>', 'comment for the history and audit log')
     .option('--dry-run', 'show the changes without applying them')
     .option(

@@ -13,6 +13,7 @@ export function ValueLine({
   needs,
   row,
   typed,
+  violations,
   measure,
   index,
   isNamed,
@@ -23,6 +24,8 @@ export function ValueLine({
   readonly row: ValueRow;
   /** The entered value, until the draft has it. */
   readonly typed: ConfigValue | undefined;
+  /** Why running instances would reject the value. */
+  readonly violations: readonly string[];
   readonly measure: (line: HTMLElement | null) => void;
   readonly index: number;
   /** True when the address names this line. */
@@ -45,6 +48,11 @@ export function ValueLine({
           <ValueCell needs={needs} row={row} typed={typed} set={set} />
           {origin === undefined && <SecretActions path={path} value={value} />}
         </div>
+        {violations.map((message) => (
+          <div key={message} className="cell-violation" role="alert">
+            {message}
+          </div>
+        ))}
       </td>
       <td className="dim">
         <span className="row">

@@ -14,6 +14,7 @@ import { Failure } from '../parts/failure.js';
 import { textOf } from '../parts/values.js';
 import { type Needs, WriteButton } from '../parts/write-button.js';
 import { AddSecret } from '../secrets/secret-actions.js';
+import { useViolationsAt } from '../preflight/use-preflight.js';
 import { useTexts } from '../texts/texts.js';
 import { ago } from '../texts/time.js';
 import { AddKey } from './add-key.js';
@@ -44,6 +45,7 @@ export function ValueTable({
   const own = useMemo(() => valueRows(state), [state]);
   const rows = useMemo(() => [...own, ...inheritedRows(own, effective?.inherited ?? [])], [own, effective]);
   const { edit, typed, isSaving, isWaiting, refusal } = useTableEdits(name);
+  const violationsAt = useViolationsAt(name.env, state);
   const shown = rows.filter(
     (row) => (!isChangedOnly || row.change !== undefined) && isMatch(row, filter.toLowerCase()),
   );
@@ -83,6 +85,7 @@ export function ValueTable({
           needs={needs}
           rows={shown}
           typed={typed}
+          violationsAt={violationsAt}
           edit={(change) => void edit(change).catch(() => undefined)}
         />
       )}
@@ -162,11 +165,13 @@ function Lines({
   needs,
   rows,
   typed,
+  violationsAt,
   edit,
 }: {
   readonly needs: Needs;
   readonly rows: readonly ValueRow[];
   readonly typed: TableEdits['typed'];
+  readonly violationsAt: (path: string) => readonly string[];
   readonly edit: (edit: EditDraft) => void;
 }) {
   const { say } = useTexts();
@@ -201,6 +206,7 @@ function Lines({
                 needs={needs}
                 row={row}
                 typed={typed.get(row.path)}
+                violations={violationsAt(row.path)}
                 measure={lines.measureElement}
                 index={index}
                 isNamed={row.path === named}

@@ -5,6 +5,7 @@ import {
   type Instance,
   type NamespaceState,
   type NamespaceSummary,
+  type PreflightOptions,
 } from '@conclave/center-api';
 import { useMutation, useQueries, useQuery } from '@tanstack/react-query';
 import { useNavigate, useParams } from '@tanstack/react-router';
@@ -15,6 +16,8 @@ import { Failure, Skeleton } from '../parts/failure.js';
 import { Diff } from '../parts/values.js';
 import { useNeedsAll, WriteButton } from '../parts/write-button.js';
 import { MissingKeys } from '../secrets/missing-keys.js';
+import { PreflightPanel, releaseOptions } from '../preflight/preflight-panel.js';
+import { isPreflightFailure, usePreflight } from '../preflight/use-preflight.js';
 import { useTexts } from '../texts/texts.js';
 import { TrialNotes, useTrials } from '../trial/trial-notes.js';
 import { TryDialog } from '../trial/try-dialog.js';
@@ -164,14 +167,13 @@ function Confirm({
   const [isTrying, setIsTrying] = useState(false);
   const navigate = useNavigate();
   const [first] = states;
+  const check = usePreflight(env, states, takers.length > 0);
+  const [options, setOptions] = useState<PreflightOptions>({});
+  const preflight = releaseOptions(check, options);
   const releasing = useMutation({
-    mutationFn: (allowMissingKeys: string | void) =>
-      center().release({
-        env,
-        comment,
-        documents: documentsOf(states),
-        allowMissingKeys: allowMissingKeys ?? undefined,
-      }),
+    mutationFn: (allowMissingKeys: string | undefined) =>
+      center().release({ env, comment, documents: documentsOf(states), preflight, allowMissingKeys }),
+    onError: (error) => void (isPreflightFailure(error) && check.refetch()),
     onSuccess: async () => {
       await queries.invalidateQueries({ queryKey: ['config'] });
       if (first === undefined) return;
@@ -183,13 +185,19 @@ function Confirm({
   const isWrong = states.length === 0 || states.some(({ draft }) => draft?.problem !== undefined);
   return (
     <>
+      <PreflightPanel
+        query={check}
+        hasInstances={takers.length > 0}
+        options={options}
+        setOptions={setOptions}
+      />
       <Failure error={releasing.error} />
       <MissingKeys error={releasing.error} override={releasing.mutate} />
       <form
         className="panel row confirm"
         onSubmit={(event) => {
           event.preventDefault();
-          releasing.mutate();
+          releasing.mutate(undefined);
         }}
       >
         <input
@@ -207,7 +215,7 @@ function Confirm({
           type="submit"
           className="button primary"
           needs={needs}
-          disabled={releasing.isPending || isWrong}
+          disabled={releasing.isPending || isWrong || preflight === undefined}
         >
           {say(isTried ? 'releaseToAll' : 'releaseToInstances', { count: takers.length })}
         </WriteButton>

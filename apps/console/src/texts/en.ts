@@ -8,6 +8,7 @@ import { importEn } from './import-export.js';
 import { lifecycleEn } from './lifecycle.js';
 import { secretsEn } from './secrets.js';
 import { loginEn } from './login.js';
+import { preflightEn } from './preflight.js';
 import { restoreEn } from './restore.js';
 import { sharingEn } from './sharing.js';
 import { trialEn } from './trial.js';
@@ -179,6 +180,7 @@ export const en = {
   ...accessEn,
   ...bringingEn,
   ...compareEn,
+  ...preflightEn,
   ...clusterEn,
   ...findingEn,
   ...lifecycleEn,

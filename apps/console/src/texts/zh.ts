@@ -9,6 +9,7 @@ import { importZh } from './import-export.js';
 import { lifecycleZh } from './lifecycle.js';
 import { secretsZh } from './secrets.js';
 import { loginZh } from './login.js';
+import { preflightZh } from './preflight.js';
 import { restoreZh } from './restore.js';
 import { sharingZh } from './sharing.js';
 import { trialZh } from './trial.js';
@@ -165,6 +166,7 @@ export const zh: Texts = {
   ...accessZh,
   ...bringingZh,
   ...compareZh,
+  ...preflightZh,
   ...clusterZh,
   ...findingZh,
   ...lifecycleZh,

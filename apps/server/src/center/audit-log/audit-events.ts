@@ -52,6 +52,14 @@ interface AuditFields extends LifecycleFields {
   readonly 'trial-started': Trial;
   readonly 'trial-ended': Trial & { readonly reason: string };
 
+  // Preflight. `detail` lists the apps that rejected the release, and `comment` is the reason.
+  readonly 'preflight-overridden': Namespace & {
+    readonly env: string;
+    readonly detail: string;
+    readonly comment: string;
+  };
+  readonly 'preflight-acknowledged': Namespace & { readonly env: string; readonly detail: string };
+
   // Sharing. For a link, `subject` is the extending app. For a grant, it is the token, and `detail` is the base.
   readonly 'link-approved': Namespace & { readonly env: string; readonly subject: string };
   readonly 'link-rejected': Namespace & { readonly env: string; readonly subject: string };
