@@ -51,6 +51,7 @@ describe.skipIf(browserPath === undefined)('secrets in the console', () => {
     await expect.poll(() => page.content()).not.toContain('hunter2');
 
     await page.goto(`${fixture.url}/console/dev/shop/-/release`);
+    await page.getByLabel('Reason for overriding preflight').fill('it has no key');
     await page.getByRole('button', { name: /^Release to/ }).click();
     await page.getByLabel('Reason for releasing without the key').fill('being replaced');
     await click('Release anyway');

@@ -50,6 +50,23 @@ describe.skipIf(!hasProgram('helm'))('the Helm chart', () => {
     });
   });
 
+  it('mounts the keyring where its flag points', () => {
+    const { pod } = new RenderedChart({ keyringSecret: 'keys' });
+    expect(pod).toMatchObject({
+      volumes: expect.arrayContaining([
+        { name: 'keyring', secret: { secretName: 'keys', defaultMode: 0o440 } },
+      ]) as unknown,
+      containers: [
+        {
+          args: expect.arrayContaining(['--center-keyring=/etc/conclave/keyring/master.keys']) as unknown,
+          volumeMounts: expect.arrayContaining([
+            { name: 'keyring', mountPath: '/etc/conclave/keyring', readOnly: true },
+          ]) as unknown,
+        },
+      ],
+    });
+  });
+
   it('restarts no pod when the cluster state changes', () => {
     const chart = new RenderedChart({ clusterState: 'existing' });
     expect(chart.statefulSet).toEqual(new RenderedChart().statefulSet);

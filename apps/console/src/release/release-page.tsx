@@ -79,7 +79,7 @@ function Composer({
       <div style={{ marginTop: 16 }}>
         <TrialNotes trials={trials} states={states} />
       </div>
-      <Confirm env={env} app={app} states={states} takers={takers} isTried={trials.length > 0} />
+      <Confirm env={env} states={states} takers={takers} isTried={trials.length > 0} />
     </>
   );
 }
@@ -149,24 +149,28 @@ function documentsOf(states: readonly NamespaceState[]): readonly DraftToRelease
   }));
 }
 
-function Confirm({
-  env,
-  app,
-  states,
-  takers,
-  isTried,
-}: {
+/** Opens the progress page of the first released namespace. */
+function useShowReleased([first]: readonly NamespaceState[]): () => Promise<void> {
+  const navigate = useNavigate();
+  return async () => {
+    await queries.invalidateQueries({ queryKey: ['config'] });
+    if (first === undefined) return;
+    const { env, app, namespace } = first;
+    await navigate({ to: '/$env/$app/$namespace/released', params: { env, app, namespace } });
+  };
+}
+
+interface ConfirmProps {
   readonly env: string;
-  readonly app: string;
   readonly states: readonly NamespaceState[];
   readonly takers: readonly Instance[];
   readonly isTried: boolean;
-}) {
+}
+
+function Confirm({ env, states, takers, isTried }: ConfirmProps) {
   const { say } = useTexts();
   const [comment, setComment] = useState('');
   const [isTrying, setIsTrying] = useState(false);
-  const navigate = useNavigate();
-  const [first] = states;
   const check = usePreflight(env, states, takers.length > 0);
   const [options, setOptions] = useState<PreflightOptions>({});
   const preflight = releaseOptions(check, options);
@@ -174,12 +178,7 @@ function Confirm({
     mutationFn: (allowMissingKeys: string | undefined) =>
       center().release({ env, comment, documents: documentsOf(states), preflight, allowMissingKeys }),
     onError: (error) => void (isPreflightFailure(error) && check.refetch()),
-    onSuccess: async () => {
-      await queries.invalidateQueries({ queryKey: ['config'] });
-      if (first === undefined) return;
-      const { namespace } = first;
-      await navigate({ to: '/$env/$app/$namespace/released', params: { env, app, namespace } });
-    },
+    onSuccess: useShowReleased(states),
   });
   const needs = useNeedsAll('releaser', states);
   const isWrong = states.length === 0 || states.some(({ draft }) => draft?.problem !== undefined);

@@ -16,9 +16,5 @@ export function SecretAuditLine({ entry }: { readonly entry: ActivityEntry }) {
   const name =
     drafts?.map(parseRef).map(refText).join(say('listSeparator')) ??
     [app, namespace].filter((part) => part !== undefined).join('/');
-  return (
-    <div className="cut">
-      {say(`secretAction_${action}` as ActionText, { name, subject, detail })}
-    </div>
-  );
+  return <div className="cut">{say(`secretAction_${action}` as ActionText, { name, subject, detail })}</div>;
 }

@@ -107,7 +107,6 @@ export const secretsZh: Readonly<Record<keyof typeof secretsEn, string>> = {
   'secretAction_key-reader-added': '将 {{name}} 的数据密钥授予了 {{subject}}',
   'secretAction_key-reader-removed': '移除了 {{name}} 的读取方 {{subject}}',
   'secretAction_master-key-changed': '将主密钥更换为 {{subject}}',
-  'secretAction_missing-keys-overridden':
-    '跳过了 {{name}} 的密钥检查（{{detail}} 个实例缺少密钥）',
+  'secretAction_missing-keys-overridden': '跳过了 {{name}} 的密钥检查（{{detail}} 个实例缺少密钥）',
   'kind_secret-revealed': '查看明文',
 };

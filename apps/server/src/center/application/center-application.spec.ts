@@ -154,8 +154,12 @@ describe('the HTTP API', () => {
       secrets.removeReader(name, '~reader'),
       secrets.keyring(),
       secrets.rewrap(),
-      ...(['appKeys', 'revealAppKey', 'rotateAppKey', 'retireAppKeys'] as const).map((call) => secrets[call](name)),
-      ...(['purgeCleartext', 'dataKeys', 'rotateDataKey', 'retireDataKeys', 'exportDataKeys'] as const).map((call) => secrets[call](name)),
+      ...(['appKeys', 'revealAppKey', 'rotateAppKey', 'retireAppKeys'] as const).map((call) =>
+        secrets[call](name),
+      ),
+      ...(['purgeCleartext', 'dataKeys', 'rotateDataKey', 'retireDataKeys', 'exportDataKeys'] as const).map(
+        (call) => secrets[call](name),
+      ),
     ]);
     const { lifecycle } = spied;
     await Promise.allSettled([
