@@ -23,6 +23,8 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   cluster: [],
 
+  coordination: [],
+
   draft: ['catalogue', 'history', 'keys', 'namespace'],
 
   history: ['namespace', 'publishing'],

@@ -10,6 +10,7 @@ import { measurePageCosts } from './center/page-costs.js';
 import { measurePreflight } from './center/preflight-times.js';
 import { measureRollback } from './center/rollback-times.js';
 import { type ClusterEffort, type ClusterFigures, measureCluster } from './cluster/cluster.js';
+import { measureLocks } from './center/locks.js';
 import { measureImport } from './import/import-times.js';
 import { measureMillionKeys } from './million-keys.js';
 import { compareMix, mixSettings } from './mix/mix.js';
@@ -46,7 +47,8 @@ const usage = `npm run bench -- [options]
                                sizes, jobs at their usual size and at ten times that; ceiling, what this
                                machine allows a server without a store; import, import time and the cost of
                                rejecting oversized input; backup, put latency during a scheduled backup;
-                               restore, the time from a snapshot to the first read; pages, the CPU time of
+                               restore, the time from a snapshot to the first read; locks, lock throughput
+                               against release 6c23ad2, and the list of 10,000 held locks; pages, the CPU time of
                                each console page with 1,000 apps
   --against=FOLDER             instead of all parts: requests, watch and keys beside another checkout, which is built
   --backup-volume=FOLDER       where --only=backup writes its backups; by default on the data disk
@@ -223,10 +225,13 @@ async function main(): Promise<void> {
   const sdk = parts.includes('sdk') ? await sdkFigures(effort) : undefined;
   if (parts.includes('crowd')) await crowdFigures();
   if (parts.includes('center')) await centerFigures(effort);
+  if (parts.includes('pages'))
+    process.stdout.write(
+      `${limitTable(await measurePageCosts(values.quick), 'a center with 1,000 apps')}\n\n`,
+    );
+  if (parts.includes('locks')) process.stdout.write(`${await measureLocks(effort, values.quick)}\n\n`);
   if (parts.includes('preflight')) await preflightFigures();
   if (parts.includes('rollout')) await rolloutFigures();
-  if (parts.includes('pages'))
-    process.stdout.write(`${limitTable(await measurePageCosts(values.quick), 'a center with 1,000 apps')}\n\n`);
   if (parts.includes('import')) await importFigures();
   if (parts.includes('users')) await userFigures(effort);
   if (parts.includes('ceiling')) await ceilingFigures(effort);

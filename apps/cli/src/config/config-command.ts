@@ -43,16 +43,35 @@ export type MakeCommand = <Arguments extends readonly unknown[]>(
  */
 export function configCommand(terminal: InteractiveTerminal, done: (exitCode: number) => void): Command {
   const config = new Command('config').description('read, change and release configuration');
+  const make = centerCommands(config, terminal, done);
+  addReading(make);
+  addEditing(make);
+  addReleasing(make);
+  addRollouts(config, make, withEnv);
+  addLifecycle(config, make, (command) => withEnv(command, terminal));
+  addSecrets(config, make, (command) => withEnv(command, terminal));
+  addUserCommands(config, make, terminal);
+  return config;
+}
+
+function withEnv(command: Command, { environment }: InteractiveTerminal): Command {
+  return command.option(
+    '--env <env>',
+    'environment name, or set CONCLAVE_ENV',
+    environment['CONCLAVE_ENV'] ?? 'dev',
+  );
+}
+
+/** Defines subcommands of `parent` that connect to a config center. */
+export function centerCommands(
+  parent: Command,
+  terminal: InteractiveTerminal,
+  done: (exitCode: number) => void,
+): MakeCommand {
   const { environment } = terminal;
-  const withEnv = (command: Command): Command =>
-    command.option(
-      '--env <env>',
-      'environment name, or set CONCLAVE_ENV',
-      environment['CONCLAVE_ENV'] ?? 'dev',
-    );
-  const make: MakeCommand = (name, text, run, group) =>
+  return (name, text, run, group) =>
     (group === undefined
-      ? withEnv(addSharedOptions(config.command(name)))
+      ? withEnv(addSharedOptions(parent.command(name)), terminal)
       : addSharedOptions(group.command(name))
     )
       .description(text)
@@ -74,14 +93,6 @@ export function configCommand(terminal: InteractiveTerminal, done: (exitCode: nu
           done(exitCodeOf(error));
         }
       });
-  addReading(make);
-  addEditing(make);
-  addReleasing(make);
-  addRollouts(config, make, withEnv);
-  addLifecycle(config, make, withEnv);
-  addSecrets(config, make, withEnv);
-  addUserCommands(config, make, terminal);
-  return config;
 }
 
 function addReading(make: MakeCommand): void {

@@ -2,10 +2,12 @@ import { accessEn } from './access.js';
 import { bringingEn } from './bringing.js';
 import { clusterEn } from './cluster.js';
 import { compareEn } from './compare.js';
+import { coordinationEn } from './coordination.js';
 import { findingEn } from './finding.js';
 import { importEn } from './import-export.js';
 import { lifecycleEn } from './lifecycle.js';
 import { rolloutsEn } from './rollouts.js';
+import { secretsEn } from './secrets.js';
 import { loginEn } from './login.js';
 import { preflightEn } from './preflight.js';
 import { restoreEn } from './restore.js';
@@ -184,9 +186,11 @@ export const en = {
   ...findingEn,
   ...lifecycleEn,
   ...rolloutsEn,
+  ...secretsEn,
   ...trialEn,
   ...restoreEn,
   ...sharingEn,
+  ...coordinationEn,
   ...importEn,
   ...loginEn,
   ...usersEn,
