@@ -47,7 +47,7 @@ export function configCommand(terminal: InteractiveTerminal, done: (exitCode: nu
   addReading(make);
   addEditing(make);
   addReleasing(make);
-  addRollouts(config, make, withEnv);
+  addRollouts(config, make, (command) => withEnv(command, terminal));
   addLifecycle(config, make, (command) => withEnv(command, terminal));
   addSecrets(config, make, (command) => withEnv(command, terminal));
   addUserCommands(config, make, terminal);

@@ -51,7 +51,13 @@ export async function release(
     const { app, namespace } = namespaceOf(ref, env);
     return { app, namespace, ...(without.length === 0 ? {} : { without }) };
   });
-  if (plan !== undefined) return startRollout(session, { env, documents, comment, dryRun, allowMissingKeys: options.allowMissingKeys }, plan, options);
+  if (plan !== undefined)
+    return startRollout(
+      session,
+      { env, documents, comment, dryRun, allowMissingKeys: options.allowMissingKeys },
+      plan,
+      options,
+    );
   const preflight = preflightOptions(rollbackOnFailure ? { ...options, check: true } : options);
   const outcome = await withPreflight(session.terminal, preflight, (field) => {
     const request = { env, documents, comment, dryRun, allowMissingKeys: options.allowMissingKeys, ...field };

@@ -6,6 +6,7 @@ import { useState } from 'react';
 import { center } from '../center.js';
 import { Ask } from '../parts/ask.js';
 import { WriteButton } from '../parts/write-button.js';
+import { MissingKeys } from '../secrets/missing-keys.js';
 import { useTexts } from '../texts/texts.js';
 import { reloadRollouts } from './rollout-queries.js';
 
@@ -73,8 +74,8 @@ function RolloutDialog({ release, onClose }: { readonly release: Release; readon
   });
   const starting = useMutation({
     // The page's drafts disappear with the start, which unmounts this dialog.
-    mutationFn: async () => {
-      const { id } = await center().rollouts.start({ ...release, plan: planOf(fields) });
+    mutationFn: async (allowMissingKeys: string | undefined) => {
+      const { id } = await center().rollouts.start({ ...release, allowMissingKeys, plan: planOf(fields) });
       await navigate({ to: '/$env/-/rollouts/$id', params: { env, id } });
       await reloadRollouts();
     },
@@ -97,6 +98,7 @@ function RolloutDialog({ release, onClose }: { readonly release: Release; readon
             {error.message}
           </div>
         )}
+        <MissingKeys error={starting.error} override={starting.mutate} />
         <div className="row rollout-buttons">
           <button type="button" className="button" onClick={onClose}>
             {say('cancel')}
@@ -104,7 +106,7 @@ function RolloutDialog({ release, onClose }: { readonly release: Release; readon
           <WriteButton
             className="button primary"
             disabled={starting.isPending || !preview.isSuccess}
-            onClick={() => starting.mutate()}
+            onClick={() => starting.mutate(undefined)}
           >
             {say(fields.manual ? 'rolloutStartGray' : 'rolloutStart')}
           </WriteButton>

@@ -100,8 +100,18 @@ export class RolloutService {
       const drafts = await this.changedDrafts(create);
       const documents = drafts.map(({ document }) => document);
       const request = { env, drafts, plan, comment: create.comment ?? '', by: principal.actor };
-      const proposal = { kind: 'rollout', caller: principal, env, documents, plan, preflight, allowMissingKeys } as const;
-      const row = await this.starts.start(request, () => this.pipeline.admit(proposal)).catch(retryOnConflict);
+      const proposal = {
+        kind: 'rollout',
+        caller: principal,
+        env,
+        documents,
+        plan,
+        preflight,
+        allowMissingKeys,
+      } as const;
+      const row = await this.starts
+        .start(request, () => this.pipeline.admit(proposal))
+        .catch(retryOnConflict);
       if (row !== undefined) return this.shown(principal, row);
     }
     throw busy();

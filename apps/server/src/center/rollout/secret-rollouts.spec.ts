@@ -7,7 +7,10 @@ it('checks keys at the start of a rollout only, and keeps the key of its frozen 
   onTestFinished(() => world.close());
   const rollouts = world.center.app.get(RolloutService);
   await world.set(billing, 'password', 'hunter2');
-  const canary = await world.instance('shop', 'billing', { appKey: await world.keyOf('shop'), labels: { key: 'yes' } });
+  const canary = await world.instance('shop', 'billing', {
+    appKey: await world.keyOf('shop'),
+    labels: { key: 'yes' },
+  });
   await world.instance('shop', 'billing', {});
   await world.conclave.advance('2s');
   const plan = { steps: ['1'], labels: { key: ['yes'] }, manual: true };
