@@ -25,6 +25,8 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   cluster: [],
 
+  coordination: [],
+
   draft: ['catalogue', 'history', 'keys', 'namespace'],
 
   history: ['namespace', 'protection', 'publishing'],

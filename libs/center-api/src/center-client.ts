@@ -15,6 +15,7 @@ import {
   type NamespaceSummary,
 } from './catalogue.js';
 import { type ClusterMetrics, type ClusterStatus } from './cluster.js';
+import { CoordinationClient } from './coordination.js';
 import { CenterError, type Failure } from './failure.js';
 import { type Instance, type Progress } from './instance.js';
 import { LifecycleClient } from './lifecycle-client.js';
@@ -44,6 +45,7 @@ import {
   type EnableAuthentication,
   type NewAppToken,
   type Securing,
+  type TokenUpgrade,
 } from './securing.js';
 import { type EffectiveConfig, type LinkDecision, type PrivateLink } from './sharing.js';
 import { type CreateTrial, type Trial } from './trial.js';
@@ -60,7 +62,7 @@ export interface CenterClientOptions {
   readonly fetch?: typeof fetch;
 }
 
-type Query = Readonly<Record<string, string | number | undefined>>;
+type Query = Readonly<Record<string, string | number | boolean | undefined>>;
 
 /**
  * A client for the HTTP API of the config center, with one method per operation. Every rejection is a
@@ -74,6 +76,8 @@ export class CenterClient {
   });
   /** Users, roles and passwords. */
   readonly users = new UsersClient({ get: this.get.bind(this), send: this.send.bind(this) });
+  /** Locks, elections and services. */
+  readonly coordination = new CoordinationClient({ get: this.get.bind(this), send: this.send.bind(this) });
 
   /** Protected environments and approval requests. */
   readonly approvals = new ApprovalClient({ get: this.get.bind(this), send: this.send.bind(this) });
@@ -258,6 +262,10 @@ export class CenterClient {
     // Proposed rights also say what they are used for.
     const keys = rights.map(({ key, isPrefix, access }) => ({ key, isPrefix, access }));
     return this.send('POST', '/tokens', { app, env, rights: keys });
+  }
+  /** Grants an older token its app scope. */
+  upgradeAppToken(name: string): Promise<TokenUpgrade> {
+    return this.send('POST', '/token-upgrades', { name });
   }
   /** Whoever uses the token is refused from now on. */
   async deleteAppToken(name: string): Promise<void> {

@@ -3,10 +3,12 @@ import { approvalsEn } from './approvals.js';
 import { bringingEn } from './bringing.js';
 import { clusterEn } from './cluster.js';
 import { compareEn } from './compare.js';
+import { coordinationEn } from './coordination.js';
 import { findingEn } from './finding.js';
 import { importEn } from './import-export.js';
 import { lifecycleEn } from './lifecycle.js';
 import { rolloutsEn } from './rollouts.js';
+import { secretsEn } from './secrets.js';
 import { loginEn } from './login.js';
 import { preflightEn } from './preflight.js';
 import { restoreEn } from './restore.js';
@@ -186,9 +188,11 @@ export const en = {
   ...lifecycleEn,
   ...rolloutsEn,
   ...approvalsEn,
+  ...secretsEn,
   ...trialEn,
   ...restoreEn,
   ...sharingEn,
+  ...coordinationEn,
   ...importEn,
   ...loginEn,
   ...usersEn,

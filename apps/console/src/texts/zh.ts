@@ -4,10 +4,12 @@ import { bringingZh } from './bringing.js';
 import { clusterZh } from './cluster.js';
 import { compareZh } from './compare.js';
 import { type Texts } from './en.js';
+import { coordinationZh } from './coordination.js';
 import { findingZh } from './finding.js';
 import { importZh } from './import-export.js';
 import { lifecycleZh } from './lifecycle.js';
 import { rolloutsZh } from './rollouts.js';
+import { secretsZh } from './secrets.js';
 import { loginZh } from './login.js';
 import { preflightZh } from './preflight.js';
 import { restoreZh } from './restore.js';
@@ -172,9 +174,11 @@ export const zh: Texts = {
   ...lifecycleZh,
   ...rolloutsZh,
   ...approvalsZh,
+  ...secretsZh,
   ...trialZh,
   ...restoreZh,
   ...sharingZh,
+  ...coordinationZh,
   ...importZh,
   ...loginZh,
   ...usersZh,

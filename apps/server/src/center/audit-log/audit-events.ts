@@ -51,6 +51,15 @@ interface Approval {
   readonly comment?: string;
 }
 
+/** `subject` is the name, and `detail` the holder's token. Wider names have no `app`, so only root reads them. */
+interface RemovedHolder {
+  readonly env?: string;
+  readonly app?: string;
+  readonly subject: string;
+  readonly detail: string;
+  readonly comment: string;
+}
+
 /** The fields of each audited action. Its `env`, `app`, `namespace` and `releases` decide who can read the entry. */
 interface AuditFields extends LifecycleFields {
   // Releases
@@ -97,8 +106,15 @@ interface AuditFields extends LifecycleFields {
   readonly 'approval-rejected': Approval;
   readonly 'approval-withdrawn': Approval;
 
+  // Locks and elections
+  readonly 'lock-force-released': RemovedHolder;
+  readonly 'leader-stepped-down': RemovedHolder;
+  readonly 'key-prefix-added': { readonly subject: string };
+  readonly 'key-prefix-removed': { readonly subject: string };
+
   // Tokens. `subject` is the token's name.
   readonly 'token-created': { readonly env: string; readonly app: string; readonly subject: string };
+  readonly 'token-upgraded': { readonly env: string; readonly app: string; readonly subject: string };
   readonly 'token-deleted': { readonly env: string; readonly app: string; readonly subject: string };
 
   // Secrets. Without a namespace, a key event is about app keys.
@@ -113,7 +129,10 @@ interface AuditFields extends LifecycleFields {
   readonly 'key-reader-removed': KeyOwner & { readonly subject: string };
   readonly 'master-key-changed': { readonly subject: string };
   /** `detail` is the number of instances without a key. */
-  readonly 'missing-keys-overridden': Pick<Trial, 'env' | 'drafts'> & { readonly comment: string; readonly detail: string };
+  readonly 'missing-keys-overridden': Pick<Trial, 'env' | 'drafts'> & {
+    readonly comment: string;
+    readonly detail: string;
+  };
 
   // Users. `subject` is the user's name.
   readonly 'user-created': { readonly subject: string };

@@ -71,7 +71,12 @@ export class DocumentSecrets {
   }
 
   /** Encrypts for the target the secrets that a document has from the source's current release. */
-  async copied(principal: Principal, from: NamespaceId, to: StoredNamespace, document: DocumentText): Promise<string> {
+  async copied(
+    principal: Principal,
+    from: NamespaceId,
+    to: StoredNamespace,
+    document: DocumentText,
+  ): Promise<string> {
     principal.check('revealer', [from]);
     await this.protections.checkLogin(principal, from.env);
     const used = new Set(secretsOf(document).map(({ text }) => text));
@@ -88,7 +93,12 @@ export class DocumentSecrets {
   }
 
   /** Without the permission or the master key, the clone keeps ciphertext that must be replaced before a release. */
-  async cloned(principal: Principal, from: NamespaceId, to: NamespaceId, document: DocumentText): Promise<string> {
+  async cloned(
+    principal: Principal,
+    from: NamespaceId,
+    to: NamespaceId,
+    document: DocumentText,
+  ): Promise<string> {
     if (secretsOf(document).length === 0 || !principal.may('revealer', from)) return document.content;
     try {
       return await this.copied(principal, from, await readNamespace(this.client, to), document);
