@@ -47,7 +47,17 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   protection: ['namespace', 'publishing'],
 
-  release: ['catalogue', 'draft', 'instance', 'keys', 'namespace', 'preflight', 'protection', 'publishing', 'sharing'],
+  release: [
+    'catalogue',
+    'draft',
+    'instance',
+    'keys',
+    'namespace',
+    'preflight',
+    'protection',
+    'publishing',
+    'sharing',
+  ],
 
   rollout: ['draft', 'instance', 'namespace', 'publishing', 'release'],
 

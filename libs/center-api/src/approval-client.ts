@@ -53,7 +53,8 @@ export class ApprovalClient {
 
   /** Repeats the call that created an approved request. */
   async apply(name: RequestName): Promise<ReleaseOutcome | Rollout | Trial> {
-    const { env, id, kind, state, documents, plan, target, preflight, allowMissingKeys, requested } = await this.get(name);
+    const { env, id, kind, state, documents, plan, target, preflight, allowMissingKeys, requested } =
+      await this.get(name);
     if (state !== 'approved') {
       const message = `request ${id} is ${state}, and only an approved one can be applied; nothing was changed`;
       throw new CenterError(

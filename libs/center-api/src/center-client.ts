@@ -326,7 +326,7 @@ function failureOf(status: number, text: string): Failure {
         message,
         ...(field === undefined ? {} : { field }),
         ...(reason === undefined ? {} : { reason }),
-...(approval === undefined ? {} : { approval }),
+        ...(approval === undefined ? {} : { approval }),
       };
     }
   } catch {

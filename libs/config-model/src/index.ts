@@ -155,7 +155,13 @@ export {
   requestBytesMax,
   type Row,
 } from './rows/publication.js';
-export { decodeRelease, encodeRelease, type ReleaseDiff, type ReleaseApproval, type ReleaseRow } from './rows/release-row.js';
+export {
+  decodeRelease,
+  encodeRelease,
+  type ReleaseDiff,
+  type ReleaseApproval,
+  type ReleaseRow,
+} from './rows/release-row.js';
 export { type ReleaseNumbers } from './rows/release-numbers.js';
 export { rowVersion } from './rows/row-reader.js';
 export { decodeTrial, encodeTrial, type TrialRow } from './rows/trial-row.js';

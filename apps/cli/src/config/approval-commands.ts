@@ -16,15 +16,30 @@ const decisions = {
 } as const;
 
 /** `conclave config approval`. Attempting a change in a protected environment creates its request. */
-export function addApprovals(config: Command, make: MakeCommand, withEnv: (command: Command) => Command): void {
+export function addApprovals(
+  config: Command,
+  make: MakeCommand,
+  withEnv: (command: Command) => Command,
+): void {
   const group = config.command('approval').description('protect environments, and review their requests');
   const withId = (command: Command): Command => withEnv(command).argument('<id>', 'request id');
-  make('enable', "require a second user's approval in an environment; needs root", protect(true), group).argument('<env>', 'environment name');
-  make('disable', 'stop requiring approval in an environment; needs root', protect(false), group).argument('<env>', 'environment name');
+  make(
+    'enable',
+    "require a second user's approval in an environment; needs root",
+    protect(true),
+    group,
+  ).argument('<env>', 'environment name');
+  make('disable', 'stop requiring approval in an environment; needs root', protect(false), group).argument(
+    '<env>',
+    'environment name',
+  );
   withEnv(make('list', 'list requests, and current releases that bypassed approval', list, group));
   withId(make('show', 'show the change of a request', show, group));
   for (const action of ['approve', 'reject', 'withdraw'] as const) {
-    withId(make(action, decisions[action], decide(action), group)).option('-m, --message <text>', 'comment for the requester and the audit log');
+    withId(make(action, decisions[action], decide(action), group)).option(
+      '-m, --message <text>',
+      'comment for the requester and the audit log',
+    );
   }
   withId(make('apply', 'apply an approved request without waiting for instances', apply, group));
 }
@@ -42,13 +57,20 @@ async function list(session: ConfigSession): Promise<void> {
   const approvals = await center.approvals.list(env);
   if (!approvals.isProtected) await requireEnv(session, env);
   const rows = approvals.requests.map(({ id, state, kind, documents, requested: { by, at } }) => [
-    id, state, kind, documents.map(refText).join(', '), by.name, utcTime(at),
+    id,
+    state,
+    kind,
+    documents.map(refText).join(', '),
+    by.name,
+    utcTime(at),
   ]);
   session.show(approvals, () => [
     ...(rows.length > 0
       ? tableLines(['ID', 'STATE', 'KIND', 'NAMESPACES', 'REQUESTER', 'TIME (UTC)'], rows)
       : [approvals.isProtected ? `no requests in '${env}'` : `'${env}' is not protected`]),
-    ...approvals.unapproved.map((each) => `unapproved  release ${each.release} of ${refText(each)} is current, and bypassed approval`),
+    ...approvals.unapproved.map(
+      (each) => `unapproved  release ${each.release} of ${refText(each)} is current, and bypassed approval`,
+    ),
   ]);
 }
 
@@ -59,19 +81,26 @@ async function show(session: ConfigSession, id: string): Promise<void> {
 
 const decide =
   (action: keyof typeof decisions) =>
-  async (session: ConfigSession, id: string, { message: comment }: { readonly message?: string }): Promise<void> => {
+  async (
+    session: ConfigSession,
+    id: string,
+    { message: comment }: { readonly message?: string },
+  ): Promise<void> => {
     const review = await session.center.approvals[action]({ env: session.env, id }, { comment });
     session.show(review, () => reviewLines(review));
   };
 
 async function apply(session: ConfigSession, id: string): Promise<void> {
   const result = await session.center.approvals.apply({ env: session.env, id });
-  session.show(result, () => [`applied request ${id} to ${result.documents.map(refText).join(', ')} in '${result.env}'`]);
+  session.show(result, () => [
+    `applied request ${id} to ${result.documents.map(refText).join(', ')} in '${result.env}'`,
+  ]);
 }
 
 function reviewLines(review: ApprovalReview): readonly string[] {
   const { id, kind, env, state, requested, decided, editors, diffs, documents } = review;
-  const stepText = ({ by, at, comment }: ApprovalStep): string => `${by.name}, ${utcTime(at)} UTC${comment === '' ? '' : `: ${comment}`}`;
+  const stepText = ({ by, at, comment }: ApprovalStep): string =>
+    `${by.name}, ${utcTime(at)} UTC${comment === '' ? '' : `: ${comment}`}`;
   return [
     `${state}  ${kind} of ${documents.map(refText).join(', ')} in '${env}', request ${id}`,
     `requested by ${stepText(requested)}`,
@@ -87,12 +116,19 @@ function reviewLines(review: ApprovalReview): readonly string[] {
   ];
 }
 
-function termLines({ documents, plan, target, preflight, allowMissingKeys }: ApprovalRequest): readonly string[] {
+function termLines({
+  documents,
+  plan,
+  target,
+  preflight,
+  allowMissingKeys,
+}: ApprovalRequest): readonly string[] {
   const labels = Object.entries(plan?.labels ?? {}).map(([name, values]) => `; ${name}=${values.join('|')}`);
   return [
     documents[0]?.restores && `restores release ${documents[0].restores}`,
     target && `runs on ${target.app}/${target.instance}`,
-    plan && `steps ${plan.steps.join(',')}; bake ${plan.bakeMs / 1_000}s; step deadline ${plan.deadlineMs / 1_000}s${labels.join('')}${plan.manual ? '; manual promotion' : ''}`,
+    plan &&
+      `steps ${plan.steps.join(',')}; bake ${plan.bakeMs / 1_000}s; step deadline ${plan.deadlineMs / 1_000}s${labels.join('')}${plan.manual ? '; manual promotion' : ''}`,
     preflight?.override && `overrides preflight: ${preflight.override}`,
     preflight?.acknowledge?.join(', ').replace(/^(?=.)/, 'accepts rejections by '),
     allowMissingKeys && `allows missing secret keys: ${allowMissingKeys}`,

@@ -31,7 +31,10 @@ export function errorLines(error: unknown): readonly string[] {
   if (error.reason === 'preflight-rejected') return [`${error.message}: --override-check REASON`];
   if (error.reason === 'preflight-unacknowledged') return [`${error.message}: --acknowledge APP`];
   if (error.approval !== undefined)
-    return [error.message, `to review it, run with the same --env: conclave config approval show ${error.approval}`];
+    return [
+      error.message,
+      `to review it, run with the same --env: conclave config approval show ${error.approval}`,
+    ];
   if (error.code === 'login-needed') return [`${error.message}; pass --user NAME:PASSWORD`];
   if (error.reason === 'not-a-center')
     return [

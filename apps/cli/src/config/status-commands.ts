@@ -26,7 +26,16 @@ export async function history(
     tableLines(
       ['RELEASE', 'TIME (UTC)', 'AUTHOR', 'COMMENT'],
       releases.flatMap(
-        ({ release: number, releasedAt, releasedBy, comment, restores, isInForce, isUnapproved, storeRestores = [] }) => [
+        ({
+          release: number,
+          releasedAt,
+          releasedBy,
+          comment,
+          restores,
+          isInForce,
+          isUnapproved,
+          storeRestores = [],
+        }) => [
           ...storeRestores.map(restoreRow),
           [
             `${number}${isInForce ? ' (current)' : ''}${isUnapproved ? ' (unapproved)' : ''}`,

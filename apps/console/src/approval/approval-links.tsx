@@ -1,10 +1,20 @@
-import { type ActivityEntry, type ApprovalRequest, type Approvals, type ApprovalState } from '@conclave/center-api';
+import {
+  type ActivityEntry,
+  type ApprovalRequest,
+  type Approvals,
+  type ApprovalState,
+} from '@conclave/center-api';
 import { parseRef } from '@conclave/config-model';
 import { Link } from '@tanstack/react-router';
 import { type ReactElement } from 'react';
 import { useTexts } from '../texts/texts.js';
 
-const actions = ['approval-requested', 'approval-granted', 'approval-rejected', 'approval-withdrawn'] as const;
+const actions = [
+  'approval-requested',
+  'approval-granted',
+  'approval-rejected',
+  'approval-withdrawn',
+] as const;
 
 export const tones: Readonly<Record<ApprovalState, string>> = {
   pending: 'warn',
@@ -15,21 +25,36 @@ export const tones: Readonly<Record<ApprovalState, string>> = {
   outdated: '',
 };
 
-export function RequestTitle({ request: { kind, documents } }: { readonly request: ApprovalRequest }): string {
+export function RequestTitle({
+  request: { kind, documents },
+}: {
+  readonly request: ApprovalRequest;
+}): string {
   const { say } = useTexts();
   const name = documents.map(({ app, namespace }) => `${app} / ${namespace}`).join(say('comma'));
   return say(`approvalKind_${kind}`, { name });
 }
 
 /** Rows for a list, such as "Needs attention". */
-export function ApprovalLinks({ approvals: { env, requests, unapproved } }: { readonly approvals: Approvals }): ReactElement {
+export function ApprovalLinks({
+  approvals: { env, requests, unapproved },
+}: {
+  readonly approvals: Approvals;
+}): ReactElement {
   const { say } = useTexts();
   return (
     <>
       {unapproved.map(({ app, namespace, release }) => (
-        <Link key={`${app}/${namespace}`} to="/$env/$app/$namespace" params={{ env, app, namespace }} search={{ view: 'history' }}>
+        <Link
+          key={`${app}/${namespace}`}
+          to="/$env/$app/$namespace"
+          params={{ env, app, namespace }}
+          search={{ view: 'history' }}
+        >
           <span className="dot bad" />
-          <span className="grow">{say('approvalBypassed', { number: release, name: `${app} / ${namespace}` })}</span>
+          <span className="grow">
+            {say('approvalBypassed', { number: release, name: `${app} / ${namespace}` })}
+          </span>
         </Link>
       ))}
       {requests.map((request) => (
@@ -50,9 +75,18 @@ export function isApprovalAction(action: string): action is (typeof actions)[num
 }
 
 /** The sentence for an audit entry about a request. */
-export function ApprovalAction({ action, entry: { env = '', drafts = [], subject: id = '' } }: { readonly action: (typeof actions)[number]; readonly entry: ActivityEntry }): ReactElement {
+export function ApprovalAction({
+  action,
+  entry: { env = '', drafts = [], subject: id = '' },
+}: {
+  readonly action: (typeof actions)[number];
+  readonly entry: ActivityEntry;
+}): ReactElement {
   const { say } = useTexts();
-  const name = drafts.map(parseRef).map(({ app, namespace }) => `${app} / ${namespace}`).join(say('comma'));
+  const name = drafts
+    .map(parseRef)
+    .map(({ app, namespace }) => `${app} / ${namespace}`)
+    .join(say('comma'));
   return (
     <div className="cut">
       <Link to="/$env/-/approvals/$id" params={{ env, id }} data-line>

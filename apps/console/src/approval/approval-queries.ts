@@ -42,7 +42,8 @@ export function useApprovalRedirect(env: string | undefined): void {
   useEffect(
     () =>
       queries.getMutationCache().subscribe((event) => {
-        const error: unknown = event.type === 'updated' && event.action.type === 'error' && event.action.error;
+        const error: unknown =
+          event.type === 'updated' && event.action.type === 'error' && event.action.error;
         if (env === undefined || !(error instanceof CenterError) || error.approval === undefined) return;
         void reloadApprovals();
         void navigate({ to: '/$env/-/approvals/$id', params: { env, id: error.approval } });

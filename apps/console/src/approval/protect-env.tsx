@@ -18,7 +18,12 @@ export function ProtectEnv({ env }: { readonly env: string }): ReactElement {
   return (
     <div className="lifecycle-part">
       <label className="row" title={denial}>
-        <input type="checkbox" checked={isProtected} disabled={denial !== undefined || isPending} onChange={({ target }) => mutate(target.checked)} />
+        <input
+          type="checkbox"
+          checked={isProtected}
+          disabled={denial !== undefined || isPending}
+          onChange={({ target }) => mutate(target.checked)}
+        />
         {say('approvalProtect')}
       </label>
       <p className="small dim">{say('approvalProtectWarning')}</p>

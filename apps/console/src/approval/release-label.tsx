@@ -2,8 +2,18 @@ import { useTexts } from '../texts/texts.js';
 import { useIsProtected } from './approval-queries.js';
 
 /** The text of the release button. In a protected environment, the button releases only what is approved. */
-export function ReleaseLabel({ env, isTried, count }: { readonly env: string; readonly isTried: boolean; readonly count: number }): string {
+export function ReleaseLabel({
+  env,
+  isTried,
+  count,
+}: {
+  readonly env: string;
+  readonly isTried: boolean;
+  readonly count: number;
+}): string {
   const { say } = useTexts();
   const isProtected = useIsProtected(env);
-  return isProtected ? say('approvalRequest') : say(isTried ? 'releaseToAll' : 'releaseToInstances', { count });
+  return isProtected
+    ? say('approvalRequest')
+    : say(isTried ? 'releaseToAll' : 'releaseToInstances', { count });
 }

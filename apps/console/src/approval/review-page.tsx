@@ -44,11 +44,15 @@ export function ReviewPage(): ReactElement {
         <Terms review={review} />
         <div className="panel">
           <h2>{say('whatChanges')}</h2>
-          {diffs.length === 0 && <div className="empty">{say(state === 'used' ? 'approvalUsed' : 'approvalGone')}</div>}
+          {diffs.length === 0 && (
+            <div className="empty">{say(state === 'used' ? 'approvalUsed' : 'approvalGone')}</div>
+          )}
           {diffs.map(({ app, namespace, changes, settings }) => {
             const name = `${app} / ${namespace}`;
             return changes.length + settings.length === 0 ? (
-              <p key={name} className="body">{say('approvalNoValues', { name })}</p>
+              <p key={name} className="body">
+                {say('approvalNoValues', { name })}
+              </p>
             ) : (
               <Diff key={name} name={name} changes={changes} settings={settings} />
             );
@@ -63,22 +67,34 @@ export function ReviewPage(): ReactElement {
 function Terms({ review }: { readonly review: ApprovalReview }): ReactElement {
   const { say } = useTexts();
   const { requested, decided, editors, documents, plan, target, preflight, allowMissingKeys } = review;
-  const labels = Object.entries(plan?.labels ?? {}).map(([name, values]) => `${name}=${values.join('|')}`).join(say('comma'));
+  const labels = Object.entries(plan?.labels ?? {})
+    .map(([name, values]) => `${name}=${values.join('|')}`)
+    .join(say('comma'));
   const acknowledged = preflight?.acknowledge?.join(say('comma'));
   const terms = [
     editors.length > 0 && say('approvalEditedBy', { name: editors.join(say('comma')) }),
     documents[0]?.restores && say('approvalRestores', { number: documents[0].restores }),
     target && say('approvalTarget', { name: `${target.app} / ${target.instance}` }),
-    plan && say('approvalPlan', { steps: plan.steps.join(', '), bake: plan.bakeMs / 1_000, deadline: plan.deadlineMs / 1_000 }),
+    plan &&
+      say('approvalPlan', {
+        steps: plan.steps.join(', '),
+        bake: plan.bakeMs / 1_000,
+        deadline: plan.deadlineMs / 1_000,
+      }),
     labels && say('approvalLabels', { labels }),
     plan?.manual && say('approvalManual'),
     preflight?.override && say('approvalOverride', { reason: preflight.override }),
     acknowledged && say('approvalAcknowledged', { name: acknowledged }),
     allowMissingKeys && say('approvalMissingKeys', { reason: allowMissingKeys }),
   ].filter((term): term is string => Boolean(term));
-  const step = (text: 'approvalRequestedBy' | 'approvalDecidedBy', { by, at, comment }: ApprovalStep): ReactElement => (
+  const step = (
+    text: 'approvalRequestedBy' | 'approvalDecidedBy',
+    { by, at, comment }: ApprovalStep,
+  ): ReactElement => (
     <div>
-      <span className="grow">{say(text, { name: by.name }) + (comment === '' ? '' : say('colon') + comment)}</span>
+      <span className="grow">
+        {say(text, { name: by.name }) + (comment === '' ? '' : say('colon') + comment)}
+      </span>
       <span className="small dim">
         <When at={at} />
       </span>
@@ -103,15 +119,22 @@ function Actions({ review }: { readonly review: ApprovalReview }): ReactElement 
   const [comment, setComment] = useState('');
   const navigate = useNavigate();
   const { user = '', isAdministrator } = useQuery(read.session()).data ?? {};
-  const denial = useDenial(useNeedsAll('releaser', documents.map((each) => ({ env, ...each }))));
+  const denial = useDenial(
+    useNeedsAll(
+      'releaser',
+      documents.map((each) => ({ env, ...each })),
+    ),
+  );
   const { mutate, isPending, error } = useMutation({
     mutationFn: async (action: Action) => {
       const { approvals } = center();
       if (action !== 'apply') return void (await approvals[action](review, { comment }));
       const result = await approvals.apply(review);
       const { app, namespace } = documents[0]!;
-      if (!('id' in result)) await navigate({ to: '/$env/$app/$namespace/released', params: { env, app, namespace } });
-      else if (kind === 'rollout') await navigate({ to: '/$env/-/rollouts/$id', params: { env, id: result.id } });
+      if (!('id' in result))
+        await navigate({ to: '/$env/$app/$namespace/released', params: { env, app, namespace } });
+      else if (kind === 'rollout')
+        await navigate({ to: '/$env/-/rollouts/$id', params: { env, id: result.id } });
       else await navigate({ to: '/$env/-/instances', params: { env } });
     },
     onSuccess: () => setComment(''),
@@ -128,9 +151,22 @@ function Actions({ review }: { readonly review: ApprovalReview }): ReactElement 
     <>
       <Failure error={error} />
       <div className="panel row confirm">
-        <input className="field grow" aria-label={say('approvalComment')} placeholder={say('approvalComment')} maxLength={2_000} value={comment} onChange={({ target }) => setComment(target.value)} />
+        <input
+          className="field grow"
+          aria-label={say('approvalComment')}
+          placeholder={say('approvalComment')}
+          maxLength={2_000}
+          value={comment}
+          onChange={({ target }) => setComment(target.value)}
+        />
         {actions.map((action) => (
-          <ReasonButton key={action} className={action === actions.at(-1) ? 'button primary' : 'button'} reason={denial ?? reasons[action]} disabled={isPending} onClick={() => mutate(action)}>
+          <ReasonButton
+            key={action}
+            className={action === actions.at(-1) ? 'button primary' : 'button'}
+            reason={denial ?? reasons[action]}
+            disabled={isPending}
+            onClick={() => mutate(action)}
+          >
             {say(`approval_${action}`)}
           </ReasonButton>
         ))}

@@ -188,7 +188,9 @@ describe('the HTTP API', () => {
     await Promise.all([
       approvals.list('~env'),
       approvals.setProtected('~env', true),
-      ...(['get', 'approve', 'reject', 'withdraw'] as const).map((call) => approvals[call]({ env: '~env', id: '~id' })),
+      ...(['get', 'approve', 'reject', 'withdraw'] as const).map((call) =>
+        approvals[call]({ env: '~env', id: '~id' }),
+      ),
     ]);
     const described = Object.entries(center.openApi.paths).flatMap(([path, item]) =>
       Object.keys(item).map((method) => `${method.toUpperCase()} ${path}`),

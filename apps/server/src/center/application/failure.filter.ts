@@ -31,7 +31,7 @@ export class FailureFilter implements ExceptionFilter {
       message,
       ...(field === undefined ? {} : { field }),
       ...(reason === undefined ? {} : { reason }),
-...(approval === undefined ? {} : { approval }),
+      ...(approval === undefined ? {} : { approval }),
     };
     void reply.code(failureStatus[code]).send(failure);
   }

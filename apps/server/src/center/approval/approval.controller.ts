@@ -17,7 +17,11 @@ export class ApprovalController {
   ) {}
 
   @Put('protection')
-  protect(@Author() principal: Principal, @Param() { env }: ProtectedEnvParams, @Body() { isProtected }: SetProtectionDto): Promise<Protection> {
+  protect(
+    @Author() principal: Principal,
+    @Param() { env }: ProtectedEnvParams,
+    @Body() { isProtected }: SetProtectionDto,
+  ): Promise<Protection> {
     return this.protection.set(principal, env, isProtected);
   }
 
@@ -33,19 +37,31 @@ export class ApprovalController {
 
   @Post('approvals/:id/approve')
   @HttpCode(200)
-  approve(@Author() principal: Principal, @Param() name: ApprovalParams, @Body() { comment }: DecideApprovalDto): Promise<ApprovalReview> {
+  approve(
+    @Author() principal: Principal,
+    @Param() name: ApprovalParams,
+    @Body() { comment }: DecideApprovalDto,
+  ): Promise<ApprovalReview> {
     return this.approvals.decide(principal, name, 'approved', comment ?? '');
   }
 
   @Post('approvals/:id/reject')
   @HttpCode(200)
-  reject(@Author() principal: Principal, @Param() name: ApprovalParams, @Body() { comment }: DecideApprovalDto): Promise<ApprovalReview> {
+  reject(
+    @Author() principal: Principal,
+    @Param() name: ApprovalParams,
+    @Body() { comment }: DecideApprovalDto,
+  ): Promise<ApprovalReview> {
     return this.approvals.decide(principal, name, 'rejected', comment ?? '');
   }
 
   @Post('approvals/:id/withdraw')
   @HttpCode(200)
-  withdraw(@Author() principal: Principal, @Param() name: ApprovalParams, @Body() { comment }: DecideApprovalDto): Promise<ApprovalReview> {
+  withdraw(
+    @Author() principal: Principal,
+    @Param() name: ApprovalParams,
+    @Body() { comment }: DecideApprovalDto,
+  ): Promise<ApprovalReview> {
     return this.approvals.decide(principal, name, 'withdrawn', comment ?? '');
   }
 }

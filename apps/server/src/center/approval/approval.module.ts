@@ -1,4 +1,5 @@
 import { Module } from '@nestjs/common';
+import { AuditLogModule } from '../audit-log/audit-log.module.js';
 import { CatalogueModule } from '../catalogue/catalogue.module.js';
 import { ClusterModule } from '../cluster/cluster.module.js';
 import { ProtectionModule } from '../protection/protection.module.js';
@@ -9,7 +10,7 @@ import { ProtectionService } from './protection.service.js';
 import { UnapprovedReleases } from './unapproved-releases.js';
 
 @Module({
-  imports: [CatalogueModule, ClusterModule, ProtectionModule, StoreModule],
+  imports: [AuditLogModule, CatalogueModule, ClusterModule, ProtectionModule, StoreModule],
   controllers: [ApprovalController],
   providers: [ApprovalService, ProtectionService, UnapprovedReleases],
 })

@@ -51,7 +51,9 @@ export class ApprovalService {
       .slice(0, listedMax)
       .sort((a, b) => b.requested.at - a.requested.at);
     const requests = rows.map(async (row): Promise<ApprovalRequest> =>
-      isOpen(row) && (await requestedChange(this.client, row)) === undefined ? { ...row, state: 'outdated' } : row,
+      isOpen(row) && (await requestedChange(this.client, row)) === undefined
+        ? { ...row, state: 'outdated' }
+        : row,
     );
     return {
       env,
@@ -67,7 +69,12 @@ export class ApprovalService {
   }
 
   /** Repeating a decision succeeds and changes nothing. */
-  async decide(principal: Principal, name: RequestName, state: Decision, comment = ''): Promise<ApprovalReview> {
+  async decide(
+    principal: Principal,
+    name: RequestName,
+    state: Decision,
+    comment = '',
+  ): Promise<ApprovalReview> {
     const { row, revision } = await this.find(principal, name);
     principal.check('releaser', namespacesOf(row));
     if (principal.user === undefined) throw noLogin(row.env);
@@ -75,13 +82,17 @@ export class ApprovalService {
     checkDecider(principal, review, state);
     if (review.state === state) return review;
     const { from, action } = decisions[state];
-    if (!from.some((each) => each === (state === 'approved' ? review : row).state)) throw wrongState(review, state);
+    if (!from.some((each) => each === (state === 'approved' ? review : row).state))
+      throw wrongState(review, state);
     const next = { ...row, state, decided: { by: principal.actor, at: this.clock.wall(), comment } };
     const key = requestKey(row);
     const { succeeded } = await this.client.kv
       .txn()
       .if(compare.modRevision(key).equals(revision))
-      .do(op.put(key, encodeRequest(next)), this.audit.operation(principal.actor, requestEvent(row, action, comment)))
+      .do(
+        op.put(key, encodeRequest(next)),
+        this.audit.operation(principal.actor, requestEvent(row, action, comment)),
+      )
       .commit();
     if (succeeded) return { ...review, state, decided: next.decided };
     const message = `another user changed request ${row.id} at the same time; nothing was changed; review it again`;
@@ -95,11 +106,15 @@ export class ApprovalService {
     return { ...row, editors: [...editors], diffs: change.map(diffOf) };
   }
 
-  private async find(principal: Principal, name: RequestName): Promise<{ row: RequestRow; revision: Revision }> {
+  private async find(
+    principal: Principal,
+    name: RequestName,
+  ): Promise<{ row: RequestRow; revision: Revision }> {
     principal.checkAnyRole();
     const entry = await this.client.kv.get(requestKey(name));
     const row = decodeRequest(entry?.text, this.clock.wall());
-    if (entry !== null && row !== undefined && canView(principal, row)) return { row, revision: entry.modRevision };
+    if (entry !== null && row !== undefined && canView(principal, row))
+      return { row, revision: entry.modRevision };
     const message = `request '${name.id}' does not exist in '${name.env}', or has expired; to list requests, run: conclave config approval list`;
     throw new CenterError({ code: 'not-found', message });
   }
@@ -113,7 +128,11 @@ function canView(principal: Principal, row: RequestRow): boolean {
   return namespacesOf(row).every((id) => principal.may('viewer', id));
 }
 
-function checkDecider({ user = '', isAdministrator }: Principal, review: ApprovalReview, state: Decision): void {
+function checkDecider(
+  { user = '', isAdministrator }: Principal,
+  review: ApprovalReview,
+  state: Decision,
+): void {
   const requester = review.requested.by.name;
   if (state === 'withdrawn' && user !== requester && !isAdministrator) {
     const message = `only ${requester} or root can withdraw this request; nothing was changed; reject it instead`;
@@ -126,7 +145,8 @@ function checkDecider({ user = '', isAdministrator }: Principal, review: Approva
 }
 
 function wrongState({ id, state }: ApprovalReview, wanted: Decision): CenterError {
-  const why = state === 'outdated' ? 'is outdated, because a draft or release has changed' : `was already ${state}`;
+  const why =
+    state === 'outdated' ? 'is outdated, because a draft or release has changed' : `was already ${state}`;
   const message = `request ${id} ${why}, so it cannot be ${wanted}; nothing was changed; a further change needs a new request`;
   return new CenterError({ code: 'conflict', message });
 }

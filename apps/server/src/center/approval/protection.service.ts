@@ -32,7 +32,10 @@ export class ProtectionService {
       .if(isProtected ? compare.missing(key) : compare.exists(key))
       .do(
         isProtected ? op.put(key, JSON.stringify({ version: 1 })) : op.delete(key),
-        this.audit.operation(principal.actor, { action: isProtected ? 'env-protected' : 'env-unprotected', env }),
+        this.audit.operation(principal.actor, {
+          action: isProtected ? 'env-protected' : 'env-unprotected',
+          env,
+        }),
       )
       .commit();
     return { env, isProtected };

@@ -63,8 +63,9 @@ export class HistoryService {
         .map(({ restore }) => restore);
       until = from;
       const summary: ReleaseSummary = {
-...summaryOf(id, release, current?.row.release),
-...(isUnapproved({ createRevision: from }, release, since) ? { isUnapproved: true } : {}),};
+        ...summaryOf(id, release, current?.row.release),
+        ...(isUnapproved({ createRevision: from }, release, since) ? { isUnapproved: true } : {}),
+      };
       return storeRestores.length === 0 ? summary : { ...summary, storeRestores };
     });
   }

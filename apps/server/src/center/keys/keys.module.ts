@@ -13,5 +13,9 @@ import { ReleaseKeys } from './release-keys.js';
 const providers = [DocumentSecrets, KeyCopies, KeyReaders, KeyStore, MasterKeyring, ReleaseKeys];
 
 /** The key hierarchy, for drafts and releases. `secret/` has its routes. */
-@Module({ imports: [ProtectionModule, AuditLogModule, InstanceModule, StoreModule], providers, exports: providers })
+@Module({
+  imports: [ProtectionModule, AuditLogModule, InstanceModule, StoreModule],
+  providers,
+  exports: providers,
+})
 export class KeysModule {}

@@ -68,7 +68,11 @@ export class ApprovalGate {
     return { operations: [], approval: {} };
   }
 
-  private rowOf({ caller, documents, comment = '', preflight, allowMissingKeys }: Proposal, change: Change, id: string): RequestRow {
+  private rowOf(
+    { caller, documents, comment = '', preflight, allowMissingKeys }: Proposal,
+    change: Change,
+    id: string,
+  ): RequestRow {
     const at = this.clock.wall();
     const { block, override, acknowledge } = typeof preflight === 'object' ? preflight : {};
     return {
@@ -101,7 +105,10 @@ export class ApprovalGate {
     await kv
       .txn()
       .if(compare.modRevision(key).equals(seen))
-      .do(op.put(key, encodeRequest(row)), this.audit.operation(by, requestEvent(row, 'approval-requested', comment)))
+      .do(
+        op.put(key, encodeRequest(row)),
+        this.audit.operation(by, requestEvent(row, 'approval-requested', comment)),
+      )
       .commit();
     if (expired.length === 0) return;
     await kv

@@ -18,7 +18,8 @@ export class ProtectedWritesInterceptor implements NestInterceptor {
     const { method, params, body, principal, routeOptions } = request;
     const env = (params as Named)?.env ?? (body as Named)?.env;
     // The route that changes protection has its own rule.
-    const isWrite = method !== 'GET' && method !== 'HEAD' && routeOptions.url?.endsWith('/protection') !== true;
+    const isWrite =
+      method !== 'GET' && method !== 'HEAD' && routeOptions.url?.endsWith('/protection') !== true;
     if (isWrite && principal !== undefined && typeof env === 'string' && env !== '')
       await this.protections.checkLogin(principal, env);
     return next.handle();

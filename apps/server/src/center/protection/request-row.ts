@@ -58,7 +58,14 @@ export async function requestId(
     const baseRevisions = baseRows.map((entry) => String(entry?.modRevision ?? 0n));
     // A rollback may encrypt values again, differently each time. Its release row never changes.
     const text = restores === undefined ? content : String(restores);
-    return JSON.stringify([formatRef(id), String(seenCurrent), format, bases.map(formatRef), baseRevisions, text]);
+    return JSON.stringify([
+      formatRef(id),
+      String(seenCurrent),
+      format,
+      bases.map(formatRef),
+      baseRevisions,
+      text,
+    ]);
   });
   const bound = [env, kind, plan, target, (await Promise.all(parts)).sort()];
   return createHash('sha256').update(JSON.stringify(bound)).digest('hex').slice(0, 32);

@@ -116,7 +116,13 @@ export class Publisher {
       spreadMs,
       diff: diffs[index],
     }));
-    const rows = documentRows(published, { author: by.name, comment, createdAt: at, by, approval: admission.approval });
+    const rows = documentRows(published, {
+      author: by.name,
+      comment,
+      createdAt: at,
+      by,
+      approval: admission.approval,
+    });
     const numbers = new Map(published.map(({ id, number }) => [formatRef(id), number]));
     const audit = auditOf(request, at, numbers, packedPaths);
     const { conditions, operations } = this.planOf(request, published, inForce, audit);

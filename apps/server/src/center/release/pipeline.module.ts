@@ -18,7 +18,15 @@ import { SharingModule } from '../sharing/sharing.module.js';
   providers: [
     {
       provide: ReleasePipeline,
-      inject: [StoreClient, CenterClock, ExtendsGrants, ReleaseKeys, PreflightCheck, ApprovalGate, centerOptionsToken],
+      inject: [
+        StoreClient,
+        CenterClock,
+        ExtendsGrants,
+        ReleaseKeys,
+        PreflightCheck,
+        ApprovalGate,
+        centerOptionsToken,
+      ],
       useFactory: (
         client: StoreClient,
         clock: CenterClock,

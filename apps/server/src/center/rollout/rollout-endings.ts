@@ -101,7 +101,15 @@ export class RolloutEndings {
     const instances = (await this.instances.takers(env, ids)).length;
     try {
       const promotion = { approval: row.approval, skipsSteps: row.progress.step < plan.steps.length - 1 };
-      const proposal = { kind: 'promotion', caller, env, documents, plan, promotion, preflight: 'skip' } as const;
+      const proposal = {
+        kind: 'promotion',
+        caller,
+        env,
+        documents,
+        plan,
+        promotion,
+        preflight: 'skip',
+      } as const;
       await this.pipeline.release(proposal, { comment, instances, also });
       return true;
     } catch (error) {

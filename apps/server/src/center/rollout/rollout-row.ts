@@ -1,6 +1,7 @@
 import { type RolloutHold, type RolloutPlan, type RolloutReason } from '@conclave/center-api';
 import {
-  type Actor, type ReleaseApproval,
+  type Actor,
+  type ReleaseApproval,
   encodeSegment,
   grayKey,
   type NamespaceId,

@@ -69,10 +69,7 @@ export class RolloutStarts {
    * @returns undefined (resolves) when something has changed in the meantime.
    * @throws CenterError `invalid` (rejects) when a step would not fit into one transaction.
    */
-  async start(
-    request: RolloutRequest,
-    admit: () => Promise<Admission>,
-  ): Promise<RolloutRow | undefined> {
+  async start(request: RolloutRequest, admit: () => Promise<Admission>): Promise<RolloutRow | undefined> {
     const documents = request.drafts.map(({ document }) => document);
     const heads = await this.headsOf(documents);
     const empty = this.rowOf(request, heads);

@@ -1,0 +1,114 @@
+import { type ApprovalRequest, CenterClient } from '@conclave/center-api';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { browserPath, obstacles } from './browser.js';
+import { CenterFixture } from './center-fixture.js';
+import { CenterProcess } from './center-process.js';
+import { usePage } from './use-page.js';
+
+const password = 'first password';
+const author = { kind: 'person', name: 'Ann' } as const;
+const name = { env: 'prod', app: 'shop', namespace: 'main' };
+const documents = [{ app: 'shop', namespace: 'main' }];
+
+let fixture: CenterFixture;
+let root: CenterClient;
+const as = (user: string, ...words: string[]) =>
+  fixture.config(
+    ...words,
+    '--user',
+    `${user}:${password}`,
+    ...(words[1] === 'enable' ? [] : ['--env', 'prod']),
+  );
+const newest = async (): Promise<ApprovalRequest> => (await root.approvals.list('prod')).requests[0]!;
+
+beforeAll(async () => {
+  fixture = await CenterFixture.start('conclave');
+  root = new CenterClient({ url: fixture.url, author, user: { name: 'root', password } });
+  await root.createEnv({ name: 'prod', isProduction: true });
+  await root.createApp({ name: 'shop' });
+  await root.createNamespace('shop', { name: 'main' });
+  await root.editDraft(name, { set: { max: 1 } });
+  await root.release({ env: 'prod', documents });
+  await root.createAdministrator({ password });
+  await root.enableAuthentication({ mayShutOut: 10 });
+  await root.users.create({ name: 'bob', password, roles: ['config:releaser:prod/shop/*'] });
+}, 120_000);
+afterAll(() => fixture.end());
+
+describe('approvals in the CLI', { timeout: 180_000 }, () => {
+  it('exits with 5 until a second user approves, and shows no secret', async () => {
+    expect((await as('root', 'approval', 'enable', 'prod')).stderr).toContain(
+      'would undo the previous release',
+    );
+    await root.editDraft(name, { set: { max: 2 } });
+    await root.secrets.set(name, [{ path: 'token', value: 'hunter2' }]);
+    const held = await as('root', 'release', 'shop/main', '-m', 'more retries');
+    const { id } = await newest();
+    expect([held.code, held.stderr]).toEqual([5, expect.stringContaining(`approval show ${id}`)]);
+    expect((await as('bob', 'approval', 'list')).stdout.toString()).toMatch(
+      /pending +release +shop\/main +root/,
+    );
+    const shown = (await as('bob', 'approval', 'show', id)).stdout.toString();
+    expect(shown).toMatch(/more retries[^]*max {2}1 → 2[^]*token {2}secret changed/);
+    expect(JSON.stringify(await root.approvals.get({ env: 'prod', id }))).not.toMatch(/hunter2|enc:v1/);
+    expect((await as('bob', 'approval', 'approve', id)).code).toBe(0);
+    expect((await as('root', 'release', 'shop/main')).code).toBe(0);
+  });
+
+  it('denies writes and reveal on a center without login', async () => {
+    const center = await CenterProcess.start(fixture.member.address, ['--user', `root:${password}`]);
+    try {
+      const open = new CenterClient({ url: center.url, author });
+      const attempts = [
+        () => open.editDraft(name, { set: { max: 9 } }),
+        () => open.rollback(name),
+        () => open.secrets.reveal(name, { path: 'token' }),
+        () => open.approvals.setProtected('prod', false),
+      ];
+      for (const attempt of attempts) await expect(attempt()).rejects.toThrow('has no login');
+    } finally {
+      await center.end();
+    }
+  });
+});
+
+describe.skipIf(browserPath === undefined)('approvals in the console', { timeout: 180_000 }, () => {
+  const openedPage = usePage((complaint) => /status of 40[13]|WebSocket/.test(complaint));
+
+  it('requests from the release page, and approves from "Needs attention"', async () => {
+    const page = openedPage();
+    const button = (label: string) => page.getByRole('button', { name: label, exact: true });
+    const logIn = async (user: string, path: string): Promise<void> => {
+      await page.context().clearCookies();
+      await page.goto(`${fixture.url}/console/${path}`);
+      await page.getByLabel('Username').fill(user);
+      await page.getByLabel('Password').fill(password);
+      await button('Log in').click();
+    };
+    await root.approvals.setProtected('prod', true);
+    await root.editDraft(name, { set: { max: 3 } });
+    await logIn('root', 'prod/shop/-/release');
+    await button('Request approval or release').click();
+    expect(await button('Approve').getAttribute('aria-description')).toContain('another releaser');
+    await page.screenshot({ path: '/tmp/appr-1.png' });
+    await page.goto(`${fixture.url}/console/-/environments`);
+    await page.getByText('Protected', { exact: true }).waitFor();
+    await page.screenshot({ path: '/tmp/appr-2.png' }); // SHOT
+    await logIn('bob', 'prod');
+    await page.getByRole('link', { name: /Awaits approval/ }).waitFor();
+    await page.screenshot({ path: '/tmp/appr-3.png' }); // SHOT
+    await page.getByRole('link', { name: /Release of shop \/ main · Awaits approval/ }).click();
+    await page.getByText('+ 3').waitFor();
+    expect(await obstacles(page)).toEqual([]);
+    await button('Approve').click();
+    await button('Apply').click();
+    await page.waitForURL(/released$/);
+    expect((await newest()).state).toBe('used');
+    await page.goto(`${fixture.url}/console/prod/-/approvals`);
+    await page
+      .getByText(/Applied/)
+      .first()
+      .waitFor();
+    await page.screenshot({ path: '/tmp/appr-4.png' }); // SHOT
+  });
+});
