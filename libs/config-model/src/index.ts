@@ -169,3 +169,19 @@ export {
 } from './secrets/sealed-text.js';
 export { type ConfigTree, type ConfigValue, isTree, sameValue, setMember } from './value.js';
 export { atOnce } from './steps.js';
+export {
+  type DeclaredKey,
+  declaredLimits,
+  type DeclaredNamespace,
+  declaredPrefix,
+  type DeclaredRow,
+  declaredRowKey,
+  type DeclaredType,
+  decodeDeclared,
+  encodeDeclared,
+  isReportable,
+} from './declared/declared-row.js';
+export { KeyChecker, type KeyWarning, keyWarningsMax } from './declared/key-checker.js';
+export { mergeKeys } from './declared/merge-keys.js';
+export { secretMask, SecretPaths } from './declared/secret-paths.js';
+export { editDistance, nearest } from './nearest.js';

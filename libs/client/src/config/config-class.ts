@@ -1,4 +1,4 @@
-import { type ConfigTree, type ConfigValue } from '@conclave/config-model';
+import { type ConfigTree, type ConfigValue, type DeclaredKey } from '@conclave/config-model';
 import { InvalidArgumentError } from '../base/errors.js';
 
 /** Says where the values of a class are stored, and what happens to invalid ones. */
@@ -43,6 +43,11 @@ export interface ConfigClassDefinition<C extends object> extends ConfigClassOpti
   readonly name: string;
   /** The properties of the class. Default: all members of the document, unchanged. */
   readonly properties?: Readonly<Record<string, ConfigPropertyOptions>>;
+  /**
+   * Lists the keys that the class reads, which the config center completes, checks and masks. Default: the paths and
+   * defaults of `properties`, none of them secret.
+   */
+  readonly declare?: () => readonly DeclaredKey[];
   /** Validates all values of one revision together. An error that it throws is reported as a violation. */
   readonly validate: (values: ConfigTree) => ConfigValidation<C>;
 }

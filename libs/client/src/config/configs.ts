@@ -33,6 +33,7 @@ import { type ConfigClassDefinition, type ConfigClassRef, definitionOf } from '.
 import { type ConfigOptions, type ConfigSettings, settingsOf, shownName } from './config-options.js';
 import { ConfigReader, type ReaderDependencies, type ViewChange } from './config-reader.js';
 import { type ConfigRef, LiveConfigRef, type RefSource, rejectionOf } from './config-ref.js';
+import { Declarations } from './declarations.js';
 import { type DocumentView, type NamespaceStatus } from './document-view.js';
 import { InstanceReport } from './instance-report.js';
 import { tracedApplying } from './observed-config.js';
@@ -70,6 +71,7 @@ export class Configs {
   private report: InstanceReport | undefined;
   private responder: PreflightResponder | undefined;
   private readonly validators: Validators;
+  private readonly declarations = new Declarations();
   private readonly running = new RunningReleases({
     reader: () => this.reader,
     variablePaths: (name, view) => this.refsOf(name).flatMap((ref) => ref.environmentPaths(view)),
@@ -141,6 +143,7 @@ export class Configs {
     return this.held(() => {
       const reader = this.use();
       const name = reader.ask(namespace);
+      this.declarations.addOpaque(name);
       const view = reader.view(name);
       const later$ = this.changes.pipe(
         map((change) => change.views.get(name)),
@@ -230,13 +233,12 @@ export class Configs {
   }
 
   private startReporting(reader: ConfigReader, settings: ConfigSettings): void {
-    const { context, validators } = this;
-    const classes = () =>
-      [...this.adopting].flatMap(([name, refs]) => [...refs].map((ref) => `${name} ${ref.name}`));
-    const build = new BuildId(settings, () => classes().sort());
+    const { context, validators, declarations } = this;
+    const build = new BuildId(settings, () => declarations.signature);
     const report = new InstanceReport({
       ...context,
       settings,
+      declarations,
       build: () => build.current(),
       respondsToChecks: () => this.responder?.isWatching === true,
       collect: () => this.running.collect(),
@@ -320,6 +322,7 @@ export class Configs {
   private async makeRef<C extends object>(definition: ConfigClassDefinition<C>): Promise<LiveConfigRef<C>> {
     const reader = this.use();
     const name = reader.ask(definition.namespace ?? '');
+    this.declarations.addClass(name, definition, reader.settings.environment);
     // A ref reads until the client closes.
     const stopReading = this.running.open(name);
     try {

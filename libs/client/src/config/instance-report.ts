@@ -11,6 +11,8 @@ import { type Clock } from '../base/runtime.js';
 import { type Lease } from '../lease/lease.js';
 import { type Leases } from '../lease/leases.js';
 import { capabilities } from './capabilities.js';
+import { DeclarationReport } from './declaration-report.js';
+import { type Declarations } from './declarations.js';
 import { type PlacementDependencies, RowPlacement } from './row-placement.js';
 import { sdkVersion } from '../base/sdk-version.js';
 
@@ -24,6 +26,7 @@ export interface ReportDependencies extends PlacementDependencies {
   /** False without the permission to watch checks, so that the center does not wait for this instance. */
   readonly respondsToChecks: () => boolean;
   readonly build: () => string;
+  readonly declarations: Declarations;
   /** Returns the releases that are applied now, keyed by `app/namespace`. */
   readonly collect: () => ReadonlyMap<string, AppliedRelease>;
   /**
@@ -50,6 +53,7 @@ const spreadMaxMs = 60_000;
  */
 export class InstanceReport {
   private readonly placement: RowPlacement;
+  private readonly declared: DeclarationReport;
   private readonly stopping = new AbortController();
   private lease: Lease | undefined;
   private told = '';
@@ -60,6 +64,7 @@ export class InstanceReport {
 
   constructor(private readonly context: ReportDependencies) {
     this.startedAt = Math.round(context.clock.wall());
+    this.declared = new DeclarationReport(context);
     this.placement = new RowPlacement(context, () => this.due());
   }
 
@@ -122,6 +127,8 @@ export class InstanceReport {
     if (namespaces.size === 0 && coordination === undefined) return;
     const { startedAt } = this;
     const lease = await this.leaseToUse();
+    // First, so that the center finds the keys of every build that it sees running.
+    await this.declared.write(this.context.build(), lease.id, this.stopping.signal);
     const { instanceId, alias } = settings.traits;
     const shared = alias === undefined ? {} : { sharedId: { instanceId, alias } };
     const row = encodeInstance({

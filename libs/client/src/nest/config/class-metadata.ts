@@ -7,6 +7,7 @@ import {
   type ConfigPropertyOptions,
 } from '../../config/config-class.js';
 import { InvalidArgumentError } from '../../base/errors.js';
+import { classKeys } from './class-keys.js';
 import { validateDecorated, validatedProperties } from './class-validation.js';
 import { secretsOf } from './secrets.js';
 import { type StandardSchema, validateBySchema } from './standard-schema.js';
@@ -73,7 +74,7 @@ function definitionFor(configClass: ConfigClassRef<object>): ConfigClassDefiniti
     name: configClass.name,
     // A schema may know properties that the class does not name. So without named properties it gets the
     // whole document.
-    ...(schema !== undefined && names.size === 0 ? {} : { properties }),
+    ...(schema !== undefined && names.size === 0 ? {} : { properties, declare: () => classKeys(configClass, properties, schema === undefined) }),
     validate: (values) =>
       schema === undefined
         ? validateDecorated({ configClass, paths, parsed }, values)

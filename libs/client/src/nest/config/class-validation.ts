@@ -3,7 +3,7 @@ import { type ConfigClassRef, type ConfigValidation } from '../../config/config-
 import { optionalPeer } from '../module/optional-peer.js';
 import { frozenAndDiscreet } from './decorated-value.js';
 import { inDeclaredShape, keepInitializers } from './declared-shape.js';
-import { convertByDeclaration, type PlainToInstance } from './declared-types.js';
+import { convertByDeclaration, isInstanceOfClass, type PlainToInstance } from './declared-types.js';
 import { type PropertyError, violationsOf } from './violations.js';
 
 /** Describes how the values of a decorated class are validated. */
@@ -23,7 +23,7 @@ interface ClassValidator {
       schema: string,
       always: boolean,
       strictGroups: boolean,
-    ): readonly { readonly propertyName: string }[];
+    ): readonly { readonly propertyName: string; readonly type: string }[];
   };
 }
 
@@ -39,6 +39,23 @@ const transformer = (): ClassTransformer => optionalPeer('class-transformer', us
 export function validatedProperties(configClass: ConfigClassRef<object>): string[] {
   const found = validator().getMetadataStorage().getTargetValidationMetadatas(configClass, '', false, false);
   return [...new Set(found.map((one) => one.propertyName))];
+}
+
+/**
+ * The class of a `@ValidateNested()` property, or of its items. class-transformer does not export what `@Type`
+ * records, so this converts a sample.
+ */
+export function nestedClassOf(owner: ConfigClassRef<object>, property: string): ConfigClassRef<object> | undefined {
+  const found = validator().getMetadataStorage().getTargetValidationMetadatas(owner, '', false, false);
+  if (!found.some(({ propertyName, type }) => propertyName === property && type === 'nestedValidation')) return undefined;
+  try {
+    const sample = transformer().plainToInstance(owner, { [property]: [{}] }, { exposeDefaultValues: true });
+    const [item] = (sample as Record<string, unknown[]>)[property] ?? [];
+    return isInstanceOfClass(item) ? (item.constructor as ConfigClassRef<object>) : undefined;
+  } catch {
+    // A `@Transform` may reject the sample.
+    return undefined;
+  }
 }
 
 /**

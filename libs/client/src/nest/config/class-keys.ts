@@ -1,0 +1,78 @@
+import { type ConfigValue, type DeclaredKey, type DeclaredType, pathSegment } from '@conclave/config-model';
+import { type ConfigPropertyOptions } from '../../config/config-class.js';
+import { typeOfValue } from '../../config/declarations.js';
+import { nestedClassOf, validatedProperties } from './class-validation.js';
+import { defaultsOf, isInstanceOfClass, isOwnClass } from './declared-types.js';
+import { secretsOf } from './secrets.js';
+
+type Type = new () => object;
+type Members = Readonly<Record<string, unknown>>;
+
+interface Scope {
+  /** The classes that contain the property, innermost last. */
+  readonly owners: readonly Type[];
+  /** False with a schema: class-validator may not be installed, and the schema knows the nested keys. */
+  readonly isDecorated: boolean;
+}
+
+const typeNames = new Map<unknown, DeclaredType>([
+  [String, 'string'],
+  [Number, 'number'],
+  [BigInt, 'number'],
+  [Boolean, 'boolean'],
+  [Array, 'array'],
+]);
+
+/** The keys of a decorated class and of the classes nested in it. */
+export function classKeys(
+  type: Type,
+  properties: Readonly<Record<string, ConfigPropertyOptions>>,
+  isDecorated: boolean,
+): readonly DeclaredKey[] {
+  const initial = defaultsOf(type.prototype as object);
+  return Object.entries(properties).flatMap(([name, options]) =>
+    propertyKeys({ owners: [type], isDecorated }, name, { ...options, default: options.default ?? initial[name] }),
+  );
+}
+
+function propertyKeys(scope: Scope, name: string, options: ConfigPropertyOptions): readonly DeclaredKey[] {
+  const { path = name, default: initial, parse } = options;
+  const owner = scope.owners.at(-1)!;
+  const designed: unknown = Reflect.getMetadata('design:type', owner.prototype as object, name);
+  const type = parse === undefined ? (typeNames.get(designed) ?? typeOfValue(initial)) : undefined;
+  if (secretsOf(owner.prototype as object).has(name)) return [{ path, type, secret: true }];
+  if (parse !== undefined) return [{ path }];
+  const whole: DeclaredKey = { path, type, default: initial as ConfigValue };
+  const nested =
+    (scope.isDecorated ? nestedClassOf(owner, name) : undefined) ??
+    (isOwnClass(designed) ? designed : isInstanceOfClass(initial) ? (initial.constructor as Type) : undefined);
+  if (nested === undefined) return [whole];
+  if (scope.owners.includes(nested)) return [{ path }];
+  const isCollection = type === 'array' || designed === Map;
+  const inner = { ...scope, owners: [...scope.owners, nested] };
+  const members = isCollection ? memberKeys(inner, `${path}.*`, undefined) : memberKeys(inner, path, initial);
+  if (scope.isDecorated && !isCollection && members.length > 0) return members;
+  return [whole, ...members.filter(({ secret }) => secret === true)];
+}
+
+function memberKeys(scope: Scope, path: string, given: unknown): readonly DeclaredKey[] {
+  const type = scope.owners.at(-1)!;
+  const initial: Members = { ...initialMembers(type), ...(typeof given === 'object' ? given : {}) };
+  const names = new Set([
+    ...(scope.isDecorated ? validatedProperties(type) : []),
+    ...secretsOf(type.prototype as object),
+    ...Object.keys(initial),
+  ]);
+  return [...names].flatMap((name) =>
+    propertyKeys(scope, name, { path: `${path}.${pathSegment(name)}`, default: initial[name] }),
+  );
+}
+
+/** The type of a property can be a class whose constructor needs arguments, such as URL. */
+function initialMembers(type: Type): Members {
+  try {
+    return defaultsOf(type.prototype as object);
+  } catch {
+    return {};
+  }
+}

@@ -1,0 +1,82 @@
+import { instancesPrefix } from '../keyspace/keys.js';
+import { encodeSegment } from '../keyspace/names.js';
+import { RowReader, rowVersion } from '../rows/row-reader.js';
+import { type ConfigValue, isTree } from '../value.js';
+
+export type DeclaredType = 'string' | 'number' | 'boolean' | 'array' | 'object';
+
+/** A path that a config class reads, including everything below it. */
+export interface DeclaredKey {
+  /** The segment `*` stands for any list index or member. */
+  readonly path: string;
+  /** Absent when it is unknown, or when a parser converts the value. */
+  readonly type?: DeclaredType;
+  /** Absent for secrets, large values and values from environment variables. */
+  readonly default?: ConfigValue;
+  readonly secret?: boolean;
+}
+
+export interface DeclaredNamespace {
+  readonly keys: readonly DeclaredKey[];
+  /** True when the application may read other keys too. */
+  readonly isOpen: boolean;
+}
+
+/** What one build of an app reads. Instances write it, so readers must not trust it. */
+export interface DeclaredRow {
+  /** The instance's time in Unix milliseconds. */
+  readonly reportedAt: number;
+  /** Keyed by `app/namespace`. */
+  readonly namespaces: ReadonlyMap<string, DeclaredNamespace>;
+}
+
+/** Lengths of JSON text in UTF-16 code units. */
+export const declaredLimits = { row: 128 * 1024, path: 256, default: 256 } as const;
+
+const types: readonly DeclaredType[] = ['string', 'number', 'boolean', 'array', 'object'];
+
+export function declaredPrefix(env: string, app: string): string {
+  return `${instancesPrefix(env, app)}_declared/`;
+}
+
+export function declaredRowKey(env: string, app: string, build: string): string {
+  return declaredPrefix(env, app) + encodeSegment(build, 'build');
+}
+
+export function encodeDeclared({ reportedAt, namespaces }: DeclaredRow): string {
+  return JSON.stringify({ version: rowVersion, reportedAt, namespaces: Object.fromEntries(namespaces) });
+}
+
+/** Ignores unknown fields and types. @throws ConfigModelError `invalid-row`, `newer-format`. */
+export function decodeDeclared(text: string): DeclaredRow {
+  const row = RowReader.open(text.length > declaredLimits.row ? '' : text, 'the declared keys');
+  const namespaces = Object.entries(row.object('namespaces')).map(([name, value]) => {
+    const { keys, isOpen } = isTree(value) ? value : {};
+    if (!Array.isArray(keys)) throw row.wrong('namespaces', 'an object with lists of keys');
+    const read = (keys as readonly ConfigValue[]).map((key) => readKey(row, key));
+    return [name, { keys: read, isOpen: isOpen === true }] as const;
+  });
+  return { reportedAt: row.integer('reportedAt'), namespaces: new Map(namespaces) };
+}
+
+function readKey(row: RowReader, value: ConfigValue): DeclaredKey {
+  const { path, type: named, default: initial, secret } = isTree(value) ? value : {};
+  if (typeof path !== 'string' || path.length > declaredLimits.path) {
+    throw row.wrong('namespaces', `an object whose keys have paths of at most ${declaredLimits.path} characters`);
+  }
+  const type = types.find((known) => known === named);
+  const key = { path, ...(type && { type }) };
+  if (secret === true) return { ...key, secret };
+  return isReportable(initial) ? { ...key, default: initial } : key;
+}
+
+/** True for a small value that JSON represents without loss. */
+export function isReportable(value: unknown): value is ConfigValue {
+  const isData = (one: unknown, depth: number): boolean => {
+    if (typeof one !== 'object') return ['string', 'boolean'].includes(typeof one) || Number.isFinite(one);
+    if (one === null) return true;
+    const isPlain = Array.isArray(one) || Object.getPrototypeOf(one) === Object.prototype;
+    return isPlain && depth < 4 && Object.values(one).every((member) => isData(member, depth + 1));
+  };
+  return isData(value, 0) && JSON.stringify(value).length <= declaredLimits.default;
+}

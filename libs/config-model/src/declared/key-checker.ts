@@ -1,0 +1,79 @@
+import { nearest } from '../nearest.js';
+import { isSealed } from '../secrets/sealed-text.js';
+import { type ConfigValue, isTree } from '../value.js';
+import { type DeclaredKey, type DeclaredNamespace, type DeclaredType } from './declared-row.js';
+import { PathPatterns } from './path-patterns.js';
+
+/** A value that does not fit the declared keys. It never blocks a release, and never contains the value. */
+export interface KeyWarning {
+  readonly path: string;
+  readonly kind: 'unknown-key' | 'wrong-type';
+  /** For an unknown key: a similar declared path. */
+  readonly suggestion?: string;
+  /** For a wrong type: the declared one. */
+  readonly expected?: DeclaredType;
+}
+
+export const keyWarningsMax = 50;
+
+const numeric = /^[+-]?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/i;
+
+/** Compares values with the declared keys of their namespace. */
+export class KeyChecker {
+  private readonly patterns: PathPatterns<DeclaredKey>;
+  private readonly paths: readonly string[];
+  private readonly suggestions = new Map<string, string | undefined>();
+
+  constructor(readonly declared: DeclaredNamespace) {
+    this.patterns = new PathPatterns(declared.keys.map((key) => [key.path, key]));
+    this.paths = declared.keys.map(({ path }) => path).filter((path) => !path.includes('*'));
+  }
+
+  /** The first {@link keyWarningsMax} warnings. */
+  warnings(values: Iterable<readonly [string, ConfigValue | undefined]>): readonly KeyWarning[] {
+    const found: KeyWarning[] = [];
+    for (const [path, value] of values) {
+      const warning = this.warning(path, value);
+      if (warning !== undefined && found.push(warning) === keyWarningsMax) break;
+    }
+    return found;
+  }
+
+  /** @param value undefined for a deleted value, which has no warning. */
+  warning(path: string, value: ConfigValue | undefined): KeyWarning | undefined {
+    // A text document has the empty path, and no keys.
+    if (value === undefined || path === '') return undefined;
+    const { relation, value: key, isExact } = this.patterns.match(path);
+    if (relation === 'outside') {
+      if (this.declared.isOpen || this.declared.keys.length === 0) return undefined;
+      const suggestion = this.suggest(path);
+      return { path, kind: 'unknown-key', ...(suggestion === undefined ? {} : { suggestion }) };
+    }
+    if (relation === 'above') {
+      return typeof value === 'object' ? undefined : { path, kind: 'wrong-type', expected: 'object' };
+    }
+    const expected = key?.type;
+    if (expected === undefined) return undefined;
+    const isValid = isExact === true ? fits(value, expected) : expected === 'object' || expected === 'array';
+    return isValid ? undefined : { path, kind: 'wrong-type', expected };
+  }
+
+  private suggest(path: string): string | undefined {
+    if (!this.suggestions.has(path)) {
+      const letters = (text: string): string => text.toLowerCase().replace(/[._\-\\]/g, '');
+      const wanted = letters(path);
+      const close = this.paths.filter(({ length }) => Math.abs(length - path.length) <= path.length / 3);
+      this.suggestions.set(path, this.paths.find((one) => letters(one) === wanted) ?? nearest(path, close));
+    }
+    return this.suggestions.get(path);
+  }
+}
+
+/** Config classes convert strings to numbers and booleans, because properties have no other type. */
+function fits(value: ConfigValue, type: DeclaredType): boolean {
+  if (value === null || (typeof value === 'string' && isSealed(value))) return true;
+  if (type === 'array') return Array.isArray(value);
+  if (type === 'object') return isTree(value);
+  if (typeof value !== 'string' || type === 'string') return typeof value === type;
+  return type === 'number' ? numeric.test(value.trim()) : ['true', 'false'].includes(value.trim());
+}
