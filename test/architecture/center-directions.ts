@@ -22,6 +22,8 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   cluster: [],
 
+  coordination: [],
+
   draft: ['catalogue', 'history', 'namespace'],
 
   history: ['namespace', 'publishing'],
@@ -49,6 +51,8 @@ const features: Readonly<Record<string, readonly string[]>> = {
   token: ['namespace', 'publishing'],
 
   trial: ['instance', 'publishing', 'release', 'sharing'],
+
+  users: ['token'],
 };
 
 const libraries = [

@@ -3,6 +3,7 @@ import { basePath } from './base-path.js';
 import { accessSearch } from './access/access-search.js';
 import { auditSearch } from './audit/audit-search.js';
 import { catalogueSearch } from './config/catalogue-search.js';
+import { namesSearch } from './coordination/names-search.js';
 import { Frame } from './frame/frame.js';
 import { Gate } from './frame/gate.js';
 import { StartPage } from './first-run/start-page.js';
@@ -46,6 +47,11 @@ const access = createRoute({
   validateSearch: accessSearch,
   component: lazyRouteComponent(() => import('./access/access-page.js'), 'AccessPage'),
 });
+const users = createRoute({
+  getParentRoute: () => frame,
+  path: '/-/users',
+  component: lazyRouteComponent(() => import('./users/users-page.js'), 'UsersPage'),
+});
 const cluster = createRoute({
   getParentRoute: () => frame,
   path: '/-/cluster',
@@ -74,6 +80,24 @@ const instances = createRoute({
   path: '/-/instances',
   validateSearch: instancesSearch,
   component: lazyRouteComponent(() => import('./instances/instances-page.js'), 'InstancesPage'),
+});
+const locks = createRoute({
+  getParentRoute: () => env,
+  path: '/-/locks',
+  validateSearch: namesSearch,
+  component: lazyRouteComponent(() => import('./coordination/queues-page.js'), 'LocksPage'),
+});
+const elections = createRoute({
+  getParentRoute: () => env,
+  path: '/-/elections',
+  validateSearch: namesSearch,
+  component: lazyRouteComponent(() => import('./coordination/queues-page.js'), 'ElectionsPage'),
+});
+const services = createRoute({
+  getParentRoute: () => env,
+  path: '/-/services',
+  validateSearch: namesSearch,
+  component: lazyRouteComponent(() => import('./coordination/services-page.js'), 'ServicesPage'),
 });
 const audit = createRoute({
   getParentRoute: () => env,
@@ -122,10 +146,23 @@ export const router = createRouter({
       start,
       frame.addChildren([
         access,
+        users,
         cluster,
         environments,
         deleted,
-        env.addChildren([overview, catalogue, instances, audit, app, release, released, namespace]),
+        env.addChildren([
+          overview,
+          catalogue,
+          instances,
+          locks,
+          elections,
+          services,
+          audit,
+          app,
+          release,
+          released,
+          namespace,
+        ]),
       ]),
     ]),
   ]),

@@ -5,6 +5,7 @@ export { authorHeader, formatAuthor, parseAuthor } from './author.js';
 export * from './catalogue.js';
 export { CenterClient, type CenterClientOptions } from './center-client.js';
 export * from './cluster.js';
+export * from './coordination.js';
 export {
   type ComparedEnvironment,
   type ComparedExtends,
@@ -36,3 +37,5 @@ export * from './search.js';
 export * from './securing.js';
 export * from './trial.js';
 export * from './sharing.js';
+export * from './users.js';
+export { type DeclaredKeys, maskedChanges, maskedForDisplay, secretPathsOf, warningsAfter } from './declared.js';

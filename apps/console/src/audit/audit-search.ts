@@ -1,4 +1,5 @@
 import { type AuditQuery } from '@conclave/center-api';
+import { accessActions } from '../users/access-actions.js';
 
 /** All actions in the audit. */
 export const auditActions = [
@@ -14,7 +15,13 @@ export const auditActions = [
   'env-deleted',
   'trial-started',
   'trial-ended',
+  'lock-force-released',
+  'leader-stepped-down',
+  'key-prefix-added',
+  'key-prefix-removed',
+  'token-upgraded',
   'restored',
+  ...accessActions,
 ] as const;
 export type AuditAction = (typeof auditActions)[number];
 

@@ -15,7 +15,7 @@ export const accessEn = {
   administratorDone: 'The root user has been created.',
   createAdministrator: 'Create root user',
   showPassword: 'Show',
-  passwordHint: 'Store it in your team’s password manager.',
+  passwordHint: 'Store it in a password manager.',
   passwordShort: 'At least 12 characters are recommended.',
   passwordTooLong: 'The password is too long: {{bytes}} bytes (maximum {{most}}).',
   programsTitle: 'Issue client credentials',
@@ -86,7 +86,7 @@ export const accessEn = {
   chooseRights: 'Select permissions',
   tokenTitle: 'Token for {{app}} in {{env}}',
   tokenAlways:
-    'Every token can read its app’s configuration, including inherited namespaces, and report instance status.',
+    'Every token can read its app’s configuration, including inherited namespaces, report instance status, and use the locks, elections and services in its app scope.',
   asKeys: 'Show key permissions',
   usedToday: 'Resources in use',
   nothingUsed: 'No other resources detected. They appear here when the app uses them.',
@@ -117,12 +117,9 @@ export const accessEn = {
   typeApp: 'Type {{app}} to confirm',
   // Users for other programs
   makeUser: 'Create user',
-  userTitle: 'Create a user for {{program}}',
   userText:
-    'Run these commands and enter a password when prompted. Then configure the client with the new credentials. For the SDK, set CONCLAVE_TOKEN=name:password.',
+    'Create a user, then configure the client with its credentials. For the SDK, set CONCLAVE_TOKEN=name:password.',
   allKeys: 'all keys',
-  userEverything: 'Grant the root role (to manage users, members or snapshots)',
-  userNameWrong: 'The username must not be empty or contain a colon.',
   // The one-time link
   linkText:
     'This cluster has no administrator yet. Set a password for the root user, which manages other users.',
@@ -144,7 +141,7 @@ export const accessZh: Readonly<Record<keyof typeof accessEn, string>> = {
   administratorDone: '已创建 root 用户。',
   createAdministrator: '创建 root 用户',
   showPassword: '显示',
-  passwordHint: '请保存到团队的密码管理工具中。',
+  passwordHint: '请保存到密码管理工具中。',
   passwordShort: '建议至少使用 12 个字符。',
   passwordTooLong: '密码过长：当前 {{bytes}} 字节，最多 {{most}} 字节。',
   programsTitle: '为客户端分配凭证',
@@ -209,7 +206,8 @@ export const accessZh: Readonly<Record<keyof typeof accessEn, string>> = {
   usedBy: '使用情况',
   chooseRights: '选择权限',
   tokenTitle: '{{app}} 在 {{env}} 的令牌',
-  tokenAlways: '令牌始终可以读取本应用的配置及关联的命名空间，并上报实例状态。',
+  tokenAlways:
+    '令牌始终可以读取本应用的配置及关联的命名空间，上报实例状态，并使用本应用作用域内的锁、选举和服务。',
   asKeys: '查看键权限',
   usedToday: '正在使用的资源',
   nothingUsed: '没有发现其他资源，之后使用的会自动出现在这里。',
@@ -238,12 +236,8 @@ export const accessZh: Readonly<Record<keyof typeof accessEn, string>> = {
   removeUsed_other: '{{count, number}} 个客户端正在使用该令牌，吊销后将立即无法访问。',
   typeApp: '输入 {{app}} 以确认',
   makeUser: '创建用户',
-  userTitle: '为 {{program}} 创建用户',
-  userText:
-    '执行以下命令并按提示设置密码，然后为客户端配置该凭证。使用 SDK 时，请设置 CONCLAVE_TOKEN=name:password。',
+  userText: '创建用户后，请为客户端配置该凭证。使用 SDK 时，请设置 CONCLAVE_TOKEN=name:password。',
   allKeys: '全部键',
-  userEverything: '授予 root 角色（用于管理用户、节点或快照）',
-  userNameWrong: '用户名不能为空，且不能包含冒号。',
   linkText: '该集群还没有管理员。请设置 root 用户的密码，之后可用它为其他用户授权。',
   linkIncomplete: '初始化链接不完整。请打开节点数据目录下 first-administrator 文件中的完整链接。',
 };

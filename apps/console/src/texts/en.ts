@@ -2,6 +2,7 @@ import { accessEn } from './access.js';
 import { bringingEn } from './bringing.js';
 import { clusterEn } from './cluster.js';
 import { compareEn } from './compare.js';
+import { coordinationEn } from './coordination.js';
 import { findingEn } from './finding.js';
 import { importEn } from './import-export.js';
 import { lifecycleEn } from './lifecycle.js';
@@ -10,6 +11,7 @@ import { preflightEn } from './preflight.js';
 import { restoreEn } from './restore.js';
 import { sharingEn } from './sharing.js';
 import { trialEn } from './trial.js';
+import { usersEn } from './users.js';
 
 /** All texts of the console. `zh.ts` must have the same keys: a missing one is a compile error. */
 export const en = {
@@ -47,6 +49,8 @@ export const en = {
   allApps: 'All apps in {{env}}',
   nothingChanged: 'No releases yet',
   release: 'release {{number}}',
+  stillRuns: 'still runs release {{number}}',
+  lacksBase: 'inherited values missing',
   andMore_one: 'and {{count, number}} more',
   andMore_other: 'and {{count, number}} more',
   undone: 'Rolled back',
@@ -182,8 +186,10 @@ export const en = {
   ...trialEn,
   ...restoreEn,
   ...sharingEn,
+  ...coordinationEn,
   ...importEn,
   ...loginEn,
+  ...usersEn,
 } as const;
 
 export type TextKey = keyof typeof en;

@@ -3,6 +3,7 @@ import { bringingZh } from './bringing.js';
 import { clusterZh } from './cluster.js';
 import { compareZh } from './compare.js';
 import { type Texts } from './en.js';
+import { coordinationZh } from './coordination.js';
 import { findingZh } from './finding.js';
 import { importZh } from './import-export.js';
 import { lifecycleZh } from './lifecycle.js';
@@ -11,6 +12,7 @@ import { preflightZh } from './preflight.js';
 import { restoreZh } from './restore.js';
 import { sharingZh } from './sharing.js';
 import { trialZh } from './trial.js';
+import { usersZh } from './users.js';
 
 export const zh: Texts = {
   overview: '总览',
@@ -43,6 +45,8 @@ export const zh: Texts = {
   allApps: '{{env}} 环境的全部应用',
   nothingChanged: '暂无发布记录',
   release: '版本 {{number}}',
+  stillRuns: '仍在运行版本 {{number}}',
+  lacksBase: '缺少继承的值',
   andMore_one: '另有 {{count, number}} 项',
   andMore_other: '另有 {{count, number}} 项',
   undone: '已回滚',
@@ -168,6 +172,8 @@ export const zh: Texts = {
   ...trialZh,
   ...restoreZh,
   ...sharingZh,
+  ...coordinationZh,
   ...importZh,
   ...loginZh,
+  ...usersZh,
 };

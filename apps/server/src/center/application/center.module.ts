@@ -5,6 +5,7 @@ import { ActivityModule } from '../activity/activity.module.js';
 import { AuditModule } from '../audit/audit.module.js';
 import { CatalogueModule } from '../catalogue/catalogue.module.js';
 import { ClusterModule } from '../cluster/cluster.module.js';
+import { CoordinationModule } from '../coordination/coordination.module.js';
 import { DraftModule } from '../draft/draft.module.js';
 import { HistoryModule } from '../history/history.module.js';
 import { InfoModule } from '../info/info.module.js';
@@ -20,6 +21,7 @@ import { SecuringModule } from '../securing/securing.module.js';
 import { SharingModule } from '../sharing/sharing.module.js';
 import { TokenModule } from '../token/token.module.js';
 import { TrialModule } from '../trial/trial.module.js';
+import { UsersModule } from '../users/users.module.js';
 import { FailureFilter } from './failure.filter.js';
 import { RequestValidationPipe } from './request-validation.pipe.js';
 
@@ -29,6 +31,7 @@ const features: readonly Type[] = [
   AuditModule,
   CatalogueModule,
   ClusterModule,
+  CoordinationModule,
   DraftModule,
   HistoryModule,
   InfoModule,
@@ -41,6 +44,7 @@ const features: readonly Type[] = [
   SharingModule,
   TokenModule,
   TrialModule,
+  UsersModule,
 ];
 
 /** The config center. Each feature is a module, and its imports show what it depends on. */

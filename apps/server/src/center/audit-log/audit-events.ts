@@ -28,6 +28,15 @@ type LifecycleFields = Record<
   Place & { readonly detail?: string }
 >;
 
+/** `subject` is the name, and `detail` the holder's token. Wider names have no `app`, so only root reads them. */
+interface RemovedHolder {
+  readonly env?: string;
+  readonly app?: string;
+  readonly subject: string;
+  readonly detail: string;
+  readonly comment: string;
+}
+
 /** The fields of each audited action. Its `env`, `app`, `namespace` and `releases` decide who can read the entry. */
 interface AuditFields extends LifecycleFields {
   // Releases
@@ -59,12 +68,25 @@ interface AuditFields extends LifecycleFields {
   readonly 'env-changed': { readonly env: string };
   readonly 'app-changed': { readonly app: string };
 
+  // Locks and elections
+  readonly 'lock-force-released': RemovedHolder;
+  readonly 'leader-stepped-down': RemovedHolder;
+  readonly 'key-prefix-added': { readonly subject: string };
+  readonly 'key-prefix-removed': { readonly subject: string };
+
   // Tokens. `subject` is the token's name.
   readonly 'token-created': { readonly env: string; readonly app: string; readonly subject: string };
+  readonly 'token-upgraded': { readonly env: string; readonly app: string; readonly subject: string };
   readonly 'token-deleted': { readonly env: string; readonly app: string; readonly subject: string };
 
   // Users. `subject` is the user's name.
   readonly 'user-created': { readonly subject: string };
+  readonly 'user-deleted': { readonly subject: string };
+  readonly 'password-changed': { readonly subject: string };
+  readonly 'password-reset': { readonly subject: string };
+  readonly 'role-granted': { readonly subject: string; readonly detail: string };
+  readonly 'role-revoked': { readonly subject: string; readonly detail: string };
+  readonly 'administrator-created': { readonly subject: string };
   readonly 'authentication-enabled': object;
 }
 

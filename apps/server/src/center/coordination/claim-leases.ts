@@ -1,0 +1,78 @@
+import { type ClaimLease } from '@conclave/center-api';
+import { type ConclaveClient, type Entry, isConclaveError } from '@conclave/client';
+import { escapeScopedName, scopeOfKey, scopePrefix } from '@conclave/config-model';
+import { isReservedPrefix } from './configured-prefixes.js';
+import { type StoredName } from './stored-names.js';
+
+/** The SDK marks a migrating claim's key in the former scope with this suffix. */
+const formerSuffix = /-to-(?:app|env|global)$/;
+
+export interface SecondKey {
+  readonly key: string;
+  /** The prefix of its queue. */
+  readonly prefix: string;
+}
+
+interface LeaseState {
+  readonly lease: ClaimLease;
+  readonly keys: readonly string[];
+  /** The keys in a former scope, each with and without its suffix. */
+  readonly formerKeys: readonly (readonly [string, string])[];
+}
+
+/** The leases that one request needs. Each is read once. */
+export class ClaimLeases {
+  private readonly states = new Map<bigint, Promise<LeaseState>>();
+
+  constructor(private readonly client: Pick<ConclaveClient, 'kv' | 'leases'>) {}
+
+  async lease({ lease }: Entry): Promise<ClaimLease | undefined> {
+    return lease === 0n ? undefined : (await this.state(lease)).lease;
+  }
+
+  /**
+   * The second key of a migrating claim. It has the same lease and the same path in another scope, and the same
+   * transaction created it. Another client therefore cannot make a key pass for it.
+   */
+  async secondKey(queue: StoredName, entry: Entry): Promise<SecondKey | undefined> {
+    if (entry.lease === 0n) return undefined;
+    const { keys, formerKeys } = await this.state(entry.lease);
+    const folder = `${queue.folder}/${escapeScopedName(queue.name)}/`;
+    const isFormer = formerSuffix.test(entry.key);
+    const path = folder + entry.key.slice(queue.prefix.length).replace(formerSuffix, '');
+    const candidates = isFormer
+      ? keys.filter((key) => key.endsWith(path)).map((key) => [key, key] as const)
+      : formerKeys.filter(([, plain]) => plain.endsWith(path));
+    for (const [key, plain] of candidates) {
+      if (!isScopePrefix(plain.slice(0, -path.length))) continue;
+      const other = await this.client.kv.get(key);
+      const prefix = plain.slice(0, -path.length) + folder;
+      if (other?.createRevision === entry.createRevision) return { key, prefix };
+    }
+    return undefined;
+  }
+
+  private state(id: bigint): Promise<LeaseState> {
+    const state = this.states.get(id) ?? this.read(id);
+    this.states.set(id, state);
+    return state;
+  }
+
+  private async read(id: bigint): Promise<LeaseState> {
+    const { leases } = this.client;
+    const info = await leases.timeToLive(id, { keys: true }).catch((error: unknown) => {
+      // The store lists the keys of a lease only to a user who can read all of them.
+      if (isConclaveError(error) && error.reason === 'PermissionDenied') return leases.timeToLive(id);
+      throw error;
+    });
+    const remainingSeconds = Math.max(0, Number(info.remainingSeconds));
+    const lease = { id: id.toString(16), remainingSeconds, grantedSeconds: Number(info.grantedSeconds) };
+    const former = info.keys.filter((key) => formerSuffix.test(key));
+    return { lease, keys: info.keys, formerKeys: former.map((key) => [key, key.replace(formerSuffix, '')]) };
+  }
+}
+
+function isScopePrefix(prefix: string): boolean {
+  const scope = scopeOfKey(prefix);
+  return scope === undefined ? prefix === '' || !isReservedPrefix(prefix) : scopePrefix(scope) === prefix;
+}

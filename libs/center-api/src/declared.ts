@@ -1,0 +1,42 @@
+import { type ConfigValue, type DeclaredKey, type KeyWarning, secretMask, SecretPaths } from '@conclave/config-model';
+import { type ChangedValue, type NamespaceState } from './namespace.js';
+import { type Preflight } from './preflight.js';
+
+/** The keys that config classes read from a namespace, according to the builds that ran in its environment. */
+export interface DeclaredKeys {
+  /** Sorted by path; empty when no build has reported any. Keys of readers that you cannot view are left out. */
+  readonly keys: readonly DeclaredKey[];
+  /** True when a reader may use other keys too. Unknown keys then get no warning. */
+  readonly isOpen: boolean;
+}
+
+/** Leaves out the values of changes that have cleartext at a secret path. */
+export function maskedChanges(changes: readonly ChangedValue[], secrets: SecretPaths): readonly ChangedValue[] {
+  return changes.map((change) => {
+    const { before, after, ...rest } = change;
+    return secrets.hides(change.path, before, after) ? { ...rest, isSecret: true } : change;
+  });
+}
+
+/** The paths that are secret in any of these environments. */
+export function secretPathsOf(...states: readonly Pick<NamespaceState, 'secretPaths'>[]): SecretPaths {
+  return new SecretPaths(states.flatMap(({ secretPaths = [] }) => secretPaths));
+}
+
+/** Replaces cleartext secrets in compared values with a mask. The result is only for display: never save it. */
+export function maskedForDisplay<Value extends { path: string; before?: ConfigValue; after?: ConfigValue }>(
+  values: readonly Value[],
+  secrets: SecretPaths,
+): readonly Value[] {
+  return values.map((value) => {
+    const { path, before, after } = value;
+    if (!secrets.hides(path, before, after)) return value;
+    return { ...value, ...(before !== undefined && { before: secretMask }), ...(after !== undefined && { after: secretMask }) };
+  });
+}
+
+/** Declared types are only an approximation, so they count only while some reader has not validated the values. */
+export function warningsAfter(preflight: Preflight | undefined, warnings: readonly KeyWarning[]): readonly KeyWarning[] {
+  const isChecked = preflight?.state === 'passed' || preflight?.state === 'rejected';
+  return isChecked ? warnings.filter(({ kind }) => kind !== 'wrong-type') : warnings;
+}
