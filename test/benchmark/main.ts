@@ -6,11 +6,8 @@ import { hasProgram, repositoryRoot } from '../members/member-process.js';
 import { measureBackup } from './backup.js';
 import { ceilingTable } from './ceiling/ceiling.js';
 import { measureCenter } from './center/center.js';
-<<<<<<< HEAD
 import { measurePreflight } from './center/preflight-times.js';
-=======
 import { measurePageCosts } from './center/page-costs.js';
->>>>>>> main
 import { type ClusterEffort, type ClusterFigures, measureCluster } from './cluster/cluster.js';
 import { measureLocks } from './center/locks.js';
 import { measureImport } from './import/import-times.js';
@@ -221,15 +218,12 @@ async function main(): Promise<void> {
   const sdk = parts.includes('sdk') ? await sdkFigures(effort) : undefined;
   if (parts.includes('crowd')) await crowdFigures();
   if (parts.includes('center')) await centerFigures(effort);
-<<<<<<< HEAD
   if (parts.includes('preflight')) await preflightFigures();
-=======
   if (parts.includes('pages'))
     process.stdout.write(
       `${limitTable(await measurePageCosts(values.quick), 'a center with 1,000 apps')}\n\n`,
     );
   if (parts.includes('locks')) process.stdout.write(`${await measureLocks(effort, values.quick)}\n\n`);
->>>>>>> main
   if (parts.includes('import')) await importFigures();
   if (parts.includes('users')) await userFigures(effort);
   if (parts.includes('ceiling')) await ceilingFigures(effort);
