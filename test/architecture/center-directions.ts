@@ -14,7 +14,7 @@ const foundation: Readonly<Record<string, readonly string[]>> = {
 
 /** The other features that each feature can import. */
 const features: Readonly<Record<string, readonly string[]>> = {
-  activity: ['history', 'index'],
+  activity: ['declared', 'history', 'index'],
 
   audit: ['activity', 'index'],
 
@@ -24,9 +24,11 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   coordination: [],
 
-  draft: ['catalogue', 'history', 'namespace'],
+  declared: ['index', 'instance', 'namespace'],
 
-  history: ['namespace', 'publishing'],
+  draft: ['declared', 'catalogue', 'history', 'namespace'],
+
+  history: ['declared', 'namespace', 'publishing'],
 
   index: ['namespace'],
 
@@ -34,15 +36,15 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   instance: ['namespace'],
 
-  lifecycle: ['catalogue', 'draft', 'namespace', 'token'],
+  lifecycle: ['declared', 'catalogue', 'draft', 'namespace', 'token'],
 
   live: [],
 
   preflight: ['instance', 'namespace', 'publishing'],
 
-  release: ['catalogue', 'draft', 'instance', 'namespace', 'preflight', 'publishing', 'sharing'],
+  release: ['declared', 'catalogue', 'draft', 'instance', 'namespace', 'preflight', 'publishing', 'sharing'],
 
-  search: ['catalogue', 'index', 'instance'],
+  search: ['declared', 'catalogue', 'index', 'instance'],
 
   securing: [],
 

@@ -15,6 +15,7 @@ import {
 } from './catalogue.js';
 import { type ClusterMetrics, type ClusterStatus } from './cluster.js';
 import { CoordinationClient } from './coordination.js';
+import { type DeclaredKeys } from './declared.js';
 import { CenterError, type Failure } from './failure.js';
 import { type Instance, type Progress } from './instance.js';
 import { LifecycleClient } from './lifecycle-client.js';
@@ -127,6 +128,10 @@ export class CenterClient {
   /** The current release or the draft, with the values that it inherits. */
   effective(name: NamespaceName, of: 'current' | 'draft' = 'current'): Promise<EffectiveConfig> {
     return this.get(`${pathOf(name)}/effective`, { of });
+  }
+  /** The keys that config classes read from a namespace. */
+  declaredKeys(name: NamespaceName): Promise<DeclaredKeys> {
+    return this.get(`${pathOf(name)}/declared`);
   }
   privateLinks(env: string): Promise<readonly PrivateLink[]> {
     return this.get('/private-links', { env });

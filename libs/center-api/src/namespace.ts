@@ -79,6 +79,8 @@ export interface NamespaceState extends NamespaceName {
   readonly isReadOnly?: true;
   readonly current: CurrentDocument | null;
   readonly draft: DraftDocument | null;
+  /** Paths that the app's classes mark as secret. The texts are not masked, so mask these values when you show them. */
+  readonly secretPaths?: readonly string[];
 }
 
 export interface SaveDraft {

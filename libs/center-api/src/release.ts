@@ -1,4 +1,4 @@
-import { type Actor, type DocumentFormat } from '@conclave/config-model';
+import { type Actor, type DocumentFormat, type KeyWarning } from '@conclave/config-model';
 import { type ChangedSetting } from './draft-changes.js';
 import { type ChangedValue, type ExtendsChange, type Int64, type NamespaceName } from './namespace.js';
 import { type Preflight, type PreflightOptions } from './preflight.js';
@@ -41,6 +41,8 @@ export interface ReleasedDocument {
   readonly extendsChange?: ExtendsChange;
   /** The number of instances that use this namespace, directly or because another one extends it. */
   readonly instances: number;
+  /** Changed values that no config class reads, or that have the wrong type and were not checked by preflight. */
+  readonly warnings?: readonly KeyWarning[];
 }
 
 export interface ReleaseOutcome {

@@ -24,6 +24,8 @@ export interface DecideLink {
 export interface InheritedValue {
   readonly path: string;
   readonly value: ConfigValue;
+  /** The value has cleartext at a secret path of its origin. Mask it when you show it. */
+  readonly isSecret?: true;
   readonly origin: { readonly app: string; readonly namespace: string };
 }
 

@@ -2,7 +2,7 @@ import { etcdOnlyFlag, etcdOnlyNames } from './etcd-only.js';
 import { type Flag } from './flag.js';
 import { flagTable, knownFlags, optionOf } from './flag-table.js';
 import { emptySource, mistakeAbout, type Source } from './given.js';
-import { nearest } from './nearest.js';
+import { nearest } from '@conclave/config-model';
 import { type Mistake } from './options-error.js';
 
 /** The words of a command line, in order. */

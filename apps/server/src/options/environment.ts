@@ -2,7 +2,7 @@ import { defaultRetentionVariable } from './default-retention.js';
 import { etcdOnlyFlag } from './etcd-only.js';
 import { environmentSuffix, flagTable, knownFlags, type OptionName, optionNames } from './flag-table.js';
 import { emptySource, type Given, type Source } from './given.js';
-import { nearest } from './nearest.js';
+import { nearest } from '@conclave/config-model';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 

@@ -6,7 +6,7 @@ import { flagHelp } from './help.js';
 import { formatDuration, parseDuration } from './duration.js';
 import { type Flag } from './flag.js';
 import { flagTable, knownFlags, optionNames } from './flag-table.js';
-import { editDistance, nearest } from './nearest.js';
+import { editDistance, nearest } from '@conclave/config-model';
 import { OptionsError } from './options-error.js';
 import { type OptionsDisk, readOptions, type ParsedOptions } from './server-options.js';
 

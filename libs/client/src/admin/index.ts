@@ -36,6 +36,7 @@ export {
   type CreateUser,
   type CurrentDocument,
   type DeletedObject,
+  type DeclaredKeys,
   type DraftDocument,
   type DraftMarks,
   type DraftToRelease,
@@ -99,4 +100,4 @@ export {
   type User,
   type UsersClient,
 } from '@conclave/center-api';
-export type { Actor, CatalogueObject, ConfigValue, DocumentFormat } from '@conclave/config-model';
+export type { Actor, CatalogueObject, ConfigValue, DeclaredKey, DeclaredType, DocumentFormat, KeyWarning } from '@conclave/config-model';

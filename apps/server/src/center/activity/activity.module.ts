@@ -1,4 +1,5 @@
 import { Module } from '@nestjs/common';
+import { DeclaredModule } from '../declared/declared.module.js';
 import { HistoryModule } from '../history/history.module.js';
 import { IndexModule } from '../index/index.module.js';
 import { StoreModule } from '../store/store.module.js';
@@ -6,7 +7,7 @@ import { ActivityController } from './activity.controller.js';
 import { ActivityService } from './activity.service.js';
 
 @Module({
-  imports: [HistoryModule, IndexModule, StoreModule],
+  imports: [DeclaredModule, HistoryModule, IndexModule, StoreModule],
   controllers: [ActivityController],
   providers: [ActivityService],
   exports: [ActivityService],

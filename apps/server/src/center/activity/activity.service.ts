@@ -9,6 +9,7 @@ import {
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../access/principal.js';
+import { DeclaredSecrets } from '../declared/declared-secrets.js';
 import { canRead, couldView } from '../audit-log/audit-readers.js';
 import { ReleaseDigests } from '../history/release-digests.js';
 import { CenterIndex } from '../index/center-index.js';
@@ -31,6 +32,7 @@ export class ActivityService {
     private readonly digests: ReleaseDigests,
     private readonly index: CenterIndex,
     private readonly tombstones: Tombstones,
+    private readonly declaredSecrets: DeclaredSecrets,
   ) {}
 
   /**
@@ -146,7 +148,8 @@ export class ActivityService {
   private async releaseOf(env: string, name: string, number: bigint): Promise<readonly ActivityRelease[]> {
     const ref = parseRef(name);
     const preview = await this.digests.preview({ env, ...ref }, number);
-    return preview === undefined ? [] : [{ ...ref, release: number.toString(), ...preview }];
+    if (preview === undefined) return [];
+    return [{ ...ref, release: number.toString(), ...(await this.declaredSecrets.masked({ env, ...ref }, preview)) }];
   }
 }
 

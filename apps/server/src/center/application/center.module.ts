@@ -6,6 +6,7 @@ import { AuditModule } from '../audit/audit.module.js';
 import { CatalogueModule } from '../catalogue/catalogue.module.js';
 import { ClusterModule } from '../cluster/cluster.module.js';
 import { CoordinationModule } from '../coordination/coordination.module.js';
+import { DeclaredModule } from '../declared/declared.module.js';
 import { DraftModule } from '../draft/draft.module.js';
 import { HistoryModule } from '../history/history.module.js';
 import { InfoModule } from '../info/info.module.js';
@@ -32,6 +33,7 @@ const features: readonly Type[] = [
   CatalogueModule,
   ClusterModule,
   CoordinationModule,
+  DeclaredModule,
   DraftModule,
   HistoryModule,
   InfoModule,

@@ -33,7 +33,7 @@ export class DeclaredBuilds {
   async list({ env, app }: AppId, limit: number, order: 'ascend' | 'descend'): Promise<readonly Entry[]> {
     const prefix = declaredPrefix(env, app);
     const rangeEnd = `${prefix.slice(0, -1)}0`;
-    const sort = { by: 'modRevision', order } as const;
+    const sort = { by: 'mod', order } as const;
     return (await this.client.kv.range(prefix, { rangeEnd, limit, keysOnly: true, sort })).entries;
   }
 

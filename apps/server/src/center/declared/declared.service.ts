@@ -1,4 +1,4 @@
-import { type DeclaredKeys, type Preflight, warningsAfter } from '@conclave/center-api';
+import { type DeclaredKeys, type Preflight, type ReleasedDocument, warningsAfter } from '@conclave/center-api';
 import {
   currentKey,
   type DeclaredKey,
@@ -16,6 +16,7 @@ import { type Principal } from '../access/principal.js';
 import { Instances } from '../instance/instances.js';
 import { type Report } from '../instance/taken-releases.js';
 import { recentValuesOf } from '../namespace/changed-values.js';
+import { type StoredNamespace } from '../namespace/stored-namespace.js';
 import { LiveRows } from '../store/live-rows.js';
 import { buildKey } from './build-retention.js';
 import { DeclaredBuilds } from './declared-builds.js';
@@ -51,14 +52,14 @@ export class DeclaredService {
   /** The warnings for the values that a release changes. */
   async warnings(
     principal: Principal,
-    id: NamespaceId,
-    { before, after }: { readonly before: DocumentText | undefined; readonly after: DocumentText },
-    preflight: Preflight | undefined,
+    { id, current }: StoredNamespace,
+    after: DocumentText,
   ): Promise<readonly KeyWarning[]> {
     const declared = await this.keys(principal, id);
     if (declared.keys.length === 0) return [];
+    const before = current && { format: current.row.format, content: current.content };
     const changes = differenceOf((before && recentValuesOf(before)) ?? new Map(), recentValuesOf(after) ?? new Map());
-    return warningsAfter(preflight, new KeyChecker(declared).warnings(changes.map(({ path, after: value }) => [path, value])));
+    return new KeyChecker(declared).warnings(changes.map(({ path, after: value }) => [path, value]));
   }
 
   private async readBy(principal: Principal, id: NamespaceId, app: string, readers: readonly Report[]): Promise<DeclaredNamespace> {
@@ -96,4 +97,16 @@ export class DeclaredService {
       return principal.may('viewer', { ...ref, env: id.env }) ? 'viewable' : 'hidden';
     };
   }
+}
+
+/** Adds each document's warnings, as far as preflight has not superseded them. */
+export function withWarnings(
+  documents: readonly ReleasedDocument[],
+  found: readonly (readonly KeyWarning[])[],
+  preflight: Preflight | undefined,
+): readonly ReleasedDocument[] {
+  return documents.map((document, at) => {
+    const warnings = warningsAfter(preflight, found[at] ?? []);
+    return warnings.length === 0 ? document : { ...document, warnings };
+  });
 }

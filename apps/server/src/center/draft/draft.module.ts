@@ -1,4 +1,5 @@
 import { Module } from '@nestjs/common';
+import { DeclaredModule } from '../declared/declared.module.js';
 import { AuditLogModule } from '../audit-log/audit-log.module.js';
 import { CatalogueModule } from '../catalogue/catalogue.module.js';
 import { HistoryModule } from '../history/history.module.js';
@@ -6,7 +7,7 @@ import { DraftController } from './draft.controller.js';
 import { DraftService } from './draft.service.js';
 
 @Module({
-  imports: [AuditLogModule, CatalogueModule, HistoryModule],
+  imports: [DeclaredModule, AuditLogModule, CatalogueModule, HistoryModule],
   controllers: [DraftController],
   providers: [DraftService],
 })

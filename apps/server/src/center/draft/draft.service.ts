@@ -32,6 +32,8 @@ import {
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../access/principal.js';
+import { DeclaredSecrets } from '../declared/declared-secrets.js';
+import { maskedDraft, withInheritedSecrets, withSecretPaths } from '../declared/masked-documents.js';
 import { AuditWriter } from '../audit-log/audit-writer.js';
 import { Catalogue } from '../catalogue/catalogue.js';
 import { ReleaseDigests } from '../history/release-digests.js';
@@ -75,15 +77,17 @@ export class DraftService {
     private readonly clock: CenterClock,
     private readonly audit: AuditWriter,
     private readonly digests: ReleaseDigests,
+    private readonly declaredSecrets: DeclaredSecrets,
   ) {}
 
   /** @throws CenterError `not-found` (rejects). */
   async read(principal: Principal, id: NamespaceId): Promise<NamespaceState> {
     const stored = await this.viewable(principal, id);
     const { declared, current } = stored;
-    if (!principal.may('viewer', id)) return publicState(stored);
+    const secrets = await this.declaredSecrets.of(id);
+    if (!principal.may('viewer', id)) return withSecretPaths(publicState(stored), secrets);
     const shown = await this.shown(stored);
-    return {
+    const state = {
       ...id,
       format: shown?.format ?? formatOf(stored),
       isPublic: declared?.public ?? false,
@@ -93,6 +97,7 @@ export class DraftService {
           : shownCurrent(current, await this.digests.lastChanges(id, current.row.release)),
       draft: shown,
     };
+    return withSecretPaths(state, secrets);
   }
 
   /** The current release or the draft, with the values that it inherits. @throws CenterError `not-found` (rejects). */
@@ -101,7 +106,8 @@ export class DraftService {
     const document = (ofDraft ? await effectiveDraft(this.client, stored) : undefined) ?? inForceText(stored);
     const bases = await viewableBases(this.client, principal, id.env, document.extends);
     const hiddenBases = document.extends.filter((base) => !bases.includes(base));
-    return { ...(await mergeBases(this.client, id.env, document, bases)), hiddenBases };
+    const merged = await mergeBases(this.client, id.env, document, bases);
+    return withInheritedSecrets(this.declaredSecrets, id.env, { ...merged, hiddenBases });
   }
 
   /** Other teams get a public namespace without its draft and the names of its private bases. */
@@ -238,7 +244,8 @@ export class DraftService {
       .do(op.put(key, value))
       .commit();
     if (!succeeded) return undefined;
-    return (await this.shown({ ...stored, draft: { row, revision } })) ?? undefined;
+    const shown = await this.shown({ ...stored, draft: { row, revision } });
+    return shown === null ? undefined : maskedDraft(shown, await this.declaredSecrets.of(id));
   }
 
   private async shown(stored: StoredNamespace): Promise<DraftDocument | null> {

@@ -1,9 +1,11 @@
 import { Module } from '@nestjs/common';
+import { DeclaredModule } from '../declared/declared.module.js';
 import { HistoryController } from './history.controller.js';
 import { HistoryService } from './history.service.js';
 import { ReleaseDigests } from './release-digests.js';
 
 @Module({
+  imports: [DeclaredModule],
   controllers: [HistoryController],
   providers: [HistoryService, ReleaseDigests],
   exports: [ReleaseDigests],

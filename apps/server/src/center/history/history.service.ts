@@ -3,6 +3,7 @@ import { type Revision } from '@conclave/client';
 import { type ChangeNotes, type NamespaceId, releaseKey, type ReleaseRow } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../access/principal.js';
+import { DeclaredSecrets } from '../declared/declared-secrets.js';
 import { changedValues } from '../namespace/changed-values.js';
 import { extendsChangeOf } from '../namespace/inheritance.js';
 import { readNamespace, readRelease } from '../namespace/stored-namespace.js';
@@ -28,6 +29,7 @@ export class HistoryService {
   constructor(
     private readonly client: StoreClient,
     private readonly digests: ReleaseDigests,
+    private readonly declaredSecrets: DeclaredSecrets,
   ) {}
 
   /** The releases, newest first. */
@@ -79,13 +81,13 @@ export class HistoryService {
     const former = await (against === undefined
       ? readRelease(this.client, id, release.basedOn)
       : this.kept(id, against));
-    return {
+    return this.declaredSecrets.masked(id, {
       ...summaryOf(id, release, current?.row.release),
       format: release.format,
       content: release.content,
       changes: changedValues(former, release, release.changes),
       ...extendsChangeOf(former?.extends, release.extends),
-    };
+    });
   }
 
   private async kept(id: NamespaceId, number: bigint): Promise<ReleaseRow> {

@@ -19,6 +19,8 @@ export interface TextQuery {
   /** The deleted objects, which are not searched. */
   readonly deleted?: readonly Place[];
   readonly limit: number;
+  /** Changes or drops a match before the limit applies. */
+  readonly mask?: (row: IndexedText) => Promise<IndexedText | undefined>;
 }
 
 /**
@@ -37,7 +39,7 @@ export class IndexQueries {
    * Searches texts. Rows whose path equals the input come first, then the shortest paths that contain it,
    * then all other matches.
    */
-  async texts({ kind, words, env, places, deleted = [], limit }: TextQuery): Promise<readonly IndexedText[]> {
+  async texts({ kind, words, env, places, deleted = [], limit, mask }: TextQuery): Promise<readonly IndexedText[]> {
     const typed = words.join(' ');
     const asked = (): SelectQueryBuilder<IndexedText> => {
       const query = this.database
@@ -67,7 +69,13 @@ export class IndexQueries {
         rank: words.every((word) => row.name.includes(word)) ? row.name.length : Infinity,
       }))
       .sort((a, b) => (a.rank === b.rank ? a.row.id - b.row.id : a.rank - b.rank));
-    return [...named, ...ranked.map(({ row }) => row)].slice(0, limit);
+    const found: IndexedText[] = [];
+    for (const row of [...named, ...ranked.map((each) => each.row)]) {
+      if (found.length >= limit) break;
+      const shown = mask === undefined ? row : await mask(row);
+      if (shown !== undefined) found.push(shown);
+    }
+    return found;
   }
 
   /** The keys of the matching audit entries that the principal can read, newest first. */

@@ -17,6 +17,7 @@ import {
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { AuditWriter } from '../audit-log/audit-writer.js';
+import { secretFlagsRoot } from '../declared/secret-flags.js';
 import { RefusedCallError } from '../member/member-calls.js';
 import { StoreUsers } from '../member/store-users.js';
 import { CenterClock, Member, StoreClient } from '../runtime/runtime.js';
@@ -25,6 +26,7 @@ import { placeOf } from '../token/token-names.js';
 import {
   below,
   configRoot,
+  instanceRoot,
   type KeyRange,
   keysIn,
   namespaceRows,
@@ -102,6 +104,7 @@ export class PurgeSteps {
     for (const root of [configRoot, centerPrefixes.drafts, releaseRoot, decisionRoot]) {
       ranges.push(...(await rangesOf(this.client, root, object)));
     }
+    for (const root of [instanceRoot, secretFlagsRoot]) ranges.push(...(await rangesOf(this.client, root, object)));
     if (object.kind !== 'app') return ranges;
     const deletedNamespaces = below(`${centerPrefixes.deleted}namespace/${encodeSegment(object.app)}`);
     return [...ranges, namespaceRows(object.app), deletedNamespaces];

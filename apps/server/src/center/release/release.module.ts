@@ -1,4 +1,5 @@
 import { Module } from '@nestjs/common';
+import { DeclaredModule } from '../declared/declared.module.js';
 import { CatalogueModule } from '../catalogue/catalogue.module.js';
 import { InstanceModule } from '../instance/instance.module.js';
 import { PipelineModule } from './pipeline.module.js';
@@ -7,7 +8,7 @@ import { ReleaseService } from './release.service.js';
 import { RollbackService } from './rollback.service.js';
 
 @Module({
-  imports: [CatalogueModule, InstanceModule, PipelineModule],
+  imports: [DeclaredModule, CatalogueModule, InstanceModule, PipelineModule],
   controllers: [ReleaseController],
   providers: [ReleaseService, RollbackService],
 })

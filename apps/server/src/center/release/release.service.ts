@@ -7,6 +7,8 @@ import {
 import { type NamespaceRef, refText } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../access/principal.js';
+import { DeclaredSecrets } from '../declared/declared-secrets.js';
+import { DeclaredService, withWarnings } from '../declared/declared.service.js';
 import { Catalogue } from '../catalogue/catalogue.js';
 import { Instances } from '../instance/instances.js';
 import { changedValues } from '../namespace/changed-values.js';
@@ -30,6 +32,8 @@ export class ReleaseService {
     private readonly pipeline: ReleasePipeline,
     private readonly instances: Instances,
     private readonly catalogue: Catalogue,
+    private readonly declaredSecrets: DeclaredSecrets,
+    private readonly declared: DeclaredService,
   ) {}
 
   /**
@@ -62,19 +66,21 @@ export class ReleaseService {
     if (names.length > 0 && create.skipUnchanged !== true) throw unchangedError(names, changed.length > 0);
     const skipped = names.length === 0 ? {} : { skipped: names };
     const shown = await Promise.all(changed.map(({ stored, document }) => this.shown(stored, document)));
+    // Before the commit, so that a failure to read them cannot make a successful release look failed.
+    const warnings = await Promise.all(changed.map(({ stored, document }) => this.declared.warnings(caller, stored, document)));
     const documents = changed.map(({ document }) => document);
     const { request: preflight, response: checked } = requestPreflight(create);
     const proposal = { kind: 'release', caller, env, documents, preflight } as const;
     if (create.dryRun === true || documents.length === 0) {
       if (documents.length > 0) await this.pipeline.validate(proposal);
-      return { env, documents: shown, ...skipped, ...checked };
+      return { env, documents: withWarnings(shown, warnings, checked.preflight), ...skipped, ...checked };
     }
     const takers = await this.instances.takers(
       env,
       documents.map(({ id }) => id),
     );
     const released = await this.pipeline.release(proposal, { comment, instances: takers.length });
-    return { ...outcomeOf(env, shown, released), ...skipped, ...checked };
+    return { ...outcomeOf(env, withWarnings(shown, warnings, checked.preflight), released), ...skipped, ...checked };
   }
 
   /** A mistyped name has no draft either, and must not pass as unchanged. */
@@ -92,14 +98,14 @@ export class ReleaseService {
     document: DocumentToRelease,
   ): Promise<ReleasedDocument> {
     const inForce = current && { format: current.row.format, content: current.content };
-    return {
+    return this.declaredSecrets.masked(id, {
       app: id.app,
       namespace: id.namespace,
       release: ((current?.row.release ?? 0n) + 1n).toString(),
       changes: changedValues(inForce, document, document.changes),
       ...extendsChangeOf(current?.row.extends, document.extends),
       instances: (await this.instances.takers(id.env, [id])).length,
-    };
+    });
   }
 }
 

@@ -14,6 +14,7 @@ import {
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../access/principal.js';
+import { DeclaredSecrets } from '../declared/declared-secrets.js';
 import { Instances } from '../instance/instances.js';
 import { changedValues } from '../namespace/changed-values.js';
 import { isDeletedError } from '../namespace/deleted.js';
@@ -50,6 +51,7 @@ export class RollbackService {
     private readonly client: StoreClient,
     private readonly pipeline: ReleasePipeline,
     private readonly instances: Instances,
+    private readonly declaredSecrets: DeclaredSecrets,
   ) {}
 
   /**
@@ -141,7 +143,7 @@ export class RollbackService {
       ...extendsChangeOf(current?.row.extends, former.extends),
       instances: (await this.instances.takers(id.env, [id])).length,
     };
-    return { shown, document: documentOf(id, current, former) };
+    return { shown: await this.declaredSecrets.masked(id, shown), document: documentOf(id, current, former) };
   }
 }
 

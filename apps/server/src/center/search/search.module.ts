@@ -1,4 +1,5 @@
 import { Module } from '@nestjs/common';
+import { DeclaredModule } from '../declared/declared.module.js';
 import { CatalogueModule } from '../catalogue/catalogue.module.js';
 import { IndexModule } from '../index/index.module.js';
 import { InstanceModule } from '../instance/instance.module.js';
@@ -7,7 +8,7 @@ import { SearchController } from './search.controller.js';
 import { SearchService } from './search.service.js';
 
 @Module({
-  imports: [CatalogueModule, IndexModule, InstanceModule, StoreModule],
+  imports: [DeclaredModule, CatalogueModule, IndexModule, InstanceModule, StoreModule],
   controllers: [SearchController],
   providers: [SearchService],
 })

@@ -2,6 +2,8 @@ import { CenterError, type Found, type SearchQuery, type SearchResult } from '@c
 import { decodeNumber, isWithin, type NamespaceId } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../access/principal.js';
+import { DeclaredSecrets } from '../declared/declared-secrets.js';
+import { searchMask } from '../declared/masked-search.js';
 import { CatalogueService } from '../catalogue/catalogue.service.js';
 import { CenterIndex } from '../index/center-index.js';
 import { type IndexedText } from '../index/entities/indexed-text.js';
@@ -27,6 +29,7 @@ export class SearchService {
     private readonly newest: NewestAudit,
     private readonly tombstones: Tombstones,
     private readonly publics: PublicNamespaces,
+    private readonly declaredSecrets: DeclaredSecrets,
   ) {}
 
   async find(principal: Principal, { text, env, limit = limitDefault }: SearchQuery): Promise<SearchResult> {
@@ -45,7 +48,7 @@ export class SearchService {
         );
       const asked = { words, limit, deleted, ...(env === undefined ? {} : { env }) };
       const texts = [
-        ...(await queries.texts({ ...asked, kind: 'value', places: [...principal.grants, ...shared] })),
+        ...(await queries.texts({ ...asked, kind: 'value', mask: searchMask(this.declaredSecrets, words), places: [...principal.grants, ...shared] })),
         ...(await queries.texts({ ...asked, kind: 'release', places: principal.grants })),
       ];
       return { found: [...names, ...texts.map((row) => foundText(row, words))], isIndexing };
