@@ -26,7 +26,7 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   declared: ['index', 'instance', 'namespace'],
 
-  draft: ['declared', 'catalogue', 'history', 'namespace'],
+  draft: ['catalogue', 'declared', 'history', 'keys', 'namespace'],
 
   history: ['declared', 'namespace', 'publishing'],
 
@@ -36,15 +36,19 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   instance: ['namespace'],
 
-  lifecycle: ['declared', 'catalogue', 'draft', 'namespace', 'token'],
+  keys: ['instance', 'namespace', 'publishing'],
+
+  lifecycle: ['catalogue', 'declared', 'draft', 'keys', 'namespace', 'token'],
 
   live: [],
 
   preflight: ['instance', 'namespace', 'publishing'],
 
-  release: ['declared', 'catalogue', 'draft', 'instance', 'namespace', 'preflight', 'publishing', 'sharing'],
+  release: ['catalogue', 'declared', 'draft', 'instance', 'keys', 'namespace', 'preflight', 'publishing', 'sharing'],
 
   search: ['declared', 'catalogue', 'index', 'instance'],
+
+  secret: ['catalogue', 'draft', 'keys', 'namespace', 'publishing'],
 
   securing: [],
 

@@ -35,6 +35,7 @@ import {
   type ReleaseSummary,
 } from './release.js';
 import { type SearchQuery, type SearchResult } from './search.js';
+import { SecretsClient } from './secrets-client.js';
 import {
   type AppRights,
   type AppToken,
@@ -76,6 +77,12 @@ export class CenterClient {
   readonly users = new UsersClient({ get: this.get.bind(this), send: this.send.bind(this) });
   /** Locks, elections and services. */
   readonly coordination = new CoordinationClient({ get: this.get.bind(this), send: this.send.bind(this) });
+
+  /** Encrypted values and their keys. */
+  readonly secrets = new SecretsClient({
+    get: (path) => this.get(path),
+    send: (...call) => this.send(...call),
+  });
 
   constructor(private readonly options: CenterClientOptions) {}
 

@@ -37,5 +37,7 @@ export * from './search.js';
 export * from './securing.js';
 export * from './trial.js';
 export * from './sharing.js';
+export type * from './secrets.js';
+export { type SecretsClient } from './secrets-client.js';
 export * from './users.js';
 export { type DeclaredKeys, maskedChanges, maskedForDisplay, secretPathsOf, warningsAfter } from './declared.js';

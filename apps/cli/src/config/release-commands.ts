@@ -23,6 +23,7 @@ interface PublishOptions extends PreflightFlags {
 interface ReleaseOptions extends PublishOptions {
   readonly without?: readonly string[];
   readonly rollbackOnFailure?: boolean;
+  readonly allowMissingKeys?: string;
 }
 
 interface RollbackOptions extends PublishOptions {
@@ -50,7 +51,7 @@ export async function release(
   });
   const preflight = preflightOptions(rollbackOnFailure ? { ...options, check: true } : options);
   const outcome = await withPreflight(session.terminal, preflight, (field) => {
-    const request = { env, documents, comment, dryRun, ...field };
+    const request = { env, documents, comment, dryRun, allowMissingKeys: options.allowMissingKeys, ...field };
     const retry = () => center.release({ ...request, skipUnchanged: true });
     return center.release(request).catch(onReason(['nothing-to-release', 'partly-unchanged'], retry));
   });

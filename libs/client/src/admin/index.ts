@@ -101,3 +101,22 @@ export {
   type UsersClient,
 } from '@conclave/center-api';
 export type { Actor, CatalogueObject, ConfigValue, DeclaredKey, DeclaredType, DocumentFormat, KeyWarning } from '@conclave/config-model';
+export type {
+  AppKeys,
+  DataKeys,
+  ExportedDataKeys,
+  KeyringStatus,
+  KeySummary,
+  PurgeCleartext,
+  PurgedCleartext,
+  RetireAppKeys,
+  RetiredKeys,
+  RevealedAppKey,
+  RevealedSecret,
+  RevealSecret,
+  Rewrap,
+  RotatedDataKey,
+  SavedSecrets,
+  SecretsClient,
+  SecretValue,
+} from '@conclave/center-api';

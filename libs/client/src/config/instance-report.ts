@@ -139,6 +139,7 @@ export class InstanceReport {
       startedAt,
       coordination,
       capabilities: this.context.respondsToChecks() ? [...capabilities, preflightCapability] : capabilities,
+      keyIds: settings.secretKeys.ids,
       build,
       ...shared,
     });

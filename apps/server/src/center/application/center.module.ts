@@ -18,6 +18,7 @@ import { type CenterOptions } from '../runtime/center-options.js';
 import { type CenterRuntime } from '../runtime/runtime.js';
 import { RuntimeModule } from '../runtime/runtime.module.js';
 import { SearchModule } from '../search/search.module.js';
+import { SecretModule } from '../secret/secret.module.js';
 import { SecuringModule } from '../securing/securing.module.js';
 import { SharingModule } from '../sharing/sharing.module.js';
 import { TokenModule } from '../token/token.module.js';
@@ -42,6 +43,7 @@ const features: readonly Type[] = [
   LiveModule,
   ReleaseModule,
   SearchModule,
+  SecretModule,
   SecuringModule,
   SharingModule,
   TokenModule,

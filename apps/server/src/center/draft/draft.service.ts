@@ -15,9 +15,9 @@ import {
   bytesOf,
   type ChangeNote,
   ConfigModelError,
-  type ConfigValue,
   currentKey,
   type DocumentFormat,
+  type DocumentText,
   draftBytesMax,
   draftKey,
   type DraftRow,
@@ -37,6 +37,7 @@ import { maskedDraft, withInheritedSecrets, withSecretPaths } from '../declared/
 import { AuditWriter } from '../audit-log/audit-writer.js';
 import { Catalogue } from '../catalogue/catalogue.js';
 import { ReleaseDigests } from '../history/release-digests.js';
+import { DocumentSecrets } from '../keys/document-secrets.js';
 import { changedValues, shownChange } from '../namespace/changed-values.js';
 import { checkNotDeleted, isDeletedError, notDeleted } from '../namespace/deleted.js';
 import { includesRef } from '../namespace/dependents.js';
@@ -53,6 +54,8 @@ import { KeyedQueue } from './keyed-queue.js';
  * succeeded, so this is the number of concurrent writes that an edit is certain to outlast.
  */
 const attemptsMax = 500;
+
+type TextChange = (before: DocumentText, stored: StoredNamespace) => string | Promise<string>;
 
 interface NextDraft {
   /** The release that the author saw in force; default: the current one. */
@@ -77,6 +80,7 @@ export class DraftService {
     private readonly clock: CenterClock,
     private readonly audit: AuditWriter,
     private readonly digests: ReleaseDigests,
+    private readonly secrets: DocumentSecrets,
     private readonly declaredSecrets: DeclaredSecrets,
   ) {}
 
@@ -138,8 +142,12 @@ export class DraftService {
     checkBaseCount(save.extends, stored.current?.row.extends);
     if ((stored.draft?.revision ?? 0n).toString() !== save.seen) throw draftMoved(id);
     const before = (await effectiveDraft(this.client, stored)) ?? inForceText(stored);
-    const { format = before.format, content } = save;
-    checkLimits(format, content);
+    const { format = before.format, secretsFrom: env } = save;
+    checkLimits(format, save.content);
+    const content =
+      env === undefined
+        ? save.content
+        : await this.secrets.copied(principal, { ...id, env }, stored, { format, content: save.content });
     const below = save.extends?.map(parseRef) ?? before.extends;
     if (save.extends !== undefined) await checkShared(this.client.kv, id, below, stored.current?.row.extends);
     await checkNotDeleted(
@@ -164,12 +172,18 @@ export class DraftService {
   async edit(principal: Principal, id: NamespaceId, edit: EditDraft): Promise<DraftDocument> {
     principal.check('editor', [id]);
     const edits = editsOf(edit);
-    return this.editQueue.run(draftKey(id), () => this.applyEdits(id, edits, principal));
+    return this.rewrite(principal, id, (before) => editDocument(before.format, before.content, edits));
+  }
+
+  /** Replaces the draft's text. `change` runs again if another write comes first. */
+  async rewrite(principal: Principal, id: NamespaceId, change: TextChange): Promise<DraftDocument> {
+    principal.check('editor', [id]);
+    return this.editQueue.run(draftKey(id), () => this.applyEdits(id, change, principal));
   }
 
   private async applyEdits(
     id: NamespaceId,
-    edits: ReadonlyMap<string, ConfigValue | undefined>,
+    change: TextChange,
     principal: Principal,
   ): Promise<DraftDocument> {
     for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
@@ -177,7 +191,7 @@ export class DraftService {
       const draft = await effectiveDraft(this.client, stored);
       const before = draft ?? inForceText(stored);
       const { format, extends: below } = before;
-      const next = { format, extends: below, content: editedContent(before, edits) };
+      const next = { format, extends: below, content: await editedContent(before, stored, change) };
       const written = await this.write(stored, next, principal.actor);
       if (written !== undefined) return written;
     }
@@ -234,12 +248,14 @@ export class DraftService {
     };
     const key = draftKey(id);
     const { row, value } = fittedRow(key, noted, note);
+    const keysUnchanged = await this.secrets.checkDraft(stored, next);
     const { succeeded, revision } = await this.client.kv
       .txn()
       .if(
         compare.modRevision(key).equals(draft?.revision ?? 0n),
         compare.modRevision(currentKey(id)).equals(current?.revision ?? 0n),
         ...notDeleted(id),
+        ...keysUnchanged,
       )
       .do(op.put(key, value))
       .commit();
@@ -328,9 +344,9 @@ export function problemOf({
 }
 
 /** @throws ConfigModelError, or CenterError when the draft was already invalid. */
-function editedContent(before: NextDraft, edits: ReadonlyMap<string, ConfigValue | undefined>): string {
+async function editedContent(before: NextDraft, stored: StoredNamespace, change: TextChange): Promise<string> {
   try {
-    return editDocument(before.format, before.content, edits);
+    return await change(before, stored);
   } catch (error) {
     const problem = problemOf(before);
     if (problem === undefined || (error as Error).message !== problem) throw error;

@@ -33,6 +33,8 @@ export interface Proposal {
   readonly documents: readonly DocumentToRelease[];
   /** Default: a trial skips preflight, and other proposals are blocked only where the environment enforces it. */
   readonly preflight?: PreflightRequest | 'skip';
+  /** The reason for releasing secrets whose key running instances have not reported. */
+  readonly allowMissingKeys?: string | undefined;
 }
 
 /**

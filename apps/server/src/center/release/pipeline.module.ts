@@ -1,4 +1,6 @@
 import { Module } from '@nestjs/common';
+import { KeysModule } from '../keys/keys.module.js';
+import { ReleaseKeys } from '../keys/release-keys.js';
 import { PreflightCheck } from '../preflight/preflight-check.js';
 import { PreflightModule } from '../preflight/preflight.module.js';
 import { deletionCheck } from '../publishing/deletion-check.js';
@@ -10,15 +12,16 @@ import { SharingModule } from '../sharing/sharing.module.js';
 
 /** Provides the release pipeline. Checks and preparations that need other providers are added here. */
 @Module({
-  imports: [PreflightModule, SharingModule],
+  imports: [KeysModule, PreflightModule, SharingModule],
   providers: [
     {
       provide: ReleasePipeline,
-      inject: [StoreClient, CenterClock, ExtendsGrants, PreflightCheck, centerOptionsToken],
+      inject: [StoreClient, CenterClock, ExtendsGrants, ReleaseKeys, PreflightCheck, centerOptionsToken],
       useFactory: (
         client: StoreClient,
         clock: CenterClock,
         grants: ExtendsGrants,
+        keys: ReleaseKeys,
         preflight: PreflightCheck,
         { history }: CenterOptions,
       ): ReleasePipeline =>
@@ -26,8 +29,13 @@ import { SharingModule } from '../sharing/sharing.module.js';
           wall: () => clock.wall(),
           history,
           // Preflight is the last check, because it sends the documents to instances.
-          checks: [deletionCheck, (candidate) => preflight.check(candidate)],
+          checks: [
+            deletionCheck,
+            (candidate) => keys.check(candidate),
+            (candidate) => preflight.check(candidate),
+          ],
           preparations: [
+            (candidate) => keys.prepare(candidate),
             ({ proposal }) => grants.letReadExtended(proposal.documents, proposal.caller.actor),
             (candidate) => preflight.auditAccepted(candidate),
           ],
