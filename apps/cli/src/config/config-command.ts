@@ -47,6 +47,7 @@ export function configCommand(terminal: InteractiveTerminal, done: (exitCode: nu
   addEditing(make);
   addReleasing(make);
   addLifecycle(config, make, (command) => withEnv(command, terminal));
+  addSecrets(config, make, (command) => withEnv(command, terminal));
   addUserCommands(config, make, terminal);
   return config;
 }

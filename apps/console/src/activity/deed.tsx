@@ -4,6 +4,7 @@ import { type ReactNode } from 'react';
 import { isLifecycleAction, LifecycleAction } from '../lifecycle/lifecycle-action.js';
 import { sharingSentence } from '../sharing/sharing-sentence.js';
 import { CoordinationAction, coordinationActions } from '../coordination/coordination-action.js';
+import { isSecretAction, SecretAuditLine } from '../secrets/secret-audit-line.js';
 import { useTexts } from '../texts/texts.js';
 import { TrialDeed } from '../trial/trial-deed.js';
 import { isAccessAction } from '../users/access-actions.js';
@@ -28,6 +29,7 @@ const known = [
 export function Deed({ env, entry }: { readonly env: string; readonly entry: ActivityEntry }) {
   const { say } = useTexts();
   const { action, app, namespace, instance } = entry;
+  if (isSecretAction(action)) return <SecretAuditLine entry={entry} />;
   if (isLifecycleAction(action)) return <LifecycleAction entry={entry} />;
   if (isAccessAction(action)) return <AccessDeed action={action} entry={entry} />;
   const onLocks = coordinationActions.find((each) => each === action);

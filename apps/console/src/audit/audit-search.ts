@@ -13,6 +13,7 @@ export const auditActions = [
   'namespace-deleted',
   'app-deleted',
   'env-deleted',
+  'secret-revealed',
   'trial-started',
   'trial-ended',
   'lock-force-released',

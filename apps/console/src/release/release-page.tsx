@@ -17,6 +17,7 @@ import { Diff } from '../parts/values.js';
 import { useNeedsAll, WriteButton } from '../parts/write-button.js';
 import { PreflightPanel, releaseOptions } from '../preflight/preflight-panel.js';
 import { isPreflightFailure, usePreflight } from '../preflight/use-preflight.js';
+import { MissingKeys } from '../secrets/missing-keys.js';
 import { useTexts } from '../texts/texts.js';
 import { TrialNotes, useTrials } from '../trial/trial-notes.js';
 import { TryDialog } from '../trial/try-dialog.js';
@@ -170,7 +171,14 @@ function Confirm({
   const [options, setOptions] = useState<PreflightOptions>({});
   const preflight = releaseOptions(check, options);
   const releasing = useMutation({
-    mutationFn: () => center().release({ env, comment, documents: documentsOf(states), preflight }),
+    mutationFn: (allowMissingKeys: string | void) =>
+      center().release({
+        env,
+        comment,
+        documents: documentsOf(states),
+        preflight,
+        allowMissingKeys: allowMissingKeys ?? undefined,
+      }),
     onError: (error) => void (isPreflightFailure(error) && check.refetch()),
     onSuccess: async () => {
       await queries.invalidateQueries({ queryKey: ['config'] });
@@ -190,6 +198,7 @@ function Confirm({
         setOptions={setOptions}
       />
       <Failure error={releasing.error} />
+      <MissingKeys error={releasing.error} override={releasing.mutate} />
       <form
         className="panel row confirm"
         onSubmit={(event) => {

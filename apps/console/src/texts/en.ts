@@ -6,6 +6,7 @@ import { coordinationEn } from './coordination.js';
 import { findingEn } from './finding.js';
 import { importEn } from './import-export.js';
 import { lifecycleEn } from './lifecycle.js';
+import { secretsEn } from './secrets.js';
 import { loginEn } from './login.js';
 import { preflightEn } from './preflight.js';
 import { restoreEn } from './restore.js';
@@ -183,6 +184,7 @@ export const en = {
   ...clusterEn,
   ...findingEn,
   ...lifecycleEn,
+  ...secretsEn,
   ...trialEn,
   ...restoreEn,
   ...sharingEn,

@@ -7,6 +7,7 @@ import { coordinationZh } from './coordination.js';
 import { findingZh } from './finding.js';
 import { importZh } from './import-export.js';
 import { lifecycleZh } from './lifecycle.js';
+import { secretsZh } from './secrets.js';
 import { loginZh } from './login.js';
 import { preflightZh } from './preflight.js';
 import { restoreZh } from './restore.js';
@@ -169,6 +170,7 @@ export const zh: Texts = {
   ...clusterZh,
   ...findingZh,
   ...lifecycleZh,
+  ...secretsZh,
   ...trialZh,
   ...restoreZh,
   ...sharingZh,
