@@ -1,0 +1,23 @@
+/** Texts for the keys that config classes declare. */
+export const declaredEn = {
+  declaredUnknown: 'No config class reads this key.',
+  declaredSuggestion: 'No config class reads this key. Did you mean {{suggestion}}?',
+  declaredType: 'The declared type is {{expected}}.',
+  declaredDefault: 'default {{value}}',
+  declaredSecret: 'secret',
+  declaredCleartext:
+    'These secrets are stored in cleartext: {{paths}}. Encrypt them in the table and change the credentials, because earlier releases, backups and caches keep the old values.',
+  declaredMasked: 'Secrets in this text are hidden.',
+  declaredShow: 'Show secrets and edit',
+} as const;
+
+export const declaredZh: Readonly<Record<keyof typeof declaredEn, string>> = {
+  declaredUnknown: '没有配置类读取此键。',
+  declaredSuggestion: '没有配置类读取此键。是否想输入 {{suggestion}}？',
+  declaredType: '声明的类型是 {{expected}}。',
+  declaredDefault: '默认值 {{value}}',
+  declaredSecret: '机密',
+  declaredCleartext: '以下机密以明文存储：{{paths}}。请在表格中加密并更换凭据，因为历史版本、备份和缓存仍保留旧值。',
+  declaredMasked: '此文本中的机密已隐藏。',
+  declaredShow: '显示机密并编辑',
+};
