@@ -1,4 +1,5 @@
-import { type ConfigValue, type DeclaredKey, type KeyWarning, secretMask, SecretPaths } from '@conclave/config-model';
+import { type DeclaredKey, type KeyWarning, secretMask, SecretPaths } from '@conclave/config-model';
+import { type ComparedValue, type EnvironmentPair } from './comparison.js';
 import { type ChangedValue, type NamespaceState } from './namespace.js';
 import { type Preflight } from './preflight.js';
 
@@ -23,16 +24,18 @@ export function secretPathsOf(...states: readonly Pick<NamespaceState, 'secretPa
   return new SecretPaths(states.flatMap(({ secretPaths = [] }) => secretPaths));
 }
 
-/** Replaces cleartext secrets in compared values with a mask. The result is only for display: never save it. */
-export function maskedForDisplay<Value extends { path: string; before?: ConfigValue; after?: ConfigValue }>(
-  values: readonly Value[],
-  secrets: SecretPaths,
-): readonly Value[] {
-  return values.map((value) => {
+/** Replaces cleartext secrets in a comparison or a promotion plan with a mask. The result is only for display. */
+export function maskedComparison<
+  Result extends { readonly values: readonly ComparedValue[]; readonly skipped?: readonly ComparedValue[] },
+>(result: Result, { source, target }: EnvironmentPair): Result {
+  const secrets = secretPathsOf(source, target);
+  const masked = (value: ComparedValue): ComparedValue => {
     const { path, before, after } = value;
     if (!secrets.hides(path, before, after)) return value;
     return { ...value, ...(before !== undefined && { before: secretMask }), ...(after !== undefined && { after: secretMask }) };
-  });
+  };
+  const { values, skipped } = result;
+  return { ...result, values: values.map(masked), ...(skipped && { skipped: skipped.map(masked) }) };
 }
 
 /** Declared types are only an approximation, so they count only while some reader has not validated the values. */

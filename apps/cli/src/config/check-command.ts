@@ -1,5 +1,6 @@
 import { refText } from '@conclave/config-model';
 import { exitCodes } from '../exit-codes.js';
+import { warnOfRelease } from './declared-command.js';
 import { preflightLines, withPreflight } from './preflight-flags.js';
 import { type ConfigSession } from './session.js';
 import { namespaceOf } from './words.js';
@@ -21,5 +22,6 @@ export async function check(session: ConfigSession, refs: readonly string[]): Pr
     ...skipped.map((name) => `unchanged  ${refText(name)} in '${env}': nothing to check`),
     ...(preflight === undefined ? [] : preflightLines(preflight)),
   ]);
+  warnOfRelease(session, outcome);
   return preflight?.isBlocked === true ? exitCodes.blocked : exitCodes.done;
 }

@@ -3,6 +3,7 @@ import { documentFormats } from '@conclave/config-model';
 import { addSharedOptions } from '../connection/options.js';
 import { type InteractiveTerminal } from '../terminal.js';
 import { check } from './check-command.js';
+import { declared } from './declared-command.js';
 import { diff, edit, set } from './edit-commands.js';
 import { exportArguments, exportFolder } from './export-command.js';
 import { errorLines, exitCodeOf } from './failures.js';
@@ -104,6 +105,7 @@ function addReading(make: MakeCommand): void {
     .argument('<namespace>', namespaceHelp)
     .option('--with <env>', 'compare the current release with that of another environment');
   compareArguments(make('compare', 'compare the current releases of two environments', compare));
+  make('declared', 'list the keys that config classes read, with types and defaults', declared).argument('<namespace>', namespaceHelp);
   make('history', 'list the releases of a namespace, newest first', history)
     .argument('<namespace>', namespaceHelp)
     .option('--limit <number>', 'maximum number of releases', '20')

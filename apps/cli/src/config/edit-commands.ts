@@ -3,8 +3,10 @@ import {
   changeCount,
   type DraftDocument,
   editsOf,
+  maskedChanges,
   type NamespaceName,
   type NamespaceState,
+  secretPathsOf,
   settingsBetween,
 } from '@conclave/center-api';
 import { ExistingNames } from '@conclave/center-api/archive';
@@ -18,6 +20,7 @@ import {
 import { editAndSave } from '../editor.js';
 import { UsageError } from '../exit-codes.js';
 import { changedSettingLines, changeLines, counted, extendsLines, settingLines } from './changes.js';
+import { warnOfSet } from './declared-command.js';
 import { valueIn } from './get-command.js';
 import { requireEnv } from './known-names.js';
 import { readSecret, saveSecrets } from './secret-commands.js';
@@ -67,6 +70,7 @@ export async function set(
     throw new UsageError(`${error.message}, or add --create`);
   });
   showDraft(session, ref, draft);
+  await warnOfSet(session, name, edit.set);
 }
 
 /** `--unset` consumes all following words, so an assignment after it would be ignored as a missing path. */
@@ -127,11 +131,12 @@ export async function diff(
       ? new Map<string, ConfigValue>()
       : parseReleased(current.format, current.content).document.values,
   );
-  const changes = differenceOf(here!, there!).map(({ path, before, after }) => ({
+  const differences = differenceOf(here!, there!).map(({ path, before, after }) => ({
     path,
     ...(before === undefined ? {} : { before }),
     ...(after === undefined ? {} : { after }),
   }));
+  const changes = maskedChanges(differences, secretPathsOf(state, theirs));
   session.show(changes, () => [
     `${session.env} → ${other}`,
     ...changeLines(changes, Infinity),

@@ -6,6 +6,7 @@ import {
   compareReleases,
   type Comparison,
   type DraftMarks,
+  maskedComparison,
   planPromotion,
   type PromotionPlan,
   readEnvironments,
@@ -40,7 +41,7 @@ export async function compare(
   { with: other }: { readonly with: string },
 ): Promise<void> {
   const pair = await readEnvironments(session.center, namespaceOf(ref, session.env), other);
-  const comparison = compareReleases(pair);
+  const comparison = maskedComparison(compareReleases(pair), pair);
   session.show(comparison, () => {
     const lines = differenceLines(comparison, session.env, other, 'conflicts with');
     return [
@@ -84,9 +85,9 @@ export async function promote(
     throw new CenterError({ code: error.code, message: `${error.message} with --overwrite` });
   }
   const draft = dryRun ? null : await applyPromotion(session.center, plan);
-  const { save, ...result } = plan;
+  const { save, ...result } = maskedComparison(plan, pair);
   const verb = save === null ? 'unchanged' : dryRun ? 'would promote' : 'promoted';
-  const lines = differenceLines(plan, session.env, to, 'overwrites a change in');
+  const lines = differenceLines(result, session.env, to, 'overwrites a change in');
   const others = plan.otherDraftPaths.map(pathName);
   session.show({ ...result, isSaved: draft !== null }, () => [
     `${verb}  ${ref} from '${session.env}' to the draft in '${to}'${save === null ? ': nothing to promote' : ''}`,

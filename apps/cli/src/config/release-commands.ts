@@ -8,6 +8,7 @@ import {
 import { refText } from '@conclave/config-model';
 import { exitCodes, UsageError } from '../exit-codes.js';
 import { changedSettingLines, changeLines, counted } from './changes.js';
+import { warnOfRelease } from './declared-command.js';
 import { type PreflightFlags, preflightOptions, reportPreflight, withPreflight } from './preflight-flags.js';
 import { hasApplied, progressLines, waitForInstances, type WaitTarget } from './release-progress.js';
 import { type ConfigSession } from './session.js';
@@ -56,6 +57,7 @@ export async function release(
     return center.release(request).catch(onReason(['nothing-to-release', 'partly-unchanged'], retry));
   });
   reportPreflight(session.terminal, outcome, preflight);
+  warnOfRelease(session, outcome);
   session.showLines([
     ...documentLines(outcome, dryRun ? 'would release' : 'released'),
     ...(outcome.skipped ?? []).map((name) => `unchanged  ${refText(name)} in '${env}': nothing to release`),

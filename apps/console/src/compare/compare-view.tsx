@@ -7,6 +7,7 @@ import {
   type Comparison,
   type EnvironmentPair,
   formatGrant,
+  maskedComparison,
   type NamespaceName,
   type NamespaceState,
   planPromotion,
@@ -64,7 +65,7 @@ function Target({ source, name }: { readonly source: NamespaceState; readonly na
   const { data: target, error, refetch } = useQuery({ ...read.namespace(name), retry: false, staleTime: 0 });
   const compared = useMemo(() => {
     try {
-      return { comparison: target && compareReleases({ source, target }) };
+      return { comparison: target && maskedComparison(compareReleases({ source, target }), { source, target }) };
     } catch (problem) {
       return { problem };
     }

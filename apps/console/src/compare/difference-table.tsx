@@ -4,7 +4,7 @@ import {
   type Comparison,
   lineDiff,
 } from '@conclave/center-api';
-import { type ConfigValue } from '@conclave/config-model';
+import { type ConfigValue, secretMask } from '@conclave/config-model';
 import { useParams } from '@tanstack/react-router';
 import { useMemo } from 'react';
 import { DiffLines } from '../parts/line-diff.js';
@@ -135,6 +135,7 @@ function shown({ id, isSecret, before, after }: Row, value: ConfigValue | undefi
   if (isSecret) return '••••••••';
   const text = id === extendsId && Array.isArray(value) ? value.join(', ') || undefined : value;
   if (text === undefined) return <span className="faint">–</span>;
+  if (text === secretMask) return secretMask;
   // Without quotes, 3 and "3" would look equal.
   const needsQuotes = id !== extendsId && textOf(before) === textOf(after);
   return needsQuotes ? JSON.stringify(text) : textOf(text) || '""';

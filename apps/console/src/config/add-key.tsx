@@ -1,20 +1,24 @@
-import { type ConfigValue } from '@conclave/config-model';
-import { type FormEvent, useState } from 'react';
+import { type ConfigValue, type KeyChecker } from '@conclave/config-model';
+import { type FormEvent, useId, useState } from 'react';
+import { KeyOptions } from '../declared/key-options.js';
 import { valueOf } from '../parts/values.js';
 import { WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
 
 /** A form for a new key. It stays open for further ones. */
 export function AddKey({
+  checker,
   add,
   onClose,
 }: {
+  readonly checker: KeyChecker;
   readonly add: (path: string, value: ConfigValue) => Promise<unknown>;
   readonly onClose: () => void;
 }) {
   const { say } = useTexts();
   const [path, setPath] = useState('');
   const [value, setValue] = useState('');
+  const options = useId();
   const submit = (event: FormEvent): void => {
     event.preventDefault();
     add(path, valueOf(value, undefined)).then(
@@ -34,6 +38,8 @@ export function AddKey({
         aria-label={say('key')}
         placeholder="retry.max"
         autoFocus
+        list={options}
+        autoComplete="off"
         value={path}
         onChange={({ target }) => setPath(target.value)}
       />
@@ -44,6 +50,7 @@ export function AddKey({
         value={value}
         onChange={({ target }) => setValue(target.value)}
       />
+      <KeyOptions id={options} keys={checker.declared.keys} />
       <WriteButton type="submit" className="button primary" disabled={path === ''}>
         {say('save')}
       </WriteButton>

@@ -3,6 +3,8 @@ import { useQuery } from '@tanstack/react-query';
 import { Link, useParams, useSearch } from '@tanstack/react-router';
 import { lazy, Suspense, useState } from 'react';
 import { read } from '../center.js';
+import { CleartextNotice } from '../declared/key-warnings.js';
+import { MaskedText } from '../declared/masked-text.js';
 import { AppSettings } from '../lifecycle/app-settings.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { When } from '../parts/when.js';
@@ -112,9 +114,10 @@ function Namespace(name: Name) {
           {state.data.draft.problem}
         </div>
       )}
+      <CleartextNotice state={state.data} />
       <Suspense fallback={<Skeleton />}>
         {view === 'table' && <ValueTable name={name} state={state.data} />}
-        {view === 'text' && <TextView name={name} state={state.data} />}
+        {view === 'text' && <MaskedText state={state.data}><TextView name={name} state={state.data} /></MaskedText>}
         {view === 'history' && <HistoryView name={name} />}
         {view === 'compare' && <CompareView name={name} state={state.data} />}
         {view === 'settings' && <SettingsView name={name} state={state.data} />}

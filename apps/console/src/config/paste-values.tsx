@@ -1,4 +1,4 @@
-import { type ChangedValue } from '@conclave/center-api';
+import { type ChangedValue, maskedChanges } from '@conclave/center-api';
 import {
   type ConfigValue,
   decodeText,
@@ -10,6 +10,7 @@ import {
   type PastedKind,
   pastedKinds,
   readPasted,
+  type SecretPaths,
 } from '@conclave/config-model';
 import { useMutation } from '@tanstack/react-query';
 import { useMemo, useState } from 'react';
@@ -27,10 +28,12 @@ interface Reading {
 /** Adds many pasted values at once. The changes are shown before they are made. */
 export function PasteValues({
   document: { format, content },
+  secrets,
   take,
   onClose,
 }: {
   readonly document: DocumentText;
+  readonly secrets: SecretPaths;
   readonly take: (values: Readonly<Record<string, ConfigValue>>) => Promise<unknown>;
   readonly onClose: () => void;
 }) {
@@ -67,7 +70,7 @@ export function PasteValues({
         {text !== '' && error === undefined && changes.length === 0 && (
           <p className="dim">{say('pasteNothing')}</p>
         )}
-        <Diff name="" changes={changes} />
+        <Diff name="" changes={maskedChanges(changes, secrets)} />
         <div className="row">
           <WriteButton
             className="button primary"

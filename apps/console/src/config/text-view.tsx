@@ -9,6 +9,8 @@ import { EditorState } from '@codemirror/state';
 import { EditorView } from '@codemirror/view';
 import { useEffect, useRef, useState } from 'react';
 import { center, queries } from '../center.js';
+import { KeyWarnings } from '../declared/key-warnings.js';
+import { useEditorKeys } from '../declared/use-editor-keys.js';
 import { Failure } from '../parts/failure.js';
 import { useDenial } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
@@ -55,6 +57,7 @@ export default function TextView({
   const isReadOnly = denial !== undefined;
   const place = useRef<HTMLDivElement>(null);
   const latest = useRef(state);
+  const keys = useEditorKeys(state);
   const [error, setError] = useState<unknown>();
   const [both, setBoth] = useState<readonly string[]>([]);
   useEffect(() => {
@@ -67,6 +70,7 @@ export default function TextView({
       parent: place.current!,
       extensions: [
         ...editorFor(latest.current.format, name.namespace),
+        keys.extension,
         EditorState.readOnly.of(isReadOnly),
         EditorView.updateListener.of(({ docChanged, state: { doc } }) => {
           if (docChanged) saving.typed(doc.toString());
@@ -92,6 +96,7 @@ export default function TextView({
         </div>
       )}
       <div ref={place} />
+      <KeyWarnings warnings={keys.warnings} />
       <p className="small faint" style={{ marginTop: 10 }}>
         {denial ?? say('pasteHint') + say('sentenceGap') + say('notLive')}
       </p>

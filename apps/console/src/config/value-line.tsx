@@ -1,5 +1,6 @@
-import { type ConfigValue } from '@conclave/config-model';
+import { type ConfigValue, type KeyWarning } from '@conclave/config-model';
 import { type KeyboardEvent, useRef, useState } from 'react';
+import { KeyWarningLine } from '../declared/key-warnings.js';
 import { useConnection } from '../parts/connection.js';
 import { Change, textOf, valueOf } from '../parts/values.js';
 import { When } from '../parts/when.js';
@@ -14,6 +15,7 @@ export function ValueLine({
   row,
   typed,
   violations,
+  warning,
   measure,
   index,
   isNamed,
@@ -26,6 +28,7 @@ export function ValueLine({
   readonly typed: ConfigValue | undefined;
   /** Why running instances would reject the value. */
   readonly violations: readonly string[];
+  readonly warning: KeyWarning | undefined;
   readonly measure: (line: HTMLElement | null) => void;
   readonly index: number;
   /** True when the address names this line. */
@@ -48,6 +51,7 @@ export function ValueLine({
           <ValueCell needs={needs} row={row} typed={typed} set={set} />
           {origin === undefined && <SecretActions path={path} value={value} />}
         </div>
+        {violations.length === 0 && <KeyWarningLine warning={warning} />}
         {violations.map((message) => (
           <div key={message} className="cell-violation" role="alert">
             {message}

@@ -1,5 +1,5 @@
-import { type ChangedValue, type InheritedValue, type NamespaceState } from '@conclave/center-api';
-import { type Actor, type ConfigValue, isSealed, refText, valuesOf } from '@conclave/config-model';
+import { type ChangedValue, type InheritedValue, type NamespaceState, secretPathsOf } from '@conclave/center-api';
+import { type Actor, type ConfigValue, isSealed, refText, type SecretPaths, valuesOf } from '@conclave/config-model';
 
 /** One line of the table. */
 export interface ValueRow {
@@ -18,7 +18,9 @@ export interface ValueRow {
 }
 
 /** The rows for the draft with its changes, or for the release in force if there is no draft. */
-export function valueRows({ current, draft }: NamespaceState): readonly ValueRow[] {
+export function valueRows(state: NamespaceState): readonly ValueRow[] {
+  const { current, draft } = state;
+  const secrets = secretPathsOf(state);
   const document = draft ?? current;
   if (document === null) return [];
   const changes = new Map((draft?.changes ?? []).map((change) => [change.path, change]));
@@ -30,7 +32,7 @@ export function valueRows({ current, draft }: NamespaceState): readonly ValueRow
     path,
     value,
     change: changes.get(path),
-    isSecret: typeof value === 'string' && isSealed(value),
+    isSecret: (typeof value === 'string' && isSealed(value)) || secrets.hides(path, value),
     ...lastChange(path),
   }));
   const present = new Set(rows.map(({ path }) => path));
@@ -45,12 +47,13 @@ export function valueRows({ current, draft }: NamespaceState): readonly ValueRow
 export function inheritedRows(
   own: readonly ValueRow[],
   inherited: readonly InheritedValue[],
+  secrets: SecretPaths,
 ): readonly ValueRow[] {
   const paths = new Set(own.filter(({ value }) => value !== undefined).map(({ path }) => path));
   return inherited
     .filter(({ path }) => !paths.has(path))
-    .map(({ path, value, origin }) => {
-      const isSecret = typeof value === 'string' && isSealed(value);
+    .map(({ path, value, origin, isSecret: isDeclared = false }) => {
+      const isSecret = isDeclared || (typeof value === 'string' && isSealed(value)) || secrets.hides(path, value);
       return {
         path,
         value,

@@ -3,13 +3,15 @@ import {
   type EffectiveConfig,
   type NamespaceName,
   type NamespaceState,
+  secretPathsOf,
 } from '@conclave/center-api';
-import { type ConfigValue, refText } from '@conclave/config-model';
+import { type ConfigValue, type KeyChecker, refText } from '@conclave/config-model';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { useNavigate, useSearch } from '@tanstack/react-router';
 import { useVirtualizer } from '@tanstack/react-virtual';
 import { useMemo, useRef, useState } from 'react';
 import { center, queries } from '../center.js';
+import { useKeyChecker } from '../declared/use-declared.js';
 import { Failure } from '../parts/failure.js';
 import { textOf } from '../parts/values.js';
 import { type Needs, WriteButton } from '../parts/write-button.js';
@@ -42,8 +44,8 @@ export function ValueTable({
   const effective = useEffective(name, state);
   const hidden = effective?.hiddenBases.map(refText) ?? [];
   const needs: Needs = { role: 'editor', scope: name };
-  const own = useMemo(() => valueRows(state), [state]);
-  const rows = useMemo(() => [...own, ...inheritedRows(own, effective?.inherited ?? [])], [own, effective]);
+  const rows = useRows(state, effective);
+  const checker = useKeyChecker(state);
   const { edit, typed, isSaving, isWaiting, refusal } = useTableEdits(name);
   const violationsAt = useViolationsAt(name.env, state);
   const shown = rows.filter(
@@ -66,12 +68,14 @@ export function ValueTable({
       {isWaiting && <NotSaved />}
       {opened === 'add' && (
         <AddKey
+          checker={checker}
           onClose={() => setOpened(undefined)}
           add={(path, value) => edit({ set: { [path]: value } })}
         />
       )}
       {opened === 'paste' && (
         <PasteValues
+          secrets={secretPathsOf(state)}
           document={state.draft ?? state.current ?? { format: state.format, content: '' }}
           onClose={() => setOpened(undefined)}
           take={(set) => edit({ set })}
@@ -86,12 +90,20 @@ export function ValueTable({
           rows={shown}
           typed={typed}
           violationsAt={violationsAt}
+          checker={checker}
           edit={(change) => void edit(change).catch(() => undefined)}
         />
       )}
       <Saved state={state} isSaving={isSaving} name={name} />
     </>
   );
+}
+
+function useRows(state: NamespaceState, effective: EffectiveConfig | undefined): readonly ValueRow[] {
+  return useMemo(() => {
+    const own = valueRows(state);
+    return [...own, ...inheritedRows(own, effective?.inherited ?? [], secretPathsOf(state))];
+  }, [state, effective]);
 }
 
 /** Undefined without bases, while it loads, and for a draft that cannot be merged. */
@@ -166,12 +178,14 @@ function Lines({
   rows,
   typed,
   violationsAt,
+  checker,
   edit,
 }: {
   readonly needs: Needs;
   readonly rows: readonly ValueRow[];
   readonly typed: TableEdits['typed'];
   readonly violationsAt: (path: string) => readonly string[];
+  readonly checker: KeyChecker;
   readonly edit: (edit: EditDraft) => void;
 }) {
   const { say } = useTexts();
@@ -207,6 +221,7 @@ function Lines({
                 row={row}
                 typed={typed.get(row.path)}
                 violations={violationsAt(row.path)}
+                warning={row.origin === undefined ? checker.warning(row.path, row.value) : undefined}
                 measure={lines.measureElement}
                 index={index}
                 isNamed={row.path === named}

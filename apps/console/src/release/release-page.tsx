@@ -11,6 +11,7 @@ import { useMutation, useQueries, useQuery } from '@tanstack/react-query';
 import { useNavigate, useParams } from '@tanstack/react-router';
 import { useState } from 'react';
 import { center, queries, read } from '../center.js';
+import { DraftWarnings } from '../declared/key-warnings.js';
 import { takenBy } from '../instances/taking.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { Diff } from '../parts/values.js';
@@ -191,6 +192,9 @@ function Confirm({
   const isWrong = states.length === 0 || states.some(({ draft }) => draft?.problem !== undefined);
   return (
     <>
+      {states.map((state) => (
+        <DraftWarnings key={state.namespace} state={state} preflight={check.data ?? undefined} />
+      ))}
       <PreflightPanel
         query={check}
         hasInstances={takers.length > 0}

@@ -8,6 +8,7 @@ import { importEn } from './import-export.js';
 import { lifecycleEn } from './lifecycle.js';
 import { secretsEn } from './secrets.js';
 import { loginEn } from './login.js';
+import { declaredEn } from './declared.js';
 import { preflightEn } from './preflight.js';
 import { restoreEn } from './restore.js';
 import { sharingEn } from './sharing.js';
@@ -180,6 +181,7 @@ export const en = {
   ...accessEn,
   ...bringingEn,
   ...compareEn,
+  ...declaredEn,
   ...preflightEn,
   ...clusterEn,
   ...findingEn,

@@ -9,6 +9,7 @@ import { importZh } from './import-export.js';
 import { lifecycleZh } from './lifecycle.js';
 import { secretsZh } from './secrets.js';
 import { loginZh } from './login.js';
+import { declaredZh } from './declared.js';
 import { preflightZh } from './preflight.js';
 import { restoreZh } from './restore.js';
 import { sharingZh } from './sharing.js';
@@ -166,6 +167,7 @@ export const zh: Texts = {
   ...accessZh,
   ...bringingZh,
   ...compareZh,
+  ...declaredZh,
   ...preflightZh,
   ...clusterZh,
   ...findingZh,
