@@ -5,7 +5,6 @@ import {
   editsOf,
   maskedChanges,
   type NamespaceName,
-  type NamespaceState,
   secretPathsOf,
   settingsBetween,
 } from '@conclave/center-api';

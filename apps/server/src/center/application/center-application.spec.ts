@@ -146,6 +146,21 @@ describe('the HTTP API', () => {
       .flatMap((client) => Object.getOwnPropertyNames(Object.getPrototypeOf(client)))
       .filter((method) => !['constructor', 'get', 'send', 'call'].includes(method));
     expect(asked.size).toBe(methods.length);
+    const { secrets } = spied;
+    await Promise.all([
+      secrets.set(name, []),
+      secrets.reveal(name, { path: '' }),
+      secrets.addReader(name, '~reader'),
+      secrets.removeReader(name, '~reader'),
+      secrets.keyring(),
+      secrets.rewrap(),
+      ...(['appKeys', 'revealAppKey', 'rotateAppKey', 'retireAppKeys'] as const).map((call) =>
+        secrets[call](name),
+      ),
+      ...(['purgeCleartext', 'dataKeys', 'rotateDataKey', 'retireDataKeys', 'exportDataKeys'] as const).map(
+        (call) => secrets[call](name),
+      ),
+    ]);
     const { lifecycle } = spied;
     await Promise.allSettled([
       lifecycle.deleted(),
