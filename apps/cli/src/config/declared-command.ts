@@ -20,9 +20,9 @@ export async function declared(session: ConfigSession, ref: string): Promise<voi
   const name = namespaceOf(ref, env);
   const state = await center.namespace(name);
   const result = await center.declaredKeys(name);
-  const rowOf = ({ path, type = '', default: initial, secret }: DeclaredKey): readonly string[] => [
+  const rowOf = ({ path, type, default: initial, secret }: DeclaredKey): readonly string[] => [
     path,
-    type,
+    type ?? '',
     secret === true ? '(secret)' : initial === undefined ? '' : JSON.stringify(initial),
   ];
   session.show(result, () => [
@@ -43,7 +43,7 @@ export async function warnOfSet(
   name: NamespaceName,
   set: Readonly<Record<string, ConfigValue>>,
 ): Promise<void> {
-  const values = Object.entries(set).flatMap(([path, value]) =>
+  const values = Object.entries(set).flatMap(([path, value]): (readonly [string, ConfigValue])[] =>
     isTree(value) ? [...flatten(value)].map(([below, leaf]) => [`${path}.${below}`, leaf] as const) : [[path, value] as const],
   );
   if (values.length === 0) return;

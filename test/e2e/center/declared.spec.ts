@@ -1,0 +1,93 @@
+import { CenterClient } from '@conclave/center-api';
+import { configClass } from '@conclave/client';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { browserPath, obstacles } from './browser.js';
+import { CenterFixture } from './center-fixture.js';
+import { usePage } from './use-page.js';
+
+const Billing = configClass({
+  name: 'Billing',
+  namespace: 'billing',
+  declare: () => [
+    { path: 'retry.max', type: 'number', default: 3 },
+    { path: 'retry.delay', type: 'number' },
+    { path: 'db.password', type: 'string', secret: true },
+  ],
+  validate: (value) => ({ value }),
+});
+
+let fixture: CenterFixture;
+const output = async (...words: string[]): Promise<string> => (await fixture.config(...words)).stdout.toString();
+
+beforeAll(async () => {
+  fixture = await CenterFixture.start('conclave');
+  for (const env of ['dev', 'prod']) {
+    await fixture.config('set', 'shop/billing', 'retry.max=3', `db.password=hunter-${env}`, '--create', '--env', env);
+    await fixture.config('release', 'shop/billing', '--env', env);
+  }
+  const client = fixture.client({ config: { app: 'shop', cache: false, environment: {} } });
+  await client.config.ref(Billing);
+  const center = new CenterClient({ url: fixture.url });
+  await vi.waitFor(async () => expect(await center.instances('dev')).toHaveLength(1), { timeout: 30_000 });
+  await client.close();
+}, 120_000);
+afterAll(() => fixture.end());
+
+describe('declared keys in the CLI', { timeout: 120_000 }, () => {
+  it('lists the keys, and warns without failing', async () => {
+    const listed = await fixture.config('declared', 'shop/billing');
+    expect(listed.stdout.toString()).toMatch(/db\.password +string +\(secret\)\n.*\nretry\.max +number +3\n/);
+    expect(listed.stderr).toContain("the secret 'db.password' is stored in cleartext");
+    const warnings =
+      "warning: shop/billing: 'retry.max' does not have the declared type number\n" +
+      "warning: shop/billing: no config class reads 'retry.maxx'; did you mean retry.max?\n";
+    const saved = await fixture.config('set', 'shop/billing', 'retry.max=seven', 'retry.maxx=7');
+    const released = await fixture.config('release', 'shop/billing', '--dry-run');
+    expect([saved, released].map(({ code, stderr }) => [code, stderr])).toEqual([[0, warnings], [0, warnings]]);
+  });
+
+  it('masks comparisons, but prints and promotes the stored value', async () => {
+    expect(await output('diff', 'shop/billing', '--with', 'prod')).toContain('db.password  secret changed');
+    const compared = await output('compare', 'shop/billing', '--with', 'prod');
+    const promoted = await output('promote', 'shop/billing', '--to', 'prod');
+    for (const text of [compared, promoted]) expect(text).toContain('db.password  "••••••••" → "••••••••"');
+    expect(await output('get', 'shop/billing', 'db.password', '--draft', '--env', 'prod')).toBe('hunter-dev\n');
+  });
+});
+
+describe.skipIf(browserPath === undefined)('declared keys in the console', { timeout: 120_000 }, () => {
+  const openedPage = usePage();
+
+  it('flags a typo, masks the secret on every page, and completes keys', async () => {
+    const page = openedPage();
+    const visit = async (path: string, text: string): Promise<void> => {
+      await page.goto(`${fixture.url}/console/dev${path}`);
+      await page.getByText(text).first().waitFor();
+      expect(await page.content()).not.toContain('hunter');
+      await page.screenshot({ path: `/tmp/declared-shot-${path.replace(/\W/g, '')}.png` }); // SHOT
+    };
+    await fixture.config('set', 'shop/billing', 'retry.maxx=7');
+    await visit('/shop/billing', 'Did you mean retry.max?');
+    await page.getByText('stored in cleartext: db.password').waitFor();
+    await page.getByRole('button', { name: /Add key/ }).click();
+    expect(await page.locator('datalist option[value="retry.delay"]').count()).toBe(1);
+    expect(await obstacles(page)).toEqual([]);
+    await visit('/shop/-/release', 'Did you mean retry.max?');
+    await visit('/shop/billing?view=history', 'retry.max');
+    await visit('/shop/billing?view=compare', '••••••••');
+    await visit('/shop/billing?view=text', 'Secrets in this text are hidden.');
+    await page.getByRole('button', { name: 'Show secrets and edit' }).click();
+    await page.getByText('hunter-dev').waitFor();
+    await page.getByRole('textbox', { name: 'billing' }).click();
+    await page.keyboard.press('ControlOrMeta+End');
+    await page.keyboard.type('retry.de');
+    await page.getByRole('option', { name: /retry\.delay/ }).waitFor();
+    await page.screenshot({ path: '/tmp/declared-shot-editor.png' }); // SHOT
+    await page.getByRole('option', { name: /retry\.delay/ }).click();
+    await page.keyboard.type(': soon');
+    await page.getByRole('status').getByText('retry.delay').waitFor();
+    await expect
+      .poll(() => output('get', 'shop/billing', '--draft'), { timeout: 60_000, interval: 1_000 })
+      .toMatch(/hunter-dev\nretry\.delay: soon/);
+  });
+});
