@@ -15,9 +15,9 @@ const foundation: Readonly<Record<string, readonly string[]>> = {
 
 /** The other features that each feature can import. */
 const features: Readonly<Record<string, readonly string[]>> = {
-  activity: ['history', 'index'],
+  activity: ['declared', 'history', 'index'],
 
-  approval: ['catalogue', 'cluster', 'namespace', 'protection', 'publishing', 'release'],
+  approval: ['catalogue', 'cluster', 'declared', 'namespace', 'protection', 'publishing', 'release'],
 
   audit: ['activity', 'index'],
 
@@ -27,9 +27,11 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   coordination: [],
 
-  draft: ['catalogue', 'history', 'keys', 'namespace'],
+  declared: ['index', 'instance', 'namespace'],
 
-  history: ['namespace', 'protection', 'publishing'],
+  draft: ['catalogue', 'declared', 'history', 'keys', 'namespace'],
+
+  history: ['declared', 'namespace', 'protection', 'publishing'],
 
   index: ['namespace'],
 
@@ -39,7 +41,7 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   keys: ['protection', 'instance', 'namespace', 'publishing'],
 
-  lifecycle: ['catalogue', 'draft', 'keys', 'namespace', 'token'],
+  lifecycle: ['catalogue', 'declared', 'draft', 'keys', 'namespace', 'token'],
 
   live: [],
 
@@ -49,6 +51,7 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   release: [
     'catalogue',
+    'declared',
     'draft',
     'instance',
     'keys',
@@ -61,7 +64,7 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   rollout: ['draft', 'instance', 'namespace', 'publishing', 'release'],
 
-  search: ['catalogue', 'index', 'instance'],
+  search: ['declared', 'catalogue', 'index', 'instance'],
 
   secret: ['catalogue', 'draft', 'keys', 'namespace', 'publishing'],
 

@@ -45,3 +45,4 @@ export * from './rollout-plan.js';
 export type * from './secrets.js';
 export { type SecretsClient } from './secrets-client.js';
 export * from './users.js';
+export { type DeclaredKeys, maskedChanges, maskedComparison, secretPathsOf, warningsAfter } from './declared.js';

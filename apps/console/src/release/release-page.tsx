@@ -12,6 +12,7 @@ import { useNavigate, useParams } from '@tanstack/react-router';
 import { useState } from 'react';
 import { ReleaseLabel } from '../approval/release-label.js';
 import { center, queries, read } from '../center.js';
+import { DraftWarnings } from '../declared/key-warnings.js';
 import { takenBy } from '../instances/taking.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { Diff } from '../parts/values.js';
@@ -188,6 +189,9 @@ function Confirm({ env, states, takers, isTried }: ConfirmProps) {
   const isWrong = states.length === 0 || states.some(({ draft }) => draft?.problem !== undefined);
   return (
     <>
+      {states.map((state) => (
+        <DraftWarnings key={state.namespace} state={state} preflight={check.data ?? undefined} />
+      ))}
       <PreflightPanel
         query={check}
         hasInstances={takers.length > 0}

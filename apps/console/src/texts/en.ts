@@ -10,6 +10,7 @@ import { lifecycleEn } from './lifecycle.js';
 import { rolloutsEn } from './rollouts.js';
 import { secretsEn } from './secrets.js';
 import { loginEn } from './login.js';
+import { declaredEn } from './declared.js';
 import { preflightEn } from './preflight.js';
 import { restoreEn } from './restore.js';
 import { sharingEn } from './sharing.js';
@@ -182,6 +183,7 @@ export const en = {
   ...accessEn,
   ...bringingEn,
   ...compareEn,
+  ...declaredEn,
   ...preflightEn,
   ...clusterEn,
   ...findingEn,

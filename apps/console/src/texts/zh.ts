@@ -11,6 +11,7 @@ import { lifecycleZh } from './lifecycle.js';
 import { rolloutsZh } from './rollouts.js';
 import { secretsZh } from './secrets.js';
 import { loginZh } from './login.js';
+import { declaredZh } from './declared.js';
 import { preflightZh } from './preflight.js';
 import { restoreZh } from './restore.js';
 import { sharingZh } from './sharing.js';
@@ -168,6 +169,7 @@ export const zh: Texts = {
   ...accessZh,
   ...bringingZh,
   ...compareZh,
+  ...declaredZh,
   ...preflightZh,
   ...clusterZh,
   ...findingZh,

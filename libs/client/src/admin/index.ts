@@ -46,6 +46,7 @@ export {
   type DecideApproval,
   type CurrentDocument,
   type DeletedObject,
+  type DeclaredKeys,
   type DraftDocument,
   type DraftMarks,
   type DraftToRelease,
@@ -122,7 +123,7 @@ export {
   type User,
   type UsersClient,
 } from '@conclave/center-api';
-export type { Actor, CatalogueObject, ConfigValue, DocumentFormat } from '@conclave/config-model';
+export type { Actor, CatalogueObject, ConfigValue, DeclaredKey, DeclaredType, DocumentFormat, KeyWarning } from '@conclave/config-model';
 export type {
   AppKeys,
   DataKeys,

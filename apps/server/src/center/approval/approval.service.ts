@@ -3,6 +3,7 @@ import { compare, op, type Revision } from '@conclave/client';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../access/principal.js';
 import { AuditWriter } from '../audit-log/audit-writer.js';
+import { DeclaredSecrets } from '../declared/declared-secrets.js';
 import { noLogin, Protections } from '../protection/protections.js';
 import {
   decodeRequest,
@@ -35,6 +36,7 @@ export class ApprovalService {
     private readonly client: StoreClient,
     private readonly protections: Protections,
     private readonly unapproved: UnapprovedReleases,
+    private readonly declaredSecrets: DeclaredSecrets,
     private readonly clock: CenterClock,
     private readonly audit: AuditWriter,
   ) {}
@@ -103,7 +105,8 @@ export class ApprovalService {
     const change = await requestedChange(this.client, row);
     if (change === undefined) return { ...row, state: isOpen(row) ? 'outdated' : row.state, diffs: [] };
     const editors = new Set([...row.editors, ...change.flatMap(({ document }) => document.editors ?? [])]);
-    return { ...row, editors: [...editors], diffs: change.map(diffOf) };
+    const diffs = change.map((each) => this.declaredSecrets.masked(each.stored.id, diffOf(each)));
+    return { ...row, editors: [...editors], diffs: await Promise.all(diffs) };
   }
 
   private async find(

@@ -2,6 +2,7 @@ import { type ApprovalRequest, type CenterError } from '@conclave/center-api';
 import { currentKey } from '@conclave/config-model';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Principal } from '../access/principal.js';
+import { encodeFlags, secretFlagsKey } from '../declared/secret-flags.js';
 import { ReleasePipeline } from '../publishing/release-pipeline.js';
 import { planRelease } from '../release/planned-release.js';
 import { ann as anonymous, billing, limits, RolloutWorld } from '../testing/rollout-world.js';
@@ -133,6 +134,14 @@ describe('a protected environment', () => {
     expect(await approvals.get(bob, request)).toMatchObject({ state: 'outdated', diffs: [] });
     await expect(approvals.decide(cyd, request, 'approved')).rejects.toThrow('is outdated');
     expect(await requestOf(release())).not.toEqual(request);
+  });
+
+  it('masks cleartext at a path that the app declares secret', async () => {
+    await world.store.kv.put(secretFlagsKey(env, 'shop'), encodeFlags([['billing', 'token']]));
+    await center.drafts.edit(ann, billing, { set: { token: 'hunter2' } });
+    const review = await approvals.get(bob, await requestOf(release()));
+    expect(review.diffs).toMatchObject([{ changes: [{ path: 'token', isSecret: true }] }]);
+    expect(JSON.stringify(review)).not.toContain('hunter2');
   });
 
   it('keeps a rejection until the requester withdraws it', async () => {

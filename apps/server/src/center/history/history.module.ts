@@ -1,11 +1,12 @@
 import { Module } from '@nestjs/common';
+import { DeclaredModule } from '../declared/declared.module.js';
 import { ProtectionModule } from '../protection/protection.module.js';
 import { HistoryController } from './history.controller.js';
 import { HistoryService } from './history.service.js';
 import { ReleaseDigests } from './release-digests.js';
 
 @Module({
-  imports: [ProtectionModule],
+  imports: [DeclaredModule, ProtectionModule],
   controllers: [HistoryController],
   providers: [HistoryService, ReleaseDigests],
   exports: [ReleaseDigests],

@@ -1,4 +1,5 @@
 import { Module } from '@nestjs/common';
+import { DeclaredModule } from '../declared/declared.module.js';
 import { CatalogueModule } from '../catalogue/catalogue.module.js';
 import { InstanceModule } from '../instance/instance.module.js';
 import { KeysModule } from '../keys/keys.module.js';
@@ -8,7 +9,7 @@ import { ReleaseService } from './release.service.js';
 import { RollbackService } from './rollback.service.js';
 
 @Module({
-  imports: [CatalogueModule, InstanceModule, KeysModule, PipelineModule],
+  imports: [CatalogueModule, DeclaredModule, InstanceModule, KeysModule, PipelineModule],
   controllers: [ReleaseController],
   providers: [ReleaseService, RollbackService],
 })

@@ -14,6 +14,7 @@ import {
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../access/principal.js';
+import { DeclaredSecrets } from '../declared/declared-secrets.js';
 import { Instances } from '../instance/instances.js';
 import { DocumentSecrets } from '../keys/document-secrets.js';
 import { changedValues } from '../namespace/changed-values.js';
@@ -52,6 +53,7 @@ export class RollbackService {
     private readonly pipeline: ReleasePipeline,
     private readonly instances: Instances,
     private readonly secrets: DocumentSecrets,
+    private readonly declaredSecrets: DeclaredSecrets,
   ) {}
 
   /**
@@ -145,7 +147,7 @@ export class RollbackService {
       ...extendsChangeOf(current?.row.extends, former.extends),
       instances: (await this.instances.takers(id.env, [id])).length,
     };
-    return { shown, document: documentOf(id, current, former) };
+    return { shown: await this.declaredSecrets.masked(id, shown), document: documentOf(id, current, former) };
   }
 }
 
