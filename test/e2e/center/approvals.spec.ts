@@ -90,13 +90,9 @@ describe.skipIf(browserPath === undefined)('approvals in the console', { timeout
     await logIn('root', 'prod/shop/-/release');
     await button('Request approval or release').click();
     expect(await button('Approve').getAttribute('aria-description')).toContain('another releaser');
-    await page.screenshot({ path: '/tmp/appr-1.png' });
     await page.goto(`${fixture.url}/console/-/environments`);
-    await page.getByText('Protected', { exact: true }).waitFor();
-    await page.screenshot({ path: '/tmp/appr-2.png' }); // SHOT
+    expect(await page.getByLabel('Protected', { exact: true }).isChecked()).toBe(true);
     await logIn('bob', 'prod');
-    await page.getByRole('link', { name: /Awaits approval/ }).waitFor();
-    await page.screenshot({ path: '/tmp/appr-3.png' }); // SHOT
     await page.getByRole('link', { name: /Release of shop \/ main · Awaits approval/ }).click();
     await page.getByText('+ 3').waitFor();
     expect(await obstacles(page)).toEqual([]);
@@ -109,6 +105,5 @@ describe.skipIf(browserPath === undefined)('approvals in the console', { timeout
       .getByText(/Applied/)
       .first()
       .waitFor();
-    await page.screenshot({ path: '/tmp/appr-4.png' }); // SHOT
   });
 });

@@ -7,6 +7,7 @@ import {
 import { parseRef } from '@conclave/config-model';
 import { Link } from '@tanstack/react-router';
 import { type ReactElement } from 'react';
+import { When } from '../parts/when.js';
 import { useTexts } from '../texts/texts.js';
 
 const actions = [
@@ -63,7 +64,9 @@ export function ApprovalLinks({
           <span className="grow">
             <RequestTitle request={request} /> · {say(`approvalState_${request.state}`)}
           </span>
-          <span className="small dim">{request.requested.by.name}</span>
+          <span className="small dim">
+            {request.requested.by.name} · <When at={request.requested.at} />
+          </span>
         </Link>
       ))}
     </>

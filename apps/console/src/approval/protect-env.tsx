@@ -1,26 +1,28 @@
-import { useMutation } from '@tanstack/react-query';
+import { useMutation, useQuery } from '@tanstack/react-query';
 import { type ReactElement } from 'react';
 import { center } from '../center.js';
 import { Failure } from '../parts/failure.js';
 import { useDenial } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
-import { reloadApprovals, useIsProtected } from './approval-queries.js';
+import { approvalsQuery, reloadApprovals } from './approval-queries.js';
 
 /** The environment setting that requires approval. */
 export function ProtectEnv({ env }: { readonly env: string }): ReactElement {
   const { say } = useTexts();
   const denial = useDenial('root');
-  const isProtected = useIsProtected(env);
+  const { data, error: loadError } = useQuery(approvalsQuery(env));
   const { mutate, isPending, error } = useMutation({
     mutationFn: (isWanted: boolean) => center().approvals.setProtected(env, isWanted),
     onSuccess: reloadApprovals,
   });
+  // An empty checkbox would claim that the environment is not protected.
+  if (data === undefined) return <Failure error={loadError} />;
   return (
     <div className="lifecycle-part">
       <label className="row" title={denial}>
         <input
           type="checkbox"
-          checked={isProtected}
+          checked={data.isProtected}
           disabled={denial !== undefined || isPending}
           onChange={({ target }) => mutate(target.checked)}
         />

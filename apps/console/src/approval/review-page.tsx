@@ -36,7 +36,7 @@ export function ReviewPage(): ReactElement {
           <h1>
             <RequestTitle request={review} />
           </h1>
-          <p>{say('releaseTo', { env })}</p>
+          <p>{say('approvalsText')}</p>
         </div>
         <span className={`chip ${tones[state]}`}>{say(`approvalState_${state}`)}</span>
       </div>
