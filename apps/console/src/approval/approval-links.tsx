@@ -21,9 +21,9 @@ export const tones: Readonly<Record<ApprovalState, string>> = {
   pending: 'warn',
   approved: 'good',
   rejected: 'bad',
-  withdrawn: '',
-  used: '',
-  outdated: '',
+  withdrawn: 'wait',
+  used: 'good',
+  outdated: 'wait',
 };
 
 export function RequestTitle({
