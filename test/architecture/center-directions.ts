@@ -44,7 +44,17 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   preflight: ['instance', 'namespace', 'publishing'],
 
-  release: ['catalogue', 'declared', 'draft', 'instance', 'keys', 'namespace', 'preflight', 'publishing', 'sharing'],
+  release: [
+    'catalogue',
+    'declared',
+    'draft',
+    'instance',
+    'keys',
+    'namespace',
+    'preflight',
+    'publishing',
+    'sharing',
+  ],
 
   search: ['declared', 'catalogue', 'index', 'instance'],
 

@@ -12,7 +12,10 @@ export interface DeclaredKeys {
 }
 
 /** Leaves out the values of changes that have cleartext at a secret path. */
-export function maskedChanges(changes: readonly ChangedValue[], secrets: SecretPaths): readonly ChangedValue[] {
+export function maskedChanges(
+  changes: readonly ChangedValue[],
+  secrets: SecretPaths,
+): readonly ChangedValue[] {
   return changes.map((change) => {
     const { before, after, ...rest } = change;
     return secrets.hides(change.path, before, after) ? { ...rest, isSecret: true } : change;
@@ -32,14 +35,21 @@ export function maskedComparison<
   const masked = (value: ComparedValue): ComparedValue => {
     const { path, before, after } = value;
     if (!secrets.hides(path, before, after)) return value;
-    return { ...value, ...(before !== undefined && { before: secretMask }), ...(after !== undefined && { after: secretMask }) };
+    return {
+      ...value,
+      ...(before !== undefined && { before: secretMask }),
+      ...(after !== undefined && { after: secretMask }),
+    };
   };
   const { values, skipped } = result;
   return { ...result, values: values.map(masked), ...(skipped && { skipped: skipped.map(masked) }) };
 }
 
 /** Declared types are only an approximation, so they count only while some reader has not validated the values. */
-export function warningsAfter(preflight: Preflight | undefined, warnings: readonly KeyWarning[]): readonly KeyWarning[] {
+export function warningsAfter(
+  preflight: Preflight | undefined,
+  warnings: readonly KeyWarning[],
+): readonly KeyWarning[] {
   const isChecked = preflight?.state === 'passed' || preflight?.state === 'rejected';
   return isChecked ? warnings.filter(({ kind }) => kind !== 'wrong-type') : warnings;
 }

@@ -40,4 +40,10 @@ export * from './sharing.js';
 export type * from './secrets.js';
 export { type SecretsClient } from './secrets-client.js';
 export * from './users.js';
-export { type DeclaredKeys, maskedChanges, maskedComparison, secretPathsOf, warningsAfter } from './declared.js';
+export {
+  type DeclaredKeys,
+  maskedChanges,
+  maskedComparison,
+  secretPathsOf,
+  warningsAfter,
+} from './declared.js';

@@ -1,4 +1,10 @@
-export { type ConfigTree, type ConfigValue, type DeclaredKey, type DeclaredType, type ScopeKind } from '@conclave/config-model';
+export {
+  type ConfigTree,
+  type ConfigValue,
+  type DeclaredKey,
+  type DeclaredType,
+  type ScopeKind,
+} from '@conclave/config-model';
 export { type BackoffOptions } from './base/backoff.js';
 export { type ConfigWarning, type ConfigWarningCode, type OnConfigWarning } from './base/config-warning.js';
 export { type ConnectionState } from './base/connection-state.js';

@@ -17,12 +17,21 @@ const Billing = configClass({
 });
 
 let fixture: CenterFixture;
-const output = async (...words: string[]): Promise<string> => (await fixture.config(...words)).stdout.toString();
+const output = async (...words: string[]): Promise<string> =>
+  (await fixture.config(...words)).stdout.toString();
 
 beforeAll(async () => {
   fixture = await CenterFixture.start('conclave');
   for (const env of ['dev', 'prod']) {
-    await fixture.config('set', 'shop/billing', 'retry.max=3', `db.password=hunter-${env}`, '--create', '--env', env);
+    await fixture.config(
+      'set',
+      'shop/billing',
+      'retry.max=3',
+      `db.password=hunter-${env}`,
+      '--create',
+      '--env',
+      env,
+    );
     await fixture.config('release', 'shop/billing', '--env', env);
   }
   const client = fixture.client({ config: { app: 'shop', cache: false, environment: {} } });
@@ -43,7 +52,10 @@ describe('declared keys in the CLI', { timeout: 120_000 }, () => {
       "warning: shop/billing: no config class reads 'retry.maxx'; did you mean retry.max?\n";
     const saved = await fixture.config('set', 'shop/billing', 'retry.max=seven', 'retry.maxx=7');
     const released = await fixture.config('release', 'shop/billing', '--dry-run');
-    expect([saved, released].map(({ code, stderr }) => [code, stderr])).toEqual([[0, warnings], [0, warnings]]);
+    expect([saved, released].map(({ code, stderr }) => [code, stderr])).toEqual([
+      [0, warnings],
+      [0, warnings],
+    ]);
   });
 
   it('masks comparisons, but prints and promotes the stored value', async () => {
@@ -51,7 +63,9 @@ describe('declared keys in the CLI', { timeout: 120_000 }, () => {
     const compared = await output('compare', 'shop/billing', '--with', 'prod');
     const promoted = await output('promote', 'shop/billing', '--to', 'prod');
     for (const text of [compared, promoted]) expect(text).toContain('db.password  "••••••••" → "••••••••"');
-    expect(await output('get', 'shop/billing', 'db.password', '--draft', '--env', 'prod')).toBe('hunter-dev\n');
+    expect(await output('get', 'shop/billing', 'db.password', '--draft', '--env', 'prod')).toBe(
+      'hunter-dev\n',
+    );
   });
 });
 
@@ -64,15 +78,14 @@ describe.skipIf(browserPath === undefined)('declared keys in the console', { tim
       await page.goto(`${fixture.url}/console/dev${path}`);
       await page.getByText(text).first().waitFor();
       expect(await page.content()).not.toContain('hunter');
-      await page.screenshot({ path: `/tmp/declared-shot-${path.replace(/\W/g, '')}.png` }); // SHOT
     };
     await fixture.config('set', 'shop/billing', 'retry.maxx=7');
     await visit('/shop/billing', 'Did you mean retry.max?');
     await page.getByText('stored in cleartext: db.password').waitFor();
     await page.getByRole('button', { name: /Add key/ }).click();
     expect(await page.locator('datalist option[value="retry.delay"]').count()).toBe(1);
-    expect(await obstacles(page)).toEqual([]);
     await visit('/shop/-/release', 'Did you mean retry.max?');
+    expect(await obstacles(page)).toEqual([]);
     await visit('/shop/billing?view=history', 'retry.max');
     await visit('/shop/billing?view=compare', '••••••••');
     await visit('/shop/billing?view=text', 'Secrets in this text are hidden.');
@@ -82,7 +95,6 @@ describe.skipIf(browserPath === undefined)('declared keys in the console', { tim
     await page.keyboard.press('ControlOrMeta+End');
     await page.keyboard.type('retry.de');
     await page.getByRole('option', { name: /retry\.delay/ }).waitFor();
-    await page.screenshot({ path: '/tmp/declared-shot-editor.png' }); // SHOT
     await page.getByRole('option', { name: /retry\.delay/ }).click();
     await page.keyboard.type(': soon');
     await page.getByRole('status').getByText('retry.delay').waitFor();

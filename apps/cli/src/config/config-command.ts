@@ -105,7 +105,10 @@ function addReading(make: MakeCommand): void {
     .argument('<namespace>', namespaceHelp)
     .option('--with <env>', 'compare the current release with that of another environment');
   compareArguments(make('compare', 'compare the current releases of two environments', compare));
-  make('declared', 'list the keys that config classes read, with types and defaults', declared).argument('<namespace>', namespaceHelp);
+  make('declared', 'list the keys that config classes read, with types and defaults', declared).argument(
+    '<namespace>',
+    namespaceHelp,
+  );
   make('history', 'list the releases of a namespace, newest first', history)
     .argument('<namespace>', namespaceHelp)
     .option('--limit <number>', 'maximum number of releases', '20')

@@ -44,7 +44,9 @@ export async function warnOfSet(
   set: Readonly<Record<string, ConfigValue>>,
 ): Promise<void> {
   const values = Object.entries(set).flatMap(([path, value]): (readonly [string, ConfigValue])[] =>
-    isTree(value) ? [...flatten(value)].map(([below, leaf]) => [`${path}.${below}`, leaf] as const) : [[path, value] as const],
+    isTree(value)
+      ? [...flatten(value)].map(([below, leaf]) => [`${path}.${below}`, leaf] as const)
+      : [[path, value] as const],
   );
   if (values.length === 0) return;
   const result = await center.declaredKeys(name).catch((error: unknown) => {

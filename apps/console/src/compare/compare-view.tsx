@@ -65,7 +65,9 @@ function Target({ source, name }: { readonly source: NamespaceState; readonly na
   const { data: target, error, refetch } = useQuery({ ...read.namespace(name), retry: false, staleTime: 0 });
   const compared = useMemo(() => {
     try {
-      return { comparison: target && maskedComparison(compareReleases({ source, target }), { source, target }) };
+      return {
+        comparison: target && maskedComparison(compareReleases({ source, target }), { source, target }),
+      };
     } catch (problem) {
       return { problem };
     }

@@ -117,7 +117,11 @@ function Namespace(name: Name) {
       <CleartextNotice state={state.data} />
       <Suspense fallback={<Skeleton />}>
         {view === 'table' && <ValueTable name={name} state={state.data} />}
-        {view === 'text' && <MaskedText state={state.data}><TextView name={name} state={state.data} /></MaskedText>}
+        {view === 'text' && (
+          <MaskedText state={state.data}>
+            <TextView name={name} state={state.data} />
+          </MaskedText>
+        )}
         {view === 'history' && <HistoryView name={name} />}
         {view === 'compare' && <CompareView name={name} state={state.data} />}
         {view === 'settings' && <SettingsView name={name} state={state.data} />}

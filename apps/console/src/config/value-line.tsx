@@ -49,7 +49,7 @@ export function ValueLine({
       <td>
         <div className="row">
           <ValueCell needs={needs} row={row} typed={typed} set={set} />
-          {origin === undefined && <SecretActions path={path} value={value} />}
+          {origin === undefined && <SecretActions path={path} value={value} isSecret={row.isSecret} />}
         </div>
         {violations.length === 0 && <KeyWarningLine warning={warning} />}
         {violations.map((message) => (

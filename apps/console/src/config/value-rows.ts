@@ -1,5 +1,17 @@
-import { type ChangedValue, type InheritedValue, type NamespaceState, secretPathsOf } from '@conclave/center-api';
-import { type Actor, type ConfigValue, isSealed, refText, type SecretPaths, valuesOf } from '@conclave/config-model';
+import {
+  type ChangedValue,
+  type InheritedValue,
+  type NamespaceState,
+  secretPathsOf,
+} from '@conclave/center-api';
+import {
+  type Actor,
+  type ConfigValue,
+  isSealed,
+  refText,
+  type SecretPaths,
+  valuesOf,
+} from '@conclave/config-model';
 
 /** One line of the table. */
 export interface ValueRow {
@@ -53,7 +65,8 @@ export function inheritedRows(
   return inherited
     .filter(({ path }) => !paths.has(path))
     .map(({ path, value, origin, isSecret: isDeclared = false }) => {
-      const isSecret = isDeclared || (typeof value === 'string' && isSealed(value)) || secrets.hides(path, value);
+      const isSecret =
+        isDeclared || (typeof value === 'string' && isSealed(value)) || secrets.hides(path, value);
       return {
         path,
         value,

@@ -17,5 +17,7 @@ it.each<[DocumentFormat, string, string | undefined]>([
   ['text', 'd', undefined],
 ])('completes keys in %s after %j', (format, before, expected) => {
   const found = completeKey(format, before, keys);
-  expect(found && `${before.slice(found.from)}|${found.options.map(({ label }) => label).join(' ')}`).toBe(expected);
+  expect(found && `${before.slice(found.from)}|${found.options.map(({ label }) => label).join(' ')}`).toBe(
+    expected,
+  );
 });

@@ -17,8 +17,13 @@ interface KeyPosition {
  *
  * @param before the text before the cursor.
  */
-export function completeKey(format: DocumentFormat, before: string, keys: readonly DeclaredKey[]): KeyCompletion | undefined {
-  const position = format === 'json' ? jsonPosition(before) : format === 'text' ? undefined : linePosition(format, before);
+export function completeKey(
+  format: DocumentFormat,
+  before: string,
+  keys: readonly DeclaredKey[],
+): KeyCompletion | undefined {
+  const position =
+    format === 'json' ? jsonPosition(before) : format === 'text' ? undefined : linePosition(format, before);
   if (position === undefined) return undefined;
   const prefix = position.parents.map((name) => `${name}.`).join('');
   const options = keys
@@ -58,7 +63,8 @@ function jsonPosition(before: string): KeyPosition | undefined {
       return { parents: open.flatMap((one) => one.name ?? []), typed: text };
     }
     if (isKey) name = text;
-    if (token === '{' || token === '[') open.push({ name: previous === ':' ? name : undefined, isMap: token === '{' });
+    if (token === '{' || token === '[')
+      open.push({ name: previous === ':' ? name : undefined, isMap: token === '{' });
     if (token === '}' || token === ']') open.pop();
     previous = token;
   }

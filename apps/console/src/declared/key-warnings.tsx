@@ -1,6 +1,6 @@
 import './declared.css';
 import { type NamespaceState, type Preflight, secretPathsOf, warningsAfter } from '@conclave/center-api';
-import { type DeclaredKey, type KeyWarning, valuesOf } from '@conclave/config-model';
+import { type DeclaredKey, type KeyWarning, plainPath, valuesOf } from '@conclave/config-model';
 import { useMemo } from 'react';
 import { useTexts } from '../texts/texts.js';
 import { useKeyChecker } from './use-declared.js';
@@ -23,13 +23,19 @@ export function KeyWarningLine({ warning }: { readonly warning: KeyWarning | und
   );
 }
 
-export function KeyWarnings({ warnings, prefix = '' }: { readonly warnings: readonly KeyWarning[]; readonly prefix?: string }) {
+export function KeyWarnings({
+  warnings,
+  prefix = '',
+}: {
+  readonly warnings: readonly KeyWarning[];
+  readonly prefix?: string;
+}) {
   if (warnings.length === 0) return null;
   return (
     <div className="notice key-warnings" role="status">
       {warnings.map((warning) => (
         <div key={warning.path}>
-          <span className="mono">{prefix + warning.path}</span> · <WarningText warning={warning} />
+          <span className="mono">{prefix + plainPath(warning.path)}</span> · <WarningText warning={warning} />
         </div>
       ))}
     </div>
@@ -37,7 +43,13 @@ export function KeyWarnings({ warnings, prefix = '' }: { readonly warnings: read
 }
 
 /** The warnings for the values that a draft changes. */
-export function DraftWarnings({ state, preflight }: { readonly state: NamespaceState; readonly preflight: Preflight | undefined }) {
+export function DraftWarnings({
+  state,
+  preflight,
+}: {
+  readonly state: NamespaceState;
+  readonly preflight: Preflight | undefined;
+}) {
   const checker = useKeyChecker(state);
   const { draft } = state;
   const warnings = useMemo(() => {
@@ -69,7 +81,11 @@ export function CleartextNotice({ state }: { readonly state: NamespaceState }) {
 export function useKeyDetail(): (key: DeclaredKey) => string {
   const { say } = useTexts();
   return ({ type, secret, default: initial }) =>
-    [type, secret && say('declaredSecret'), initial !== undefined && say('declaredDefault', { value: JSON.stringify(initial) })]
+    [
+      type,
+      secret && say('declaredSecret'),
+      initial !== undefined && say('declaredDefault', { value: JSON.stringify(initial) }),
+    ]
       .filter(Boolean)
       .join(' · ');
 }

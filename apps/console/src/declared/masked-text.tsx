@@ -5,7 +5,13 @@ import { type ReactNode, useMemo, useState } from 'react';
 import { useTexts } from '../texts/texts.js';
 
 /** Shows a masked copy instead of the editor until the user asks. The editor never has a mask, so none is saved. */
-export function MaskedText({ state, children }: { readonly state: NamespaceState; readonly children: ReactNode }) {
+export function MaskedText({
+  state,
+  children,
+}: {
+  readonly state: NamespaceState;
+  readonly children: ReactNode;
+}) {
   const { say } = useTexts();
   // Decided once, so that the editor stays open while the user types a secret.
   const [isShown, setIsShown] = useState(() => maskedText(state) === undefined);

@@ -7,7 +7,12 @@ import { center } from '../center.js';
 const none: DeclaredKeys = { keys: [], isOpen: true };
 
 /** Has no keys while they load and when they cannot be read, so editing never depends on them. */
-export function useKeyChecker({ env, app, namespace, isReadOnly }: NamespaceName & Pick<NamespaceState, 'isReadOnly'>): KeyChecker {
+export function useKeyChecker({
+  env,
+  app,
+  namespace,
+  isReadOnly,
+}: NamespaceName & Pick<NamespaceState, 'isReadOnly'>): KeyChecker {
   const { data = none } = useQuery({
     queryKey: ['instances', env, 'declared', app, namespace],
     queryFn: () => center().declaredKeys({ env, app, namespace }),

@@ -18,7 +18,10 @@ interface Cursor {
 const pauseMs = 400;
 
 /** An editor extension that completes declared keys, and the warnings for the editor's text. */
-export function useEditorKeys(state: NamespaceState): { readonly extension: Extension; readonly warnings: readonly KeyWarning[] } {
+export function useEditorKeys(state: NamespaceState): {
+  readonly extension: Extension;
+  readonly warnings: readonly KeyWarning[];
+} {
   const { format } = state;
   const checker = useKeyChecker(state);
   const detailOf = useKeyDetail();
@@ -32,7 +35,10 @@ export function useEditorKeys(state: NamespaceState): { readonly extension: Exte
       const { current } = latest;
       const found = completeKey(current.format, editor.sliceDoc(0, pos), current.checker.declared.keys);
       if (found === undefined || (found.from === pos && !explicit)) return null;
-      return { from: found.from, options: found.options.map(({ label, key }) => ({ label, detail: current.detailOf(key) })) };
+      return {
+        from: found.from,
+        options: found.options.map(({ label, key }) => ({ label, detail: current.detailOf(key) })),
+      };
     };
     let timer: number | undefined;
     return [

@@ -37,7 +37,10 @@ export function AddSecret() {
 export function SecretActions({
   path,
   value,
+  isSecret,
 }: {
+  /** True for an encrypted value, and for cleartext that a config class marks as secret. */
+  readonly isSecret: boolean;
   readonly path: string;
   readonly value: ConfigValue | undefined;
 }) {
@@ -50,7 +53,7 @@ export function SecretActions({
     <>
       {dataKeyIdOf(String(value)) !== undefined && <Reveal name={name} path={path} />}
       <WriteButton
-        className={`way secret-action ${isEncrypted ? '' : 'on-demand'}`}
+        className={`way secret-action ${isSecret ? '' : 'on-demand'}`}
         needs={{ role: 'editor', scope: name }}
         aria-label={say(isEncrypted ? 'secretChangePath' : 'secretEncryptPath', { path })}
         onClick={() => setIsOpen(true)}

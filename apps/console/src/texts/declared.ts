@@ -17,7 +17,8 @@ export const declaredZh: Readonly<Record<keyof typeof declaredEn, string>> = {
   declaredType: '声明的类型是 {{expected}}。',
   declaredDefault: '默认值 {{value}}',
   declaredSecret: '机密',
-  declaredCleartext: '以下机密以明文存储：{{paths}}。请在表格中加密并更换凭据，因为历史版本、备份和缓存仍保留旧值。',
+  declaredCleartext:
+    '以下机密以明文存储：{{paths}}。请在表格中加密并更换凭据，因为历史版本、备份和缓存仍保留旧值。',
   declaredMasked: '此文本中的机密已隐藏。',
   declaredShow: '显示机密并编辑',
 };

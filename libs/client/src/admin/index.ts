@@ -100,7 +100,15 @@ export {
   type User,
   type UsersClient,
 } from '@conclave/center-api';
-export type { Actor, CatalogueObject, ConfigValue, DeclaredKey, DeclaredType, DocumentFormat, KeyWarning } from '@conclave/config-model';
+export type {
+  Actor,
+  CatalogueObject,
+  ConfigValue,
+  DeclaredKey,
+  DeclaredType,
+  DocumentFormat,
+  KeyWarning,
+} from '@conclave/config-model';
 export type {
   AppKeys,
   DataKeys,

@@ -39,7 +39,8 @@ export class DeclarationReport {
    */
   async write(build: string, lease: unknown, signal: AbortSignal): Promise<void> {
     const { namespaces } = this.context.declarations;
-    if (namespaces.size === 0 || (this.reported?.namespaces === namespaces && this.reported.lease === lease)) return;
+    if (namespaces.size === 0 || (this.reported?.namespaces === namespaces && this.reported.lease === lease))
+      return;
     try {
       for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
         if (await this.store(build, namespaces, signal)) break;

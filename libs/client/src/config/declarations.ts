@@ -58,7 +58,10 @@ export class Declarations {
 
 /** The keys of `first` take precedence. */
 export function combined(first: DeclaredNamespace | undefined, second: DeclaredNamespace): DeclaredNamespace {
-  return { keys: mergeKeys([...(first?.keys ?? []), ...second.keys]), isOpen: first?.isOpen === true || second.isOpen };
+  return {
+    keys: mergeKeys([...(first?.keys ?? []), ...second.keys]),
+    isOpen: first?.isOpen === true || second.isOpen,
+  };
 }
 
 export function typeOfValue(value: unknown): DeclaredType | undefined {
@@ -86,5 +89,7 @@ function quotesAny(value: ConfigValue, variables: readonly (string | undefined)[
     return (Object.values(value) as ConfigValue[]).some((member) => quotesAny(member, variables));
   }
   if (typeof value !== 'string' || value === '') return false;
-  return variables.some((text = '') => (text.length < telltaleLength ? value === text : value.includes(text)));
+  return variables.some((text = '') =>
+    text.length < telltaleLength ? value === text : value.includes(text),
+  );
 }

@@ -62,7 +62,10 @@ export function decodeDeclared(text: string): DeclaredRow {
 function readKey(row: RowReader, value: ConfigValue): DeclaredKey {
   const { path, type: named, default: initial, secret } = isTree(value) ? value : {};
   if (typeof path !== 'string' || path.length > declaredLimits.path) {
-    throw row.wrong('namespaces', `an object whose keys have paths of at most ${declaredLimits.path} characters`);
+    throw row.wrong(
+      'namespaces',
+      `an object whose keys have paths of at most ${declaredLimits.path} characters`,
+    );
   }
   const type = types.find((known) => known === named);
   const key = { path, ...(type && { type }) };

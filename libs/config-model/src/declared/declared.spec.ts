@@ -46,12 +46,17 @@ describe('SecretPaths', () => {
   it('finds cleartext below a path and in list items, and skips empty values', () => {
     const secrets = new SecretPaths(['tls', 'servers.*.password', 'pin']);
     const servers: ConfigValue = [{ host: 'a', password: 'x' }, { password: '' }];
-    const values = new Map<string, ConfigValue>(Object.entries({ 'tls\\.key': 'k', tlsMode: 'on', servers, pin: 0 }));
+    const values = new Map<string, ConfigValue>(
+      Object.entries({ 'tls\\.key': 'k', tlsMode: 'on', servers, pin: 0 }),
+    );
     expect(secrets.cleartextIn(values)).toEqual(['tls\\.key', 'servers.0.password', 'pin']);
   });
 
   it('drops defaults that contain a secret of another class', () => {
-    const merged = mergeKeys([{ path: 'db', default: { password: 'x' } }, { path: 'db.password', secret: true }]);
+    const merged = mergeKeys([
+      { path: 'db', default: { password: 'x' } },
+      { path: 'db.password', secret: true },
+    ]);
     expect(merged).toEqual([{ path: 'db' }, { path: 'db.password', secret: true }]);
   });
 });

@@ -6,7 +6,10 @@ import { SecretPaths } from './secret-paths.js';
  * One key per path, sorted. The first declaration takes precedence, but any secret flag counts. A default that may
  * contain a secret is dropped.
  */
-export function mergeKeys(keys: readonly DeclaredKey[], moreSecrets: readonly string[] = []): readonly DeclaredKey[] {
+export function mergeKeys(
+  keys: readonly DeclaredKey[],
+  moreSecrets: readonly string[] = [],
+): readonly DeclaredKey[] {
   const flagged = [...keys.filter(({ secret }) => secret === true).map(({ path }) => path), ...moreSecrets];
   const secrets = new SecretPaths(flagged);
   const nameOf = (path: string): string => segmentsOf(path).join('.');

@@ -149,7 +149,13 @@ export class ActivityService {
     const ref = parseRef(name);
     const preview = await this.digests.preview({ env, ...ref }, number);
     if (preview === undefined) return [];
-    return [{ ...ref, release: number.toString(), ...(await this.declaredSecrets.masked({ env, ...ref }, preview)) }];
+    return [
+      {
+        ...ref,
+        release: number.toString(),
+        ...(await this.declaredSecrets.masked({ env, ...ref }, preview)),
+      },
+    ];
   }
 }
 

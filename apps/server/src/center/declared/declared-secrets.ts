@@ -33,12 +33,18 @@ export class DeclaredSecrets {
   ) {}
 
   async of(id: NamespaceId): Promise<SecretPaths> {
-    const [entry, builds] = await Promise.all([this.client.kv.get(secretFlagsKey(id.env, id.app)), this.builds.newest(id)]);
+    const [entry, builds] = await Promise.all([
+      this.client.kv.get(secretFlagsKey(id.env, id.app)),
+      this.builds.newest(id),
+    ]);
     const flags = await this.flags(id, decodeFlags(entry?.text), builds);
     return new SecretPaths(flags.filter(([namespace]) => namespace === id.namespace).map(([, path]) => path));
   }
 
-  async masked<Holder extends { readonly changes: readonly ChangedValue[] }>(id: NamespaceId, holder: Holder): Promise<Holder> {
+  async masked<Holder extends { readonly changes: readonly ChangedValue[] }>(
+    id: NamespaceId,
+    holder: Holder,
+  ): Promise<Holder> {
     if (holder.changes.length === 0) return holder;
     return { ...holder, changes: maskedChanges(holder.changes, await this.of(id)) };
   }
@@ -60,7 +66,11 @@ export class DeclaredSecrets {
     }
   }
 
-  private async flags(id: AppId, stored: readonly Flag[], builds: readonly Build[]): Promise<readonly Flag[]> {
+  private async flags(
+    id: AppId,
+    stored: readonly Flag[],
+    builds: readonly Build[],
+  ): Promise<readonly Flag[]> {
     const flags = new Map(stored.map((flag) => [flag.join('\0'), flag]));
     const add = (flag: Flag): void => void (flags.size < flagsMax && flags.set(flag.join('\0'), flag));
     const reported = builds.flatMap(({ row }) => [...(row?.namespaces ?? [])]);

@@ -1,4 +1,9 @@
-import { type DeclaredKeys, type Preflight, type ReleasedDocument, warningsAfter } from '@conclave/center-api';
+import {
+  type DeclaredKeys,
+  type Preflight,
+  type ReleasedDocument,
+  warningsAfter,
+} from '@conclave/center-api';
 import {
   currentKey,
   type DeclaredKey,
@@ -44,7 +49,10 @@ export class DeclaredService {
     const apps = [id.app, ...viewable.sort().slice(0, otherAppsMax)];
     const parts = await Promise.all(apps.map((app) => this.readBy(principal, id, app, readers)));
     const { paths } = await this.secrets.of(id);
-    const keys = mergeKeys(parts.flatMap((part) => part.keys), paths);
+    const keys = mergeKeys(
+      parts.flatMap((part) => part.keys),
+      paths,
+    );
     const isOpen = apps.length <= others.length || keys.length > keysMax || parts.some((part) => part.isOpen);
     return { keys: keys.slice(0, keysMax), isOpen };
   }
@@ -58,15 +66,25 @@ export class DeclaredService {
     const declared = await this.keys(principal, id);
     if (declared.keys.length === 0) return [];
     const before = current && { format: current.row.format, content: current.content };
-    const changes = differenceOf((before && recentValuesOf(before)) ?? new Map(), recentValuesOf(after) ?? new Map());
+    const changes = differenceOf(
+      (before && recentValuesOf(before)) ?? new Map(),
+      recentValuesOf(after) ?? new Map(),
+    );
     return new KeyChecker(declared).warnings(changes.map(({ path, after: value }) => [path, value]));
   }
 
-  private async readBy(principal: Principal, id: NamespaceId, app: string, readers: readonly Report[]): Promise<DeclaredNamespace> {
+  private async readBy(
+    principal: Principal,
+    id: NamespaceId,
+    app: string,
+    readers: readonly Report[],
+  ): Promise<DeclaredNamespace> {
     const { env } = id;
     const builds = await this.builds.newest({ env, app });
     const access = await this.accessTo(principal, id);
-    const running = new Set(readers.filter((one) => one.id.app === app).map(({ row }) => buildKey({ env, app }, row.build)));
+    const running = new Set(
+      readers.filter((one) => one.id.app === app).map(({ row }) => buildKey({ env, app }, row.build)),
+    );
     const keys = new Map<string, DeclaredKey>();
     let isOpen = false;
     let isNewest = true;
@@ -77,8 +95,11 @@ export class DeclaredService {
       const isCurrent = running.delete(key) || isNewest;
       isNewest = false;
       isOpen ||= isCurrent && read.some(([name, declared]) => declared.isOpen || access(name) === 'hidden');
-      for (const one of read.flatMap(([name, declared]) => (access(name) === 'hidden' ? [] : declared.keys))) {
-        if (keys.size <= keysMax && !keys.has(one.path)) keys.set(one.path, app === id.app ? one : { ...one, secret: false });
+      for (const one of read.flatMap(([name, declared]) =>
+        access(name) === 'hidden' ? [] : declared.keys,
+      )) {
+        if (keys.size <= keysMax && !keys.has(one.path))
+          keys.set(one.path, app === id.app ? one : { ...one, secret: false });
       }
     }
     // The remaining builds run without a report, such as those of older SDKs.
@@ -86,14 +107,18 @@ export class DeclaredService {
   }
 
   /** Classifies a declared namespace. Its classes read `id` when it is `id` or extends it. */
-  private async accessTo(principal: Principal, id: NamespaceId): Promise<(name: string) => 'viewable' | 'hidden' | 'unrelated'> {
+  private async accessTo(
+    principal: Principal,
+    id: NamespaceId,
+  ): Promise<(name: string) => 'viewable' | 'hidden' | 'unrelated'> {
     const { entries } = await this.rows.view('config');
     const own = formatRef(id);
     return (name) => {
       if (name === own) return 'viewable';
       const ref = refOf(name);
       const row = ref && entries.get(currentKey({ ...ref, env: id.env }))?.value.row;
-      if (row === undefined || !('extends' in row) || !row.extends.map(formatRef).includes(own)) return 'unrelated';
+      if (row === undefined || !('extends' in row) || !row.extends.map(formatRef).includes(own))
+        return 'unrelated';
       return principal.may('viewer', { ...ref, env: id.env }) ? 'viewable' : 'hidden';
     };
   }

@@ -1,7 +1,18 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { type ConclaveClient, configClass, type ConfigOptions, type DeclaredKey } from '@conclave/client';
 import { type FakeConclave, fakeConclave } from '@conclave/client/testing';
-import { declaredLimits, declaredPrefix, declaredRowKey, encodeDeclared, encodeInstance, instanceKey, secretMask } from '@conclave/config-model';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import {
+  declaredLimits,
+  declaredPrefix,
+  declaredRowKey,
+  encodeDeclared,
+  encodeInstance,
+  instanceKey,
+  secretMask,
+} from '@conclave/config-model';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { idOf, root, Teams } from '../testing/teams.js';
 import { openTestCenter, type TestCenter, userWith } from '../testing/test-center.js';
 import { DeclaredService } from './declared.service.js';
@@ -23,18 +34,27 @@ const now = (): number => conclave.clock.wall() + skewMs;
 const keysOf = (name: string, caller = root) => center.app.get(DeclaredService).keys(caller, idOf(name));
 const reports = async () => (await store.kv.range(declaredPrefix('prod', 'shop'), { prefix: true })).entries;
 
-async function start(keys: readonly DeclaredKey[], config: Partial<ConfigOptions> = {}, namespace = 'billing') {
+async function start(
+  keys: readonly DeclaredKey[],
+  config: Partial<ConfigOptions> = {},
+  namespace = 'billing',
+) {
   const identity = { app: 'shop', env: 'prod', instanceId: `pod-${clients.length}`, report: true };
   const client = conclave.client({ config: { ...identity, ...config } });
   clients.push(client);
-  await client.config.ref(configClass({ name: 'Settings', namespace, declare: () => keys, validate: (value) => ({ value }) }));
+  await client.config.ref(
+    configClass({ name: 'Settings', namespace, declare: () => keys, validate: (value) => ({ value }) }),
+  );
   await conclave.advance('2s');
   return client;
 }
 
 function report(build: string, keys: readonly DeclaredKey[], name = 'shop/billing', app = 'shop') {
   const namespaces = new Map([[name, { keys, isOpen: false }]]);
-  return store.kv.put(declaredRowKey('prod', app, build), encodeDeclared({ reportedAt: Math.round(now()), namespaces }));
+  return store.kv.put(
+    declaredRowKey('prod', app, build),
+    encodeDeclared({ reportedAt: Math.round(now()), namespaces }),
+  );
 }
 
 beforeEach(async () => {
@@ -42,7 +62,11 @@ beforeEach(async () => {
   skewMs = 0;
   store = conclave.client();
   clients.push(store);
-  center = await openTestCenter(store, { wall: now, clock: conclave.clock, onDefect: (error) => defects.push(error) });
+  center = await openTestCenter(store, {
+    wall: now,
+    clock: conclave.clock,
+    onDefect: (error) => defects.push(error),
+  });
   teams = new Teams(center);
   await teams.create('shop/billing', 'shop/public', 'mail/main');
   await teams.publish('shop/billing', 'retry:\n  max: 5\ndb:\n  password: hunter1\n');
@@ -56,12 +80,21 @@ afterEach(async () => {
 
 describe('declared keys', () => {
   it('are written once per build, without secret defaults or values from the environment', async () => {
-    const keys = [retries, { ...password, default: 'letmein' }, { path: 'url', default: 'pg://u:from-the-env@db' }];
+    const keys = [
+      retries,
+      { ...password, default: 'letmein' },
+      { path: 'url', default: 'pg://u:from-the-env@db' },
+    ];
     const config = { environment: { DB_PASSWORD: 'from-the-env' } };
     await start(keys, config);
     await start(keys, config);
-    expect((await reports()).map(({ version, text }) => [Number(version), /letmein|from-the-env/.test(text)])).toEqual([[1, false]]);
-    expect(await keysOf('shop/billing')).toEqual({ keys: [password, retries, { path: 'url' }], isOpen: false });
+    expect(
+      (await reports()).map(({ version, text }) => [Number(version), /letmein|from-the-env/.test(text)]),
+    ).toEqual([[1, false]]);
+    expect(await keysOf('shop/billing')).toEqual({
+      keys: [password, retries, { path: 'url' }],
+      isOpen: false,
+    });
     await start([{ ...retries, type: 'string' }], config);
     expect(await reports()).toHaveLength(2);
   });
@@ -73,7 +106,10 @@ describe('declared keys', () => {
   });
 
   it('keep their secret flags when the report is too large', async () => {
-    await start([password, ...Array.from({ length: 1_000 }, (_, at) => ({ path: `${at}`.padEnd(200, 'x') }))]);
+    await start([
+      password,
+      ...Array.from({ length: 1_000 }, (_, at) => ({ path: `${at}`.padEnd(200, 'x') })),
+    ]);
     expect(await keysOf('shop/billing')).toEqual({ keys: [password], isOpen: true });
   });
 
@@ -87,7 +123,10 @@ describe('declared keys', () => {
     await conclave.advance('1s');
     const { revision, documents } = await teams.release(root, 'shop/billing');
     expect(revision).toBeDefined();
-    expect(documents[0]?.warnings).toEqual([{ path: 'retry.max', kind: 'wrong-type', expected: 'number' }, typo]);
+    expect(documents[0]?.warnings).toEqual([
+      { path: 'retry.max', kind: 'wrong-type', expected: 'number' },
+      typo,
+    ]);
   });
 
   it('are open while a reader uses document$ or an older SDK', async () => {
@@ -119,10 +158,18 @@ describe('declared keys', () => {
   });
 
   it('ignore malformed and oversized reports, and bound the others', async () => {
-    const rows = ['{', '{"version":1,"reportedAt":1,"namespaces":{"shop/billing":{"keys":[7]}}}', ' '.repeat(declaredLimits.row + 1)];
-    for (const [at, row] of rows.entries()) await store.kv.put(`${declaredPrefix('prod', 'shop')}%${at}`, row);
+    const rows = [
+      '{',
+      '{"version":1,"reportedAt":1,"namespaces":{"shop/billing":{"keys":[7]}}}',
+      ' '.repeat(declaredLimits.row + 1),
+    ];
+    for (const [at, row] of rows.entries())
+      await store.kv.put(`${declaredPrefix('prod', 'shop')}%${at}`, row);
     await report('bad-name', [password], 'no name\\');
-    await report('many', Array.from({ length: 5_000 }, (_, at) => ({ path: `k${at}\\` })));
+    await report(
+      'many',
+      Array.from({ length: 5_000 }, (_, at) => ({ path: `k${at}\\` })),
+    );
     await start([retries]);
     const { keys, isOpen } = await keysOf('shop/billing');
     expect([keys.length, isOpen]).toEqual([2_000, true]);
@@ -136,7 +183,11 @@ describe('declared keys', () => {
     skewMs = 31 * dayMs;
     await (await start([retries], { build: 'newest' })).close();
     await start([retries], { build: 'running' });
-    expect((await reports()).map(({ key }) => key.split('/').at(-1))).toEqual(['newest', 'recent', 'running']);
+    expect((await reports()).map(({ key }) => key.split('/').at(-1))).toEqual([
+      'newest',
+      'recent',
+      'running',
+    ]);
     expect((await center.drafts.read(root, billing)).secretPaths).toEqual(['db.password']);
   });
 });
@@ -158,15 +209,24 @@ describe('cleartext at a secret path', () => {
       await center.rollbacks.rollback(root, billing),
       await center.activity.list(root, 'prod'),
     ].map((diff) => JSON.stringify(diff));
-    for (const diff of diffs) expect([diff.includes('hunter'), diff.includes('"isSecret":true')]).toEqual([false, true]);
+    for (const diff of diffs)
+      expect([diff.includes('hunter'), diff.includes('"isSecret":true')]).toEqual([false, true]);
     expect(saved.changes).toMatchObject([masked]);
     expect(diffs[3]).toContain('"before":5,"after":6');
-    expect([saved.content, draft?.content]).toEqual(Array(2).fill(expect.stringContaining('password: hunter3')));
+    expect([saved.content, draft?.content]).toEqual(
+      Array(2).fill(expect.stringContaining('password: hunter3')),
+    );
   });
 
   it('is found by its path, but not by its value', async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'conclave-declared-'));
+    onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+    await center.close();
+    center = await openTestCenter(store, { wall: now, index: join(folder, 'index.sqlite') });
     const search = async (text: string) => (await center.search.find(root, { text })).found;
-    await expect.poll(() => conclave.advance('1s').then(() => search('hunter1')), { timeout: 20_000 }).toHaveLength(1);
+    await expect
+      .poll(() => conclave.advance('1s').then(() => search('hunter1')), { timeout: 20_000 })
+      .toHaveLength(1);
     await start([password]);
     expect([await search('hunter1'), await search('password hunt')]).toEqual([[], []]);
     expect(await search('db.password')).toMatchObject([{ path: 'db.password', text: secretMask }]);
@@ -175,7 +235,8 @@ describe('cleartext at a secret path', () => {
 
   it('is masked in a base of the same app, whose readers learn no other secret path', async () => {
     await teams.publish('shop/public', 'db:\n  password: shared\n');
-    for (const name of ['shop/billing', 'mail/main']) await teams.publish(name, 'a: 1\n', { extends: ['shop/public'] });
+    for (const name of ['shop/billing', 'mail/main'])
+      await teams.publish(name, 'a: 1\n', { extends: ['shop/public'] });
     await start([password, { path: 'stripe.key', secret: true }]);
     const mailer = userWith('max', 'config:viewer:prod/mail/*');
     expect((await center.drafts.read(mailer, idOf('shop/public'))).secretPaths).toEqual(['db.password']);

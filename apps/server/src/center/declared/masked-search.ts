@@ -3,7 +3,10 @@ import { type IndexedText } from '../index/entities/indexed-text.js';
 import { type DeclaredSecrets } from './declared-secrets.js';
 
 /** Returns a function that masks a found secret, and drops it unless its name alone has all the words. */
-export function searchMask(declared: DeclaredSecrets, words: readonly string[]): (row: IndexedText) => Promise<IndexedText | undefined> {
+export function searchMask(
+  declared: DeclaredSecrets,
+  words: readonly string[],
+): (row: IndexedText) => Promise<IndexedText | undefined> {
   const known = new Map<string, SecretPaths>();
   return async (row) => {
     const { env, app, namespace, path, text } = row;

@@ -18,7 +18,9 @@ export function encodeFlags(flags: readonly (readonly [namespace: string, path: 
 }
 
 /** An unreadable row counts as empty, so that pages still load and the retained builds rebuild it. */
-export function decodeFlags(text: string | undefined): readonly (readonly [namespace: string, path: string])[] {
+export function decodeFlags(
+  text: string | undefined,
+): readonly (readonly [namespace: string, path: string])[] {
   try {
     const { secrets } = JSON.parse(text ?? '') as { secrets: readonly (readonly [unknown, unknown])[] };
     return secrets.map(([namespace, path]) => [String(namespace), String(path)]);

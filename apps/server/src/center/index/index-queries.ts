@@ -39,7 +39,15 @@ export class IndexQueries {
    * Searches texts. Rows whose path equals the input come first, then the shortest paths that contain it,
    * then all other matches.
    */
-  async texts({ kind, words, env, places, deleted = [], limit, mask }: TextQuery): Promise<readonly IndexedText[]> {
+  async texts({
+    kind,
+    words,
+    env,
+    places,
+    deleted = [],
+    limit,
+    mask,
+  }: TextQuery): Promise<readonly IndexedText[]> {
     const typed = words.join(' ');
     const asked = (): SelectQueryBuilder<IndexedText> => {
       const query = this.database

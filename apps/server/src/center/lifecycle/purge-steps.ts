@@ -105,7 +105,8 @@ export class PurgeSteps {
     for (const root of [configRoot, centerPrefixes.drafts, releaseRoot, decisionRoot, keysRoot]) {
       ranges.push(...(await rangesOf(this.client, root, object)));
     }
-    for (const root of [instanceRoot, secretFlagsRoot]) ranges.push(...(await rangesOf(this.client, root, object)));
+    for (const root of [instanceRoot, secretFlagsRoot])
+      ranges.push(...(await rangesOf(this.client, root, object)));
     if (object.kind !== 'app') return ranges;
     const deletedNamespaces = below(`${centerPrefixes.deleted}namespace/${encodeSegment(object.app)}`);
     return [...ranges, namespaceRows(object.app), deletedNamespaces];

@@ -67,7 +67,9 @@ export class ReleaseService {
     const skipped = names.length === 0 ? {} : { skipped: names };
     const shown = await Promise.all(changed.map(({ stored, document }) => this.shown(stored, document)));
     // Before the commit, so that a failure to read them cannot make a successful release look failed.
-    const warnings = await Promise.all(changed.map(({ stored, document }) => this.declared.warnings(caller, stored, document)));
+    const warnings = await Promise.all(
+      changed.map(({ stored, document }) => this.declared.warnings(caller, stored, document)),
+    );
     const documents = changed.map(({ document }) => document);
     const { request: preflight, response: checked } = requestPreflight(create);
     const proposal = { kind: 'release', caller, env, documents, preflight, allowMissingKeys } as const;
@@ -80,7 +82,11 @@ export class ReleaseService {
       documents.map(({ id }) => id),
     );
     const released = await this.pipeline.release(proposal, { comment, instances: takers.length });
-    return { ...outcomeOf(env, withWarnings(shown, warnings, checked.preflight), released), ...skipped, ...checked };
+    return {
+      ...outcomeOf(env, withWarnings(shown, warnings, checked.preflight), released),
+      ...skipped,
+      ...checked,
+    };
   }
 
   /** A mistyped name has no draft either, and must not pass as unchanged. */

@@ -48,7 +48,12 @@ export class SearchService {
         );
       const asked = { words, limit, deleted, ...(env === undefined ? {} : { env }) };
       const texts = [
-        ...(await queries.texts({ ...asked, kind: 'value', mask: searchMask(this.declaredSecrets, words), places: [...principal.grants, ...shared] })),
+        ...(await queries.texts({
+          ...asked,
+          kind: 'value',
+          mask: searchMask(this.declaredSecrets, words),
+          places: [...principal.grants, ...shared],
+        })),
         ...(await queries.texts({ ...asked, kind: 'release', places: principal.grants })),
       ];
       return { found: [...names, ...texts.map((row) => foundText(row, words))], isIndexing };

@@ -44,7 +44,9 @@ describe('the declared keys of a decorated class', () => {
   });
 
   it('are unknown when a schema receives the whole document', () => {
-    const schema: StandardSchema = { '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) } };
+    const schema: StandardSchema = {
+      '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) },
+    };
     @ConfigClass({ namespace: 'billing', schema })
     class Opaque {}
     expect(declared(Opaque)).toEqual({ keys: [], isOpen: true });

@@ -31,7 +31,10 @@ export function classKeys(
 ): readonly DeclaredKey[] {
   const initial = defaultsOf(type.prototype as object);
   return Object.entries(properties).flatMap(([name, options]) =>
-    propertyKeys({ owners: [type], isDecorated }, name, { ...options, default: options.default ?? initial[name] }),
+    propertyKeys({ owners: [type], isDecorated }, name, {
+      ...options,
+      default: options.default ?? initial[name],
+    }),
   );
 }
 
@@ -45,7 +48,11 @@ function propertyKeys(scope: Scope, name: string, options: ConfigPropertyOptions
   const whole: DeclaredKey = { path, type, default: initial as ConfigValue };
   const nested =
     (scope.isDecorated ? nestedClassOf(owner, name) : undefined) ??
-    (isOwnClass(designed) ? designed : isInstanceOfClass(initial) ? (initial.constructor as Type) : undefined);
+    (isOwnClass(designed)
+      ? designed
+      : isInstanceOfClass(initial)
+        ? (initial.constructor as Type)
+        : undefined);
   if (nested === undefined) return [whole];
   if (scope.owners.includes(nested)) return [{ path }];
   const isCollection = type === 'array' || designed === Map;

@@ -74,7 +74,9 @@ function definitionFor(configClass: ConfigClassRef<object>): ConfigClassDefiniti
     name: configClass.name,
     // A schema may know properties that the class does not name. So without named properties it gets the
     // whole document.
-    ...(schema !== undefined && names.size === 0 ? {} : { properties, declare: () => classKeys(configClass, properties, schema === undefined) }),
+    ...(schema !== undefined && names.size === 0
+      ? {}
+      : { properties, declare: () => classKeys(configClass, properties, schema === undefined) }),
     validate: (values) =>
       schema === undefined
         ? validateDecorated({ configClass, paths, parsed }, values)

@@ -45,9 +45,13 @@ export function validatedProperties(configClass: ConfigClassRef<object>): string
  * The class of a `@ValidateNested()` property, or of its items. class-transformer does not export what `@Type`
  * records, so this converts a sample.
  */
-export function nestedClassOf(owner: ConfigClassRef<object>, property: string): ConfigClassRef<object> | undefined {
+export function nestedClassOf(
+  owner: ConfigClassRef<object>,
+  property: string,
+): ConfigClassRef<object> | undefined {
   const found = validator().getMetadataStorage().getTargetValidationMetadatas(owner, '', false, false);
-  if (!found.some(({ propertyName, type }) => propertyName === property && type === 'nestedValidation')) return undefined;
+  if (!found.some(({ propertyName, type }) => propertyName === property && type === 'nestedValidation'))
+    return undefined;
   try {
     const sample = transformer().plainToInstance(owner, { [property]: [{}] }, { exposeDefaultValues: true });
     const [item] = (sample as Record<string, unknown[]>)[property] ?? [];
