@@ -22,6 +22,9 @@ const output = async (...words: string[]): Promise<string> =>
 
 beforeAll(async () => {
   fixture = await CenterFixture.start('conclave');
+  const center = new CenterClient({ url: fixture.url });
+  // The member starts its center with the first request, which can time out on a busy machine.
+  await vi.waitFor(() => center.envs(), { timeout: 90_000 });
   for (const env of ['dev', 'prod']) {
     await fixture.config(
       'set',
@@ -32,11 +35,11 @@ beforeAll(async () => {
       '--env',
       env,
     );
-    await fixture.config('release', 'shop/billing', '--env', env);
+    const { code, stderr } = await fixture.config('release', 'shop/billing', '--env', env);
+    expect(code, stderr).toBe(0);
   }
   const client = fixture.client({ config: { app: 'shop', cache: false, environment: {} } });
   await client.config.ref(Billing);
-  const center = new CenterClient({ url: fixture.url });
   await vi.waitFor(async () => expect(await center.instances('dev')).toHaveLength(1), { timeout: 30_000 });
   await client.close();
 }, 120_000);
