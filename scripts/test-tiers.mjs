@@ -33,10 +33,14 @@ export const overrides = {
   ],
   mutants: ['test/simulator/mutants/'],
   upgrade: [
+    'test/e2e/center/secrets.spec.ts',
     'test/e2e/cluster/upgrade.spec.ts',
     'test/e2e/cluster/disaster-drill.spec.ts',
     'test/e2e/cluster/restore-rollback.spec.ts',
+    'test/e2e/cluster/rollout-upgrade.spec.ts',
+    'test/e2e/cluster/approval-upgrade.spec.ts',
     'test/e2e/cluster/scope-migration.spec.ts',
+    'test/e2e/cluster/mixed-fleet.spec.ts',
   ],
 };
 

@@ -7,6 +7,7 @@ const foundation: Readonly<Record<string, readonly string[]>> = {
   runtime: [],
   dto: [],
   store: ['runtime'],
+  background: ['runtime', 'store'],
   member: ['runtime', 'store'],
   access: ['runtime', 'member'],
   'audit-log': ['runtime', 'access/principal.ts', 'store/tombstones.ts'],
@@ -14,7 +15,9 @@ const foundation: Readonly<Record<string, readonly string[]>> = {
 
 /** The other features that each feature can import. */
 const features: Readonly<Record<string, readonly string[]>> = {
-  activity: ['history', 'index'],
+  activity: ['declared', 'history', 'index'],
+
+  approval: ['catalogue', 'cluster', 'declared', 'namespace', 'protection', 'publishing', 'release'],
 
   audit: ['activity', 'index'],
 
@@ -24,9 +27,11 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   coordination: [],
 
-  draft: ['catalogue', 'history', 'namespace'],
+  declared: ['index', 'instance', 'namespace'],
 
-  history: ['namespace', 'publishing'],
+  draft: ['catalogue', 'declared', 'history', 'keys', 'namespace'],
+
+  history: ['declared', 'namespace', 'protection', 'publishing'],
 
   index: ['namespace'],
 
@@ -34,13 +39,34 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   instance: ['namespace'],
 
-  lifecycle: ['catalogue', 'draft', 'namespace', 'token'],
+  keys: ['protection', 'instance', 'namespace', 'publishing'],
+
+  lifecycle: ['catalogue', 'declared', 'draft', 'keys', 'namespace', 'token'],
 
   live: [],
 
-  release: ['catalogue', 'draft', 'instance', 'namespace', 'publishing', 'sharing'],
+  preflight: ['instance', 'namespace', 'publishing'],
 
-  search: ['catalogue', 'index', 'instance'],
+  protection: ['namespace', 'publishing'],
+
+  release: [
+    'catalogue',
+    'declared',
+    'draft',
+    'instance',
+    'keys',
+    'namespace',
+    'preflight',
+    'protection',
+    'publishing',
+    'sharing',
+  ],
+
+  rollout: ['draft', 'instance', 'namespace', 'publishing', 'release'],
+
+  search: ['declared', 'catalogue', 'index', 'instance'],
+
+  secret: ['catalogue', 'draft', 'keys', 'namespace', 'publishing'],
 
   securing: [],
 

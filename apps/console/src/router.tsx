@@ -81,6 +81,26 @@ const instances = createRoute({
   validateSearch: instancesSearch,
   component: lazyRouteComponent(() => import('./instances/instances-page.js'), 'InstancesPage'),
 });
+const rollouts = createRoute({
+  getParentRoute: () => env,
+  path: '/-/rollouts',
+  component: lazyRouteComponent(() => import('./rollout/rollouts-page.js'), 'RolloutsPage'),
+});
+const rollout = createRoute({
+  getParentRoute: () => env,
+  path: '/-/rollouts/$id',
+  component: lazyRouteComponent(() => import('./rollout/rollout-page.js'), 'RolloutPage'),
+});
+const approvals = createRoute({
+  getParentRoute: () => env,
+  path: '/-/approvals',
+  component: lazyRouteComponent(() => import('./approval/approvals-page.js'), 'ApprovalsPage'),
+});
+const review = createRoute({
+  getParentRoute: () => env,
+  path: '/-/approvals/$id',
+  component: lazyRouteComponent(() => import('./approval/review-page.js'), 'ReviewPage'),
+});
 const locks = createRoute({
   getParentRoute: () => env,
   path: '/-/locks',
@@ -154,6 +174,10 @@ export const router = createRouter({
           overview,
           catalogue,
           instances,
+          rollouts,
+          rollout,
+          approvals,
+          review,
           locks,
           elections,
           services,

@@ -1,6 +1,7 @@
 import { type Actor } from '@conclave/config-model';
 import { type Login, type Session } from './access.js';
 import { type ActivityEntry } from './activity.js';
+import { ApprovalClient } from './approval-client.js';
 import { type AuditPage, type AuditQuery } from './audit.js';
 import { authorHeader, formatAuthor } from './author.js';
 import {
@@ -15,6 +16,7 @@ import {
 } from './catalogue.js';
 import { type ClusterMetrics, type ClusterStatus } from './cluster.js';
 import { CoordinationClient } from './coordination.js';
+import { type DeclaredKeys } from './declared.js';
 import { CenterError, type Failure } from './failure.js';
 import { type Instance, type Progress } from './instance.js';
 import { LifecycleClient } from './lifecycle-client.js';
@@ -33,7 +35,9 @@ import {
   type ReleaseOutcome,
   type ReleaseSummary,
 } from './release.js';
+import { RolloutClient } from './rollout-client.js';
 import { type SearchQuery, type SearchResult } from './search.js';
+import { SecretsClient } from './secrets-client.js';
 import {
   type AppRights,
   type AppToken,
@@ -75,6 +79,21 @@ export class CenterClient {
   readonly users = new UsersClient({ get: this.get.bind(this), send: this.send.bind(this) });
   /** Locks, elections and services. */
   readonly coordination = new CoordinationClient({ get: this.get.bind(this), send: this.send.bind(this) });
+
+  /** Protected environments and approval requests. */
+  readonly approvals = new ApprovalClient({ get: this.get.bind(this), send: this.send.bind(this) });
+
+  /** Gray releases and staged rollouts. */
+  readonly rollouts = new RolloutClient({
+    get: (path) => this.get(path),
+    send: (...call) => this.send(...call),
+  });
+
+  /** Encrypted values and their keys. */
+  readonly secrets = new SecretsClient({
+    get: (path) => this.get(path),
+    send: (...call) => this.send(...call),
+  });
 
   constructor(private readonly options: CenterClientOptions) {}
 
@@ -127,6 +146,10 @@ export class CenterClient {
   /** The current release or the draft, with the values that it inherits. */
   effective(name: NamespaceName, of: 'current' | 'draft' = 'current'): Promise<EffectiveConfig> {
     return this.get(`${pathOf(name)}/effective`, { of });
+  }
+  /** The keys that config classes read from a namespace. */
+  declaredKeys(name: NamespaceName): Promise<DeclaredKeys> {
+    return this.get(`${pathOf(name)}/declared`);
   }
   privateLinks(env: string): Promise<readonly PrivateLink[]> {
     return this.get('/private-links', { env });
@@ -301,13 +324,14 @@ function basicOf({ name, password }: { readonly name: string; readonly password:
 /** Reads the error from an answer. Proxies between the client and the center may answer in another format. */
 function failureOf(status: number, text: string): Failure {
   try {
-    const { code, message, field, reason } = JSON.parse(text) as Partial<Failure>;
+    const { code, message, field, reason, approval } = JSON.parse(text) as Partial<Failure>;
     if (typeof code === 'string' && typeof message === 'string') {
       return {
         code,
         message,
         ...(field === undefined ? {} : { field }),
         ...(reason === undefined ? {} : { reason }),
+        ...(approval === undefined ? {} : { approval }),
       };
     }
   } catch {

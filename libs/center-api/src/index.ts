@@ -30,10 +30,25 @@ export { LifecycleClient } from './lifecycle-client.js';
 export * from './line-diff.js';
 export * from './live.js';
 export * from './namespace.js';
+export type * from './preflight.js';
 export * from './promotion.js';
 export * from './release.js';
 export * from './search.js';
 export * from './securing.js';
 export * from './trial.js';
 export * from './sharing.js';
+export type * from './approval.js';
+export * from './approval-client.js';
+export * from './rollout.js';
+export * from './rollout-client.js';
+export * from './rollout-plan.js';
+export type * from './secrets.js';
+export { type SecretsClient } from './secrets-client.js';
 export * from './users.js';
+export {
+  type DeclaredKeys,
+  maskedChanges,
+  maskedComparison,
+  secretPathsOf,
+  warningsAfter,
+} from './declared.js';

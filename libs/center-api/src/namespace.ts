@@ -79,6 +79,8 @@ export interface NamespaceState extends NamespaceName {
   readonly isReadOnly?: true;
   readonly current: CurrentDocument | null;
   readonly draft: DraftDocument | null;
+  /** Paths that the app's classes mark as secret. The texts are not masked, so mask these values when you show them. */
+  readonly secretPaths?: readonly string[];
 }
 
 export interface SaveDraft {
@@ -96,6 +98,11 @@ export interface SaveDraft {
    * in force now.
    */
   readonly basedOn?: Int64;
+  /**
+   * Another environment. Secrets of its current release that the content contains are encrypted again for this
+   * one. It needs the role `revealer` there.
+   */
+  readonly secretsFrom?: string;
 }
 
 /** Changes single values of a document. Comments, order and all other values stay as they are. */

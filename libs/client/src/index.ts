@@ -1,4 +1,10 @@
-export { type ConfigTree, type ConfigValue, type ScopeKind } from '@conclave/config-model';
+export {
+  type ConfigTree,
+  type ConfigValue,
+  type DeclaredKey,
+  type DeclaredType,
+  type ScopeKind,
+} from '@conclave/config-model';
 export { type BackoffOptions } from './base/backoff.js';
 export { type ConfigWarning, type ConfigWarningCode, type OnConfigWarning } from './base/config-warning.js';
 export { type ConnectionState } from './base/connection-state.js';
@@ -115,6 +121,7 @@ export {
 } from './config/config-class.js';
 export { type ConfigIdentity, type ConfigOptions, type StartMode } from './config/config-options.js';
 export { type ConfigChange, type ConfigRef } from './config/config-ref.js';
+export { type ConfigValidator, type ValidationContext, type ValidatorOptions } from './config/validators.js';
 export { type Configs } from './config/configs.js';
 export {
   type ConfigFreshness,
@@ -171,3 +178,5 @@ export {
   type WatchOptions,
   type WatchSurroundings,
 } from './watch/watches.js';
+export { type HealthCheck } from './config/health-checks.js';
+export { decryptSealed, encryptSealed, type NamedKey } from './config/secret-keys.js';

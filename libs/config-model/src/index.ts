@@ -61,6 +61,27 @@ export {
   trialKey,
 } from './keyspace/center-keys.js';
 export {
+  candidatesPrefix,
+  type CheckId,
+  checkKey,
+  checksPrefix,
+  verdictKey,
+  verdictsPrefix,
+} from './keyspace/check-keys.js';
+export {
+  type CandidateRow,
+  type CheckRow,
+  decodeCandidate,
+  decodeCheck,
+  decodeVerdict,
+  encodeCandidate,
+  encodeCheck,
+  encodeVerdict,
+  preflightCapability,
+  type VerdictRow,
+  type Violation,
+} from './rows/check-rows.js';
+export {
   type CatalogueObject,
   isWithin,
   objectName,
@@ -111,7 +132,7 @@ export { decodeTombstone, encodeTombstone, type TombstoneRow, type Usage } from 
 export { type Coordination, type DeclaredName } from './rows/coordination.js';
 export { type CurrentRow, decodeCurrent, encodeCurrent } from './rows/current-row.js';
 export { type DocumentHead } from './rows/document-head.js';
-export { decodeDraft, type DraftRow, encodeDraft } from './rows/draft-row.js';
+export { decodeDraft, type DraftRow, editorsOf, encodeDraft } from './rows/draft-row.js';
 export { decodeGray, encodeGray, type GrayRow } from './rows/gray-row.js';
 export {
   type AppliedRelease,
@@ -134,7 +155,13 @@ export {
   requestBytesMax,
   type Row,
 } from './rows/publication.js';
-export { decodeRelease, encodeRelease, type ReleaseDiff, type ReleaseRow } from './rows/release-row.js';
+export {
+  decodeRelease,
+  encodeRelease,
+  type ReleaseDiff,
+  type ReleaseApproval,
+  type ReleaseRow,
+} from './rows/release-row.js';
 export { type ReleaseNumbers } from './rows/release-numbers.js';
 export { rowVersion } from './rows/row-reader.js';
 export { decodeTrial, encodeTrial, type TrialRow } from './rows/trial-row.js';
@@ -148,3 +175,49 @@ export {
 } from './secrets/sealed-text.js';
 export { type ConfigTree, type ConfigValue, isTree, sameValue, setMember } from './value.js';
 export { atOnce } from './steps.js';
+export { rolloutOfRule, rolloutRulePrefix } from './gray/rollout-rule.js';
+export { type InstanceHealth } from './rows/instance-health.js';
+export {
+  type AppId,
+  decodeKeysRow,
+  decodeMasterRow,
+  decodeReaderKey,
+  encodeKeysRow,
+  encodeMasterRow,
+  encodeReaderKey,
+  keysRoot,
+  type KeysRow,
+  keysRowKey,
+  type MasterRow,
+  masterRowKey,
+  readerKeyPlace,
+  type ReaderKeyRow,
+  readerKeysPrefix,
+  type StoredKey,
+  storedKeyPlace,
+} from './secrets/key-rows.js';
+export {
+  dataKeyIdOf,
+  dataKeyIdsIn,
+  dataKeyPrefix,
+  type FoundSecret,
+  mapSealed,
+  sealedTextsIn,
+  secretsOf,
+} from './secrets/secret-values.js';
+export {
+  type DeclaredKey,
+  declaredLimits,
+  type DeclaredNamespace,
+  declaredPrefix,
+  type DeclaredRow,
+  declaredRowKey,
+  type DeclaredType,
+  decodeDeclared,
+  encodeDeclared,
+  isReportable,
+} from './declared/declared-row.js';
+export { KeyChecker, type KeyWarning, keyWarningsMax } from './declared/key-checker.js';
+export { mergeKeys } from './declared/merge-keys.js';
+export { secretMask, SecretPaths } from './declared/secret-paths.js';
+export { editDistance, nearest } from './nearest.js';

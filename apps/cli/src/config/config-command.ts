@@ -2,15 +2,21 @@ import { Command, Option } from 'commander';
 import { documentFormats } from '@conclave/config-model';
 import { addSharedOptions } from '../connection/options.js';
 import { type InteractiveTerminal } from '../terminal.js';
+import { addApprovals } from './approval-commands.js';
+import { check } from './check-command.js';
+import { declared } from './declared-command.js';
 import { diff, edit, set } from './edit-commands.js';
 import { exportArguments, exportFolder } from './export-command.js';
 import { errorLines, exitCodeOf } from './failures.js';
 import { get } from './get-command.js';
 import { importArguments, importFiles } from './import-command.js';
 import { addLifecycle } from './lifecycle-arguments.js';
+import { preflightArguments } from './preflight-flags.js';
 import { compare, compareArguments, promote, promoteArguments } from './promote-commands.js';
 import { links, linksArguments } from './link-commands.js';
 import { release, rollback } from './release-commands.js';
+import { addRollouts, rolloutArguments } from './rollout-arguments.js';
+import { addSecrets } from './secret-arguments.js';
 import { type ConfigFlags, ConfigSession } from './session.js';
 import { history, instances, watch } from './status-commands.js';
 import { tryOn } from './try-command.js';
@@ -43,7 +49,10 @@ export function configCommand(terminal: InteractiveTerminal, done: (exitCode: nu
   addReading(make);
   addEditing(make);
   addReleasing(make);
+  addRollouts(config, make, (command) => withEnv(command, terminal));
+  addApprovals(config, make, (command) => withEnv(command, terminal));
   addLifecycle(config, make, (command) => withEnv(command, terminal));
+  addSecrets(config, make, (command) => withEnv(command, terminal));
   addUserCommands(config, make, terminal);
   return config;
 }
@@ -100,6 +109,10 @@ function addReading(make: MakeCommand): void {
     .argument('<namespace>', namespaceHelp)
     .option('--with <env>', 'compare the current release with that of another environment');
   compareArguments(make('compare', 'compare the current releases of two environments', compare));
+  make('declared', 'list the keys that config classes read, with types and defaults', declared).argument(
+    '<namespace>',
+    namespaceHelp,
+  );
   make('history', 'list the releases of a namespace, newest first', history)
     .argument('<namespace>', namespaceHelp)
     .option('--limit <number>', 'maximum number of releases', '20')
@@ -119,6 +132,7 @@ function addEditing(make: MakeCommand): void {
   make('set', 'change values in the draft; `release` publishes them', set)
     .argument('<namespace>', namespaceHelp)
     .argument('[path=value...]', 'values to set; parsed as JSON if valid, otherwise strings')
+    .option('--secret <path>', 'encrypt the value from stdin and set it at this path')
     .option('--unset <path...>', 'delete these values, maps or list items')
     .option('--create', 'create the environment, app and namespace if they do not exist')
     .addOption(
@@ -136,22 +150,32 @@ function addReleasing(make: MakeCommand): void {
   make('try', 'run drafts on one instance until you press Ctrl+C', tryOn)
     .argument('<namespace...>', namespaceHelp)
     .requiredOption('--on <instance>', 'instance name, or app/instance');
-  waiting(make('release', 'release the namespaces that changed, in one transaction', release))
+  make('check', 'validate drafts on running instances without releasing them', check).argument(
+    '<namespace...>',
+    namespaceHelp,
+  );
+  rolloutArguments(
+    waiting(make('release', 'release the namespaces that changed, in one transaction', release)),
+  )
     .argument('<namespace...>', namespaceHelp)
     .option('--without <path...>', 'keep the changes at these paths in the draft')
-    .option('--rollback-on-failure', 'roll back this release if --wait fails');
+    .option('--allow-missing-keys <reason>', 'release secrets although instances have not reported their key')
+    .option('--rollback-on-failure', 'roll back this release if --wait fails; implies --check');
   waiting(make('rollback', 'roll back the current release and all namespaces released with it', rollback))
     .argument('<namespace>', namespaceHelp)
     .option('--to <release>', 'restore this release number instead, in this namespace only');
 }
 
 function waiting(command: Command): Command {
-  return command
+  return preflightArguments(command)
     .option('-m, --message <text>', 'comment for the history and audit log')
     .option('--dry-run', 'show the changes without applying them')
     .option(
-      '--wait <percentage>',
-      'wait until this percentage of instances has applied the release, such as 95%',
+      '--wait [percentage]',
+      'wait until this percentage of instances has applied the release, such as 95%; without a value, until a rollout ends',
     )
-    .option('--timeout <duration>', 'time limit for --wait, in seconds (60s) or minutes (2m)', '60s');
+    .option(
+      '--timeout <duration>',
+      'time limit for --wait, in seconds (60s) or minutes (2m) (default: 60s; none for a rollout)',
+    );
 }

@@ -3,8 +3,9 @@ import {
   changeCount,
   type DraftDocument,
   editsOf,
+  maskedChanges,
   type NamespaceName,
-  type NamespaceState,
+  secretPathsOf,
   settingsBetween,
 } from '@conclave/center-api';
 import { ExistingNames } from '@conclave/center-api/archive';
@@ -18,13 +19,16 @@ import {
 import { editAndSave } from '../editor.js';
 import { UsageError } from '../exit-codes.js';
 import { changedSettingLines, changeLines, counted, extendsLines, settingLines } from './changes.js';
+import { warnOfSet } from './declared-command.js';
 import { valueIn } from './get-command.js';
 import { requireEnv } from './known-names.js';
+import { readSecret, saveSecrets } from './secret-commands.js';
 import { type ConfigSession } from './session.js';
 import { assignmentOf, namespaceOf } from './words.js';
 
 interface SetOptions {
   readonly unset?: readonly string[];
+  readonly secret?: string;
   readonly create?: boolean;
   readonly format?: DocumentFormat;
 }
@@ -34,11 +38,18 @@ export async function set(
   session: ConfigSession,
   ref: string,
   words: readonly string[],
-  { unset = [], create = false, format }: SetOptions,
+  { unset = [], secret, create = false, format }: SetOptions,
 ): Promise<void> {
-  if (words.length + unset.length === 0) {
+  if (words.length + unset.length === 0 && secret === undefined) {
     throw new UsageError('nothing to set; pass path=value or --unset path');
   }
+  // A word after the path is probably the secret, so the error must not repeat it.
+  if (words.length + unset.length > 0 && secret !== undefined) {
+    throw new UsageError(
+      '--secret sets one value, from stdin; nothing was changed; set other values separately',
+    );
+  }
+  const secrets = secret === undefined ? [] : [await readSecret(session.terminal, secret)];
   const name = namespaceOf(ref, session.env);
   const edit = {
     set: Object.fromEntries(words.map(assignmentOf)) as Record<string, ConfigValue>,
@@ -51,11 +62,14 @@ export async function set(
     if (!(await names.has(name))) editDocument(format ?? 'yaml', '', editsOf(edit));
     await names.make(name, format === undefined ? {} : { format });
   }
-  const draft = await session.center.editDraft(name, edit).catch((error: unknown) => {
+  const saving =
+    secrets.length > 0 ? saveSecrets(session, ref, secrets) : session.center.editDraft(name, edit);
+  const draft = await saving.catch((error: unknown) => {
     if (!(error instanceof CenterError) || error.code !== 'not-found') throw error;
     throw new UsageError(`${error.message}, or add --create`);
   });
   showDraft(session, ref, draft);
+  await warnOfSet(session, name, edit.set);
 }
 
 /** `--unset` consumes all following words, so an assignment after it would be ignored as a missing path. */
@@ -116,11 +130,12 @@ export async function diff(
       ? new Map<string, ConfigValue>()
       : parseReleased(current.format, current.content).document.values,
   );
-  const changes = differenceOf(here!, there!).map(({ path, before, after }) => ({
+  const differences = differenceOf(here!, there!).map(({ path, before, after }) => ({
     path,
     ...(before === undefined ? {} : { before }),
     ...(after === undefined ? {} : { after }),
   }));
+  const changes = maskedChanges(differences, secretPathsOf(state, theirs));
   session.show(changes, () => [
     `${session.env} → ${other}`,
     ...changeLines(changes, Infinity),

@@ -6,6 +6,7 @@ import {
   compareReleases,
   type Comparison,
   type DraftMarks,
+  maskedComparison,
   planPromotion,
   type PromotionPlan,
   readEnvironments,
@@ -27,6 +28,7 @@ export function promoteArguments(command: Command): void {
     .argument('[path...]', 'values or maps to promote (default: all values and the extended namespaces)')
     .requiredOption('--to <env>', 'environment whose draft receives the values')
     .option('--extends', 'promote the list of extended namespaces, and only the values that you name')
+    .option('--secrets', 'also promote secrets; needs the role revealer in the source environment')
     .option('--prune', 'also delete values that only the target environment has')
     .option('--overwrite', 'replace conflicting changes in the target draft')
     .option('--dry-run', 'show the changes without saving them');
@@ -39,7 +41,7 @@ export async function compare(
   { with: other }: { readonly with: string },
 ): Promise<void> {
   const pair = await readEnvironments(session.center, namespaceOf(ref, session.env), other);
-  const comparison = compareReleases(pair);
+  const comparison = maskedComparison(compareReleases(pair), pair);
   session.show(comparison, () => {
     const lines = differenceLines(comparison, session.env, other, 'conflicts with');
     return [
@@ -53,6 +55,7 @@ export async function compare(
 interface PromoteOptions {
   readonly to: string;
   readonly extends?: boolean;
+  readonly secrets?: boolean;
   readonly prune?: boolean;
   readonly overwrite?: boolean;
   readonly dryRun?: boolean;
@@ -63,21 +66,28 @@ export async function promote(
   session: ConfigSession,
   ref: string,
   paths: readonly string[],
-  { to, extends: bases = false, prune = false, overwrite = false, dryRun = false }: PromoteOptions,
+  {
+    to,
+    extends: bases = false,
+    secrets = false,
+    prune = false,
+    overwrite = false,
+    dryRun = false,
+  }: PromoteOptions,
 ): Promise<void> {
   const pair = await readEnvironments(session.center, namespaceOf(ref, session.env), to);
   const selection = paths.length > 0 || bases ? { paths, extends: bases } : {};
   let plan: PromotionPlan;
   try {
-    plan = planPromotion(pair, { ...selection, prune, overwrite });
+    plan = planPromotion(pair, { ...selection, secrets, prune, overwrite });
   } catch (error) {
     if (!(error instanceof CenterError) || error.field !== 'overwrite') throw error;
     throw new CenterError({ code: error.code, message: `${error.message} with --overwrite` });
   }
   const draft = dryRun ? null : await applyPromotion(session.center, plan);
-  const { save, ...result } = plan;
+  const { save, ...result } = maskedComparison(plan, pair);
   const verb = save === null ? 'unchanged' : dryRun ? 'would promote' : 'promoted';
-  const lines = differenceLines(plan, session.env, to, 'overwrites a change in');
+  const lines = differenceLines(result, session.env, to, 'overwrites a change in');
   const others = plan.otherDraftPaths.map(pathName);
   session.show({ ...result, isSaved: draft !== null }, () => [
     `${verb}  ${ref} from '${session.env}' to the draft in '${to}'${save === null ? ': nothing to promote' : ''}`,
@@ -123,7 +133,7 @@ function differenceLines(
 
 function skippedLine({ path, isSecret }: ComparedValue, target: string): string {
   const reason = isSecret
-    ? 'secrets are encrypted per environment'
+    ? 'secrets are encrypted per environment; see --secrets'
     : `only in '${target}'; --prune deletes it`;
   return `skipped  ${pathName(path)}: ${reason}`;
 }

@@ -8,20 +8,24 @@ import {
 import { refText } from '@conclave/config-model';
 import { exitCodes, UsageError } from '../exit-codes.js';
 import { changedSettingLines, changeLines, counted } from './changes.js';
+import { warnOfRelease } from './declared-command.js';
+import { type PreflightFlags, preflightOptions, reportPreflight, withPreflight } from './preflight-flags.js';
 import { hasApplied, progressLines, waitForInstances, type WaitTarget } from './release-progress.js';
+import { planOf, type RolloutOptions, startRollout } from './rollout-commands.js';
 import { type ConfigSession } from './session.js';
 import { namespaceOf, positiveInteger, shareOf, timeOf } from './words.js';
 
-interface PublishOptions {
+interface PublishOptions extends PreflightFlags {
   readonly message?: string;
   readonly dryRun?: boolean;
-  readonly wait?: string;
-  readonly timeout: string;
+  readonly wait?: string | true;
+  readonly timeout?: string;
 }
 
-interface ReleaseOptions extends PublishOptions {
+interface ReleaseOptions extends PublishOptions, RolloutOptions {
   readonly without?: readonly string[];
   readonly rollbackOnFailure?: boolean;
+  readonly allowMissingKeys?: string;
 }
 
 interface RollbackOptions extends PublishOptions {
@@ -36,7 +40,8 @@ export async function release(
 ): Promise<number> {
   const { center, env } = session;
   const { message: comment = '', dryRun = false, without = [], rollbackOnFailure = false } = options;
-  const target = targetOf(options);
+  const plan = planOf(options);
+  const target = plan === undefined ? targetOf(options) : undefined;
   if (rollbackOnFailure && target === undefined) {
     throw new UsageError('--rollback-on-failure requires --wait, such as --wait 95%; nothing was released');
   }
@@ -47,14 +52,21 @@ export async function release(
     const { app, namespace } = namespaceOf(ref, env);
     return { app, namespace, ...(without.length === 0 ? {} : { without }) };
   });
-  const request = { env, documents, comment, dryRun };
-  const outcome = await center
-    .release(request)
-    .catch(
-      onReason(['nothing-to-release', 'partly-unchanged'], () =>
-        center.release({ ...request, skipUnchanged: true }),
-      ),
+  if (plan !== undefined)
+    return startRollout(
+      session,
+      { env, documents, comment, dryRun, allowMissingKeys: options.allowMissingKeys },
+      plan,
+      options,
     );
+  const preflight = preflightOptions(rollbackOnFailure ? { ...options, check: true } : options);
+  const outcome = await withPreflight(session.terminal, preflight, (field) => {
+    const request = { env, documents, comment, dryRun, allowMissingKeys: options.allowMissingKeys, ...field };
+    const retry = () => center.release({ ...request, skipUnchanged: true });
+    return center.release(request).catch(onReason(['nothing-to-release', 'partly-unchanged'], retry));
+  });
+  reportPreflight(session.terminal, outcome, preflight);
+  warnOfRelease(session, outcome);
   session.showLines([
     ...documentLines(outcome, dryRun ? 'would release' : 'released'),
     ...(outcome.skipped ?? []).map((name) => `unchanged  ${refText(name)} in '${env}': nothing to release`),
@@ -70,17 +82,24 @@ export async function rollback(
 ): Promise<number> {
   const { to, message: comment = '', dryRun = false } = options;
   const target = targetOf(options);
-  const outcome = await session.center.rollback({
+  const preflight = preflightOptions(options);
+  const request = {
     ...namespaceOf(ref, session.env),
     ...(to === undefined ? {} : { to: positiveInteger('--to', to) }),
     comment,
     dryRun,
-  });
+  };
+  const outcome = await withPreflight(session.terminal, preflight, (field) =>
+    session.center.rollback({ ...request, ...field }),
+  );
+  reportPreflight(session.terminal, outcome, preflight);
   session.showLines(rollbackLines(outcome, dryRun ? 'would roll back' : 'rolled back'));
   return conclude(session, outcome, target, false);
 }
 
-function targetOf({ wait, timeout }: PublishOptions): WaitTarget | undefined {
+function targetOf({ wait, timeout = '60s' }: PublishOptions): WaitTarget | undefined {
+  if (wait === true)
+    throw new UsageError('--wait needs a percentage, such as --wait 95%, except with --rollout or --gray');
   const timeoutMs = timeOf(timeout);
   return wait === undefined ? undefined : { fraction: shareOf(wait), timeoutMs };
 }
@@ -104,6 +123,7 @@ async function conclude(
 ): Promise<number> {
   const result: { progress?: readonly Progress[]; rollback?: ReleaseOutcome } = {};
   try {
+    if (outcome.preflight?.isBlocked === true) return exitCodes.blocked;
     if (target === undefined || outcome.revision === undefined) return exitCodes.done;
     result.progress = await waitForInstances(session, outcome, target);
     session.showLines(result.progress.flatMap(progressLines));

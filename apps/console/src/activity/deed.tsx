@@ -1,8 +1,11 @@
 import { type ActivityEntry } from '@conclave/center-api';
 import { Link } from '@tanstack/react-router';
 import { type ReactNode } from 'react';
+import { ApprovalAction, isApprovalAction } from '../approval/approval-links.js';
 import { isLifecycleAction, LifecycleAction } from '../lifecycle/lifecycle-action.js';
+import { isRolloutAction, RolloutAction } from '../rollout/rollout-links.js';
 import { sharingSentence } from '../sharing/sharing-sentence.js';
+import { isSecretAction, SecretAuditLine } from '../secrets/secret-audit-line.js';
 import { CoordinationAction, coordinationActions } from '../coordination/coordination-action.js';
 import { useTexts } from '../texts/texts.js';
 import { TrialDeed } from '../trial/trial-deed.js';
@@ -11,6 +14,8 @@ import { AccessDeed } from '../users/access-deed.js';
 
 const known = [
   'action_released',
+  'action_preflight-overridden',
+  'action_preflight-acknowledged',
   'action_draft-discarded',
   'action_app-created',
   'action_env-created',
@@ -18,6 +23,8 @@ const known = [
   'action_namespace-changed',
   'action_app-changed',
   'action_env-changed',
+  'action_env-protected',
+  'action_env-unprotected',
 ] as const;
 
 /**
@@ -26,7 +33,10 @@ const known = [
 export function Deed({ env, entry }: { readonly env: string; readonly entry: ActivityEntry }) {
   const { say } = useTexts();
   const { action, app, namespace, instance } = entry;
+  if (isSecretAction(action)) return <SecretAuditLine entry={entry} />;
   if (isLifecycleAction(action)) return <LifecycleAction entry={entry} />;
+  if (isApprovalAction(action)) return <ApprovalAction action={action} entry={entry} />;
+  if (isRolloutAction(action)) return <RolloutAction env={env} entry={entry} />;
   if (isAccessAction(action)) return <AccessDeed action={action} entry={entry} />;
   const onLocks = coordinationActions.find((each) => each === action);
   if (onLocks !== undefined) return <CoordinationAction env={env} action={onLocks} entry={entry} />;

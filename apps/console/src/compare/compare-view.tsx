@@ -7,6 +7,7 @@ import {
   type Comparison,
   type EnvironmentPair,
   formatGrant,
+  maskedComparison,
   type NamespaceName,
   type NamespaceState,
   planPromotion,
@@ -64,7 +65,9 @@ function Target({ source, name }: { readonly source: NamespaceState; readonly na
   const { data: target, error, refetch } = useQuery({ ...read.namespace(name), retry: false, staleTime: 0 });
   const compared = useMemo(() => {
     try {
-      return { comparison: target && compareReleases({ source, target }) };
+      return {
+        comparison: target && maskedComparison(compareReleases({ source, target }), { source, target }),
+      };
     } catch (problem) {
       return { problem };
     }
@@ -160,7 +163,12 @@ function Promote({ pair, rows, obstacle, onSaved }: PromoteProps) {
   const promoting = useMutation({
     mutationFn: () => {
       const paths = rows.filter(({ id }) => id !== extendsId).map(({ path }) => path);
-      const plan = planPromotion(pair, { paths, extends: paths.length < rows.length, overwrite });
+      const plan = planPromotion(pair, {
+        paths,
+        extends: paths.length < rows.length,
+        overwrite,
+        secrets: true,
+      });
       return applyPromotion(center(), plan);
     },
     onSuccess: onSaved,

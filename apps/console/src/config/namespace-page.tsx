@@ -3,11 +3,14 @@ import { useQuery } from '@tanstack/react-query';
 import { Link, useParams, useSearch } from '@tanstack/react-router';
 import { lazy, Suspense, useState } from 'react';
 import { read } from '../center.js';
+import { CleartextNotice } from '../declared/key-warnings.js';
+import { MaskedText } from '../declared/masked-text.js';
 import { AppSettings } from '../lifecycle/app-settings.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { When } from '../parts/when.js';
 import { WriteButton } from '../parts/write-button.js';
 import { type NamespaceView, namespaceViews } from '../router.js';
+import { RolloutNotes } from '../rollout/rollout-links.js';
 import { NamespaceLinks } from '../sharing/private-links.js';
 import { useTexts } from '../texts/texts.js';
 import { TrialNotes, useTrials } from '../trial/trial-notes.js';
@@ -96,6 +99,7 @@ function Namespace(name: Name) {
   return (
     <div className="grow">
       <Heading {...name} state={state.data} />
+      <RolloutNotes env={name.env} app={name.app} namespaces={[name.namespace]} />
       <TrialNotes trials={trials} states={[state.data]} />
       <Views {...name} views={views} view={view} />
       {isReadOnly && <div className="notice">{say('publicReadOnly', { app: name.app })}</div>}
@@ -112,9 +116,14 @@ function Namespace(name: Name) {
           {state.data.draft.problem}
         </div>
       )}
+      <CleartextNotice state={state.data} />
       <Suspense fallback={<Skeleton />}>
         {view === 'table' && <ValueTable name={name} state={state.data} />}
-        {view === 'text' && <TextView name={name} state={state.data} />}
+        {view === 'text' && (
+          <MaskedText state={state.data}>
+            <TextView name={name} state={state.data} />
+          </MaskedText>
+        )}
         {view === 'history' && <HistoryView name={name} />}
         {view === 'compare' && <CompareView name={name} state={state.data} />}
         {view === 'settings' && <SettingsView name={name} state={state.data} />}

@@ -1,9 +1,11 @@
-import { type ConfigValue } from '@conclave/config-model';
+import { type ConfigValue, type KeyWarning } from '@conclave/config-model';
 import { type KeyboardEvent, useRef, useState } from 'react';
+import { KeyWarningLine } from '../declared/key-warnings.js';
 import { useConnection } from '../parts/connection.js';
 import { Change, textOf, valueOf } from '../parts/values.js';
 import { When } from '../parts/when.js';
 import { type Needs, useDenial, WriteButton } from '../parts/write-button.js';
+import { SecretActions } from '../secrets/secret-actions.js';
 import { useTexts } from '../texts/texts.js';
 import { type ValueRow } from './value-rows.js';
 
@@ -12,6 +14,8 @@ export function ValueLine({
   needs,
   row,
   typed,
+  violations,
+  warning,
   measure,
   index,
   isNamed,
@@ -22,6 +26,9 @@ export function ValueLine({
   readonly row: ValueRow;
   /** The entered value, until the draft has it. */
   readonly typed: ConfigValue | undefined;
+  /** Why running instances would reject the value. */
+  readonly violations: readonly string[];
+  readonly warning: KeyWarning | undefined;
   readonly measure: (line: HTMLElement | null) => void;
   readonly index: number;
   /** True when the address names this line. */
@@ -40,7 +47,16 @@ export function ValueLine({
     >
       <td className="mono">{path}</td>
       <td>
-        <ValueCell needs={needs} row={row} typed={typed} set={set} />
+        <div className="row">
+          <ValueCell needs={needs} row={row} typed={typed} set={set} />
+          {origin === undefined && <SecretActions path={path} value={value} isSecret={row.isSecret} />}
+        </div>
+        {violations.length === 0 && <KeyWarningLine warning={warning} />}
+        {violations.map((message) => (
+          <div key={message} className="cell-violation" role="alert">
+            {message}
+          </div>
+        ))}
       </td>
       <td className="dim">
         <span className="row">

@@ -2,6 +2,8 @@ const shapes = {
   overview: 'M2 8.5 8 3l6 5.5M4 7.5V13h8V7.5',
   config: 'M3 4h10M3 8h10M3 12h6',
   instances: 'M2.5 3.5h11v4h-11zM2.5 9h11v4h-11z',
+  approvals: 'M8 2l5 2v4c0 3-2 5-5 6-3-1-5-3-5-6V4zM6 8l1.5 1.5L10 6.5',
+  rollouts: 'M2 13h4V9.5h4V6h4V3',
   locks: 'M5.5 7.5a2.75 2.75 0 1 0 0 5.5 2.75 2.75 0 0 0 0-5.5M7.5 8.3 13 2.8M11 4.8l2 2',
   elections: 'M4 14V2.5M4 3h8.5l-2 3 2 3H4',
   services: 'M2.5 5.5h10M10 3l2.5 2.5L10 8M13.5 10.5h-10M6 8l-2.5 2.5L6 13',

@@ -3,6 +3,8 @@ export const pages = [
   { name: 'overview', to: '/$env', letter: 'o' },
   { name: 'config', to: '/$env/-/config', letter: 'c' },
   { name: 'instances', to: '/$env/-/instances', letter: 'i' },
+  { name: 'rollouts', to: '/$env/-/rollouts', letter: 'r' },
+  { name: 'approvals', to: '/$env/-/approvals', letter: 'p' },
   { name: 'locks', to: '/$env/-/locks', letter: 'l' },
   { name: 'elections', to: '/$env/-/elections', letter: 'e' },
   { name: 'services', to: '/$env/-/services', letter: 'v' },

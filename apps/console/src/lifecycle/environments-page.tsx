@@ -2,10 +2,12 @@ import { type ChangeEnv, type Env } from '@conclave/center-api';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
 import { useState } from 'react';
+import { ProtectEnv } from '../approval/protect-env.js';
 import { center, read } from '../center.js';
 import { NameForm } from '../config/new-names.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { useDenial, WriteButton } from '../parts/write-button.js';
+import { EnforcePreflight } from '../preflight/enforce-preflight.js';
 import { useTexts } from '../texts/texts.js';
 import { DescriptionForm } from './description-form.js';
 import { ownerOf, reloadNames } from './lifecycle-queries.js';
@@ -66,7 +68,7 @@ function NewEnv({ onClose }: { readonly onClose: () => void }) {
 }
 
 function EnvPanel({
-  env: { name, isProduction, description = '' },
+  env: { name, isProduction, enforcePreflight = false, description = '' },
   position,
   count,
 }: {
@@ -95,6 +97,12 @@ function EnvPanel({
           needs={ownerOf(object)}
           isSaving={isPending}
           save={(text) => mutate({ description: text })}
+        />
+        <ProtectEnv env={name} />
+        <EnforcePreflight
+          isEnforced={enforcePreflight}
+          denial={denial}
+          onChange={(isEnforced) => mutate({ enforcePreflight: isEnforced })}
         />
         <div className="row lifecycle-part">
           <label className="row grow" title={denial}>

@@ -1,10 +1,13 @@
 import { type Progress } from '@conclave/center-api';
 import { useQuery, type UseQueryResult } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
+import { ApprovalLinks } from '../approval/approval-links.js';
+import { useApprovalsToWatch } from '../approval/approval-queries.js';
 import { read } from '../center.js';
 import { clusterQuery } from '../cluster/cluster-queries.js';
 import { isOutage, Problem, problemKey } from '../cluster/problem.js';
 import { SuspendedPurges, useSuspendedPurges } from '../lifecycle/suspended-purges.js';
+import { RolloutLinks, useRolloutsToWatch } from '../rollout/rollout-links.js';
 import { LinkLines, useOpenLinks } from '../sharing/private-links.js';
 import { useLongHeldLocks } from '../coordination/coordination-queries.js';
 import { LongHeldLocks } from '../coordination/long-held-locks.js';
@@ -32,6 +35,8 @@ export function NeedsSomebody({
   const namespaces = useQuery(read.namespaces(env));
   const cluster = useQuery(clusterQuery(10_000));
   const suspended = useSuspendedPurges();
+  const rollouts = useRolloutsToWatch(env);
+  const approvals = useApprovalsToWatch(env);
   const links = useOpenLinks(env);
   const problems = cluster.data?.problems ?? [];
   const locks = useLongHeldLocks(env);
@@ -60,9 +65,10 @@ export function NeedsSomebody({
     <div className="panel">
       <h2>{say('needsSomebody')}</h2>
       <div className="list">
-        {needs.length + links.length + suspended.length === 0 && (isKnown ? isStoreHealthy : hasFailed) && (
-          <div className="dim">{say(isKnown ? 'allGood' : 'notKnown')}</div>
-        )}
+        {needs.length + links.length + suspended.length + rollouts.length + approvals.count === 0 &&
+          (isKnown ? isStoreHealthy : hasFailed) && (
+            <div className="dim">{say(isKnown ? 'allGood' : 'notKnown')}</div>
+          )}
         {cluster.isError && isKnown && <div className="dim">{say('clusterNotKnown')}</div>}
         {problems.map((problem) => (
           <Link key={problemKey(problem)} to="/-/cluster">
@@ -70,6 +76,8 @@ export function NeedsSomebody({
             <Problem problem={problem} />
           </Link>
         ))}
+        <ApprovalLinks approvals={approvals} />
+        <RolloutLinks rollouts={rollouts} />
         <SuspendedPurges suspended={suspended} />
         <LinkLines links={links} />
         {locks.isError && isKnown && <div className="dim">{say('longHeldNotKnown')}</div>}

@@ -5,15 +5,23 @@ import {
   type Instance,
   type NamespaceState,
   type NamespaceSummary,
+  type PreflightOptions,
 } from '@conclave/center-api';
 import { useMutation, useQueries, useQuery } from '@tanstack/react-query';
 import { useNavigate, useParams } from '@tanstack/react-router';
 import { useState } from 'react';
+import { ReleaseLabel } from '../approval/release-label.js';
 import { center, queries, read } from '../center.js';
+import { DraftWarnings } from '../declared/key-warnings.js';
 import { takenBy } from '../instances/taking.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { Diff } from '../parts/values.js';
 import { useNeedsAll, WriteButton } from '../parts/write-button.js';
+import { MissingKeys } from '../secrets/missing-keys.js';
+import { PreflightPanel, releaseOptions } from '../preflight/preflight-panel.js';
+import { isPreflightFailure, usePreflight } from '../preflight/use-preflight.js';
+import { RolloutButton } from '../rollout/rollout-dialog.js';
+import { RolloutNotes } from '../rollout/rollout-links.js';
 import { useTexts } from '../texts/texts.js';
 import { TrialNotes, useTrials } from '../trial/trial-notes.js';
 import { TryDialog } from '../trial/try-dialog.js';
@@ -73,9 +81,10 @@ function Composer({
         <Affected env={env} takers={takers} states={states} trials={trials} />
       </div>
       <div style={{ marginTop: 16 }}>
+        <RolloutNotes env={env} app={app} namespaces={names} />
         <TrialNotes trials={trials} states={states} />
       </div>
-      <Confirm env={env} app={app} states={states} takers={takers} isTried={trials.length > 0} />
+      <Confirm env={env} states={states} takers={takers} isTried={trials.length > 0} />
     </>
   );
 }
@@ -145,43 +154,57 @@ function documentsOf(states: readonly NamespaceState[]): readonly DraftToRelease
   }));
 }
 
-function Confirm({
-  env,
-  app,
-  states,
-  takers,
-  isTried,
-}: {
+/** Opens the progress page of the first released namespace. */
+function useShowReleased([first]: readonly NamespaceState[]): () => Promise<void> {
+  const navigate = useNavigate();
+  return async () => {
+    await queries.invalidateQueries({ queryKey: ['config'] });
+    if (first === undefined) return;
+    const { env, app, namespace } = first;
+    await navigate({ to: '/$env/$app/$namespace/released', params: { env, app, namespace } });
+  };
+}
+
+interface ConfirmProps {
   readonly env: string;
-  readonly app: string;
   readonly states: readonly NamespaceState[];
   readonly takers: readonly Instance[];
   readonly isTried: boolean;
-}) {
+}
+
+function Confirm({ env, states, takers, isTried }: ConfirmProps) {
   const { say } = useTexts();
   const [comment, setComment] = useState('');
   const [isTrying, setIsTrying] = useState(false);
-  const navigate = useNavigate();
-  const [first] = states;
+  const check = usePreflight(env, states, takers.length > 0);
+  const [options, setOptions] = useState<PreflightOptions>({});
+  const preflight = releaseOptions(check, options);
   const releasing = useMutation({
-    mutationFn: () => center().release({ env, comment, documents: documentsOf(states) }),
-    onSuccess: async () => {
-      await queries.invalidateQueries({ queryKey: ['config'] });
-      if (first === undefined) return;
-      const { namespace } = first;
-      await navigate({ to: '/$env/$app/$namespace/released', params: { env, app, namespace } });
-    },
+    mutationFn: (allowMissingKeys: string | undefined) =>
+      center().release({ env, comment, documents: documentsOf(states), preflight, allowMissingKeys }),
+    onError: (error) => void (isPreflightFailure(error) && check.refetch()),
+    onSuccess: useShowReleased(states),
   });
   const needs = useNeedsAll('releaser', states);
   const isWrong = states.length === 0 || states.some(({ draft }) => draft?.problem !== undefined);
   return (
     <>
+      {states.map((state) => (
+        <DraftWarnings key={state.namespace} state={state} preflight={check.data ?? undefined} />
+      ))}
+      <PreflightPanel
+        query={check}
+        hasInstances={takers.length > 0}
+        options={options}
+        setOptions={setOptions}
+      />
       <Failure error={releasing.error} />
+      <MissingKeys error={releasing.error} override={releasing.mutate} />
       <form
         className="panel row confirm"
         onSubmit={(event) => {
           event.preventDefault();
-          releasing.mutate();
+          releasing.mutate(undefined);
         }}
       >
         <input
@@ -195,13 +218,17 @@ function Confirm({
         <WriteButton className="button" needs={needs} disabled={isWrong} onClick={() => setIsTrying(true)}>
           {say('tryOnOne')}
         </WriteButton>
+        <RolloutButton
+          release={{ env, comment, documents: documentsOf(states), preflight }}
+          disabled={isWrong || preflight === undefined}
+        />
         <WriteButton
           type="submit"
           className="button primary"
           needs={needs}
-          disabled={releasing.isPending || isWrong}
+          disabled={releasing.isPending || isWrong || preflight === undefined}
         >
-          {say(isTried ? 'releaseToAll' : 'releaseToInstances', { count: takers.length })}
+          <ReleaseLabel env={env} isTried={isTried} count={takers.length} />
         </WriteButton>
       </form>
       {isTrying && (

@@ -1,4 +1,5 @@
 import { accessEn } from './access.js';
+import { approvalsEn } from './approvals.js';
 import { bringingEn } from './bringing.js';
 import { clusterEn } from './cluster.js';
 import { compareEn } from './compare.js';
@@ -6,7 +7,11 @@ import { coordinationEn } from './coordination.js';
 import { findingEn } from './finding.js';
 import { importEn } from './import-export.js';
 import { lifecycleEn } from './lifecycle.js';
+import { rolloutsEn } from './rollouts.js';
+import { secretsEn } from './secrets.js';
 import { loginEn } from './login.js';
+import { declaredEn } from './declared.js';
+import { preflightEn } from './preflight.js';
 import { restoreEn } from './restore.js';
 import { sharingEn } from './sharing.js';
 import { trialEn } from './trial.js';
@@ -178,9 +183,14 @@ export const en = {
   ...accessEn,
   ...bringingEn,
   ...compareEn,
+  ...declaredEn,
+  ...preflightEn,
   ...clusterEn,
   ...findingEn,
   ...lifecycleEn,
+  ...rolloutsEn,
+  ...approvalsEn,
+  ...secretsEn,
   ...trialEn,
   ...restoreEn,
   ...sharingEn,

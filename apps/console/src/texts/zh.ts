@@ -1,4 +1,5 @@
 import { accessZh } from './access.js';
+import { approvalsZh } from './approvals.js';
 import { bringingZh } from './bringing.js';
 import { clusterZh } from './cluster.js';
 import { compareZh } from './compare.js';
@@ -7,7 +8,11 @@ import { coordinationZh } from './coordination.js';
 import { findingZh } from './finding.js';
 import { importZh } from './import-export.js';
 import { lifecycleZh } from './lifecycle.js';
+import { rolloutsZh } from './rollouts.js';
+import { secretsZh } from './secrets.js';
 import { loginZh } from './login.js';
+import { declaredZh } from './declared.js';
+import { preflightZh } from './preflight.js';
 import { restoreZh } from './restore.js';
 import { sharingZh } from './sharing.js';
 import { trialZh } from './trial.js';
@@ -164,9 +169,14 @@ export const zh: Texts = {
   ...accessZh,
   ...bringingZh,
   ...compareZh,
+  ...declaredZh,
+  ...preflightZh,
   ...clusterZh,
   ...findingZh,
   ...lifecycleZh,
+  ...rolloutsZh,
+  ...approvalsZh,
+  ...secretsZh,
   ...trialZh,
   ...restoreZh,
   ...sharingZh,

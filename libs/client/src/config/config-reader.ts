@@ -8,17 +8,20 @@ import { ClosedError, type ConclaveError, UnavailableError } from '../base/error
 import { type KvStore } from '../base/kv-store.js';
 import { type BatchCause } from '../watch/revision-batch.js';
 import { type ConfigSettings, namespaceName, shownName } from './config-options.js';
+import { DataKeys } from './data-keys.js';
 import { type ConfigFreshness, type DocumentView, type NamespaceStatus } from './document-view.js';
 import { type DocumentLayers, documentOrRefusal, extendedNames } from './effective-document.js';
 import { LocalFiles } from './local-files.js';
 import { type FeedDependencies, NamespaceFeed } from './namespace-feed.js';
+import { type AdmissionContext, ReleaseAdmission } from './release-admission.js';
 import { type StoredRows } from './release-choice.js';
 import { type LoadedRelease } from './release-content.js';
 import { type NamespaceState, ReleaseGate } from './release-gate.js';
 import { StateCache } from './state-cache.js';
 import { type ClassIdentity, type ClassRejection, TrackedNamespace } from './tracked-namespace.js';
+import { type Update } from './whole-release.js';
 
-export interface ReaderDependencies extends Omit<FeedDependencies, 'traits'> {
+export interface ReaderDependencies extends Omit<FeedDependencies, 'traits' | 'dataKeys'> {
   readonly store: KvStore;
 }
 
@@ -45,8 +48,10 @@ const retryFailedMs = 30_000;
 export class ConfigReader {
   private readonly tracked = new Map<string, TrackedNamespace>();
   private readonly gate: ReleaseGate;
+  private readonly admission: ReleaseAdmission;
   private readonly cache: StateCache | undefined;
   private readonly files: LocalFiles;
+  readonly dataKeys: DataKeys;
   private readonly changes = new Subject<ViewChange>();
   private readonly news = new Subject<void>();
   /** Hot. The new views are in place before it emits. */
@@ -63,6 +68,7 @@ export class ConfigReader {
   constructor(
     private readonly context: ReaderDependencies,
     readonly settings: ConfigSettings,
+    application: Pick<AdmissionContext, 'validators' | 'classRejection'>,
   ) {
     const { clock } = context;
     const { app, env, cache, traits, warn } = settings;
@@ -73,9 +79,21 @@ export class ConfigReader {
       catchUp: (name, revision) => void this.tracked.get(name)?.feed?.catchUp(revision),
       show: (states) => this.onShown(states),
     });
+    this.admission = new ReleaseAdmission({
+      ...application,
+      asked: () => this.asked,
+      find: (name) => this.find(name),
+      fallback: (name) => this.cachedInstead(name),
+      commit: (updates, cause) => this.commit(updates, cause),
+      validated: () => {
+        this.keepAccepted();
+        this.news.next();
+      },
+    });
     const collect = (): ReadonlyMap<string, StoredRows> => this.rowsToKeep();
     this.cache = cache && new StateCache({ store: cache, id, clock, traits, warn, collect });
     this.files = new LocalFiles(settings, id, clock, () => this.refresh('change'));
+    this.dataKeys = new DataKeys(context, settings, () => this.onNewKeys());
     const error = new UnavailableError('the store has not been reached yet');
     this.unknown = { kind: 'stale', since: clock.wall(), error };
   }
@@ -125,7 +143,7 @@ export class ConfigReader {
   }
 
   isSettled(tracked: TrackedNamespace): boolean {
-    if (!this.isPrepared) return false;
+    if (!this.isPrepared || (tracked.isValidating && tracked.view === undefined)) return false;
     if (tracked.view !== undefined || tracked.live !== undefined || tracked.isOverdue) return true;
     return tracked.failure !== undefined && this.settings.mode === 'require-live';
   }
@@ -174,6 +192,20 @@ export class ConfigReader {
     this.news.next();
   }
 
+  /** Records that a config class rejects the view at its start, and uses the cached one. */
+  rejectedAtStart(tracked: TrackedNamespace): void {
+    tracked.forgetRows((name) => this.find(name));
+    this.admission.revertPartsOf(tracked);
+    this.news.next();
+  }
+
+  /** The inputs that a view would have with these releases. A pinned document is left out. */
+  partsWith(name: string, find: (name: string) => LoadedRelease | undefined): DocumentLayers {
+    const release = find(name);
+    const below = this.below(release, find);
+    return { ...this.commonParts(name), release, below, source: 'server', freshness: { kind: 'live' } };
+  }
+
   /** The cached document, for a start whose newest release is refused. */
   cachedView(name: string): DocumentView | undefined {
     const parts = this.cachedParts(name);
@@ -191,9 +223,10 @@ export class ConfigReader {
       tracked.feed?.close();
     }
     this.gate.close();
+    this.admission.close();
     this.files.close();
     this.replaced?.unsubscribe();
-    await this.cache?.close();
+    await Promise.all([this.cache?.close(), this.dataKeys.close()]);
     this.changes.complete();
     this.news.complete();
   }
@@ -201,10 +234,11 @@ export class ConfigReader {
   private start(): void {
     if (this.isStarted) return;
     this.isStarted = true;
-    const ready = Promise.all([this.cache?.load(), this.files.start()]);
+    const ready = Promise.all([this.cache?.load(), this.files.start(), this.dataKeys.start()]);
     void ready.then(() => {
       this.isPrepared = true;
       this.refresh('initial');
+      this.keepAccepted();
     });
     if (this.cache === undefined) return;
     this.replaced = this.context.store.replaced$.subscribe(({ clusterId }) =>
@@ -247,7 +281,7 @@ export class ConfigReader {
     this.gate.watch(name);
     tracked.feed = new NamespaceFeed(
       { ...parseRef(name), env },
-      { ...this.context, traits },
+      { ...this.context, traits, dataKeys: this.dataKeys },
       {
         state: (state) => {
           // The namespaces that this one extends must be read too, before the gate can let it pass.
@@ -312,20 +346,32 @@ export class ConfigReader {
     const names = new Set(states.map((state) => state.name));
     const affected = this.asked.filter((tracked) => tracked.mayChangeWith(names));
     this.refresh(cause, affected);
-    // Every config class has judged the new views by now.
+    this.keepAccepted();
+  }
+
+  /** Caches what the application has accepted. Every config class has validated the views by now. */
+  private keepAccepted(): void {
+    if (!this.isPrepared) return;
     // A base that a dependent rejects is not cached either: the cache could not start that dependent.
-    const suspects = new Set(this.asked.flatMap(({ isRefused, bases }) => (isRefused ? bases : [])));
-    for (const name of new Set([...names, ...affected.flatMap((one) => [one.name, ...one.bases])])) {
-      if (!suspects.has(name)) this.tracked.get(name)?.keepRows();
-    }
+    const suspects = new Set(
+      this.asked.flatMap((one) => (one.isRefused || one.isValidating ? one.bases : [])),
+    );
+    for (const tracked of this.tracked.values()) if (!suspects.has(tracked.name)) tracked.keepRows();
     for (const tracked of this.asked) tracked.keepDocuments();
     this.cache?.saveSoon();
+  }
+
+  /** Retries the documents that could not be decrypted. */
+  private onNewKeys(): void {
+    const refused = this.asked.filter(({ refusal }) => refusal !== undefined);
+    for (const tracked of refused) tracked.inputs = [];
+    if (refused.length > 0) this.onShown(refused.flatMap(({ live }) => live ?? []));
   }
 
   /** Renews the views whose inputs have changed, and emits them together. */
   private refresh(cause: BatchCause, among = this.asked): void {
     if (!this.isPrepared || this.stopping.signal.aborted) return;
-    const views = new Map<string, DocumentView>();
+    const updates: Update[] = [];
     for (const tracked of among) {
       const parts = tracked.isAsked ? this.partsOf(tracked) : undefined;
       if (parts === undefined) continue;
@@ -336,8 +382,19 @@ export class ConfigReader {
       if (inputs.length === tracked.inputs.length && inputs.every((one, i) => one === tracked.inputs[i]))
         continue;
       tracked.inputs = inputs;
+      updates.push({ tracked, parts, ...documentOrRefusal(parts) });
+    }
+    this.admission.propose(updates, cause);
+    this.news.next();
+  }
+
+  private commit(updates: readonly Update[], cause: BatchCause): void {
+    const views = new Map<string, DocumentView>();
+    for (const { tracked, parts, view: made, refusal } of updates) {
+      const isKnown = tracked.parts === parts && tracked.refusal === refusal;
+      if (refusal !== undefined && !isKnown) this.warnOfRejection(tracked.name, refusal);
       tracked.parts = parts;
-      const made = this.made(tracked, parts);
+      tracked.refusal = refusal;
       // A process that has just started has no last good document in memory, but the cache may have one.
       const view = made ?? (tracked.view === undefined ? this.cachedInstead(tracked.name) : undefined);
       if (view === undefined) continue;
@@ -346,18 +403,10 @@ export class ConfigReader {
       views.set(tracked.name, view);
     }
     if (views.size > 0) this.changes.next({ views, cause });
-    this.news.next();
   }
 
   private cachedInstead(name: string): DocumentView | undefined {
     return this.settings.mode === 'require-live' ? undefined : this.cachedView(name);
-  }
-
-  private made(tracked: TrackedNamespace, parts: DocumentLayers): DocumentView | undefined {
-    const { view, refusal } = documentOrRefusal(parts);
-    tracked.refusal = refusal;
-    if (refusal !== undefined) this.warnOfRejection(tracked.name, refusal);
-    return view;
   }
 
   /** The inputs of the current view, or undefined when there is nothing to show. */

@@ -11,6 +11,7 @@ import {
   of,
   Subject,
   Subscription,
+  take,
 } from 'rxjs';
 import { type OnConfigWarning } from '../base/config-warning.js';
 import {
@@ -26,18 +27,24 @@ import { type Leases } from '../lease/leases.js';
 import { type BatchCause } from '../watch/revision-batch.js';
 import { type Codec } from '../watch/state.js';
 import { type Watches } from '../watch/watches.js';
+import { BuildId } from './build-id.js';
 import { evaluateClass } from './class-values.js';
 import { type ConfigClassDefinition, type ConfigClassRef, definitionOf } from './config-class.js';
 import { type ConfigOptions, type ConfigSettings, settingsOf, shownName } from './config-options.js';
 import { ConfigReader, type ReaderDependencies, type ViewChange } from './config-reader.js';
-import { type ConfigRef, LiveConfigRef, type RefSource } from './config-ref.js';
+import { type ConfigRef, LiveConfigRef, type RefSource, rejectionOf } from './config-ref.js';
+import { Declarations } from './declarations.js';
 import { type DocumentView, type NamespaceStatus } from './document-view.js';
+import { type HealthCheck, HealthChecks, type RolloutPresence } from './health-checks.js';
 import { InstanceReport } from './instance-report.js';
 import { tracedApplying } from './observed-config.js';
 import { PlainClassSource } from './plain-class-source.js';
 import { plainValue } from './plain-keys.js';
+import { PreflightResponder } from './preflight-responder.js';
+import { rolloutPresence } from './rollout-presence.js';
 import { RunningReleases } from './running-releases.js';
 import { type ClassIdentity, type ClassRejection, type TrackedNamespace } from './tracked-namespace.js';
+import { type ConfigValidator, type ValidatorOptions, Validators } from './validators.js';
 
 export interface ConfigContext extends ReaderDependencies {
   readonly leases: Leases;
@@ -64,10 +71,12 @@ export class Configs {
   private readonly settings: ConfigSettings | undefined;
   private reader: ConfigReader | undefined;
   private report: InstanceReport | undefined;
+  private responder: PreflightResponder | undefined;
+  private readonly validators: Validators;
+  private readonly declarations = new Declarations();
   private readonly running = new RunningReleases({
     reader: () => this.reader,
-    variablePaths: (name, view) =>
-      [...(this.adopting.get(name) ?? [])].flatMap((ref) => ref.environmentPaths(view)),
+    variablePaths: (name, view) => this.refsOf(name).flatMap((ref) => ref.environmentPaths(view)),
     changed: () => this.report?.due(),
   });
   private readonly refs = new Map<object, Promise<AnyRef>>();
@@ -76,6 +85,7 @@ export class Configs {
   private readonly plainSources = new Map<string, PlainClassSource>();
   private readonly changes = new Subject<ViewChange>();
   private readonly subscriptions = new Subscription();
+  private readonly healthChecks: HealthChecks;
   private isClosed = false;
   private hasToldOfCache = false;
 
@@ -84,7 +94,10 @@ export class Configs {
     private readonly context: ConfigContext,
     options: ConfigOptions | undefined,
   ) {
+    this.validators = new Validators(context.clock);
     this.settings = options && settingsOf(options, context.warn);
+    const changed = (): void => this.report?.due();
+    this.healthChecks = new HealthChecks({ clock: context.clock, rollouts: () => this.rollouts(), changed });
     if (this.settings?.report !== true) return;
     // An instance that only takes locks reports too, so that the center can name it as their holder.
     const report = (): void => {
@@ -135,6 +148,7 @@ export class Configs {
     return this.held(() => {
       const reader = this.use();
       const name = reader.ask(namespace);
+      this.declarations.addOpaque(name);
       const view = reader.view(name);
       const later$ = this.changes.pipe(
         map((change) => change.views.get(name)),
@@ -174,11 +188,42 @@ export class Configs {
     return heldWhileSubscribed(this.context.holder, value$);
   }
 
+  /**
+   * Adds a health check, which runs every 2 s during a rollout and every 30 s otherwise. Three consecutive
+   * failures on a canary abort the rollout.
+   *
+   * @returns a function that removes the check.
+   */
+  addHealthCheck(check: HealthCheck): () => void {
+    return this.healthChecks.add(check);
+  }
+
+  /** Ends the health checks, and reports a clean shutdown to a running rollout. `close` does this too. */
+  announceStop(): void {
+    this.healthChecks.stop();
+    this.report?.announceStop();
+  }
+
+  /**
+   * Adds a validator, which may be asynchronous. Later changes are applied only after it has accepted them. A
+   * rejection keeps the last good documents and is reported to the center. The validator also runs for preflight
+   * checks. Add it before you request namespaces, so that it validates the first documents too.
+   *
+   * @returns a function that removes the validator.
+   * @throws InvalidArgumentError, ClosedError.
+   */
+  addValidator(validator: ConfigValidator, options: ValidatorOptions = {}): () => void {
+    this.use();
+    return this.validators.add(validator, options);
+  }
+
   /** Ends all reading. Never rejects. */
   async close(): Promise<void> {
+    this.announceStop();
     this.isClosed = true;
     this.subscriptions.unsubscribe();
     for (const source of this.plainSources.values()) source.close();
+    this.responder?.close();
     await this.report?.close();
     await this.reader?.close();
     for (const ref of [...this.adopting.values()].flatMap((refs) => [...refs])) ref.close();
@@ -190,6 +235,10 @@ export class Configs {
     return defer(() => heldWhileSubscribed(this.context.holder, source()));
   }
 
+  private rollouts(): RolloutPresence {
+    return rolloutPresence(this.reader?.asked ?? [], (name) => this.reader?.find(name));
+  }
+
   private use(): ConfigReader {
     if (this.isClosed) throw new ClosedError();
     const { settings, context } = this;
@@ -199,20 +248,51 @@ export class Configs {
       );
     }
     if (this.reader !== undefined) return this.reader;
-    const reader = new ConfigReader(context, settings);
+    const reader = new ConfigReader(context, settings, {
+      validators: this.validators,
+      classRejection: (name, view) => rejectionOf(this.refsOf(name), view),
+    });
     this.reader = reader;
     this.subscriptions.add(reader.changes$.subscribe((change) => this.onChange(change)));
-    if (settings.report) {
-      const report = new InstanceReport({
-        ...context,
-        settings,
-        collect: () => this.running.collect(),
-        spreadMs: () => reader.spreadMs,
-      });
-      this.report = report;
-      this.subscriptions.add(reader.news$.subscribe(() => report.due()));
-    }
+    if (settings.report) this.startReporting(reader, settings);
     return reader;
+  }
+
+  private startReporting(reader: ConfigReader, settings: ConfigSettings): void {
+    const { context, validators, declarations } = this;
+    const build = new BuildId(settings, () => declarations.signature);
+    const report = new InstanceReport({
+      ...context,
+      settings,
+      declarations,
+      build: () => build.current(),
+      respondsToChecks: () => this.responder?.isWatching === true,
+      collect: () => this.running.collect(),
+      spreadMs: () => reader.spreadMs,
+      health: () => this.healthChecks.health,
+      isInRollout: () => this.rollouts().isActive,
+    });
+    this.report = report;
+    this.subscriptions.add(reader.news$.subscribe(() => this.healthChecks.refresh()));
+    this.subscriptions.add(reader.news$.subscribe(() => report.due()));
+    // A client that reads no configuration needs no watch for checks.
+    const firstRequest$ = reader.news$.pipe(
+      filter(() => reader.asked.length > 0),
+      take(1),
+    );
+    this.subscriptions.add(
+      firstRequest$.subscribe(() => {
+        this.responder = new PreflightResponder({
+          ...context,
+          settings,
+          reader,
+          validators,
+          classViolations: (name, view) => this.refsOf(name).map((ref) => ref.violations(view)),
+          instance: () => report.instance,
+          failed: () => report.due(),
+        });
+      }),
+    );
   }
 
   /**
@@ -241,8 +321,11 @@ export class Configs {
   }
 
   private adopt(name: string, view: DocumentView, cause: BatchCause): (() => void)[] {
-    const refs = [...(this.adopting.get(name) ?? [])];
-    return refs.map((ref) => ref.adopt(view, cause)).filter((announce) => announce !== undefined);
+    return this.refsOf(name).flatMap((ref) => ref.adopt(view, cause) ?? []);
+  }
+
+  private refsOf(name: string): readonly AnyRef[] {
+    return [...(this.adopting.get(name) ?? [])];
   }
 
   private register<C extends object>(
@@ -268,6 +351,7 @@ export class Configs {
   private async makeRef<C extends object>(definition: ConfigClassDefinition<C>): Promise<LiveConfigRef<C>> {
     const reader = this.use();
     const name = reader.ask(definition.namespace ?? '');
+    this.declarations.addClass(name, definition, reader.settings.environment);
     // A ref reads until the client closes.
     const stopReading = this.running.open(name);
     try {
@@ -279,6 +363,7 @@ export class Configs {
         this.judge(reader, tracked, definition, reason === undefined ? undefined : { reason, kept });
       };
       judge(startReason);
+      if (startReason !== undefined) reader.rejectedAtStart(tracked);
       this.running.started(name, definition);
       const source = { freshness: () => reader.freshness(name), judge };
       return this.register(name, definition, source, { value, revision: view.revision });

@@ -1,10 +1,19 @@
-import { type AppliedRelease, type Coordination, encodeInstance } from '@conclave/config-model';
+import {
+  type AppliedRelease,
+  type Coordination,
+  encodeInstance,
+  type InstanceHealth,
+  preflightCapability,
+} from '@conclave/config-model';
 import { type Backoff } from '../base/backoff.js';
-import { pause } from '../base/cancellation.js';
+import { pause, settledWithin } from '../base/cancellation.js';
 import { asConclaveError } from '../base/error-mapping.js';
 import { type Clock } from '../base/runtime.js';
 import { type Lease } from '../lease/lease.js';
 import { type Leases } from '../lease/leases.js';
+import { capabilities } from './capabilities.js';
+import { DeclarationReport } from './declaration-report.js';
+import { type Declarations } from './declarations.js';
 import { type PlacementDependencies, RowPlacement } from './row-placement.js';
 import { sdkVersion } from '../base/sdk-version.js';
 
@@ -15,6 +24,10 @@ export interface ReportDependencies extends PlacementDependencies {
   readonly newBackoff: () => Backoff;
   /** Returns the scope, lock leases and declared names, if the instance has any. */
   readonly coordination: () => Coordination | undefined;
+  /** False without the permission to watch checks, so that the center does not wait for this instance. */
+  readonly respondsToChecks: () => boolean;
+  readonly build: () => string;
+  readonly declarations: Declarations;
   /** Returns the releases that are applied now, keyed by `app/namespace`. */
   readonly collect: () => ReadonlyMap<string, AppliedRelease>;
   /**
@@ -22,6 +35,9 @@ export interface ReportDependencies extends PlacementDependencies {
    * say.
    */
   readonly spreadMs: () => number | undefined;
+  readonly health: () => InstanceHealth | undefined;
+  /** True while a namespace of this instance is in a rollout, whether or not the instance is a canary. */
+  readonly isInRollout: () => boolean;
 }
 
 /** Changes within this time are reported in one write. */
@@ -32,6 +48,8 @@ const gatherMs = 50;
  */
 const spreadDefaultMs = 1_000;
 const spreadMaxMs = 60_000;
+/** A rollout's driver notices an outage of this length, and then excuses a stop that was not reported. */
+const lastReportMs = 3_000;
 
 /**
  * Reports to the store which releases this instance runs, in a key that is bound to a lease. Reading
@@ -41,17 +59,26 @@ const spreadMaxMs = 60_000;
  */
 export class InstanceReport {
   private readonly placement: RowPlacement;
+  private readonly declared: DeclarationReport;
   private readonly stopping = new AbortController();
   private lease: Lease | undefined;
   private told = '';
   private isDue = false;
   private isRunning = false;
   private hasWarned = false;
+  private isStopAnnounced = false;
+  private writing: Promise<void> = Promise.resolve();
   private readonly startedAt: number;
 
   constructor(private readonly context: ReportDependencies) {
     this.startedAt = Math.round(context.clock.wall());
+    this.declared = new DeclarationReport(context);
     this.placement = new RowPlacement(context, () => this.due());
+  }
+
+  /** The name in the key of the report. */
+  get instance(): string {
+    return this.placement.name;
   }
 
   /** Schedules a report, because something may have changed. */
@@ -68,8 +95,16 @@ export class InstanceReport {
       });
   }
 
+  /** Only a rollout needs to distinguish a shutdown from a crash, so other shutdowns cost no write. */
+  announceStop(): void {
+    this.isStopAnnounced = true;
+    if (this.context.isInRollout()) this.due();
+  }
+
   /** Deletes the key. Never rejects. */
   async close(): Promise<void> {
+    if (this.lease?.isAlive() === true && this.context.isInRollout())
+      await settledWithin(this.context.clock, lastReportMs, this.write());
     this.stopping.abort();
     this.placement.close();
     await this.lease?.revoke();
@@ -86,7 +121,7 @@ export class InstanceReport {
       if (spread > 0) await pause(clock, random() * spread, signal);
       this.isDue = false;
       try {
-        await this.tell();
+        await this.write();
         backoff.reset();
       } catch (error) {
         if (signal.aborted) throw error;
@@ -99,14 +134,24 @@ export class InstanceReport {
     }
   }
 
+  private write(): Promise<void> {
+    const written = this.writing.then(() => this.tell());
+    this.writing = written.catch(() => undefined);
+    return written;
+  }
+
   private async tell(): Promise<void> {
     const { settings, collect } = this.context;
+    const build = this.context.build();
     const { labels, address } = settings.traits;
     const namespaces = collect();
+    const health = this.context.health();
     const coordination = this.context.coordination();
     if (namespaces.size === 0 && coordination === undefined) return;
     const { startedAt } = this;
     const lease = await this.leaseToUse();
+    // First, so that the center finds the keys of every build that it sees running.
+    await this.declared.write(this.context.build(), lease.id, this.stopping.signal);
     const { instanceId, alias } = settings.traits;
     const shared = alias === undefined ? {} : { sharedId: { instanceId, alias } };
     const row = encodeInstance({
@@ -115,7 +160,12 @@ export class InstanceReport {
       address,
       namespaces,
       startedAt,
+      health,
+      stopping: this.isStopAnnounced && this.context.isInRollout() ? true : undefined,
       coordination,
+      capabilities: this.context.respondsToChecks() ? [...capabilities, preflightCapability] : capabilities,
+      keyIds: settings.secretKeys.ids,
+      build,
       ...shared,
     });
     if (row === this.told && this.placement.isSettled) return;

@@ -38,6 +38,8 @@ export const pageList: readonly ShownPage[] = [
   { name: 'released', path: `${billing}/released` },
   { name: 'instances', path: '/prod/-/instances' },
   { name: 'instance', path: '/prod/-/instances?open=shop/billing-6d5f7c9b8-12' },
+  { name: 'rollouts', path: '/prod/-/rollouts' },
+  { name: 'approvals', path: '/prod/-/approvals' },
   { name: 'locks', path: '/prod/-/locks' },
   { name: 'lock', path: lock },
   { name: 'lock-force-release', path: lock, prepare: (page) => clickIfShown(page, '.queue-part .button') },

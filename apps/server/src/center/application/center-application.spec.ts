@@ -111,6 +111,7 @@ describe('the HTTP API', () => {
       spied.logIn({ name: '', password: '' }),
       spied.logOut(),
       spied.effective({ env: '~env', app: '~app', namespace: '~namespace' }),
+      spied.declaredKeys(name),
       spied.privateLinks(''),
       spied.decideLink({ env: '~env', app: '~app', namespace: '~namespace' }, '~dependent', 'approved'),
       spied.users.list(),
@@ -146,6 +147,21 @@ describe('the HTTP API', () => {
       .flatMap((client) => Object.getOwnPropertyNames(Object.getPrototypeOf(client)))
       .filter((method) => !['constructor', 'get', 'send', 'call'].includes(method));
     expect(asked.size).toBe(methods.length);
+    const { secrets } = spied;
+    await Promise.all([
+      secrets.set(name, []),
+      secrets.reveal(name, { path: '' }),
+      secrets.addReader(name, '~reader'),
+      secrets.removeReader(name, '~reader'),
+      secrets.keyring(),
+      secrets.rewrap(),
+      ...(['appKeys', 'revealAppKey', 'rotateAppKey', 'retireAppKeys'] as const).map((call) =>
+        secrets[call](name),
+      ),
+      ...(['purgeCleartext', 'dataKeys', 'rotateDataKey', 'retireDataKeys', 'exportDataKeys'] as const).map(
+        (call) => secrets[call](name),
+      ),
+    ]);
     const { lifecycle } = spied;
     await Promise.allSettled([
       lifecycle.deleted(),
@@ -158,6 +174,24 @@ describe('the HTTP API', () => {
           lifecycle.delete(object),
           lifecycle.restore(object),
         ]),
+    ]);
+    const { rollouts } = spied;
+    const rollout = { env: '', documents: [], plan: { steps: [] } };
+    await Promise.all([
+      rollouts.list(''),
+      rollouts.preview(rollout),
+      rollouts.start(rollout),
+      ...(['get', 'pause', 'resume', 'promote', 'abort'] as const).map((call) =>
+        rollouts[call]({ env: '~env', id: '~id' }),
+      ),
+    ]);
+    const { approvals } = spied;
+    await Promise.all([
+      approvals.list('~env'),
+      approvals.setProtected('~env', true),
+      ...(['get', 'approve', 'reject', 'withdraw'] as const).map((call) =>
+        approvals[call]({ env: '~env', id: '~id' }),
+      ),
     ]);
     const described = Object.entries(center.openApi.paths).flatMap(([path, item]) =>
       Object.keys(item).map((method) => `${method.toUpperCase()} ${path}`),

@@ -2,10 +2,12 @@ import { type DynamicModule, Module, type Type } from '@nestjs/common';
 import { APP_FILTER, APP_PIPE } from '@nestjs/core';
 import { AccessModule } from '../access/access.module.js';
 import { ActivityModule } from '../activity/activity.module.js';
+import { ApprovalModule } from '../approval/approval.module.js';
 import { AuditModule } from '../audit/audit.module.js';
 import { CatalogueModule } from '../catalogue/catalogue.module.js';
 import { ClusterModule } from '../cluster/cluster.module.js';
 import { CoordinationModule } from '../coordination/coordination.module.js';
+import { DeclaredModule } from '../declared/declared.module.js';
 import { DraftModule } from '../draft/draft.module.js';
 import { HistoryModule } from '../history/history.module.js';
 import { InfoModule } from '../info/info.module.js';
@@ -13,10 +15,12 @@ import { InstanceModule } from '../instance/instance.module.js';
 import { LifecycleModule } from '../lifecycle/lifecycle.module.js';
 import { LiveModule } from '../live/live.module.js';
 import { ReleaseModule } from '../release/release.module.js';
+import { RolloutModule } from '../rollout/rollout.module.js';
 import { type CenterOptions } from '../runtime/center-options.js';
 import { type CenterRuntime } from '../runtime/runtime.js';
 import { RuntimeModule } from '../runtime/runtime.module.js';
 import { SearchModule } from '../search/search.module.js';
+import { SecretModule } from '../secret/secret.module.js';
 import { SecuringModule } from '../securing/securing.module.js';
 import { SharingModule } from '../sharing/sharing.module.js';
 import { TokenModule } from '../token/token.module.js';
@@ -32,6 +36,7 @@ const features: readonly Type[] = [
   CatalogueModule,
   ClusterModule,
   CoordinationModule,
+  DeclaredModule,
   DraftModule,
   HistoryModule,
   InfoModule,
@@ -39,7 +44,10 @@ const features: readonly Type[] = [
   LifecycleModule,
   LiveModule,
   ReleaseModule,
+  RolloutModule,
+  ApprovalModule,
   SearchModule,
+  SecretModule,
   SecuringModule,
   SharingModule,
   TokenModule,

@@ -5,6 +5,12 @@ interface Namespace {
   readonly namespace: string;
 }
 
+interface KeyOwner {
+  readonly env: string;
+  readonly app: string;
+  readonly namespace?: string;
+}
+
 interface Release {
   readonly env: string;
   readonly releases: NonNullable<AuditRow['releases']>;
@@ -28,6 +34,23 @@ type LifecycleFields = Record<
   Place & { readonly detail?: string }
 >;
 
+interface Rollout extends Partial<Namespace> {
+  readonly env: string;
+  readonly drafts: readonly string[];
+  /** The rollout's id. */
+  readonly detail: string;
+}
+
+interface Approval {
+  readonly env: string;
+  readonly drafts: readonly string[];
+  /** The request's id. */
+  readonly subject: string;
+  /** The kind of change. */
+  readonly detail: string;
+  readonly comment?: string;
+}
+
 /** `subject` is the name, and `detail` the holder's token. Wider names have no `app`, so only root reads them. */
 interface RemovedHolder {
   readonly env?: string;
@@ -46,6 +69,14 @@ interface AuditFields extends LifecycleFields {
   readonly 'trial-started': Trial;
   readonly 'trial-ended': Trial & { readonly reason: string };
 
+  // Preflight. `detail` lists the apps that rejected the release, and `comment` is the reason.
+  readonly 'preflight-overridden': Namespace & {
+    readonly env: string;
+    readonly detail: string;
+    readonly comment: string;
+  };
+  readonly 'preflight-acknowledged': Namespace & { readonly env: string; readonly detail: string };
+
   // Sharing. For a link, `subject` is the extending app. For a grant, it is the token, and `detail` is the base.
   readonly 'link-approved': Namespace & { readonly env: string; readonly subject: string };
   readonly 'link-rejected': Namespace & { readonly env: string; readonly subject: string };
@@ -60,6 +91,21 @@ interface AuditFields extends LifecycleFields {
   readonly 'env-changed': { readonly env: string };
   readonly 'app-changed': { readonly app: string };
 
+  // Rollouts
+  readonly 'rollout-started': Rollout;
+  readonly 'rollout-paused': Rollout & { readonly reason: string };
+  readonly 'rollout-resumed': Rollout;
+  readonly 'rollout-promoted': Rollout;
+  readonly 'rollout-aborted': Rollout & { readonly reason: string };
+
+  // Protected environments
+  readonly 'env-protected': { readonly env: string };
+  readonly 'env-unprotected': { readonly env: string };
+  readonly 'approval-requested': Approval;
+  readonly 'approval-granted': Approval;
+  readonly 'approval-rejected': Approval;
+  readonly 'approval-withdrawn': Approval;
+
   // Locks and elections
   readonly 'lock-force-released': RemovedHolder;
   readonly 'leader-stepped-down': RemovedHolder;
@@ -70,6 +116,23 @@ interface AuditFields extends LifecycleFields {
   readonly 'token-created': { readonly env: string; readonly app: string; readonly subject: string };
   readonly 'token-upgraded': { readonly env: string; readonly app: string; readonly subject: string };
   readonly 'token-deleted': { readonly env: string; readonly app: string; readonly subject: string };
+
+  // Secrets. Without a namespace, a key event is about app keys.
+  readonly 'secret-revealed': KeyOwner & { readonly subject: string };
+  readonly 'secrets-copied': KeyOwner & { readonly detail: string };
+  readonly 'cleartext-purged': KeyOwner & { readonly detail: string };
+  readonly 'app-key-revealed': KeyOwner & { readonly subject: string };
+  readonly 'data-keys-exported': KeyOwner;
+  readonly 'key-rotated': KeyOwner;
+  readonly 'keys-retired': KeyOwner & { readonly detail: string };
+  readonly 'key-reader-added': KeyOwner & { readonly subject: string };
+  readonly 'key-reader-removed': KeyOwner & { readonly subject: string };
+  readonly 'master-key-changed': { readonly subject: string };
+  /** `detail` is the number of instances without a key. */
+  readonly 'missing-keys-overridden': Pick<Trial, 'env' | 'drafts'> & {
+    readonly comment: string;
+    readonly detail: string;
+  };
 
   // Users. `subject` is the user's name.
   readonly 'user-created': { readonly subject: string };

@@ -15,13 +15,14 @@ import {
   bytesOf,
   type ChangeNote,
   ConfigModelError,
-  type ConfigValue,
   currentKey,
   type DocumentFormat,
+  type DocumentText,
   draftBytesMax,
   draftKey,
   type DraftRow,
   editDocument,
+  editorsOf,
   encodeDraft,
   formatRef,
   type NamespaceId,
@@ -32,9 +33,12 @@ import {
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../access/principal.js';
+import { DeclaredSecrets } from '../declared/declared-secrets.js';
+import { maskedDraft, withInheritedSecrets, withSecretPaths } from '../declared/masked-documents.js';
 import { AuditWriter } from '../audit-log/audit-writer.js';
 import { Catalogue } from '../catalogue/catalogue.js';
 import { ReleaseDigests } from '../history/release-digests.js';
+import { DocumentSecrets } from '../keys/document-secrets.js';
 import { changedValues, shownChange } from '../namespace/changed-values.js';
 import { checkNotDeleted, isDeletedError, notDeleted } from '../namespace/deleted.js';
 import { includesRef } from '../namespace/dependents.js';
@@ -51,6 +55,8 @@ import { KeyedQueue } from './keyed-queue.js';
  * succeeded, so this is the number of concurrent writes that an edit is certain to outlast.
  */
 const attemptsMax = 500;
+
+type TextChange = (before: DocumentText, stored: StoredNamespace) => string | Promise<string>;
 
 interface NextDraft {
   /** The release that the author saw in force; default: the current one. */
@@ -75,15 +81,18 @@ export class DraftService {
     private readonly clock: CenterClock,
     private readonly audit: AuditWriter,
     private readonly digests: ReleaseDigests,
+    private readonly secrets: DocumentSecrets,
+    private readonly declaredSecrets: DeclaredSecrets,
   ) {}
 
   /** @throws CenterError `not-found` (rejects). */
   async read(principal: Principal, id: NamespaceId): Promise<NamespaceState> {
     const stored = await this.viewable(principal, id);
     const { declared, current } = stored;
-    if (!principal.may('viewer', id)) return publicState(stored);
+    const secrets = await this.declaredSecrets.of(id);
+    if (!principal.may('viewer', id)) return withSecretPaths(publicState(stored), secrets);
     const shown = await this.shown(stored);
-    return {
+    const state = {
       ...id,
       format: shown?.format ?? formatOf(stored),
       isPublic: declared?.public ?? false,
@@ -93,6 +102,7 @@ export class DraftService {
           : shownCurrent(current, await this.digests.lastChanges(id, current.row.release)),
       draft: shown,
     };
+    return withSecretPaths(state, secrets);
   }
 
   /** The current release or the draft, with the values that it inherits. @throws CenterError `not-found` (rejects). */
@@ -101,7 +111,8 @@ export class DraftService {
     const document = (ofDraft ? await effectiveDraft(this.client, stored) : undefined) ?? inForceText(stored);
     const bases = await viewableBases(this.client, principal, id.env, document.extends);
     const hiddenBases = document.extends.filter((base) => !bases.includes(base));
-    return { ...(await mergeBases(this.client, id.env, document, bases)), hiddenBases };
+    const merged = await mergeBases(this.client, id.env, document, bases);
+    return withInheritedSecrets(this.declaredSecrets, id.env, { ...merged, hiddenBases });
   }
 
   /** Other teams get a public namespace without its draft and the names of its private bases. */
@@ -132,8 +143,12 @@ export class DraftService {
     checkBaseCount(save.extends, stored.current?.row.extends);
     if ((stored.draft?.revision ?? 0n).toString() !== save.seen) throw draftMoved(id);
     const before = (await effectiveDraft(this.client, stored)) ?? inForceText(stored);
-    const { format = before.format, content } = save;
-    checkLimits(format, content);
+    const { format = before.format, secretsFrom: env } = save;
+    checkLimits(format, save.content);
+    const content =
+      env === undefined
+        ? save.content
+        : await this.secrets.copied(principal, { ...id, env }, stored, { format, content: save.content });
     const below = save.extends?.map(parseRef) ?? before.extends;
     if (save.extends !== undefined) await checkShared(this.client.kv, id, below, stored.current?.row.extends);
     await checkNotDeleted(
@@ -158,12 +173,18 @@ export class DraftService {
   async edit(principal: Principal, id: NamespaceId, edit: EditDraft): Promise<DraftDocument> {
     principal.check('editor', [id]);
     const edits = editsOf(edit);
-    return this.editQueue.run(draftKey(id), () => this.applyEdits(id, edits, principal));
+    return this.rewrite(principal, id, (before) => editDocument(before.format, before.content, edits));
+  }
+
+  /** Replaces the draft's text. `change` runs again if another write comes first. */
+  async rewrite(principal: Principal, id: NamespaceId, change: TextChange): Promise<DraftDocument> {
+    principal.check('editor', [id]);
+    return this.editQueue.run(draftKey(id), () => this.applyEdits(id, change, principal));
   }
 
   private async applyEdits(
     id: NamespaceId,
-    edits: ReadonlyMap<string, ConfigValue | undefined>,
+    change: TextChange,
     principal: Principal,
   ): Promise<DraftDocument> {
     for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
@@ -171,7 +192,7 @@ export class DraftService {
       const draft = await effectiveDraft(this.client, stored);
       const before = draft ?? inForceText(stored);
       const { format, extends: below } = before;
-      const next = { format, extends: below, content: editedContent(before, edits) };
+      const next = { format, extends: below, content: await editedContent(before, stored, change) };
       const written = await this.write(stored, next, principal.actor);
       if (written !== undefined) return written;
     }
@@ -225,20 +246,24 @@ export class DraftService {
       changes: notesAfter(inForce, draft?.row, next, note),
       savedAt,
       savedBy: by,
+      earlierEditors: editorsOf(draft?.row).filter((name) => name !== by.name),
     };
     const key = draftKey(id);
     const { row, value } = fittedRow(key, noted, note);
+    const keysUnchanged = await this.secrets.checkDraft(stored, next);
     const { succeeded, revision } = await this.client.kv
       .txn()
       .if(
         compare.modRevision(key).equals(draft?.revision ?? 0n),
         compare.modRevision(currentKey(id)).equals(current?.revision ?? 0n),
         ...notDeleted(id),
+        ...keysUnchanged,
       )
       .do(op.put(key, value))
       .commit();
     if (!succeeded) return undefined;
-    return (await this.shown({ ...stored, draft: { row, revision } })) ?? undefined;
+    const shown = await this.shown({ ...stored, draft: { row, revision } });
+    return shown === null ? undefined : maskedDraft(shown, await this.declaredSecrets.of(id));
   }
 
   private async shown(stored: StoredNamespace): Promise<DraftDocument | null> {
@@ -321,9 +346,13 @@ export function problemOf({
 }
 
 /** @throws ConfigModelError, or CenterError when the draft was already invalid. */
-function editedContent(before: NextDraft, edits: ReadonlyMap<string, ConfigValue | undefined>): string {
+async function editedContent(
+  before: NextDraft,
+  stored: StoredNamespace,
+  change: TextChange,
+): Promise<string> {
   try {
-    return editDocument(before.format, before.content, edits);
+    return await change(before, stored);
   } catch (error) {
     const problem = problemOf(before);
     if (problem === undefined || (error as Error).message !== problem) throw error;

@@ -3,9 +3,11 @@ import { type Revision } from '@conclave/client';
 import { type ChangeNotes, type NamespaceId, releaseKey, type ReleaseRow } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../access/principal.js';
+import { DeclaredSecrets } from '../declared/declared-secrets.js';
 import { changedValues } from '../namespace/changed-values.js';
 import { extendsChangeOf } from '../namespace/inheritance.js';
 import { readNamespace, readRelease } from '../namespace/stored-namespace.js';
+import { isUnapproved, Protections } from '../protection/protections.js';
 import { releasesPrefix } from '../publishing/in-force.js';
 import { StoreClient } from '../runtime/runtime.js';
 import { authorOf, ReleaseDigests, type ReleaseHead } from './release-digests.js';
@@ -28,6 +30,8 @@ export class HistoryService {
   constructor(
     private readonly client: StoreClient,
     private readonly digests: ReleaseDigests,
+    private readonly declaredSecrets: DeclaredSecrets,
+    private readonly protections: Protections,
   ) {}
 
   /** The releases, newest first. */
@@ -52,6 +56,7 @@ export class HistoryService {
       if (release !== undefined) found.push({ release, from: entry.createRevision });
     }
     const restores = await readRestores(this.client);
+    const since = await this.protections.since(id.env);
     // The previous page has shown the restores after its last release.
     let until = before === undefined ? undefined : (await this.client.kv.get(rangeEnd))?.createRevision;
     return found.slice(0, limit).map(({ release, from }) => {
@@ -59,7 +64,10 @@ export class HistoryService {
         .filter(({ revision }) => revision > from && (until === undefined || revision < until))
         .map(({ restore }) => restore);
       until = from;
-      const summary = summaryOf(id, release, current?.row.release);
+      const summary: ReleaseSummary = {
+        ...summaryOf(id, release, current?.row.release),
+        ...(isUnapproved({ createRevision: from }, release, since) ? { isUnapproved: true } : {}),
+      };
       return storeRestores.length === 0 ? summary : { ...summary, storeRestores };
     });
   }
@@ -79,13 +87,13 @@ export class HistoryService {
     const former = await (against === undefined
       ? readRelease(this.client, id, release.basedOn)
       : this.kept(id, against));
-    return {
+    return this.declaredSecrets.masked(id, {
       ...summaryOf(id, release, current?.row.release),
       format: release.format,
       content: release.content,
       changes: changedValues(former, release, release.changes),
       ...extendsChangeOf(former?.extends, release.extends),
-    };
+    });
   }
 
   private async kept(id: NamespaceId, number: bigint): Promise<ReleaseRow> {
@@ -102,7 +110,7 @@ function hasChanged(notes: ChangeNotes | undefined, text: string): boolean {
 }
 
 function summaryOf(id: NamespaceId, release: ReleaseHead, inForce: bigint | undefined): ReleaseSummary {
-  const { number, createdAt, comment, restores, group } = release;
+  const { number, createdAt, comment, restores, group, approval } = release;
   const numbers = [...(group ?? [])].map(([name, each]) => [name, each.toString()]);
   return {
     ...id,
@@ -111,6 +119,7 @@ function summaryOf(id: NamespaceId, release: ReleaseHead, inForce: bigint | unde
     releasedBy: authorOf(release),
     comment,
     isInForce: number === inForce,
+    ...(approval?.by === undefined ? {} : { approvedBy: approval.by }),
     ...(restores === undefined ? {} : { restores: restores.toString() }),
     ...(numbers.length === 0 ? {} : { group: Object.fromEntries(numbers) as Record<string, string> }),
   };

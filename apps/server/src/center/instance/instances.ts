@@ -47,13 +47,15 @@ export class Instances {
     return reports
       .filter(({ id }) => isListed(id.app))
       .map((report) => {
-        const { sdk, labels, address, startedAt } = report.row;
+        const { sdk, labels, address, startedAt, capabilities, build } = report.row;
         return {
           ...report.id,
           sdk,
           labels,
           ...(address === undefined ? {} : { address }),
           ...(startedAt === undefined ? {} : { startedAt }),
+          ...(capabilities === undefined ? {} : { capabilities }),
+          ...(build === undefined ? {} : { build }),
           namespaces: stateOfReport(report, inForce).namespaces,
         };
       });
@@ -61,12 +63,14 @@ export class Instances {
 
   /** The instances that use one of these namespaces, directly or because another one extends it. */
   async takers(env: string, refs: readonly NamespaceRef[]): Promise<readonly InstanceId[]> {
+    return (await this.readers(env, refs)).map(({ id }) => id);
+  }
+
+  /** The reports of the {@link takers}. */
+  async readers(env: string, refs: readonly NamespaceRef[]): Promise<readonly Report[]> {
     const inForce = await this.inForce(env);
     const names = refs.map(formatRef);
-    const reports = (await this.reports(env)).filter((report) =>
-      names.some((name) => isTaker(report, name, inForce)),
-    );
-    return reports.map(({ id }) => id);
+    return (await this.reports(env)).filter((report) => names.some((name) => isTaker(report, name, inForce)));
   }
 
   /** All namespaces that an instance uses, by `app/namespace`; undefined when the instance is not running. */
@@ -109,7 +113,8 @@ export class Instances {
       .map(([name, { current }]) => progressOf(name, current, takers.get(name) ?? [], isNamed));
   }
 
-  private async reports(env: string): Promise<readonly Report[]> {
+  /** The last report of every running instance. */
+  async reports(env: string): Promise<readonly Report[]> {
     const rows = ofKind(await this.rows.read('instances'), 'instance');
     return rows.filter(({ key }) => key.id.env === env).map(({ key, row }) => ({ id: key.id, row }));
   }

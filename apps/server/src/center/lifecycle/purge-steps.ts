@@ -8,6 +8,7 @@ import {
   encodeSegment,
   encodeTombstone,
   isWithin,
+  keysRoot,
   objectKey,
   objectPlace,
   purgedKey,
@@ -17,6 +18,7 @@ import {
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { AuditWriter } from '../audit-log/audit-writer.js';
+import { secretFlagsRoot } from '../declared/secret-flags.js';
 import { RefusedCallError } from '../member/member-calls.js';
 import { StoreUsers } from '../member/store-users.js';
 import { CenterClock, Member, StoreClient } from '../runtime/runtime.js';
@@ -25,6 +27,7 @@ import { placeOf } from '../token/token-names.js';
 import {
   below,
   configRoot,
+  instanceRoot,
   type KeyRange,
   keysIn,
   namespaceRows,
@@ -99,9 +102,11 @@ export class PurgeSteps {
 
   private async rowsOf(object: CatalogueObject): Promise<readonly KeyRange[]> {
     const ranges: KeyRange[] = [];
-    for (const root of [configRoot, centerPrefixes.drafts, releaseRoot, decisionRoot]) {
+    for (const root of [configRoot, centerPrefixes.drafts, releaseRoot, decisionRoot, keysRoot]) {
       ranges.push(...(await rangesOf(this.client, root, object)));
     }
+    for (const root of [instanceRoot, secretFlagsRoot])
+      ranges.push(...(await rangesOf(this.client, root, object)));
     if (object.kind !== 'app') return ranges;
     const deletedNamespaces = below(`${centerPrefixes.deleted}namespace/${encodeSegment(object.app)}`);
     return [...ranges, namespaceRows(object.app), deletedNamespaces];

@@ -1,4 +1,4 @@
-import { type ConfigRole, type Scope } from '@conclave/center-api';
+import { type ConfigRole, type RolloutPlan, type Scope } from '@conclave/center-api';
 import { type ConclaveClient } from '@conclave/client';
 import {
   type Actor,
@@ -11,9 +11,11 @@ import {
   formatRef,
   type NamespaceRef,
   parseKey,
+  type ReleaseApproval,
 } from '@conclave/config-model';
 import { type Dependent, dependentsOf, type ReleasedRow } from '../namespace/dependents.js';
 import { type RoleHolder } from '../namespace/sharing.js';
+import { type PreflightRequest } from './preflight-request.js';
 import { ReadSet } from './read-set.js';
 import { type DocumentToRelease } from './release-request.js';
 
@@ -26,10 +28,25 @@ export interface Releaser extends RoleHolder {
 
 /** Documents of one environment that a caller wants instances to apply. */
 export interface Proposal {
-  readonly kind: 'release' | 'rollback' | 'trial';
+  /** `promotion` releases the unchanged content of a `rollout`, which has passed preflight and approval at its start. */
+  readonly kind: 'release' | 'rollback' | 'trial' | 'rollout' | 'promotion';
+  /** For a rollout and its promotion. */
+  readonly plan?: Required<RolloutPlan>;
+  /** For a promotion: the approval of the rollout, and whether the plan has steps left. */
+  readonly promotion?: { readonly approval?: ReleaseApproval; readonly skipsSteps: boolean };
+  /** For a trial. */
+  readonly target?: { readonly app: string; readonly instance: string };
+  /** True for a rollback that undoes the latest release. */
+  readonly isUndo?: boolean;
+  /** For the approver. */
+  readonly comment?: string;
   readonly caller: Releaser;
   readonly env: string;
   readonly documents: readonly DocumentToRelease[];
+  /** Default: a trial skips preflight, and other proposals are blocked only where the environment enforces it. */
+  readonly preflight?: PreflightRequest | 'skip';
+  /** The reason for releasing secrets whose key running instances have not reported. */
+  readonly allowMissingKeys?: string | undefined;
 }
 
 /**

@@ -27,6 +27,7 @@ import { type InForce, readInForce, releasesPrefix, trialsPrefix } from './in-fo
 import { auditSince, defaultHistory, firstKeptRelease, type KeptHistory } from './kept-history.js';
 import { changesOf } from './release-changes.js';
 import {
+  type Admission,
   type DocumentToRelease,
   type Moved,
   ReleaseConflictError,
@@ -44,6 +45,7 @@ export interface PublisherOptions {
 
 /** The number of documents that fit into one transaction, with etcd's default limit of 128 operations. */
 export const documentsPerRelease = 25;
+const operationsMax = 128;
 /**
  * The TTL for release rows that are written before their release. If the release is never put in force, they
  * expire.
@@ -78,12 +80,12 @@ export class Publisher {
   /**
    * Releases documents. This is the last step of `ReleasePipeline`.
    *
-   * @param admit runs before each attempt, and returns further conditions for its commit.
+   * @param admit runs before each attempt, and returns further parts of its commit.
    * @throws ReleaseConflictError (rejects) when another user has released or edited since the author looked;
    * ReleaseRefusedError when no store would accept the release; ConclaveError. `MaybeAppliedError` means that
    * the release may be in force.
    */
-  async release(request: ReleaseRequest, admit?: () => Promise<readonly Comparison[]>): Promise<Released> {
+  async release(request: ReleaseRequest, admit?: () => Promise<Admission>): Promise<Released> {
     checkNamespaceList(request.documents.map(({ id }) => id));
     for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
       const inForce = await readInForce(
@@ -92,7 +94,7 @@ export class Publisher {
       );
       const moved = request.documents.filter(({ seenCurrent }, at) => seenCurrent !== inForce[at]?.revision);
       if (moved.length > 0) throw new ReleaseConflictError(moved.map(({ id }) => ({ id, what: 'current' })));
-      const released = await this.attempt(request, inForce, (await admit?.()) ?? []);
+      const released = await this.attempt(request, inForce, await admit?.());
       if (released !== undefined) return released;
       const edited = await this.movedDrafts(request.documents);
       if (edited.length > 0) throw new ReleaseConflictError(edited);
@@ -103,7 +105,7 @@ export class Publisher {
   private async attempt(
     request: ReleaseRequest,
     inForce: readonly InForce[],
-    validated: readonly Comparison[],
+    admission: Admission = { conditions: [], operations: [] },
   ): Promise<Released | undefined> {
     const at = this.options.wall();
     const { by, comment } = request;
@@ -114,13 +116,23 @@ export class Publisher {
       spreadMs,
       diff: diffs[index],
     }));
-    const rows = documentRows(published, { author: by.name, comment, createdAt: at, by });
+    const rows = documentRows(published, {
+      author: by.name,
+      comment,
+      createdAt: at,
+      by,
+      approval: admission.approval,
+    });
     const numbers = new Map(published.map(({ id, number }) => [formatRef(id), number]));
     const audit = auditOf(request, at, numbers, packedPaths);
     const { conditions, operations } = this.planOf(request, published, inForce, audit);
-    const revision = await this.write({ conditions: [...conditions, ...validated], operations }, rows).catch(
-      (error: unknown) => this.revisionOf(audit, error),
-    );
+    const also = request.also?.(numbers) ?? { conditions: [], operations: [] };
+    const own = [...operations, ...also.operations, ...admission.operations];
+    const plan = {
+      conditions: [...conditions, ...admission.conditions, ...also.conditions],
+      operations: [...own, ...rolloutEndings(request, inForce, own.length)],
+    };
+    const revision = await this.write(plan, rows).catch((error: unknown) => this.revisionOf(audit, error));
     return revision === undefined ? undefined : { revision, at, numbers };
   }
 
@@ -220,6 +232,22 @@ export class Publisher {
     }
     return moved;
   }
+}
+
+/**
+ * Deletes the rest of each rollout that this release supersedes, so that no canary runs only a part of it. What
+ * exceeds the transaction's limit is left to the rollout's driver.
+ */
+function rolloutEndings(
+  { documents }: ReleaseRequest,
+  inForce: readonly InForce[],
+  operations: number,
+): readonly Operation[] {
+  const keys = [...new Set(inForce.flatMap(({ rolloutKeys }) => rolloutKeys))];
+  return keys
+    .filter((key) => !documents.some(({ id }) => key.startsWith(trialsPrefix(id))))
+    .slice(0, Math.max(0, operationsMax - operations - 2 * documents.length))
+    .map((key) => op.delete(key));
 }
 
 function publishedOf(document: DocumentToRelease, { current, lastNumber }: InForce): PublishedDocument {

@@ -1,4 +1,10 @@
 import { Module } from '@nestjs/common';
+import { KeysModule } from '../keys/keys.module.js';
+import { ReleaseKeys } from '../keys/release-keys.js';
+import { PreflightCheck } from '../preflight/preflight-check.js';
+import { PreflightModule } from '../preflight/preflight.module.js';
+import { ApprovalGate } from '../protection/approval-gate.js';
+import { ProtectionModule } from '../protection/protection.module.js';
 import { deletionCheck } from '../publishing/deletion-check.js';
 import { ReleasePipeline } from '../publishing/release-pipeline.js';
 import { type CenterOptions, centerOptionsToken } from '../runtime/center-options.js';
@@ -8,22 +14,43 @@ import { SharingModule } from '../sharing/sharing.module.js';
 
 /** Provides the release pipeline. Checks and preparations that need other providers are added here. */
 @Module({
-  imports: [SharingModule],
+  imports: [KeysModule, PreflightModule, ProtectionModule, SharingModule],
   providers: [
     {
       provide: ReleasePipeline,
-      inject: [StoreClient, CenterClock, ExtendsGrants, centerOptionsToken],
+      inject: [
+        StoreClient,
+        CenterClock,
+        ExtendsGrants,
+        ReleaseKeys,
+        PreflightCheck,
+        ApprovalGate,
+        centerOptionsToken,
+      ],
       useFactory: (
         client: StoreClient,
         clock: CenterClock,
         grants: ExtendsGrants,
+        keys: ReleaseKeys,
+        preflight: PreflightCheck,
+        gate: ApprovalGate,
         { history }: CenterOptions,
       ): ReleasePipeline =>
         new ReleasePipeline(client, {
           wall: () => clock.wall(),
           history,
-          checks: [deletionCheck],
-          preparations: [({ proposal }) => grants.letReadExtended(proposal.documents, proposal.caller.actor)],
+          // Preflight is the last check, because it sends the documents to instances.
+          checks: [
+            deletionCheck,
+            (candidate) => keys.check(candidate),
+            (candidate) => preflight.check(candidate),
+          ],
+          gate: (candidate) => gate.clear(candidate),
+          preparations: [
+            (candidate) => keys.prepare(candidate),
+            ({ proposal }) => grants.letReadExtended(proposal.documents, proposal.caller.actor),
+            (candidate) => preflight.auditAccepted(candidate),
+          ],
         }),
     },
   ],

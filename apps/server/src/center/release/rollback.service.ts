@@ -14,7 +14,9 @@ import {
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../access/principal.js';
+import { DeclaredSecrets } from '../declared/declared-secrets.js';
 import { Instances } from '../instance/instances.js';
+import { DocumentSecrets } from '../keys/document-secrets.js';
 import { changedValues } from '../namespace/changed-values.js';
 import { isDeletedError } from '../namespace/deleted.js';
 import { extendsChangeOf } from '../namespace/inheritance.js';
@@ -24,6 +26,7 @@ import {
   readRelease,
   type StoredNamespace,
 } from '../namespace/stored-namespace.js';
+import { requestPreflight } from '../publishing/preflight-request.js';
 import { ReleasePipeline } from '../publishing/release-pipeline.js';
 import { type DocumentToRelease } from '../publishing/release-request.js';
 import { StoreClient } from '../runtime/runtime.js';
@@ -49,6 +52,8 @@ export class RollbackService {
     private readonly client: StoreClient,
     private readonly pipeline: ReleasePipeline,
     private readonly instances: Instances,
+    private readonly secrets: DocumentSecrets,
+    private readonly declaredSecrets: DeclaredSecrets,
   ) {}
 
   /**
@@ -71,17 +76,21 @@ export class RollbackService {
       ...(skipped.length === 0 ? {} : { skipped }),
     };
     const documents = restored.map(({ document }) => document);
-    const proposal = { kind: 'rollback', caller: principal, env, documents } as const;
+    const { request, response: checked } = requestPreflight(create);
+    // Undoing the latest release must work while instances are failing.
+    const isUndo = to === undefined || BigInt(to) === inForce.release?.basedOn;
+    const preflight = isUndo ? 'skip' : request;
+    const proposal = { kind: 'rollback', caller: principal, env, documents, preflight, isUndo } as const;
     if (create.dryRun === true || documents.length === 0) {
       if (documents.length > 0) await this.pipeline.validate(proposal);
-      return { env, documents: shown, ...untouched };
+      return { env, documents: shown, ...untouched, ...checked };
     }
     const takers = await this.instances.takers(
       env,
       documents.map((document) => document.id),
     );
     const released = await this.pipeline.release(proposal, { comment, instances: takers.length });
-    return { ...outcomeOf(env, shown, released), ...untouched };
+    return { ...outcomeOf(env, shown, released), ...untouched, ...checked };
   }
 
   /**
@@ -126,8 +135,9 @@ export class RollbackService {
       const message = `${app}/${namespace} has only one release, so there is nothing to roll back to; release corrected values instead`;
       throw new CenterError({ code: 'invalid', reason: 'no-earlier-release', message });
     }
-    const former = await readRelease(this.client, id, number);
-    if (former === undefined) throw new CenterError(notKept(id, `release ${number}`));
+    const kept = await readRelease(this.client, id, number);
+    if (kept === undefined) throw new CenterError(notKept(id, `release ${number}`));
+    const former = { ...kept, content: await this.secrets.restored(stored, kept) };
     const inForce = current && { format: current.row.format, content: current.content };
     const shown: ReleasedDocument = {
       app,
@@ -137,7 +147,7 @@ export class RollbackService {
       ...extendsChangeOf(current?.row.extends, former.extends),
       instances: (await this.instances.takers(id.env, [id])).length,
     };
-    return { shown, document: documentOf(id, current, former) };
+    return { shown: await this.declaredSecrets.masked(id, shown), document: documentOf(id, current, former) };
   }
 }
 
