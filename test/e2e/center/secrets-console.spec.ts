@@ -41,12 +41,10 @@ describe.skipIf(browserPath === undefined)('secrets in the console', () => {
     await click('Encrypt api.token');
     await click('Encrypt and save');
     await page.getByText('so change the credential').waitFor();
-    await page.screenshot({ path: '/tmp/secrets-2.png' });
     await click('Done');
     expect(await page.content()).not.toMatch(/hunter2|was-cleartext/);
     await click('Reveal db.password');
     await page.getByText('hunter2').waitFor();
-    await page.screenshot({ path: '/tmp/secrets-1.png' });
     await click('Done');
     await expect.poll(() => page.content()).not.toContain('hunter2');
 

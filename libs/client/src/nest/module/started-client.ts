@@ -65,8 +65,9 @@ export function clientOptionsOf(options: ConclaveModuleOptions): ClientOptions {
     ...rest
   } = options;
   const { app, env, instanceId, labels, address, build, clientFactory: _clientFactory, ...others } = rest;
+  const { appKey, secretKeys, ...unkeyed } = others;
   const { start, cache, overrideFile, moduleValues, environment, report, holdRelease, files, ...client } =
-    others;
+    unkeyed;
   const identity = defined({ env, instanceId, labels, address });
   if (app === undefined) {
     const [first] = Object.keys(identity);
@@ -85,6 +86,8 @@ export function clientOptionsOf(options: ConclaveModuleOptions): ClientOptions {
     holdRelease,
     files,
     build,
+    appKey,
+    secretKeys,
   });
   const config: ConfigOptions = { app, ...identity, ...reading };
   return { ...client, config };
