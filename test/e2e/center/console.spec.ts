@@ -39,6 +39,8 @@ describe.skipIf(browserPath === undefined)('the console', () => {
     await page.keyboard.type('50');
     await page.keyboard.press('Enter');
     await page.getByRole('link', { name: 'Release 1 change' }).press('Enter');
+    await page.getByLabel('Reason for overriding preflight').focus();
+    await page.keyboard.type('to see the rejection');
     await page.getByLabel('Release comment').press('Enter');
     await text('rejected: Retries: must not be greater than 10')
       .or(text(/rejected.*must not be greater/))

@@ -147,6 +147,8 @@ describe('a data key', () => {
     const offline = await world.instance('shop', 'billing', { ...options, start: { timeout: '1s' } });
     await expect.poll(() => offline.value('p')).toBe('private');
     world.conclave.heal();
+    // Closing waits for the cluster ID, whose retry needs simulated time.
+    await world.conclave.advance('10s');
   });
 });
 
