@@ -7,6 +7,7 @@ const foundation: Readonly<Record<string, readonly string[]>> = {
   runtime: [],
   dto: [],
   store: ['runtime'],
+  background: ['runtime', 'store'],
   member: ['runtime', 'store'],
   access: ['runtime', 'member'],
   'audit-log': ['runtime', 'access/principal.ts', 'store/tombstones.ts'],
@@ -36,7 +37,11 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   live: [],
 
-  release: ['catalogue', 'draft', 'instance', 'namespace', 'publishing', 'sharing'],
+  preflight: ['instance', 'namespace', 'publishing'],
+
+  release: ['catalogue', 'draft', 'instance', 'namespace', 'preflight', 'publishing', 'sharing'],
+
+  rollout: ['draft', 'instance', 'namespace', 'publishing', 'release'],
 
   search: ['catalogue', 'index', 'instance'],
 

@@ -32,6 +32,7 @@ import {
   type ReleaseOutcome,
   type ReleaseSummary,
 } from './release.js';
+import { RolloutClient } from './rollout-client.js';
 import { type SearchQuery, type SearchResult } from './search.js';
 import {
   type AppRights,
@@ -71,6 +72,12 @@ export class CenterClient {
   });
   /** Users, roles and passwords. */
   readonly users = new UsersClient({ get: this.get.bind(this), send: this.send.bind(this) });
+
+  /** Gray releases and staged rollouts. */
+  readonly rollouts = new RolloutClient({
+    get: (path) => this.get(path),
+    send: (...call) => this.send(...call),
+  });
 
   constructor(private readonly options: CenterClientOptions) {}
 

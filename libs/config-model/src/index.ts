@@ -61,6 +61,27 @@ export {
   trialKey,
 } from './keyspace/center-keys.js';
 export {
+  candidatesPrefix,
+  type CheckId,
+  checkKey,
+  checksPrefix,
+  verdictKey,
+  verdictsPrefix,
+} from './keyspace/check-keys.js';
+export {
+  type CandidateRow,
+  type CheckRow,
+  decodeCandidate,
+  decodeCheck,
+  decodeVerdict,
+  encodeCandidate,
+  encodeCheck,
+  encodeVerdict,
+  preflightCapability,
+  type VerdictRow,
+  type Violation,
+} from './rows/check-rows.js';
+export {
   type CatalogueObject,
   isWithin,
   objectName,
@@ -148,3 +169,5 @@ export {
 } from './secrets/sealed-text.js';
 export { type ConfigTree, type ConfigValue, isTree, sameValue, setMember } from './value.js';
 export { atOnce } from './steps.js';
+export { rolloutOfRule, rolloutRulePrefix } from './gray/rollout-rule.js';
+export { type InstanceHealth } from './rows/instance-health.js';

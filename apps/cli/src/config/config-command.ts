@@ -2,15 +2,18 @@ import { Command, Option } from 'commander';
 import { documentFormats } from '@conclave/config-model';
 import { addSharedOptions } from '../connection/options.js';
 import { type InteractiveTerminal } from '../terminal.js';
+import { check } from './check-command.js';
 import { diff, edit, set } from './edit-commands.js';
 import { exportArguments, exportFolder } from './export-command.js';
 import { errorLines, exitCodeOf } from './failures.js';
 import { get } from './get-command.js';
 import { importArguments, importFiles } from './import-command.js';
 import { addLifecycle } from './lifecycle-arguments.js';
+import { preflightArguments } from './preflight-flags.js';
 import { compare, compareArguments, promote, promoteArguments } from './promote-commands.js';
 import { links, linksArguments } from './link-commands.js';
 import { release, rollback } from './release-commands.js';
+import { addRollouts, rolloutArguments } from './rollout-arguments.js';
 import { type ConfigFlags, ConfigSession } from './session.js';
 import { history, instances, watch } from './status-commands.js';
 import { tryOn } from './try-command.js';
@@ -73,6 +76,7 @@ export function configCommand(terminal: InteractiveTerminal, done: (exitCode: nu
   addReading(make);
   addEditing(make);
   addReleasing(make);
+  addRollouts(config, make, withEnv);
   addLifecycle(config, make, withEnv);
   addUserCommands(config, make, terminal);
   return config;
@@ -125,22 +129,31 @@ function addReleasing(make: MakeCommand): void {
   make('try', 'run drafts on one instance until you press Ctrl+C', tryOn)
     .argument('<namespace...>', namespaceHelp)
     .requiredOption('--on <instance>', 'instance name, or app/instance');
-  waiting(make('release', 'release the namespaces that changed, in one transaction', release))
+  make('check', 'validate drafts on running instances without releasing them', check).argument(
+    '<namespace...>',
+    namespaceHelp,
+  );
+  rolloutArguments(
+    waiting(make('release', 'release the namespaces that changed, in one transaction', release)),
+  )
     .argument('<namespace...>', namespaceHelp)
     .option('--without <path...>', 'keep the changes at these paths in the draft')
-    .option('--rollback-on-failure', 'roll back this release if --wait fails');
+    .option('--rollback-on-failure', 'roll back this release if --wait fails; implies --check');
   waiting(make('rollback', 'roll back the current release and all namespaces released with it', rollback))
     .argument('<namespace>', namespaceHelp)
     .option('--to <release>', 'restore this release number instead, in this namespace only');
 }
 
 function waiting(command: Command): Command {
-  return command
+  return preflightArguments(command)
     .option('-m, --message <text>', 'comment for the history and audit log')
     .option('--dry-run', 'show the changes without applying them')
     .option(
-      '--wait <percentage>',
-      'wait until this percentage of instances has applied the release, such as 95%',
+      '--wait [percentage]',
+      'wait until this percentage of instances has applied the release, such as 95%; without a value, until a rollout ends',
     )
-    .option('--timeout <duration>', 'time limit for --wait, in seconds (60s) or minutes (2m)', '60s');
+    .option(
+      '--timeout <duration>',
+      'time limit for --wait, in seconds (60s) or minutes (2m) (default: 60s; none for a rollout)',
+    );
 }

@@ -15,6 +15,8 @@ export const auditActions = [
   'env-deleted',
   'trial-started',
   'trial-ended',
+  'rollout-started',
+  'rollout-aborted',
   'restored',
   ...accessActions,
 ] as const;

@@ -12,6 +12,7 @@ export function ValueLine({
   needs,
   row,
   typed,
+  violations,
   measure,
   index,
   isNamed,
@@ -22,6 +23,8 @@ export function ValueLine({
   readonly row: ValueRow;
   /** The entered value, until the draft has it. */
   readonly typed: ConfigValue | undefined;
+  /** Why running instances would reject the value. */
+  readonly violations: readonly string[];
   readonly measure: (line: HTMLElement | null) => void;
   readonly index: number;
   /** True when the address names this line. */
@@ -41,6 +44,11 @@ export function ValueLine({
       <td className="mono">{path}</td>
       <td>
         <ValueCell needs={needs} row={row} typed={typed} set={set} />
+        {violations.map((message) => (
+          <div key={message} className="cell-violation" role="alert">
+            {message}
+          </div>
+        ))}
       </td>
       <td className="dim">
         <span className="row">

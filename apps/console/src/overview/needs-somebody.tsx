@@ -5,6 +5,7 @@ import { read } from '../center.js';
 import { clusterQuery } from '../cluster/cluster-queries.js';
 import { isOutage, Problem, problemKey } from '../cluster/problem.js';
 import { SuspendedPurges, useSuspendedPurges } from '../lifecycle/suspended-purges.js';
+import { RolloutLinks, useRolloutsToWatch } from '../rollout/rollout-links.js';
 import { LinkLines, useOpenLinks } from '../sharing/private-links.js';
 import { useTexts } from '../texts/texts.js';
 import { ago } from '../texts/time.js';
@@ -30,6 +31,7 @@ export function NeedsSomebody({
   const namespaces = useQuery(read.namespaces(env));
   const cluster = useQuery(clusterQuery(10_000));
   const suspended = useSuspendedPurges();
+  const rollouts = useRolloutsToWatch(env);
   const links = useOpenLinks(env);
   const problems = cluster.data?.problems ?? [];
   const isClusterHealthy = cluster.isSuccess && problems.length === 0;
@@ -57,9 +59,10 @@ export function NeedsSomebody({
     <div className="panel">
       <h2>{say('needsSomebody')}</h2>
       <div className="list">
-        {needs.length + links.length + suspended.length === 0 && (isKnown ? isClusterHealthy : hasFailed) && (
-          <div className="dim">{say(isKnown ? 'allGood' : 'notKnown')}</div>
-        )}
+        {needs.length + links.length + suspended.length + rollouts.length === 0 &&
+          (isKnown ? isClusterHealthy : hasFailed) && (
+            <div className="dim">{say(isKnown ? 'allGood' : 'notKnown')}</div>
+          )}
         {cluster.isError && isKnown && <div className="dim">{say('clusterNotKnown')}</div>}
         {problems.map((problem) => (
           <Link key={problemKey(problem)} to="/-/cluster">
@@ -67,6 +70,7 @@ export function NeedsSomebody({
             <Problem problem={problem} />
           </Link>
         ))}
+        <RolloutLinks rollouts={rollouts} />
         <SuspendedPurges suspended={suspended} />
         <LinkLines links={links} />
         {needs.map(({ app, namespace, text, isBad }) => (

@@ -5,7 +5,9 @@ import { compareEn } from './compare.js';
 import { findingEn } from './finding.js';
 import { importEn } from './import-export.js';
 import { lifecycleEn } from './lifecycle.js';
+import { rolloutsEn } from './rollouts.js';
 import { loginEn } from './login.js';
+import { preflightEn } from './preflight.js';
 import { restoreEn } from './restore.js';
 import { sharingEn } from './sharing.js';
 import { trialEn } from './trial.js';
@@ -175,9 +177,11 @@ export const en = {
   ...accessEn,
   ...bringingEn,
   ...compareEn,
+  ...preflightEn,
   ...clusterEn,
   ...findingEn,
   ...lifecycleEn,
+  ...rolloutsEn,
   ...trialEn,
   ...restoreEn,
   ...sharingEn,

@@ -6,7 +6,9 @@ import { type Texts } from './en.js';
 import { findingZh } from './finding.js';
 import { importZh } from './import-export.js';
 import { lifecycleZh } from './lifecycle.js';
+import { rolloutsZh } from './rollouts.js';
 import { loginZh } from './login.js';
+import { preflightZh } from './preflight.js';
 import { restoreZh } from './restore.js';
 import { sharingZh } from './sharing.js';
 import { trialZh } from './trial.js';
@@ -161,9 +163,11 @@ export const zh: Texts = {
   ...accessZh,
   ...bringingZh,
   ...compareZh,
+  ...preflightZh,
   ...clusterZh,
   ...findingZh,
   ...lifecycleZh,
+  ...rolloutsZh,
   ...trialZh,
   ...restoreZh,
   ...sharingZh,

@@ -1,10 +1,17 @@
-import { type AppliedRelease, type Coordination, encodeInstance } from '@conclave/config-model';
+import {
+  type AppliedRelease,
+  type Coordination,
+  encodeInstance,
+  type InstanceHealth,
+  preflightCapability,
+} from '@conclave/config-model';
 import { type Backoff } from '../base/backoff.js';
-import { pause } from '../base/cancellation.js';
+import { pause, settledWithin } from '../base/cancellation.js';
 import { asConclaveError } from '../base/error-mapping.js';
 import { type Clock } from '../base/runtime.js';
 import { type Lease } from '../lease/lease.js';
 import { type Leases } from '../lease/leases.js';
+import { capabilities } from './capabilities.js';
 import { type PlacementDependencies, RowPlacement } from './row-placement.js';
 import { sdkVersion } from '../base/sdk-version.js';
 
@@ -15,6 +22,9 @@ export interface ReportDependencies extends PlacementDependencies {
   readonly newBackoff: () => Backoff;
   /** Returns the scope, lock leases and declared names, if the instance has any. */
   readonly coordination: () => Coordination | undefined;
+  /** False without the permission to watch checks, so that the center does not wait for this instance. */
+  readonly respondsToChecks: () => boolean;
+  readonly build: () => string;
   /** Returns the releases that are applied now, keyed by `app/namespace`. */
   readonly collect: () => ReadonlyMap<string, AppliedRelease>;
   /**
@@ -22,6 +32,9 @@ export interface ReportDependencies extends PlacementDependencies {
    * say.
    */
   readonly spreadMs: () => number | undefined;
+  readonly health: () => InstanceHealth | undefined;
+  /** True while a namespace of this instance is in a rollout, whether or not the instance is a canary. */
+  readonly isInRollout: () => boolean;
 }
 
 /** Changes within this time are reported in one write. */
@@ -32,6 +45,8 @@ const gatherMs = 50;
  */
 const spreadDefaultMs = 1_000;
 const spreadMaxMs = 60_000;
+/** A rollout's driver notices an outage of this length, and then excuses a stop that was not reported. */
+const lastReportMs = 3_000;
 
 /**
  * Reports to the store which releases this instance runs, in a key that is bound to a lease. Reading
@@ -47,11 +62,18 @@ export class InstanceReport {
   private isDue = false;
   private isRunning = false;
   private hasWarned = false;
+  private isStopAnnounced = false;
+  private writing: Promise<void> = Promise.resolve();
   private readonly startedAt: number;
 
   constructor(private readonly context: ReportDependencies) {
     this.startedAt = Math.round(context.clock.wall());
     this.placement = new RowPlacement(context, () => this.due());
+  }
+
+  /** The name in the key of the report. */
+  get instance(): string {
+    return this.placement.name;
   }
 
   /** Schedules a report, because something may have changed. */
@@ -68,8 +90,16 @@ export class InstanceReport {
       });
   }
 
+  /** Only a rollout needs to distinguish a shutdown from a crash, so other shutdowns cost no write. */
+  announceStop(): void {
+    this.isStopAnnounced = true;
+    if (this.context.isInRollout()) this.due();
+  }
+
   /** Deletes the key. Never rejects. */
   async close(): Promise<void> {
+    if (this.lease?.isAlive() === true && this.context.isInRollout())
+      await settledWithin(this.context.clock, lastReportMs, this.write());
     this.stopping.abort();
     this.placement.close();
     await this.lease?.revoke();
@@ -86,7 +116,7 @@ export class InstanceReport {
       if (spread > 0) await pause(clock, random() * spread, signal);
       this.isDue = false;
       try {
-        await this.tell();
+        await this.write();
         backoff.reset();
       } catch (error) {
         if (signal.aborted) throw error;
@@ -99,10 +129,18 @@ export class InstanceReport {
     }
   }
 
+  private write(): Promise<void> {
+    const written = this.writing.then(() => this.tell());
+    this.writing = written.catch(() => undefined);
+    return written;
+  }
+
   private async tell(): Promise<void> {
     const { settings, collect } = this.context;
+    const build = this.context.build();
     const { labels, address } = settings.traits;
     const namespaces = collect();
+    const health = this.context.health();
     const coordination = this.context.coordination();
     if (namespaces.size === 0 && coordination === undefined) return;
     const { startedAt } = this;
@@ -115,7 +153,11 @@ export class InstanceReport {
       address,
       namespaces,
       startedAt,
+      health,
+      stopping: this.isStopAnnounced && this.context.isInRollout() ? true : undefined,
       coordination,
+      capabilities: this.context.respondsToChecks() ? [...capabilities, preflightCapability] : capabilities,
+      build,
       ...shared,
     });
     if (row === this.told && this.placement.isSettled) return;

@@ -2,6 +2,7 @@ import { ConfigModelError } from '../error.js';
 import { type InstanceTraits } from '../gray/match.js';
 import { type ConfigTree, type ConfigValue, isTree } from '../value.js';
 import { type Coordination, coordinationField, coordinationOf } from './coordination.js';
+import { healthOf, type InstanceHealth } from './instance-health.js';
 import { RowReader, rowVersion } from './row-reader.js';
 
 /** The source of an instance's configuration. */
@@ -60,10 +61,18 @@ export interface InstanceRow {
    * extended releases and overridden paths.
    */
   readonly startedAt?: number;
+  /** Absent when the application has no health check. */
+  readonly health?: InstanceHealth | undefined;
+  /** Set during a rollout before a clean shutdown, to distinguish it from a crash. */
+  readonly stopping?: true | undefined;
   /** Scope, lock leases and declared names. Absent for older SDKs, and for instances that use none. */
   readonly coordination?: Coordination | undefined;
   /** Present once the client has shared its id with another one. Its key has one of these two names. */
   readonly sharedId?: { readonly instanceId: string; readonly alias: string };
+  /** The optional protocols that the SDK implements, such as `preflight`. Absent for older SDKs. */
+  readonly capabilities?: readonly string[];
+  /** Identifies the application's code. Absent for older SDKs. */
+  readonly build?: string;
 }
 
 /** The traits by which the client of a row chooses its gray release. @param instance the name in its key. */
@@ -84,7 +93,11 @@ export function encodeInstance(row: InstanceRow): string {
     ...(address === undefined ? {} : { address }),
     namespaces: Object.fromEntries(namespaces) as object,
     startedAt,
+    health: row.health,
+    stopping: row.stopping,
     sharedId,
+    capabilities: row.capabilities,
+    build: row.build,
     coordination: coordinationField(row.coordination),
   });
 }
@@ -123,8 +136,12 @@ export function decodeInstance(text: string): InstanceRow {
     address: row.optionalString('address'),
     namespaces,
     ...(row.has('startedAt') ? { startedAt: row.integer('startedAt') } : {}),
+    ...healthOf(row.raw('health')),
+    ...(row.raw('stopping') === true ? { stopping: true } : {}),
     ...(row.has('sharedId') ? sharedIdOf(row.object('sharedId')) : {}),
     ...(coordination === undefined ? {} : { coordination }),
+    ...(row.has('capabilities') ? { capabilities: row.strings('capabilities') } : {}),
+    ...(row.has('build') ? { build: row.string('build') } : {}),
   };
 }
 

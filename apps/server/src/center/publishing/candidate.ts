@@ -1,4 +1,4 @@
-import { type ConfigRole, type Scope } from '@conclave/center-api';
+import { type ConfigRole, type RolloutPlan, type Scope } from '@conclave/center-api';
 import { type ConclaveClient } from '@conclave/client';
 import {
   type Actor,
@@ -14,6 +14,7 @@ import {
 } from '@conclave/config-model';
 import { type Dependent, dependentsOf, type ReleasedRow } from '../namespace/dependents.js';
 import { type RoleHolder } from '../namespace/sharing.js';
+import { type PreflightRequest } from './preflight-request.js';
 import { ReadSet } from './read-set.js';
 import { type DocumentToRelease } from './release-request.js';
 
@@ -26,10 +27,15 @@ export interface Releaser extends RoleHolder {
 
 /** Documents of one environment that a caller wants instances to apply. */
 export interface Proposal {
-  readonly kind: 'release' | 'rollback' | 'trial';
+  /** `promotion` releases the unchanged content of a `rollout`, which has passed preflight and approval at its start. */
+  readonly kind: 'release' | 'rollback' | 'trial' | 'rollout' | 'promotion';
+  /** For a rollout and its promotion. */
+  readonly plan?: Required<RolloutPlan>;
   readonly caller: Releaser;
   readonly env: string;
   readonly documents: readonly DocumentToRelease[];
+  /** Default: a trial skips preflight, and other proposals are blocked only where the environment enforces it. */
+  readonly preflight?: PreflightRequest | 'skip';
 }
 
 /**
