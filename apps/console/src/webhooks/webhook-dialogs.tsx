@@ -1,0 +1,131 @@
+import { type CreatedWebhook, type WebhookEvent, webhookEvents } from '@conclave/center-api';
+import { type ReactElement, useState } from 'react';
+import { center } from '../center.js';
+import { Ask } from '../parts/ask.js';
+import { Copyable } from '../parts/copyable.js';
+import { useTexts } from '../texts/texts.js';
+import { FormDialog } from '../users/form-dialog.js';
+
+interface Closable {
+  readonly onClose: () => void;
+}
+
+const fields = [
+  { field: 'name', label: 'webhookName', isFilter: false },
+  { field: 'url', label: 'webhookUrl', isFilter: false },
+  { field: 'envs', label: 'webhookEnvs', isFilter: true },
+  { field: 'apps', label: 'webhookApps', isFilter: true },
+] as const;
+
+function namesOf(text: string): readonly string[] {
+  return text
+    .split(/[,，]/)
+    .map((name) => name.trim())
+    .filter((name) => name !== '');
+}
+
+export function AddWebhook({
+  onCreated,
+  onClose,
+}: Closable & { readonly onCreated: (webhook: CreatedWebhook) => void }): ReactElement {
+  const { say } = useTexts();
+  const [form, setForm] = useState({ name: '', url: '', envs: '', apps: '' });
+  const [events, setEvents] = useState<readonly WebhookEvent[]>(webhookEvents);
+  const create = async (): Promise<void> => {
+    const created = await center().webhooks.create({
+      name: form.name.trim(),
+      url: form.url.trim(),
+      envs: namesOf(form.envs),
+      apps: namesOf(form.apps),
+      events: events.length === webhookEvents.length ? [] : events,
+    });
+    onCreated(created);
+  };
+  return (
+    <FormDialog
+      title={say('webhookAdd')}
+      action={say('webhookAdd')}
+      isReady={events.length > 0}
+      queryKey="webhooks"
+      run={create}
+      onClose={onClose}
+    >
+      {fields.map(({ field, label, isFilter }) => (
+        <label key={field}>
+          <span className="small dim">{say(label)}</span>
+          <input
+            className="field"
+            required={!isFilter}
+            placeholder={isFilter ? say('webhookNamesHint') : undefined}
+            autoComplete="off"
+            spellCheck={false}
+            value={form[field]}
+            onChange={({ target }) => setForm({ ...form, [field]: target.value })}
+          />
+        </label>
+      ))}
+      <EventChoice events={events} set={setEvents} />
+    </FormDialog>
+  );
+}
+
+function EventChoice({
+  events,
+  set,
+}: {
+  readonly events: readonly WebhookEvent[];
+  readonly set: (events: readonly WebhookEvent[]) => void;
+}): ReactElement {
+  const { say } = useTexts();
+  return (
+    <fieldset className="webhook-events">
+      <legend className="small dim">{say('webhookEvents')}</legend>
+      {webhookEvents.map((event) => (
+        <label key={event} className="mono">
+          <input
+            type="checkbox"
+            checked={events.includes(event)}
+            onChange={({ target }) =>
+              set(target.checked ? [...events, event] : events.filter((each) => each !== event))
+            }
+          />
+          {event}
+        </label>
+      ))}
+    </fieldset>
+  );
+}
+
+export function SigningSecret({
+  webhook: { name, secret },
+  onClose,
+}: Closable & { readonly webhook: CreatedWebhook }): ReactElement {
+  const { say } = useTexts();
+  return (
+    <Ask title={say('webhookSecretTitle', { name })} onClose={onClose}>
+      <div className="user-form webhook-secret">
+        <p className="dim">{say('webhookSecretText')}</p>
+        <Copyable text={secret} />
+        <div className="row">
+          <button type="button" className="button primary" onClick={onClose}>
+            {say('webhookSecretDone')}
+          </button>
+        </div>
+      </div>
+    </Ask>
+  );
+}
+
+export function RemoveWebhook({ name, onClose }: Closable & { readonly name: string }): ReactElement {
+  const { say } = useTexts();
+  return (
+    <FormDialog
+      title={say('webhookRemoveTitle', { name })}
+      text={say('webhookRemoveText')}
+      action={say('webhookRemove')}
+      queryKey="webhooks"
+      run={() => center().webhooks.delete(name)}
+      onClose={onClose}
+    />
+  );
+}

@@ -1,0 +1,58 @@
+import { type ActivityEntry, type Webhook, type WebhookAttempt } from '@conclave/center-api';
+import { useQuery, type UseQueryResult } from '@tanstack/react-query';
+import { Link } from '@tanstack/react-router';
+import { type ReactElement } from 'react';
+import { center, read } from '../center.js';
+import { useTexts } from '../texts/texts.js';
+
+const actions = ['webhook-created', 'webhook-tested', 'webhook-deleted'] as const;
+type Action = (typeof actions)[number];
+
+/** No live event reports deliveries, so this polls. It requests nothing for users other than root. */
+export function useWebhooks(refetchInterval: number): UseQueryResult<readonly Webhook[]> {
+  const enabled = useQuery(read.session()).data?.isAdministrator === true;
+  const queryFn = (): Promise<readonly Webhook[]> => center().webhooks.list();
+  return useQuery({ queryKey: ['webhooks'], queryFn, enabled, refetchInterval, staleTime: 0, gcTime: 0 });
+}
+
+export function attemptResult(attempt: WebhookAttempt | undefined): string {
+  return attempt?.status === undefined ? (attempt?.error ?? '') : `HTTP ${attempt.status}`;
+}
+
+export function useFailingWebhooks(): readonly Webhook[] {
+  const { data = [] } = useWebhooks(10_000);
+  return data.filter(({ delivery: { state } }) => state === 'retrying' || state === 'failed');
+}
+
+/** Rows for "Needs attention". */
+export function FailingWebhooks({ webhooks }: { readonly webhooks: readonly Webhook[] }): ReactElement[] {
+  const { say } = useTexts();
+  return webhooks.map(({ name, delivery: { state, lastAttempt } }) => (
+    <Link key={name} to="/-/webhooks">
+      <span className={`dot ${state === 'failed' ? 'bad' : 'warn'}`} />
+      <span className="grow">{say('webhookFailing', { name, result: attemptResult(lastAttempt) })}</span>
+    </Link>
+  ));
+}
+
+export function isWebhookAction(action: string): action is Action {
+  return actions.some((each) => each === action);
+}
+
+/** The sentence for an audit entry about a webhook. Only root can read these entries. */
+export function WebhookAction({
+  action,
+  entry: { subject = '', detail = '' },
+}: {
+  readonly action: Action;
+  readonly entry: ActivityEntry;
+}): ReactElement {
+  const { say } = useTexts();
+  return (
+    <div className="cut">
+      <Link to="/-/webhooks" data-line>
+        {say(`audit_${action}`, { name: subject, origin: detail })}
+      </Link>
+    </div>
+  );
+}

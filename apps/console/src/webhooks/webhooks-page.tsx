@@ -1,0 +1,159 @@
+import './webhooks.css';
+import { type CreatedWebhook, type Webhook, type WebhookDelivery } from '@conclave/center-api';
+import { useMutation, useQuery } from '@tanstack/react-query';
+import { type ReactElement, useState } from 'react';
+import { center, read } from '../center.js';
+import { Failure, Skeleton } from '../parts/failure.js';
+import { useDenial, WriteButton } from '../parts/write-button.js';
+import { useTexts } from '../texts/texts.js';
+import { ago, exact } from '../texts/time.js';
+import { AddWebhook, RemoveWebhook, SigningSecret } from './webhook-dialogs.js';
+import { attemptResult, useWebhooks } from './webhook-links.js';
+
+const dots = { idle: 'wait', ok: '', retrying: 'warn', failed: 'bad' } as const;
+
+export function WebhooksPage(): ReactElement {
+  const { say } = useTexts();
+  const { data: session } = useQuery(read.session());
+  const isDenied = useDenial('root') !== undefined;
+  const [isAdding, setIsAdding] = useState(false);
+  const [created, setCreated] = useState<CreatedWebhook>();
+  const [removing, setRemoving] = useState<string>();
+  const showSecret = (webhook: CreatedWebhook): void => {
+    setIsAdding(false);
+    setCreated(webhook);
+  };
+  return (
+    <>
+      <div className="title">
+        <div className="grow">
+          <h1>{say('webhooks')}</h1>
+          <p>{say('webhooksText')}</p>
+        </div>
+        <WriteButton className="button primary" needs="root" onClick={() => setIsAdding(true)}>
+          {say('webhookAdd')}
+        </WriteButton>
+      </div>
+      {isDenied ? (
+        <div className="sheet empty">{say('onlyAdministrators', { name: session?.user ?? '' })}</div>
+      ) : (
+        <WebhookTable remove={setRemoving} />
+      )}
+      {isAdding && <AddWebhook onCreated={showSecret} onClose={() => setIsAdding(false)} />}
+      {created !== undefined && <SigningSecret webhook={created} onClose={() => setCreated(undefined)} />}
+      {removing !== undefined && <RemoveWebhook name={removing} onClose={() => setRemoving(undefined)} />}
+    </>
+  );
+}
+
+interface Actions {
+  readonly remove: (name: string) => void;
+}
+
+function WebhookTable({ remove }: Actions): ReactElement {
+  const { say } = useTexts();
+  const { data, error, refetch } = useWebhooks(2_000);
+  const failure = <Failure error={error} retry={() => void refetch()} />;
+  if (data === undefined) return error === null ? <Skeleton /> : failure;
+  return (
+    <>
+      {failure}
+      {data.length === 0 ? (
+        <div className="sheet empty">{say('webhooksEmpty')}</div>
+      ) : (
+        <div className="sheet">
+          <table className="users webhooks">
+            <thead>
+              <tr>
+                <th>{say('webhookName')}</th>
+                <th>{say('webhookFilter')}</th>
+                <th>{say('webhookDelivery')}</th>
+                <th>
+                  <span className="hidden">{say('usersActions')}</span>
+                </th>
+              </tr>
+            </thead>
+            <tbody>
+              {data.map((webhook) => (
+                <WebhookRow key={webhook.name} webhook={webhook} remove={remove} />
+              ))}
+            </tbody>
+          </table>
+        </div>
+      )}
+    </>
+  );
+}
+
+function WebhookRow({ webhook, remove }: Actions & { readonly webhook: Webhook }): ReactElement {
+  const { say } = useTexts();
+  const { name, url, envs, apps, events, delivery } = webhook;
+  const test = useMutation({ mutationFn: () => center().webhooks.test(name) });
+  const filters = [
+    ['webhookEnvs', envs],
+    ['webhookApps', apps],
+    ['webhookEvents', events],
+  ] as const;
+  return (
+    <tr>
+      <td>
+        <strong>{name}</strong>
+        <div className="small dim mono">{url}</div>
+      </td>
+      <td className="small">
+        {filters.map(([label, names]) => (
+          <div key={label}>
+            <span className="dim">{say(label)}</span> {names.join(say('comma')) || say('webhookAll')}
+          </div>
+        ))}
+      </td>
+      <td>
+        <Delivery delivery={delivery} />
+      </td>
+      <td>
+        <div className="user-actions">
+          <WriteButton className="button" data-line disabled={test.isPending} onClick={() => test.mutate()}>
+            {say(test.isPending ? 'webhookTesting' : 'webhookTest')}
+          </WriteButton>
+          <WriteButton className="button" onClick={() => remove(name)}>
+            {say('webhookRemove')}
+          </WriteButton>
+        </div>
+        <div role="status" className="small webhook-test">
+          {test.data !== undefined &&
+            say(test.data.delivered ? 'webhookTestDelivered' : 'webhookTestFailed', {
+              result: attemptResult(test.data),
+            })}
+        </div>
+        <Failure error={test.error} />
+      </td>
+    </tr>
+  );
+}
+
+function Delivery({ delivery }: { readonly delivery: WebhookDelivery }): ReactElement {
+  const { say, language } = useTexts();
+  const { state, delivered, dropped, lastAttempt, nextAttemptAt } = delivery;
+  return (
+    <>
+      <div className="row">
+        <span className={`dot ${dots[state]}`} />
+        {say(`webhookState_${state}`)}
+      </div>
+      {lastAttempt !== undefined && (
+        <div className="small dim">
+          <div>{say('webhookCounts', { delivered, dropped })}</div>
+          <div>
+            {say('webhookLastAttempt', {
+              time: ago(lastAttempt.at, language),
+              result: attemptResult(lastAttempt),
+            })}
+          </div>
+          {nextAttemptAt !== undefined && (
+            <div>{say('webhookNextAttempt', { time: exact(nextAttemptAt, language) })}</div>
+          )}
+        </div>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,67 @@
+import { createHash } from 'node:crypto';
+import { type WebhookEvent, type WebhookFilter, type WebhookPayload } from '@conclave/center-api';
+import { type AuditRow, decodeAudit, parseRef } from '@conclave/config-model';
+import { type Message } from './signature.js';
+import { type WebhookRow } from './webhook-rows.js';
+
+const eventOfAction = new Map<string, WebhookEvent>([
+  ['released', 'release.published'],
+  ['rolled-back', 'release.rolled_back'],
+  ['rollout-promoted', 'rollout.promoted'],
+  ['rollout-aborted', 'rollout.aborted'],
+  ['approval-requested', 'approval.requested'],
+  ['approval-granted', 'approval.granted'],
+  ['approval-rejected', 'approval.rejected'],
+  ['approval-withdrawn', 'approval.withdrawn'],
+]);
+
+/**
+ * The payload for a stored audit entry; undefined if it is not a webhook event. Only names, numbers and codes
+ * are copied. Comments are left out, because they can quote values and validator messages.
+ */
+export function payloadOf(entry: string): WebhookPayload | undefined {
+  try {
+    const row = decodeAudit(entry);
+    const type = eventOfAction.get(row.action);
+    if (type === undefined) return undefined;
+    const { env, by, releases = [], drafts = [] } = row;
+    const released = [...releases].map(([name, release]) => ({
+      ...parseRef(name),
+      release: String(release),
+    }));
+    const namespaces = released.length > 0 ? released : drafts.map((name) => parseRef(name));
+    const data = { env, namespaces, by, ...identifiers(type, row) };
+    return { type, timestamp: new Date(row.at).toISOString(), data };
+  } catch {
+    // A damaged entry must not block the later ones.
+    return undefined;
+  }
+}
+
+function identifiers(type: WebhookEvent, row: AuditRow): Partial<WebhookPayload['data']> {
+  if (type.startsWith('rollout.')) return { rolloutId: row.detail, reason: row.reason };
+  return type.startsWith('approval.') ? { approvalId: row.subject } : {};
+}
+
+/** Undefined if the event does not match. A receiver for some apps does not learn the names of others. */
+export function filtered(
+  payload: WebhookPayload,
+  { envs, apps, events }: WebhookFilter,
+): WebhookPayload | undefined {
+  const { type, data } = payload;
+  if (!matches(events, type) || !matches(envs, data.env ?? '')) return undefined;
+  const namespaces = data.namespaces.filter(({ app }) => matches(apps, app));
+  return apps.length > 0 && namespaces.length === 0
+    ? undefined
+    : { ...payload, data: { ...data, namespaces } };
+}
+
+function matches(allowed: readonly string[], name: string): boolean {
+  return allowed.length === 0 || allowed.includes(name);
+}
+
+/** Every center derives the same ID from the webhook and the audit key. */
+export function messageOf({ name }: WebhookRow, auditKey: string, payload: WebhookPayload): Message {
+  const digest = createHash('sha256').update(`${name} ${auditKey}`).digest('hex');
+  return { id: `msg_${digest.slice(0, 32)}`, body: JSON.stringify(payload) };
+}

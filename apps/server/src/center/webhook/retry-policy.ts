@@ -1,0 +1,17 @@
+const delaysMs = [5_000, 30_000, 120_000];
+const delayMaxMs = 600_000;
+const ageMaxMs = 24 * 3_600_000;
+/** Also bounds the retries of an event from a center whose clock is ahead. */
+const attemptsMax = 150;
+const attemptsMin = 3;
+
+/**
+ * The delay before the next attempt; undefined when the event is dropped. The limit is the event's age, so
+ * the backlog of an unreachable receiver stays bounded too.
+ *
+ * @param failures the number of failed attempts, at least 1.
+ */
+export function retryDelayMs(failures: number, ageMs: number): number | undefined {
+  if (failures >= attemptsMax || (failures >= attemptsMin && ageMs >= ageMaxMs)) return undefined;
+  return delaysMs[failures - 1] ?? delayMaxMs;
+}

@@ -1,0 +1,39 @@
+import { type CreateWebhook, type WebhookEvent, webhookEvents } from '@conclave/center-api';
+import { ApiProperty, ApiPropertyOptional } from '@nestjs/swagger';
+import { ArrayMaxSize, IsArray, IsIn, IsOptional, IsString, MaxLength } from 'class-validator';
+
+const nameMax = 255;
+const urlMax = 2_048;
+const filterMax = 200;
+
+export class CreateWebhookDto implements CreateWebhook {
+  @ApiProperty({ example: 'deploys' })
+  @IsString()
+  @MaxLength(nameMax)
+  readonly name!: string;
+
+  @ApiProperty({ example: 'https://ci.example.com/hooks/conclave' })
+  @IsString()
+  @MaxLength(urlMax)
+  readonly url!: string;
+
+  @ApiPropertyOptional({ type: [String], description: 'Default: all environments.' })
+  @IsOptional()
+  @IsArray()
+  @ArrayMaxSize(filterMax)
+  @IsString({ each: true })
+  readonly envs?: readonly string[];
+
+  @ApiPropertyOptional({ type: [String], description: 'Default: all apps.' })
+  @IsOptional()
+  @IsArray()
+  @ArrayMaxSize(filterMax)
+  @IsString({ each: true })
+  readonly apps?: readonly string[];
+
+  @ApiPropertyOptional({ enum: webhookEvents, isArray: true, description: 'Default: all events.' })
+  @IsOptional()
+  @IsArray()
+  @IsIn(webhookEvents, { each: true })
+  readonly events?: readonly WebhookEvent[];
+}

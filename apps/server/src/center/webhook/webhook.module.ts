@@ -1,0 +1,14 @@
+import { Module } from '@nestjs/common';
+import { AuditLogModule } from '../audit-log/audit-log.module.js';
+import { BackgroundModule } from '../background/background.module.js';
+import { WebhookDriver } from './webhook-driver.js';
+import { WebhookSender } from './webhook-sender.js';
+import { WebhookController } from './webhook.controller.js';
+import { WebhookService } from './webhook.service.js';
+
+@Module({
+  imports: [AuditLogModule, BackgroundModule],
+  controllers: [WebhookController],
+  providers: [WebhookDriver, WebhookSender, WebhookService],
+})
+export class WebhookModule {}

@@ -1,0 +1,117 @@
+import { type Actor } from '@conclave/config-model';
+
+/** The events that a webhook can subscribe to. */
+export const webhookEvents = [
+  'release.published',
+  'release.rolled_back',
+  'rollout.promoted',
+  'rollout.aborted',
+  'approval.requested',
+  'approval.granted',
+  'approval.rejected',
+  'approval.withdrawn',
+] as const;
+
+export type WebhookEvent = (typeof webhookEvents)[number];
+
+/** An event must match all three lists. An empty list matches everything. */
+export interface WebhookFilter {
+  readonly envs: readonly string[];
+  readonly apps: readonly string[];
+  readonly events: readonly WebhookEvent[];
+}
+
+export interface CreateWebhook extends Partial<WebhookFilter> {
+  readonly name: string;
+  /** The receiver's `http` or `https` URL. */
+  readonly url: string;
+}
+
+/** The result of one request to a receiver. It never contains the response body. */
+export interface WebhookAttempt {
+  /** Milliseconds since the Unix epoch. */
+  readonly at: number;
+  /** True for a 2xx response. */
+  readonly delivered: boolean;
+  /** The HTTP status, if the receiver responded. */
+  readonly status?: number;
+  /** Without a response: `timeout`, `blocked-address`, or a system error code such as `ECONNREFUSED`. */
+  readonly error?: string;
+}
+
+export interface WebhookDelivery {
+  /** `idle`: no event yet. `retrying`: later events wait. `failed`: the last event was dropped. */
+  readonly state: 'idle' | 'ok' | 'retrying' | 'failed';
+  /** The number of delivered events, without tests. */
+  readonly delivered: number;
+  /** The number of events that were dropped after their last retry. */
+  readonly dropped: number;
+  readonly lastAttempt?: WebhookAttempt;
+  /** Set while the state is `retrying`. Milliseconds since the Unix epoch. */
+  readonly nextAttemptAt?: number;
+}
+
+export interface Webhook extends WebhookFilter {
+  readonly name: string;
+  readonly url: string;
+  /** Milliseconds since the Unix epoch. */
+  readonly createdAt: number;
+  readonly delivery: WebhookDelivery;
+}
+
+export interface CreatedWebhook extends Webhook {
+  /** The Standard Webhooks signing secret, `whsec_…`. No other response contains it. */
+  readonly secret: string;
+}
+
+/** The JSON body that a receiver gets. Later versions may add types and fields. */
+export interface WebhookPayload {
+  readonly type: WebhookEvent | 'webhook.test';
+  /** When the event occurred, in ISO 8601. */
+  readonly timestamp: string;
+  readonly data: {
+    readonly by: Actor;
+    /** Absent in a test. */
+    readonly env?: string;
+    /** Only those of the webhook's apps. `release` is set for releases and rollbacks. */
+    readonly namespaces: readonly {
+      readonly app: string;
+      readonly namespace: string;
+      readonly release?: string;
+    }[];
+    readonly rolloutId?: string;
+    /** The reason code of an aborted rollout. */
+    readonly reason?: string;
+    readonly approvalId?: string;
+  };
+}
+
+interface Requests {
+  get<T>(path: string): Promise<T>;
+  send<T>(method: string, path: string, body: unknown): Promise<T>;
+}
+
+/** Webhooks. All calls require the root role. */
+export class WebhookClient {
+  constructor(private readonly requests: Requests) {}
+
+  /** All webhooks with their delivery state, sorted by name. */
+  list(): Promise<readonly Webhook[]> {
+    return this.requests.get('/webhooks');
+  }
+
+  /** Subscribes to events from now on. Store the returned secret, because it is not shown again. */
+  create(webhook: CreateWebhook): Promise<CreatedWebhook> {
+    return this.requests.send('POST', '/webhooks', webhook);
+  }
+
+  /** Sends one `webhook.test` message. If it is delivered, a waiting event is retried immediately. */
+  test(name: string): Promise<WebhookAttempt> {
+    return this.requests.send('POST', `/webhooks/${encodeURIComponent(name)}/test`, {});
+  }
+
+  /** Events that are still waiting are not delivered. */
+  delete(name: string): Promise<void> {
+    return this.requests.send('DELETE', `/webhooks/${encodeURIComponent(name)}`, {});
+  }
+}
