@@ -54,6 +54,8 @@ const features: Readonly<Record<string, readonly string[]>> = {
   trial: ['instance', 'publishing', 'release', 'sharing'],
 
   users: ['token'],
+
+  webhook: [],
 };
 
 const libraries = [

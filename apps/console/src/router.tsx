@@ -51,6 +51,11 @@ const users = createRoute({
   path: '/-/users',
   component: lazyRouteComponent(() => import('./users/users-page.js'), 'UsersPage'),
 });
+const webhooks = createRoute({
+  getParentRoute: () => frame,
+  path: '/-/webhooks',
+  component: lazyRouteComponent(() => import('./webhooks/webhooks-page.js'), 'WebhooksPage'),
+});
 const cluster = createRoute({
   getParentRoute: () => frame,
   path: '/-/cluster',
@@ -138,6 +143,7 @@ export const router = createRouter({
       frame.addChildren([
         access,
         users,
+        webhooks,
         cluster,
         environments,
         deleted,

@@ -46,6 +46,7 @@ import {
 import { type EffectiveConfig, type LinkDecision, type PrivateLink } from './sharing.js';
 import { type CreateTrial, type Trial } from './trial.js';
 import { UsersClient } from './users.js';
+import { WebhookClient } from './webhook.js';
 
 export interface CenterClientOptions {
   /** The address of the center, such as `http://127.0.0.1:2379`. Pages of the console use the empty text. */
@@ -78,6 +79,9 @@ export class CenterClient {
     get: (path) => this.get(path),
     send: (...call) => this.send(...call),
   });
+
+  /** Webhooks and their delivery state. */
+  readonly webhooks = new WebhookClient({ get: this.get.bind(this), send: this.send.bind(this) });
 
   constructor(private readonly options: CenterClientOptions) {}
 

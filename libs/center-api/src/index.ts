@@ -40,3 +40,4 @@ export * from './users.js';
 export * from './rollout.js';
 export * from './rollout-client.js';
 export * from './rollout-plan.js';
+export * from './webhook.js';

@@ -18,6 +18,7 @@ import { type ConfigFlags, ConfigSession } from './session.js';
 import { history, instances, watch } from './status-commands.js';
 import { tryOn } from './try-command.js';
 import { addUserCommands } from './user-commands.js';
+import { addWebhookCommands } from './webhook-commands.js';
 
 type Run<Arguments extends readonly unknown[]> = (
   session: ConfigSession,
@@ -79,6 +80,7 @@ export function configCommand(terminal: InteractiveTerminal, done: (exitCode: nu
   addRollouts(config, make, withEnv);
   addLifecycle(config, make, withEnv);
   addUserCommands(config, make, terminal);
+  addWebhookCommands(config, make);
   return config;
 }
 

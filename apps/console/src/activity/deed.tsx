@@ -8,6 +8,7 @@ import { useTexts } from '../texts/texts.js';
 import { TrialDeed } from '../trial/trial-deed.js';
 import { isAccessAction } from '../users/access-actions.js';
 import { AccessDeed } from '../users/access-deed.js';
+import { isWebhookAction, WebhookAction } from '../webhooks/webhook-links.js';
 
 const known = [
   'action_released',
@@ -31,6 +32,7 @@ export function Deed({ env, entry }: { readonly env: string; readonly entry: Act
   if (isLifecycleAction(action)) return <LifecycleAction entry={entry} />;
   if (isAccessAction(action)) return <AccessDeed action={action} entry={entry} />;
   if (isRolloutAction(action)) return <RolloutAction env={env} entry={entry} />;
+  if (isWebhookAction(action)) return <WebhookAction action={action} entry={entry} />;
   const names = (entry.namespaces ?? [{ app, namespace }]).map((ref) =>
     [ref.app, ref.namespace].filter((part) => part !== undefined).join(' / '),
   );

@@ -13,4 +13,5 @@ export const storePages = [
   { name: 'cluster', to: '/-/cluster', letter: 'm' },
   { name: 'access', to: '/-/access', letter: 's' },
   { name: 'users', to: '/-/users', letter: 'u' },
+  { name: 'webhooks', to: '/-/webhooks', letter: 'w' },
 ] as const;

@@ -9,6 +9,7 @@ import { RolloutLinks, useRolloutsToWatch } from '../rollout/rollout-links.js';
 import { LinkLines, useOpenLinks } from '../sharing/private-links.js';
 import { useTexts } from '../texts/texts.js';
 import { ago } from '../texts/time.js';
+import { FailingWebhooks, useFailingWebhooks } from '../webhooks/webhook-links.js';
 
 const dayMs = 86_400_000;
 
@@ -33,6 +34,7 @@ export function NeedsSomebody({
   const suspended = useSuspendedPurges();
   const rollouts = useRolloutsToWatch(env);
   const links = useOpenLinks(env);
+  const webhooks = useFailingWebhooks();
   const problems = cluster.data?.problems ?? [];
   const isClusterHealthy = cluster.isSuccess && problems.length === 0;
   const isKnown = progress.data !== undefined && namespaces.data !== undefined;
@@ -59,7 +61,7 @@ export function NeedsSomebody({
     <div className="panel">
       <h2>{say('needsSomebody')}</h2>
       <div className="list">
-        {needs.length + links.length + suspended.length + rollouts.length === 0 &&
+        {needs.length + links.length + suspended.length + rollouts.length + webhooks.length === 0 &&
           (isKnown ? isClusterHealthy : hasFailed) && (
             <div className="dim">{say(isKnown ? 'allGood' : 'notKnown')}</div>
           )}
@@ -73,6 +75,7 @@ export function NeedsSomebody({
         <RolloutLinks rollouts={rollouts} />
         <SuspendedPurges suspended={suspended} />
         <LinkLines links={links} />
+        <FailingWebhooks webhooks={webhooks} />
         {needs.map(({ app, namespace, text, isBad }) => (
           <Link key={text} to="/$env/$app/$namespace/released" params={{ env, app, namespace }}>
             <span className={`dot ${isBad ? 'bad' : 'warn'}`} />

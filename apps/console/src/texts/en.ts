@@ -12,6 +12,7 @@ import { restoreEn } from './restore.js';
 import { sharingEn } from './sharing.js';
 import { trialEn } from './trial.js';
 import { usersEn } from './users.js';
+import { webhooksEn } from './webhooks.js';
 
 /** All texts of the console. `zh.ts` must have the same keys: a missing one is a compile error. */
 export const en = {
@@ -188,6 +189,7 @@ export const en = {
   ...importEn,
   ...loginEn,
   ...usersEn,
+  ...webhooksEn,
 } as const;
 
 export type TextKey = keyof typeof en;

@@ -10,6 +10,7 @@ import { loginEn } from './login.js';
 import { ago, until } from './time.js';
 import { trialEn } from './trial.js';
 import { usersEn } from './users.js';
+import { webhooksEn } from './webhooks.js';
 import { zh } from './zh.js';
 
 it('no text takes the place of another one', () => {
@@ -23,6 +24,7 @@ it('no text takes the place of another one', () => {
     loginEn,
     trialEn,
     usersEn,
+    webhooksEn,
   ].flatMap(Object.keys);
   expect(keys.filter((key, at) => keys.indexOf(key) !== at)).toEqual([]);
 });

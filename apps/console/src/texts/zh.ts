@@ -13,6 +13,7 @@ import { restoreZh } from './restore.js';
 import { sharingZh } from './sharing.js';
 import { trialZh } from './trial.js';
 import { usersZh } from './users.js';
+import { webhooksZh } from './webhooks.js';
 
 export const zh: Texts = {
   overview: '总览',
@@ -174,4 +175,5 @@ export const zh: Texts = {
   ...importZh,
   ...loginZh,
   ...usersZh,
+  ...webhooksZh,
 };

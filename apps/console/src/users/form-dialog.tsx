@@ -6,12 +6,13 @@ import { Ask } from '../parts/ask.js';
 import { Failure } from '../parts/failure.js';
 import { useTexts } from '../texts/texts.js';
 
-/** A dialog that makes one change to a user. It stays open and shows the error if that fails. */
+/** A dialog that makes one change. It stays open and shows the error if that fails. */
 export function FormDialog({
   title,
   text,
   action,
   isReady = true,
+  queryKey = 'users',
   run,
   onClose,
   children,
@@ -20,6 +21,8 @@ export function FormDialog({
   readonly text?: string;
   readonly action: string;
   readonly isReady?: boolean;
+  /** The query that the change makes outdated. */
+  readonly queryKey?: string;
   readonly run: () => Promise<unknown>;
   readonly onClose: () => void;
   readonly children?: ReactNode;
@@ -27,7 +30,7 @@ export function FormDialog({
   const { say } = useTexts();
   const change = useMutation({
     mutationFn: run,
-    onSettled: () => queries.invalidateQueries({ queryKey: ['users'] }),
+    onSettled: () => queries.invalidateQueries({ queryKey: [queryKey] }),
   });
   const submit = (event: FormEvent): void => {
     event.preventDefault();

@@ -31,6 +31,8 @@ export {
   type CreateRollout,
   type CreateTrial,
   type CreateUser,
+  type CreatedWebhook,
+  type CreateWebhook,
   type CurrentDocument,
   type DeletedObject,
   type DraftDocument,
@@ -93,5 +95,12 @@ export {
   type TriedDraft,
   type User,
   type UsersClient,
+  type Webhook,
+  type WebhookAttempt,
+  type WebhookClient,
+  type WebhookDelivery,
+  type WebhookEvent,
+  type WebhookFilter,
+  type WebhookPayload,
 } from '@conclave/center-api';
 export type { Actor, CatalogueObject, ConfigValue, DocumentFormat } from '@conclave/config-model';

@@ -36,6 +36,7 @@ export const pageList: readonly ShownPage[] = [
   { name: 'instances', path: '/prod/-/instances' },
   { name: 'instance', path: '/prod/-/instances?open=shop/billing-6d5f7c9b8-12' },
   { name: 'rollouts', path: '/prod/-/rollouts' },
+  { name: 'webhooks', path: '/-/webhooks' },
   { name: 'audit', path: '/prod/-/audit' },
   { name: 'search', path: '/prod', prepare: search },
   { name: 'keys', path: '/prod', prepare: (page) => page.keyboard.press('?') },

@@ -120,6 +120,10 @@ describe('the HTTP API', () => {
       spied.users.revokeRole('~name', ''),
       spied.users.resetPassword('~name', ''),
       spied.users.changeOwnPassword({ oldPassword: '', password: '' }),
+      spied.webhooks.list(),
+      spied.webhooks.create({ name: '', url: '' }),
+      spied.webhooks.test('~name'),
+      spied.webhooks.delete('~name'),
       spied.securing(),
       spied.cluster(),
       spied.clusterMetrics(),
@@ -130,7 +134,7 @@ describe('the HTTP API', () => {
       spied.createAppToken({ app: '', env: '', rights: [] }),
       spied.deleteAppToken('~name'),
     ]);
-    const methods = [spied, spied.users]
+    const methods = [spied, spied.users, spied.webhooks]
       .flatMap((client) => Object.getOwnPropertyNames(Object.getPrototypeOf(client)))
       .filter((method) => !['constructor', 'get', 'send', 'call'].includes(method));
     expect(asked.size).toBe(methods.length);

@@ -22,6 +22,7 @@ import { SharingModule } from '../sharing/sharing.module.js';
 import { TokenModule } from '../token/token.module.js';
 import { TrialModule } from '../trial/trial.module.js';
 import { UsersModule } from '../users/users.module.js';
+import { WebhookModule } from '../webhook/webhook.module.js';
 import { FailureFilter } from './failure.filter.js';
 import { RequestValidationPipe } from './request-validation.pipe.js';
 
@@ -45,6 +46,7 @@ const features: readonly Type[] = [
   TokenModule,
   TrialModule,
   UsersModule,
+  WebhookModule,
 ];
 
 /** The config center. Each feature is a module, and its imports show what it depends on. */

@@ -86,6 +86,11 @@ interface AuditFields extends LifecycleFields {
   readonly 'role-revoked': { readonly subject: string; readonly detail: string };
   readonly 'administrator-created': { readonly subject: string };
   readonly 'authentication-enabled': object;
+
+  // Webhooks. `subject` is the webhook's name, and `detail` is the origin of its URL.
+  readonly 'webhook-created': { readonly subject: string; readonly detail: string };
+  readonly 'webhook-tested': { readonly subject: string };
+  readonly 'webhook-deleted': { readonly subject: string };
 }
 
 export type AuditEvent = {
