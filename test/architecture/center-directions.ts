@@ -23,7 +23,9 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   cluster: [],
 
-  draft: ['catalogue', 'history', 'namespace'],
+  coordination: [],
+
+  draft: ['catalogue', 'history', 'keys', 'namespace'],
 
   history: ['namespace', 'publishing'],
 
@@ -33,17 +35,21 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   instance: ['namespace'],
 
-  lifecycle: ['catalogue', 'draft', 'namespace', 'token'],
+  keys: ['instance', 'namespace', 'publishing'],
+
+  lifecycle: ['catalogue', 'draft', 'keys', 'namespace', 'token'],
 
   live: [],
 
   preflight: ['instance', 'namespace', 'publishing'],
 
-  release: ['catalogue', 'draft', 'instance', 'namespace', 'preflight', 'publishing', 'sharing'],
+  release: ['catalogue', 'draft', 'instance', 'keys', 'namespace', 'preflight', 'publishing', 'sharing'],
 
   rollout: ['draft', 'instance', 'namespace', 'publishing', 'release'],
 
   search: ['catalogue', 'index', 'instance'],
+
+  secret: ['catalogue', 'draft', 'keys', 'namespace', 'publishing'],
 
   securing: [],
 

@@ -3,6 +3,7 @@ import { basePath } from './base-path.js';
 import { accessSearch } from './access/access-search.js';
 import { auditSearch } from './audit/audit-search.js';
 import { catalogueSearch } from './config/catalogue-search.js';
+import { namesSearch } from './coordination/names-search.js';
 import { Frame } from './frame/frame.js';
 import { Gate } from './frame/gate.js';
 import { StartPage } from './first-run/start-page.js';
@@ -95,6 +96,24 @@ const rollout = createRoute({
   path: '/-/rollouts/$id',
   component: lazyRouteComponent(() => import('./rollout/rollout-page.js'), 'RolloutPage'),
 });
+const locks = createRoute({
+  getParentRoute: () => env,
+  path: '/-/locks',
+  validateSearch: namesSearch,
+  component: lazyRouteComponent(() => import('./coordination/queues-page.js'), 'LocksPage'),
+});
+const elections = createRoute({
+  getParentRoute: () => env,
+  path: '/-/elections',
+  validateSearch: namesSearch,
+  component: lazyRouteComponent(() => import('./coordination/queues-page.js'), 'ElectionsPage'),
+});
+const services = createRoute({
+  getParentRoute: () => env,
+  path: '/-/services',
+  validateSearch: namesSearch,
+  component: lazyRouteComponent(() => import('./coordination/services-page.js'), 'ServicesPage'),
+});
 const audit = createRoute({
   getParentRoute: () => env,
   path: '/-/audit',
@@ -153,6 +172,9 @@ export const router = createRouter({
           instances,
           rollouts,
           rollout,
+          locks,
+          elections,
+          services,
           audit,
           app,
           release,

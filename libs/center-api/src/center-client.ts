@@ -14,6 +14,7 @@ import {
   type NamespaceSummary,
 } from './catalogue.js';
 import { type ClusterMetrics, type ClusterStatus } from './cluster.js';
+import { CoordinationClient } from './coordination.js';
 import { CenterError, type Failure } from './failure.js';
 import { type Instance, type Progress } from './instance.js';
 import { LifecycleClient } from './lifecycle-client.js';
@@ -34,6 +35,7 @@ import {
 } from './release.js';
 import { RolloutClient } from './rollout-client.js';
 import { type SearchQuery, type SearchResult } from './search.js';
+import { SecretsClient } from './secrets-client.js';
 import {
   type AppRights,
   type AppToken,
@@ -42,6 +44,7 @@ import {
   type EnableAuthentication,
   type NewAppToken,
   type Securing,
+  type TokenUpgrade,
 } from './securing.js';
 import { type EffectiveConfig, type LinkDecision, type PrivateLink } from './sharing.js';
 import { type CreateTrial, type Trial } from './trial.js';
@@ -59,7 +62,7 @@ export interface CenterClientOptions {
   readonly fetch?: typeof fetch;
 }
 
-type Query = Readonly<Record<string, string | number | undefined>>;
+type Query = Readonly<Record<string, string | number | boolean | undefined>>;
 
 /**
  * A client for the HTTP API of the config center, with one method per operation. Every rejection is a
@@ -73,9 +76,17 @@ export class CenterClient {
   });
   /** Users, roles and passwords. */
   readonly users = new UsersClient({ get: this.get.bind(this), send: this.send.bind(this) });
+  /** Locks, elections and services. */
+  readonly coordination = new CoordinationClient({ get: this.get.bind(this), send: this.send.bind(this) });
 
   /** Gray releases and staged rollouts. */
   readonly rollouts = new RolloutClient({
+    get: (path) => this.get(path),
+    send: (...call) => this.send(...call),
+  });
+
+  /** Encrypted values and their keys. */
+  readonly secrets = new SecretsClient({
     get: (path) => this.get(path),
     send: (...call) => this.send(...call),
   });
@@ -251,6 +262,10 @@ export class CenterClient {
     // Proposed rights also say what they are used for.
     const keys = rights.map(({ key, isPrefix, access }) => ({ key, isPrefix, access }));
     return this.send('POST', '/tokens', { app, env, rights: keys });
+  }
+  /** Grants an older token its app scope. */
+  upgradeAppToken(name: string): Promise<TokenUpgrade> {
+    return this.send('POST', '/token-upgrades', { name });
   }
   /** Whoever uses the token is refused from now on. */
   async deleteAppToken(name: string): Promise<void> {

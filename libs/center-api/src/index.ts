@@ -5,6 +5,7 @@ export { authorHeader, formatAuthor, parseAuthor } from './author.js';
 export * from './catalogue.js';
 export { CenterClient, type CenterClientOptions } from './center-client.js';
 export * from './cluster.js';
+export * from './coordination.js';
 export {
   type ComparedEnvironment,
   type ComparedExtends,
@@ -36,8 +37,10 @@ export * from './search.js';
 export * from './securing.js';
 export * from './trial.js';
 export * from './sharing.js';
-export * from './users.js';
 export * from './rollout.js';
 export * from './rollout-client.js';
 export * from './rollout-plan.js';
+export type * from './secrets.js';
+export { type SecretsClient } from './secrets-client.js';
+export * from './users.js';
 export * from './webhook.js';

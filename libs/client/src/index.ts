@@ -173,3 +173,4 @@ export {
   type WatchSurroundings,
 } from './watch/watches.js';
 export { type HealthCheck } from './config/health-checks.js';
+export { decryptSealed, encryptSealed, type NamedKey } from './config/secret-keys.js';

@@ -14,6 +14,7 @@ import { compare, compareArguments, promote, promoteArguments } from './promote-
 import { links, linksArguments } from './link-commands.js';
 import { release, rollback } from './release-commands.js';
 import { addRollouts, rolloutArguments } from './rollout-arguments.js';
+import { addSecrets } from './secret-arguments.js';
 import { type ConfigFlags, ConfigSession } from './session.js';
 import { history, instances, watch } from './status-commands.js';
 import { tryOn } from './try-command.js';
@@ -43,16 +44,36 @@ export type MakeCommand = <Arguments extends readonly unknown[]>(
  */
 export function configCommand(terminal: InteractiveTerminal, done: (exitCode: number) => void): Command {
   const config = new Command('config').description('read, change and release configuration');
+  const make = centerCommands(config, terminal, done);
+  addReading(make);
+  addEditing(make);
+  addReleasing(make);
+  addRollouts(config, make, (command) => withEnv(command, terminal));
+  addLifecycle(config, make, (command) => withEnv(command, terminal));
+  addSecrets(config, make, (command) => withEnv(command, terminal));
+  addUserCommands(config, make, terminal);
+  addWebhookCommands(config, make);
+  return config;
+}
+
+function withEnv(command: Command, { environment }: InteractiveTerminal): Command {
+  return command.option(
+    '--env <env>',
+    'environment name, or set CONCLAVE_ENV',
+    environment['CONCLAVE_ENV'] ?? 'dev',
+  );
+}
+
+/** Defines subcommands of `parent` that connect to a config center. */
+export function centerCommands(
+  parent: Command,
+  terminal: InteractiveTerminal,
+  done: (exitCode: number) => void,
+): MakeCommand {
   const { environment } = terminal;
-  const withEnv = (command: Command): Command =>
-    command.option(
-      '--env <env>',
-      'environment name, or set CONCLAVE_ENV',
-      environment['CONCLAVE_ENV'] ?? 'dev',
-    );
-  const make: MakeCommand = (name, text, run, group) =>
+  return (name, text, run, group) =>
     (group === undefined
-      ? withEnv(addSharedOptions(config.command(name)))
+      ? withEnv(addSharedOptions(parent.command(name)), terminal)
       : addSharedOptions(group.command(name))
     )
       .description(text)
@@ -74,14 +95,6 @@ export function configCommand(terminal: InteractiveTerminal, done: (exitCode: nu
           done(exitCodeOf(error));
         }
       });
-  addReading(make);
-  addEditing(make);
-  addReleasing(make);
-  addRollouts(config, make, withEnv);
-  addLifecycle(config, make, withEnv);
-  addUserCommands(config, make, terminal);
-  addWebhookCommands(config, make);
-  return config;
 }
 
 function addReading(make: MakeCommand): void {
@@ -114,6 +127,7 @@ function addEditing(make: MakeCommand): void {
   make('set', 'change values in the draft; `release` publishes them', set)
     .argument('<namespace>', namespaceHelp)
     .argument('[path=value...]', 'values to set; parsed as JSON if valid, otherwise strings')
+    .option('--secret <path>', 'encrypt the value from stdin and set it at this path')
     .option('--unset <path...>', 'delete these values, maps or list items')
     .option('--create', 'create the environment, app and namespace if they do not exist')
     .addOption(
@@ -140,6 +154,7 @@ function addReleasing(make: MakeCommand): void {
   )
     .argument('<namespace...>', namespaceHelp)
     .option('--without <path...>', 'keep the changes at these paths in the draft')
+    .option('--allow-missing-keys <reason>', 'release secrets although instances have not reported their key')
     .option('--rollback-on-failure', 'roll back this release if --wait fails; implies --check');
   waiting(make('rollback', 'roll back the current release and all namespaces released with it', rollback))
     .argument('<namespace>', namespaceHelp)

@@ -4,6 +4,8 @@ import { type ReactNode } from 'react';
 import { isLifecycleAction, LifecycleAction } from '../lifecycle/lifecycle-action.js';
 import { isRolloutAction, RolloutAction } from '../rollout/rollout-links.js';
 import { sharingSentence } from '../sharing/sharing-sentence.js';
+import { isSecretAction, SecretAuditLine } from '../secrets/secret-audit-line.js';
+import { CoordinationAction, coordinationActions } from '../coordination/coordination-action.js';
 import { useTexts } from '../texts/texts.js';
 import { TrialDeed } from '../trial/trial-deed.js';
 import { isAccessAction } from '../users/access-actions.js';
@@ -29,9 +31,12 @@ const known = [
 export function Deed({ env, entry }: { readonly env: string; readonly entry: ActivityEntry }) {
   const { say } = useTexts();
   const { action, app, namespace, instance } = entry;
+  if (isSecretAction(action)) return <SecretAuditLine entry={entry} />;
   if (isLifecycleAction(action)) return <LifecycleAction entry={entry} />;
-  if (isAccessAction(action)) return <AccessDeed action={action} entry={entry} />;
   if (isRolloutAction(action)) return <RolloutAction env={env} entry={entry} />;
+  if (isAccessAction(action)) return <AccessDeed action={action} entry={entry} />;
+  const onLocks = coordinationActions.find((each) => each === action);
+  if (onLocks !== undefined) return <CoordinationAction env={env} action={onLocks} entry={entry} />;
   if (isWebhookAction(action)) return <WebhookAction action={action} entry={entry} />;
   const names = (entry.namespaces ?? [{ app, namespace }]).map((ref) =>
     [ref.app, ref.namespace].filter((part) => part !== undefined).join(' / '),

@@ -4,6 +4,7 @@ import { useConnection } from '../parts/connection.js';
 import { Change, textOf, valueOf } from '../parts/values.js';
 import { When } from '../parts/when.js';
 import { type Needs, useDenial, WriteButton } from '../parts/write-button.js';
+import { SecretActions } from '../secrets/secret-actions.js';
 import { useTexts } from '../texts/texts.js';
 import { type ValueRow } from './value-rows.js';
 
@@ -43,7 +44,10 @@ export function ValueLine({
     >
       <td className="mono">{path}</td>
       <td>
-        <ValueCell needs={needs} row={row} typed={typed} set={set} />
+        <div className="row">
+          <ValueCell needs={needs} row={row} typed={typed} set={set} />
+          {origin === undefined && <SecretActions path={path} value={value} />}
+        </div>
         {violations.map((message) => (
           <div key={message} className="cell-violation" role="alert">
             {message}

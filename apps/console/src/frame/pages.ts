@@ -4,6 +4,9 @@ export const pages = [
   { name: 'config', to: '/$env/-/config', letter: 'c' },
   { name: 'instances', to: '/$env/-/instances', letter: 'i' },
   { name: 'rollouts', to: '/$env/-/rollouts', letter: 'r' },
+  { name: 'locks', to: '/$env/-/locks', letter: 'l' },
+  { name: 'elections', to: '/$env/-/elections', letter: 'e' },
+  { name: 'services', to: '/$env/-/services', letter: 'v' },
   { name: 'audit', to: '/$env/-/audit', letter: 'a' },
 ] as const;
 

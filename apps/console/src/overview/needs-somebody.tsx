@@ -7,6 +7,8 @@ import { isOutage, Problem, problemKey } from '../cluster/problem.js';
 import { SuspendedPurges, useSuspendedPurges } from '../lifecycle/suspended-purges.js';
 import { RolloutLinks, useRolloutsToWatch } from '../rollout/rollout-links.js';
 import { LinkLines, useOpenLinks } from '../sharing/private-links.js';
+import { useLongHeldLocks } from '../coordination/coordination-queries.js';
+import { LongHeldLocks } from '../coordination/long-held-locks.js';
 import { useTexts } from '../texts/texts.js';
 import { ago } from '../texts/time.js';
 import { FailingWebhooks, useFailingWebhooks } from '../webhooks/webhook-links.js';
@@ -36,7 +38,8 @@ export function NeedsSomebody({
   const links = useOpenLinks(env);
   const webhooks = useFailingWebhooks();
   const problems = cluster.data?.problems ?? [];
-  const isClusterHealthy = cluster.isSuccess && problems.length === 0;
+  const locks = useLongHeldLocks(env);
+  const isStoreHealthy = cluster.isSuccess && problems.length === 0 && locks.data?.length === 0;
   const isKnown = progress.data !== undefined && namespaces.data !== undefined;
   const hasFailed = progress.error !== null || namespaces.error !== null;
   const needs: Need[] = [];
@@ -62,7 +65,7 @@ export function NeedsSomebody({
       <h2>{say('needsSomebody')}</h2>
       <div className="list">
         {needs.length + links.length + suspended.length + rollouts.length + webhooks.length === 0 &&
-          (isKnown ? isClusterHealthy : hasFailed) && (
+          (isKnown ? isStoreHealthy : hasFailed) && (
             <div className="dim">{say(isKnown ? 'allGood' : 'notKnown')}</div>
           )}
         {cluster.isError && isKnown && <div className="dim">{say('clusterNotKnown')}</div>}
@@ -75,6 +78,8 @@ export function NeedsSomebody({
         <RolloutLinks rollouts={rollouts} />
         <SuspendedPurges suspended={suspended} />
         <LinkLines links={links} />
+        {locks.isError && isKnown && <div className="dim">{say('longHeldNotKnown')}</div>}
+        <LongHeldLocks env={env} locks={locks.data ?? []} />
         <FailingWebhooks webhooks={webhooks} />
         {needs.map(({ app, namespace, text, isBad }) => (
           <Link key={text} to="/$env/$app/$namespace/released" params={{ env, app, namespace }}>

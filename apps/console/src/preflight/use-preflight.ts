@@ -29,7 +29,8 @@ export function usePreflight(
     queryKey: ['preflight', env, documents, revisions],
     queryFn: async () => {
       const request = { env, documents, dryRun: true, skipUnchanged: true, preflight: { block: true } };
-      return (await center().release(request)).preflight ?? null;
+      // The release itself reports missing keys, and asks for a reason then.
+      return (await center().release({ ...request, allowMissingKeys: 'dry run' })).preflight ?? null;
     },
     enabled: isWanted && states.length > 0 && isReleasable,
     retry: false,

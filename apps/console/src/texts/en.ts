@@ -2,10 +2,12 @@ import { accessEn } from './access.js';
 import { bringingEn } from './bringing.js';
 import { clusterEn } from './cluster.js';
 import { compareEn } from './compare.js';
+import { coordinationEn } from './coordination.js';
 import { findingEn } from './finding.js';
 import { importEn } from './import-export.js';
 import { lifecycleEn } from './lifecycle.js';
 import { rolloutsEn } from './rollouts.js';
+import { secretsEn } from './secrets.js';
 import { loginEn } from './login.js';
 import { preflightEn } from './preflight.js';
 import { restoreEn } from './restore.js';
@@ -50,6 +52,8 @@ export const en = {
   allApps: 'All apps in {{env}}',
   nothingChanged: 'No releases yet',
   release: 'release {{number}}',
+  stillRuns: 'still runs release {{number}}',
+  lacksBase: 'inherited values missing',
   andMore_one: 'and {{count, number}} more',
   andMore_other: 'and {{count, number}} more',
   undone: 'Rolled back',
@@ -183,9 +187,11 @@ export const en = {
   ...findingEn,
   ...lifecycleEn,
   ...rolloutsEn,
+  ...secretsEn,
   ...trialEn,
   ...restoreEn,
   ...sharingEn,
+  ...coordinationEn,
   ...importEn,
   ...loginEn,
   ...usersEn,

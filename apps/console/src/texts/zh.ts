@@ -3,10 +3,12 @@ import { bringingZh } from './bringing.js';
 import { clusterZh } from './cluster.js';
 import { compareZh } from './compare.js';
 import { type Texts } from './en.js';
+import { coordinationZh } from './coordination.js';
 import { findingZh } from './finding.js';
 import { importZh } from './import-export.js';
 import { lifecycleZh } from './lifecycle.js';
 import { rolloutsZh } from './rollouts.js';
+import { secretsZh } from './secrets.js';
 import { loginZh } from './login.js';
 import { preflightZh } from './preflight.js';
 import { restoreZh } from './restore.js';
@@ -46,6 +48,8 @@ export const zh: Texts = {
   allApps: '{{env}} 环境的全部应用',
   nothingChanged: '暂无发布记录',
   release: '版本 {{number}}',
+  stillRuns: '仍在运行版本 {{number}}',
+  lacksBase: '缺少继承的值',
   andMore_one: '另有 {{count, number}} 项',
   andMore_other: '另有 {{count, number}} 项',
   undone: '已回滚',
@@ -169,9 +173,11 @@ export const zh: Texts = {
   ...findingZh,
   ...lifecycleZh,
   ...rolloutsZh,
+  ...secretsZh,
   ...trialZh,
   ...restoreZh,
   ...sharingZh,
+  ...coordinationZh,
   ...importZh,
   ...loginZh,
   ...usersZh,

@@ -5,6 +5,7 @@ import { ActivityModule } from '../activity/activity.module.js';
 import { AuditModule } from '../audit/audit.module.js';
 import { CatalogueModule } from '../catalogue/catalogue.module.js';
 import { ClusterModule } from '../cluster/cluster.module.js';
+import { CoordinationModule } from '../coordination/coordination.module.js';
 import { DraftModule } from '../draft/draft.module.js';
 import { HistoryModule } from '../history/history.module.js';
 import { InfoModule } from '../info/info.module.js';
@@ -17,6 +18,7 @@ import { type CenterOptions } from '../runtime/center-options.js';
 import { type CenterRuntime } from '../runtime/runtime.js';
 import { RuntimeModule } from '../runtime/runtime.module.js';
 import { SearchModule } from '../search/search.module.js';
+import { SecretModule } from '../secret/secret.module.js';
 import { SecuringModule } from '../securing/securing.module.js';
 import { SharingModule } from '../sharing/sharing.module.js';
 import { TokenModule } from '../token/token.module.js';
@@ -32,6 +34,7 @@ const features: readonly Type[] = [
   AuditModule,
   CatalogueModule,
   ClusterModule,
+  CoordinationModule,
   DraftModule,
   HistoryModule,
   InfoModule,
@@ -41,6 +44,7 @@ const features: readonly Type[] = [
   ReleaseModule,
   RolloutModule,
   SearchModule,
+  SecretModule,
   SecuringModule,
   SharingModule,
   TokenModule,

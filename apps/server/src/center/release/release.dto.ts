@@ -63,6 +63,12 @@ export class CreateReleaseDto implements CreateRelease {
 
   @IsPreflightOptions()
   readonly preflight?: PreflightOptionsDto;
+
+  @ApiPropertyOptional({ description: 'The reason for releasing secrets whose key instances have not reported.' })
+  @IsOptional()
+  @IsString()
+  @MaxLength(commentMax)
+  readonly allowMissingKeys?: string;
 }
 
 export class CreateRollbackDto implements CreateRollback {

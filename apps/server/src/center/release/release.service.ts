@@ -49,7 +49,7 @@ export class ReleaseService {
   }
 
   private async attempt(caller: Principal, create: CreateRelease): Promise<ReleaseOutcome> {
-    const { env, comment = '' } = create;
+    const { env, comment = '', allowMissingKeys } = create;
     const planned = await Promise.all(
       create.documents.map((document) => planRelease(this.client, env, document)),
     );
@@ -64,7 +64,7 @@ export class ReleaseService {
     const shown = await Promise.all(changed.map(({ stored, document }) => this.shown(stored, document)));
     const documents = changed.map(({ document }) => document);
     const { request: preflight, response: checked } = requestPreflight(create);
-    const proposal = { kind: 'release', caller, env, documents, preflight } as const;
+    const proposal = { kind: 'release', caller, env, documents, preflight, allowMissingKeys } as const;
     if (create.dryRun === true || documents.length === 0) {
       if (documents.length > 0) await this.pipeline.validate(proposal);
       return { env, documents: shown, ...skipped, ...checked };
