@@ -28,6 +28,8 @@ describe('the server', () => {
       'apps/server/src/start/tls-context.ts',
     ]);
     expect(filesWith(/from 'node:(tls|https|http2)'/)).toEqual([
+      // Only outgoing requests to webhook receivers.
+      'apps/server/src/center/webhook/webhook-sender.ts',
       'apps/server/src/health-check/health-check.ts',
       'apps/server/src/start/certificate-error.ts',
     ]);
