@@ -77,6 +77,8 @@ const features: Readonly<Record<string, readonly string[]>> = {
   trial: ['instance', 'publishing', 'release', 'sharing'],
 
   users: ['token'],
+
+  webhook: [],
 };
 
 const libraries = [

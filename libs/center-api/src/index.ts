@@ -52,3 +52,4 @@ export {
   secretPathsOf,
   warningsAfter,
 } from './declared.js';
+export * from './webhook.js';

@@ -21,6 +21,7 @@ import { type ConfigFlags, ConfigSession } from './session.js';
 import { history, instances, watch } from './status-commands.js';
 import { tryOn } from './try-command.js';
 import { addUserCommands } from './user-commands.js';
+import { addWebhookCommands } from './webhook-commands.js';
 
 type Run<Arguments extends readonly unknown[]> = (
   session: ConfigSession,
@@ -54,6 +55,7 @@ export function configCommand(terminal: InteractiveTerminal, done: (exitCode: nu
   addLifecycle(config, make, (command) => withEnv(command, terminal));
   addSecrets(config, make, (command) => withEnv(command, terminal));
   addUserCommands(config, make, terminal);
+  addWebhookCommands(config, make);
   return config;
 }
 

@@ -13,6 +13,7 @@ import { useLongHeldLocks } from '../coordination/coordination-queries.js';
 import { LongHeldLocks } from '../coordination/long-held-locks.js';
 import { useTexts } from '../texts/texts.js';
 import { ago } from '../texts/time.js';
+import { FailingWebhooks, useFailingWebhooks } from '../webhooks/webhook-links.js';
 
 const dayMs = 86_400_000;
 
@@ -38,6 +39,7 @@ export function NeedsSomebody({
   const rollouts = useRolloutsToWatch(env);
   const approvals = useApprovalsToWatch(env);
   const links = useOpenLinks(env);
+  const webhooks = useFailingWebhooks();
   const problems = cluster.data?.problems ?? [];
   const locks = useLongHeldLocks(env);
   const isStoreHealthy = cluster.isSuccess && problems.length === 0 && locks.data?.length === 0;
@@ -65,7 +67,7 @@ export function NeedsSomebody({
     <div className="panel">
       <h2>{say('needsSomebody')}</h2>
       <div className="list">
-        {needs.length + links.length + suspended.length + rollouts.length + approvals.count === 0 &&
+        {needs.length + links.length + suspended.length + rollouts.length + webhooks.length + approvals.count === 0 &&
           (isKnown ? isStoreHealthy : hasFailed) && (
             <div className="dim">{say(isKnown ? 'allGood' : 'notKnown')}</div>
           )}
@@ -82,6 +84,7 @@ export function NeedsSomebody({
         <LinkLines links={links} />
         {locks.isError && isKnown && <div className="dim">{say('longHeldNotKnown')}</div>}
         <LongHeldLocks env={env} locks={locks.data ?? []} />
+        <FailingWebhooks webhooks={webhooks} />
         {needs.map(({ app, namespace, text, isBad }) => (
           <Link key={text} to="/$env/$app/$namespace/released" params={{ env, app, namespace }}>
             <span className={`dot ${isBad ? 'bad' : 'warn'}`} />

@@ -43,6 +43,8 @@ export {
   type CreateRollout,
   type CreateTrial,
   type CreateUser,
+  type CreatedWebhook,
+  type CreateWebhook,
   type DecideApproval,
   type CurrentDocument,
   type DeletedObject,
@@ -122,6 +124,13 @@ export {
   type TriedDraft,
   type User,
   type UsersClient,
+  type Webhook,
+  type WebhookAttempt,
+  type WebhookClient,
+  type WebhookDelivery,
+  type WebhookEvent,
+  type WebhookFilter,
+  type WebhookPayload,
 } from '@conclave/center-api';
 export type {
   Actor,

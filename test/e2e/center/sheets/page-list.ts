@@ -48,6 +48,7 @@ export const pageList: readonly ShownPage[] = [
   { name: 'elections', path: '/prod/-/elections' },
   { name: 'election', path: `/prod/-/elections?open=${exampleScope}/elections/scheduler` },
   { name: 'services', path: '/prod/-/services' },
+  { name: 'webhooks', path: '/-/webhooks' },
   { name: 'audit', path: '/prod/-/audit' },
   { name: 'search', path: '/prod', prepare: search },
   { name: 'keys', path: '/prod', prepare: (page) => page.keyboard.press('?') },

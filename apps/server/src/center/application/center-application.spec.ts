@@ -121,6 +121,10 @@ describe('the HTTP API', () => {
       spied.users.revokeRole('~name', ''),
       spied.users.resetPassword('~name', ''),
       spied.users.changeOwnPassword({ oldPassword: '', password: '' }),
+      spied.webhooks.list(),
+      spied.webhooks.create({ name: '', url: '' }),
+      spied.webhooks.test('~name'),
+      spied.webhooks.delete('~name'),
       spied.securing(),
       spied.cluster(),
       spied.clusterMetrics(),
@@ -143,7 +147,7 @@ describe('the HTTP API', () => {
       spied.coordination.addKeyPrefix(''),
       spied.coordination.removeKeyPrefix(''),
     ]);
-    const methods = [spied, spied.users, spied.coordination]
+    const methods = [spied, spied.users, spied.coordination, spied.webhooks]
       .flatMap((client) => Object.getOwnPropertyNames(Object.getPrototypeOf(client)))
       .filter((method) => !['constructor', 'get', 'send', 'call'].includes(method));
     expect(asked.size).toBe(methods.length);
