@@ -1,4 +1,10 @@
-import { chooseGray, decodeInstance, instancesPrefix, reportedTraits } from '@conclave/config-model';
+import {
+  chooseGray,
+  decodeInstance,
+  instancesPrefix,
+  parseKey,
+  reportedTraits,
+} from '@conclave/config-model';
 import { firstValueFrom } from 'rxjs';
 import { describe, expect, it } from 'vitest';
 import { UnauthorizedError } from '../base/errors.js';
@@ -19,7 +25,9 @@ async function rowsOf(center: FakeCenter) {
   await center.clock.advance(3_000);
   const { entries } = await center.world.client().kv.range(prefix, { prefix: true });
   return new Map(
-    entries.map(({ key, text }) => [decodeURIComponent(key.slice(prefix.length)), decodeInstance(text)]),
+    entries
+      .filter(({ key }) => parseKey(key)?.kind === 'instance')
+      .map(({ key, text }) => [decodeURIComponent(key.slice(prefix.length)), decodeInstance(text)]),
   );
 }
 

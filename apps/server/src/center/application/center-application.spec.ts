@@ -111,6 +111,7 @@ describe('the HTTP API', () => {
       spied.logIn({ name: '', password: '' }),
       spied.logOut(),
       spied.effective({ env: '~env', app: '~app', namespace: '~namespace' }),
+      spied.declaredKeys({ env: '~env', app: '~app', namespace: '~namespace' }),
       spied.privateLinks(''),
       spied.decideLink({ env: '~env', app: '~app', namespace: '~namespace' }, '~dependent', 'approved'),
       spied.users.list(),
