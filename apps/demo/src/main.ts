@@ -1,6 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { type ConclaveClient, createClient } from '@conclave/client';
 import { CenterClient } from '@conclave/client/admin';
+import { BadChanges } from './bad-changes/bad-changes.js';
 import { configApp, configNamespace, electionName, type Report } from './report.js';
 import { Member } from './stage/member.js';
 import { Observations } from './stage/observations.js';
@@ -35,7 +36,6 @@ class ConfigAuthor {
   }
 
   async prepare(): Promise<void> {
-    await this.center.createEnv({ name: env });
     await this.center.createApp({ name: configApp });
     await this.center.createNamespace(configApp, { name: configNamespace });
   }
@@ -55,11 +55,22 @@ class ConfigAuthor {
 async function main(): Promise<void> {
   process.stdout.write('Starting a member and three workers …\n');
   const member = await Member.start();
+  try {
+    await new CenterClient({ url: member.url, author: { kind: 'program', name: 'demo' } }).createEnv({ name: env });
+    // The live view clears the screen, so the transcript comes last.
+    if (!process.argv.includes('--bad-changes')) await showLiveView(member);
+    await new BadChanges(member.url).play();
+  } finally {
+    await member.stop();
+  }
+}
+
+async function showLiveView(member: Member): Promise<void> {
   const observations = new Observations();
   const title = `Conclave demo: three Nest workers, one member; look at ${member.url}/console/${env}`;
   const screen = new Screen(process.stdout, title);
   const client = createClient({ endpoints: [member.url] });
-  const troupe = new Troupe(member.url, (worker, report: Report) => {
+  const troupe = new Troupe(member.url, new URL('./worker/main.js', import.meta.url), (worker, report: Report) => {
     observations.take(worker, report);
     screen.take(worker, report);
   });
@@ -74,7 +85,6 @@ async function main(): Promise<void> {
   } finally {
     await troupe.stop();
     await client.close();
-    await member.stop();
     screen.close();
   }
   summarise(observations);

@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 /** Searches the executable in the folders above this file. */
-function executable(from: string = dirname(fileURLToPath(import.meta.url))): string {
+export function executable(from: string = dirname(fileURLToPath(import.meta.url))): string {
   const candidate = join(from, 'bin/conclave');
   return existsSync(candidate) ? candidate : executable(dirname(from));
 }

@@ -2,14 +2,13 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { monotonicMs, type Report, type StageMessage } from '../report.js';
 
-const workerFile = fileURLToPath(new URL('../worker/main.js', import.meta.url));
-
 /** The worker processes, by name. */
 export class Troupe {
   private readonly children = new Map<string, ChildProcess>();
 
   constructor(
     private readonly endpoint: string,
+    private readonly program: URL,
     private readonly onReport: (worker: string, report: Report) => void,
   ) {}
 
@@ -19,7 +18,7 @@ export class Troupe {
 
   /** Starts a worker. Resolves with its process id when its Nest application is running. */
   async start(name: string): Promise<number> {
-    const child = fork(workerFile, {
+    const child = fork(fileURLToPath(this.program), {
       env: { ...process.env, DEMO_ENDPOINT: this.endpoint, DEMO_WORKER: name },
     });
     this.children.set(name, child);

@@ -1,0 +1,97 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { setTimeout as pause } from 'node:timers/promises';
+import { CenterClient } from '@conclave/client/admin';
+import { executable } from '../stage/member.js';
+import { Troupe } from '../stage/troupe.js';
+
+const pods = ['pod-1', 'pod-2', 'pod-3'];
+const billing = { env: 'dev', app: 'shop', namespace: 'billing' };
+const patienceMs = 60_000;
+
+/** Tries three bad changes with the CLI, and prints what the instances themselves reported. */
+export class BadChanges {
+  private readonly center: CenterClient;
+  private readonly troupe: Troupe;
+  /** Every configuration that each instance has run, oldest first. */
+  private readonly applied = new Map(pods.map((pod) => [pod, [] as Readonly<Record<string, string>>[]]));
+
+  constructor(private readonly url: string) {
+    this.center = new CenterClient({ url, author: { kind: 'program', name: 'demo' } });
+    this.troupe = new Troupe(url, new URL('./billing-service.js', import.meta.url), (pod, report) => {
+      if (report.kind === 'config') this.applied.get(pod)?.push(report.values);
+    });
+  }
+
+  async play(): Promise<void> {
+    try {
+      await this.prepare();
+      await this.wrongType();
+      await this.typo();
+      await this.brokenHealth();
+    } finally {
+      await this.troupe.stop();
+    }
+  }
+
+  private async prepare(): Promise<void> {
+    const { center } = this;
+    await center.createApp({ name: billing.app });
+    await center.createNamespace(billing.app, { name: billing.namespace });
+    await center.editDraft(billing, { set: { 'retry.max': 3, timeout: 500 } });
+    await center.release({ env: billing.env, documents: [{ app: billing.app, namespace: billing.namespace }] });
+    await Promise.all(pods.map((pod) => this.troupe.start(pod)));
+    await until(async () => (await center.progress(billing)).applied === pods.length);
+  }
+
+  private async wrongType(): Promise<void> {
+    print('\n1. A wrong type');
+    await this.config('set shop/billing retry.max=seven');
+    await this.config('release shop/billing --check');
+    print(`=> It reached ${this.reached('retry.max', '3')} of ${pods.length} instances.`);
+    await this.discardDraft();
+  }
+
+  private async typo(): Promise<void> {
+    print('\n2. A typo');
+    await this.config('set shop/billing retry.mx=5');
+    await this.discardDraft();
+  }
+
+  private async brokenHealth(): Promise<void> {
+    print('\n3. A valid value that breaks the health check');
+    await this.config('set shop/billing timeout=1');
+    await this.config('release shop/billing --rollout 1,100% --bake 30s --wait');
+    await until(() => [...this.applied.values()].every((all) => all.at(-1)?.['timeout'] === '500'));
+    print(`=> It reached ${this.reached('timeout', '500')} of ${pods.length} instances, and all run the good value again.\n`);
+    await this.discardDraft();
+  }
+
+  /** The number of instances that ever ran anything but the good value. */
+  private reached(path: string, good: string): number {
+    return [...this.applied.values()].filter((all) => all.some((values) => values[path] !== good)).length;
+  }
+
+  private async discardDraft(): Promise<void> {
+    const { draft } = await this.center.namespace(billing);
+    if (draft !== null) await this.center.discardDraft(billing, draft.revision);
+  }
+
+  private async config(command: string): Promise<void> {
+    print(`$ conclave config ${command}`);
+    const words = [executable(), 'config', ...command.split(' '), `--center=${this.url}`, `--env=${billing.env}`];
+    await once(spawn(process.execPath, words, { stdio: ['ignore', 'inherit', 'inherit'] }), 'exit');
+  }
+}
+
+function print(line: string): void {
+  process.stdout.write(`${line}\n`);
+}
+
+async function until(isDone: () => boolean | Promise<boolean>): Promise<void> {
+  const deadline = performance.now() + patienceMs;
+  while (!(await isDone())) {
+    if (performance.now() > deadline) throw new Error('the instances did not reach the expected state in a minute');
+    await pause(100);
+  }
+}
