@@ -124,7 +124,7 @@ describe('the HTTP API', () => {
       (method) => !['constructor', 'get', 'send', 'call'].includes(method),
     );
     expect(asked.size).toBe(methods.length);
-    const described = Object.entries(center.openApi.paths).flatMap(([path, item]) =>
+    const described = Object.entries(center.openApi().paths).flatMap(([path, item]) =>
       Object.keys(item).map((method) => `${method.toUpperCase()} ${path}`),
     );
     expect([...asked].sort()).toEqual(described.sort());

@@ -1,18 +1,20 @@
 import 'reflect-metadata';
 import { NestFactory } from '@nestjs/core';
 import { FastifyAdapter, type NestFastifyApplication } from '@nestjs/platform-fastify';
-import { DocumentBuilder, type OpenAPIObject, SwaggerModule } from '@nestjs/swagger';
+import { type OpenAPIObject, SwaggerModule } from '@nestjs/swagger';
 import { type CenterOptions } from '../runtime/center-options.js';
 import { type CenterRuntime } from '../runtime/runtime.js';
 import { bodyBytesMax } from './body-limit.js';
 import { CenterModule } from './center.module.js';
+import { createOpenApi } from './open-api.js';
 
 /** A name has up to 255 bytes, and each may be percent-encoded in a URL. */
 const encodedNameMax = 3 * 255;
 
 export interface CenterApplication {
   readonly app: NestFastifyApplication;
-  readonly openApi: OpenAPIObject;
+  /** Builds the OpenAPI document. The server does so on the first request for it. */
+  readonly openApi: () => OpenAPIObject;
 }
 
 /**
@@ -33,7 +35,7 @@ export async function createCenterApplication(
     logger: ['warn', 'error', 'fatal'],
     abortOnError: false,
   });
-  const openApi = SwaggerModule.createDocument(app, description);
+  const openApi = (): OpenAPIObject => createOpenApi(app);
   SwaggerModule.setup('api/docs', app, openApi, { jsonDocumentUrl: 'api/docs/openapi.json' });
   return { app, openApi };
 }
@@ -42,9 +44,3 @@ export async function createCenterApplication(
 function withEncodedTokenName(url: string): string {
   return url.replace(/^(\/api\/v1\/tokens\/[^/?]+)\/(?=[^/?]+$)/, '$1%2F');
 }
-
-const description = new DocumentBuilder()
-  .setTitle('Conclave config center')
-  .setDescription('Requests that write are JSON and carry the header conclave-author.')
-  .setVersion('1')
-  .build();
