@@ -24,10 +24,11 @@ export {
 export { type DocumentWarning } from './formats/objection.js';
 export { decodeText } from './formats/encoding.js';
 export { flatten, unflatten } from './formats/flatten.js';
+export { editPathsMax } from './limits.js';
 export { valueAt } from './formats/path-resolver.js';
 export { propertyLines } from './formats/properties.js';
 export { typedValue } from './formats/typed-value.js';
-export { joinPath, pathSegment, plainPath, splitPath } from './formats/path.js';
+export { joinPath, mostDepth, pathSegment, plainPath, splitPath } from './formats/path.js';
 export { type AddressBlock, contains, parseBlock } from './gray/address.js';
 export { bucketOf, buckets, isInShare } from './gray/bucket.js';
 export { checkGrayRule, type GrayMatch, type GrayPercentage } from './gray/gray-rule.js';
@@ -53,9 +54,21 @@ export {
   draftKey,
   envKey,
   namespaceKey,
+  objectKey,
   parseCenterKey,
+  purgedKey,
+  tombstoneKey,
   trialKey,
 } from './keyspace/center-keys.js';
+export {
+  type CatalogueObject,
+  isWithin,
+  objectName,
+  objectPlace,
+  objectsAround,
+  objectScope,
+  type Place,
+} from './keyspace/catalogue-object.js';
 export { checkedName, decodeSegment, encodeSegment, isImportableName, isName } from './keyspace/names.js';
 export { formatRef, type NamespaceRef, parseRef, refText } from './keyspace/namespace-ref.js';
 export { decodeNumber, encodeNumber } from './keyspace/number.js';
@@ -94,6 +107,7 @@ export {
   type EnvRow,
   type NamespaceRow,
 } from './rows/catalogue-rows.js';
+export { decodeTombstone, encodeTombstone, type TombstoneRow, type Usage } from './rows/tombstone-row.js';
 export { type Coordination, type DeclaredName } from './rows/coordination.js';
 export { type CurrentRow, decodeCurrent, encodeCurrent } from './rows/current-row.js';
 export { type DocumentHead } from './rows/document-head.js';

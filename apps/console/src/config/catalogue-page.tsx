@@ -25,6 +25,7 @@ export function CataloguePage() {
   const { data: apps = [] } = useQuery(read.apps());
   const byApp = new Map<string, NamespaceSummary[]>(apps.map(({ name }) => [name, []]));
   for (const each of namespaces.data ?? []) {
+    if (each.isReadOnly === true && !byApp.has(each.app)) byApp.set(each.app, []);
     if (`${each.app}/${each.namespace}`.includes(filter)) byApp.get(each.app)?.push(each);
   }
   const shown = [...byApp].filter(([app, found]) => found.length > 0 || app.includes(filter));
@@ -40,6 +41,9 @@ export function CataloguePage() {
           value={filter}
           onChange={({ target }) => go(catalogueSearch({ filter: target.value, open: opened }))}
         />
+        <Link to="/-/deleted" className="button quiet">
+          {say('deletedItems')}
+        </Link>
         <WriteButton className="button quiet" onClick={() => setOpened('import')}>
           {say('import')}
         </WriteButton>
@@ -51,7 +55,11 @@ export function CataloguePage() {
         >
           {say('export')}
         </button>
-        <WriteButton className="button" onClick={() => setOpened('new')}>
+        <WriteButton
+          needs={{ role: 'admin', scope: { env: '*', namespace: '*' } }}
+          className="button"
+          onClick={() => setOpened('new')}
+        >
           {say('newApp')}
         </WriteButton>
       </div>

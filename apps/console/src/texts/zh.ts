@@ -5,8 +5,10 @@ import { compareZh } from './compare.js';
 import { type Texts } from './en.js';
 import { findingZh } from './finding.js';
 import { importZh } from './import-export.js';
+import { lifecycleZh } from './lifecycle.js';
 import { loginZh } from './login.js';
 import { restoreZh } from './restore.js';
+import { sharingZh } from './sharing.js';
 import { trialZh } from './trial.js';
 
 export const zh: Texts = {
@@ -160,8 +162,10 @@ export const zh: Texts = {
   ...compareZh,
   ...clusterZh,
   ...findingZh,
+  ...lifecycleZh,
   ...trialZh,
   ...restoreZh,
+  ...sharingZh,
   ...importZh,
   ...loginZh,
 };

@@ -9,6 +9,7 @@ import { DraftModule } from '../draft/draft.module.js';
 import { HistoryModule } from '../history/history.module.js';
 import { InfoModule } from '../info/info.module.js';
 import { InstanceModule } from '../instance/instance.module.js';
+import { LifecycleModule } from '../lifecycle/lifecycle.module.js';
 import { LiveModule } from '../live/live.module.js';
 import { ReleaseModule } from '../release/release.module.js';
 import { type CenterOptions } from '../runtime/center-options.js';
@@ -16,6 +17,7 @@ import { type CenterRuntime } from '../runtime/runtime.js';
 import { RuntimeModule } from '../runtime/runtime.module.js';
 import { SearchModule } from '../search/search.module.js';
 import { SecuringModule } from '../securing/securing.module.js';
+import { SharingModule } from '../sharing/sharing.module.js';
 import { TokenModule } from '../token/token.module.js';
 import { TrialModule } from '../trial/trial.module.js';
 import { FailureFilter } from './failure.filter.js';
@@ -31,10 +33,12 @@ const features: readonly Type[] = [
   HistoryModule,
   InfoModule,
   InstanceModule,
+  LifecycleModule,
   LiveModule,
   ReleaseModule,
   SearchModule,
   SecuringModule,
+  SharingModule,
   TokenModule,
   TrialModule,
 ];

@@ -1,4 +1,4 @@
-import { type AuditRow } from '@conclave/config-model';
+import { type AuditRow, type CatalogueObject, type Place } from '@conclave/config-model';
 
 interface Namespace {
   readonly app: string;
@@ -21,8 +21,15 @@ interface Trial {
   readonly drafts: readonly string[];
 }
 
+type LifecycleStep = 'cloned' | 'deleted' | 'restored' | 'purge-suspended' | 'purged';
+/** `detail` is the source of a clone. */
+type LifecycleFields = Record<
+  `${CatalogueObject['kind']}-${LifecycleStep}`,
+  Place & { readonly detail?: string }
+>;
+
 /** The fields of each audited action. Its `env`, `app`, `namespace` and `releases` decide who can read the entry. */
-interface AuditFields {
+interface AuditFields extends LifecycleFields {
   // Releases
   readonly released: Release;
   readonly 'rolled-back': Release;
@@ -30,11 +37,19 @@ interface AuditFields {
   readonly 'trial-started': Trial;
   readonly 'trial-ended': Trial & { readonly reason: string };
 
+  // Sharing. For a link, `subject` is the extending app. For a grant, it is the token, and `detail` is the base.
+  readonly 'link-approved': Namespace & { readonly env: string; readonly subject: string };
+  readonly 'link-rejected': Namespace & { readonly env: string; readonly subject: string };
+  readonly 'grant-added': Record<'env' | 'app' | 'subject' | 'detail', string>;
+  readonly 'grant-revoked': Record<'env' | 'app' | 'subject' | 'detail', string>;
+
   // Environments, apps and namespaces
   readonly 'env-created': { readonly env: string };
   readonly 'app-created': { readonly app: string };
   readonly 'namespace-created': Namespace;
   readonly 'namespace-changed': Namespace;
+  readonly 'env-changed': { readonly env: string };
+  readonly 'app-changed': { readonly app: string };
 
   // Tokens. `subject` is the token's name.
   readonly 'token-created': { readonly env: string; readonly app: string; readonly subject: string };
