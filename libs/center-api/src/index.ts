@@ -35,3 +35,4 @@ export * from './search.js';
 export * from './securing.js';
 export * from './trial.js';
 export * from './sharing.js';
+export * from './users.js';

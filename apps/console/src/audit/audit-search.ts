@@ -1,4 +1,5 @@
 import { type AuditQuery } from '@conclave/center-api';
+import { accessActions } from '../users/access-actions.js';
 
 /** All actions in the audit. */
 export const auditActions = [
@@ -15,6 +16,7 @@ export const auditActions = [
   'trial-started',
   'trial-ended',
   'restored',
+  ...accessActions,
 ] as const;
 export type AuditAction = (typeof auditActions)[number];
 
