@@ -21,7 +21,12 @@ it('converts types to schemas, and rejects those that JSON cannot represent', ()
   const file = join(folder, 'types.ts');
   writeFileSync(
     file,
-    `interface Tree { /** The kind. */ kind?: 'b' | 'a'; parent: Tree | null; sizes: Record<string, number[]> }
+    `interface Tree {
+       /** The kind. */
+       kind?: 'b' | 'a';
+       parent: Tree | null;
+       sizes: Record<string, number[]>;
+     }
      interface Big { revision: bigint }
      interface Mapped { rows: Map<string, string> }
      interface Unresolved { row: import('elsewhere').Row }`,
