@@ -5,6 +5,7 @@ export { authorHeader, formatAuthor, parseAuthor } from './author.js';
 export * from './catalogue.js';
 export { CenterClient, type CenterClientOptions } from './center-client.js';
 export * from './cluster.js';
+export * from './coordination.js';
 export {
   type ComparedEnvironment,
   type ComparedExtends,

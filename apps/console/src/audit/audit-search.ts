@@ -15,6 +15,11 @@ export const auditActions = [
   'env-deleted',
   'trial-started',
   'trial-ended',
+  'lock-force-released',
+  'leader-stepped-down',
+  'key-prefix-added',
+  'key-prefix-removed',
+  'token-upgraded',
   'restored',
   ...accessActions,
 ] as const;

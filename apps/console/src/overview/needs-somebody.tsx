@@ -6,6 +6,8 @@ import { clusterQuery } from '../cluster/cluster-queries.js';
 import { isOutage, Problem, problemKey } from '../cluster/problem.js';
 import { SuspendedPurges, useSuspendedPurges } from '../lifecycle/suspended-purges.js';
 import { LinkLines, useOpenLinks } from '../sharing/private-links.js';
+import { useLongHeldLocks } from '../coordination/coordination-queries.js';
+import { LongHeldLocks } from '../coordination/long-held-locks.js';
 import { useTexts } from '../texts/texts.js';
 import { ago } from '../texts/time.js';
 
@@ -32,7 +34,8 @@ export function NeedsSomebody({
   const suspended = useSuspendedPurges();
   const links = useOpenLinks(env);
   const problems = cluster.data?.problems ?? [];
-  const isClusterHealthy = cluster.isSuccess && problems.length === 0;
+  const locks = useLongHeldLocks(env);
+  const isStoreHealthy = cluster.isSuccess && problems.length === 0 && locks.data?.length === 0;
   const isKnown = progress.data !== undefined && namespaces.data !== undefined;
   const hasFailed = progress.error !== null || namespaces.error !== null;
   const needs: Need[] = [];
@@ -57,7 +60,7 @@ export function NeedsSomebody({
     <div className="panel">
       <h2>{say('needsSomebody')}</h2>
       <div className="list">
-        {needs.length + links.length + suspended.length === 0 && (isKnown ? isClusterHealthy : hasFailed) && (
+        {needs.length + links.length + suspended.length === 0 && (isKnown ? isStoreHealthy : hasFailed) && (
           <div className="dim">{say(isKnown ? 'allGood' : 'notKnown')}</div>
         )}
         {cluster.isError && isKnown && <div className="dim">{say('clusterNotKnown')}</div>}
@@ -69,6 +72,8 @@ export function NeedsSomebody({
         ))}
         <SuspendedPurges suspended={suspended} />
         <LinkLines links={links} />
+        {locks.isError && isKnown && <div className="dim">{say('longHeldNotKnown')}</div>}
+        <LongHeldLocks env={env} locks={locks.data ?? []} />
         {needs.map(({ app, namespace, text, isBad }) => (
           <Link key={text} to="/$env/$app/$namespace/released" params={{ env, app, namespace }}>
             <span className={`dot ${isBad ? 'bad' : 'warn'}`} />

@@ -3,6 +3,7 @@ import { accessEn } from './access.js';
 import { bringingEn } from './bringing.js';
 import { clusterEn } from './cluster.js';
 import { compareEn } from './compare.js';
+import { coordinationEn } from './coordination.js';
 import { en, type TextKey } from './en.js';
 import { findingEn } from './finding.js';
 import { importEn } from './import-export.js';
@@ -18,6 +19,7 @@ it('no text takes the place of another one', () => {
     bringingEn,
     clusterEn,
     compareEn,
+    coordinationEn,
     findingEn,
     importEn,
     loginEn,
