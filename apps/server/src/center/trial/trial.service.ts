@@ -1,4 +1,4 @@
-import { CenterError, type CreateTrial, type Trial, type TriedDraft } from '@conclave/center-api';
+import { CenterError, type CreateTrial, type Scope, type Trial, type TriedDraft } from '@conclave/center-api';
 import { decodeTrial, formatRef, parseRef, refText, trialKey, type TrialRow } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../access/principal.js';
@@ -66,7 +66,7 @@ export class TrialService {
       });
       // An invalid draft is reported even if the instance would not use it.
       await this.pipeline.validate({ kind: 'trial', caller: principal, env, documents: drafts });
-      const started = await this.attempt(create, await this.takenBy(create, drafts), principal);
+      const started = await this.attempt(create, await this.takenBy(principal, create, drafts), principal);
       if (started !== undefined) return this.shown(principal, env, started.trial, started.row);
     }
     const message =
@@ -77,10 +77,14 @@ export class TrialService {
   /** @throws CenterError `not-found` (rejects) when the trial has already ended. */
   async takeBack(principal: Principal, env: string, trial: string): Promise<void> {
     const stored = await this.client.kv.get(trialKey(env, trial));
-    const names = stored === null ? [] : [...decodeTrial(stored.text).drafts.keys()];
-    principal.check('releaser', [{}, ...names.map((name) => ({ env, ...parseRef(name) }))]);
-    const isEnded = await this.endings.end(env, trial, principal.actor, 'taken-back');
-    if (isEnded) return;
+    principal.check('releaser', [{}]);
+    const row = stored === null ? undefined : decodeTrial(stored.text);
+    const drafts = [...(row?.drafts.keys() ?? [])].map((name) => ({ env, ...parseRef(name) }));
+    // A trial that the caller cannot view gets the same response as one that does not exist.
+    if (row !== undefined && [{ env, app: row.app }, ...drafts].some((id) => principal.may('viewer', id))) {
+      principal.check('releaser', drafts);
+      if (await this.endings.end(env, trial, principal.actor, 'taken-back')) return;
+    }
     const message = 'this trial has already ended: the instance runs the current release';
     throw new CenterError({ code: 'not-found', message });
   }
@@ -107,21 +111,23 @@ export class TrialService {
 
   /** The drafts that the instance uses, or would use together with these drafts. */
   private async takenBy(
+    principal: Principal,
     { env, app, instance }: CreateTrial,
     drafts: readonly DocumentToRelease[],
   ): Promise<readonly DocumentToRelease[]> {
     const taken = await this.instances.taken({ env, app, instance });
-    if (taken === undefined) {
+    const isTaken = ({ id }: Pick<DocumentToRelease, 'id'>): boolean => taken?.has(formatRef(id)) === true;
+    const canView = (scope: Scope): boolean => principal.may('viewer', { env, ...scope });
+    // Another team's instance is revealed only if it reads one of the caller's namespaces.
+    if (taken === undefined || !(canView({ app }) || drafts.some(isTaken))) {
       const message = `no instance '${instance}' of ${app} runs in '${env}'; nothing was changed; check the list of instances`;
       throw new CenterError({ code: 'not-found', message, field: 'instance' });
     }
-    const isTaken = ({ id }: Pick<DocumentToRelease, 'id'>): boolean => taken.has(formatRef(id));
     const below = new Set(drafts.filter(isTaken).flatMap((draft) => draft.extends.map(formatRef)));
     const there = drafts.filter((draft) => isTaken(draft) || below.has(formatRef(draft.id)));
     if (there.length === 0) {
-      throw invalid(
-        `${instance} reads none of these namespaces; it reads ${[...taken.keys()].map(parseRef).map(refText).join(', ')}`,
-      );
+      const read = [...taken.keys()].map(parseRef).filter(canView).map(refText).join(', ');
+      throw invalid(`${instance} reads none of these namespaces${read === '' ? '' : `; it reads ${read}`}`);
     }
     const takers = await this.instances.takers(
       env,
@@ -130,8 +136,9 @@ export class TrialService {
     const namesake = takers.find((other) => other.instance === instance && other.app !== app);
     if (namesake !== undefined) {
       const remedy = 'give each its own config.instanceId';
+      const owner = canView({ app: namesake.app }) ? namesake.app : 'another app';
       throw invalid(
-        `an instance of ${namesake.app} is also named ${instance}, and would apply the draft: ${remedy}`,
+        `an instance of ${owner} is also named ${instance}, and would apply the draft: ${remedy}`,
       );
     }
     return there;
