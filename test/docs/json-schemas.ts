@@ -81,7 +81,9 @@ export class JsonSchemas {
   }
 
   private object(type: ts.Type, path: string): Schema {
-    const fields = type.getProperties().map((symbol) => ({ symbol, type: this.checker.getTypeOfSymbol(symbol) }));
+    const fields = type
+      .getProperties()
+      .map((symbol) => ({ symbol, type: this.checker.getTypeOfSymbol(symbol) }));
     const properties = fields
       .filter((field) => (field.type.flags & (ts.TypeFlags.Undefined | ts.TypeFlags.Never)) === 0)
       .map(({ symbol, type: field }): [string, Schema] => {

@@ -1,0 +1,65 @@
+import { createHash } from 'node:crypto';
+import { type AppliedRelease, encodeInstance, instanceKey, publicationRows } from '@conclave/config-model';
+import { type Activity } from './example.js';
+import { common } from './world.js';
+
+/** Starts an instance that reads config, queues for a lock and for leadership, and registers a service. */
+export function startInstance(suffix: string): Activity {
+  return {
+    title: 'start an instance',
+    run: async (world, { name, env, app, namespace, instance }) => {
+      const instanceId = instance + suffix;
+      const config = { app, env, instanceId, report: true, environment: {} };
+      const client = world.client({ scope: 'app', config });
+      for (const read of [`${app}/${namespace}`, `${common.app}/${common.namespace}`]) {
+        client.config.document$(read).subscribe({ error: () => undefined });
+      }
+      await client.services.register(`${name}-web`, { id: instanceId, address: `http://${instanceId}` });
+      // These wait in their queues until the client closes.
+      client.locks
+        .mutex(`${name}-job`, { value: instanceId })
+        .acquire()
+        .catch(() => undefined);
+      await world.fake.settle();
+      client.elections
+        .election(`${name}-leader`, { value: instanceId })
+        .campaign()
+        .catch(() => undefined);
+    },
+  };
+}
+
+/** Any application can write its own report, and name any namespace in it. */
+export const reportForeignNamespace: Activity = {
+  title: "report an instance that claims to read the other team's namespace",
+  run: async ({ store }, own, other) => {
+    // Alpha would rightly see a reader of its own namespace.
+    if (own.name !== 'alpha') return;
+    const applied: AppliedRelease = { state: 'applied', release: 1n, sha256: '' };
+    const namespaces = new Map([[`${other.app}/${other.namespace}`, applied]]);
+    const row = encodeInstance({ sdk: '1', labels: {}, address: undefined, namespaces });
+    await store.kv.put(instanceKey({ env: own.env, app: own.app, instance: `${own.name}-curious` }), row);
+  },
+};
+
+/** Earlier versions allowed links to another app's private namespace. */
+export const writePrivateLink: Activity = {
+  title: 'write a release that extends a private namespace of another app',
+  run: async ({ store, fake }, { name, env, app, namespace, base }) => {
+    const content = `old: ${name}\n`;
+    const sha256 = createHash('sha256').update(content).digest('hex');
+    const id = { env, app: `${name}-old`, namespace };
+    const document = { id, number: 1n, basedOn: 0n, format: 'yaml', content, sha256 } as const;
+    const about = { author: name, comment: '', createdAt: fake.clock.wall() };
+    const rows = publicationRows([{ ...document, extends: [{ app, namespace: base }] }], about);
+    for (const { key, value } of rows) await store.kv.put(key, value);
+  },
+};
+
+/** Only alpha waits, because beta must not move the clock. */
+export const holdLocks: Activity = {
+  title: 'hold the locks for a long time',
+  run: async ({ fake }, { name }) => {
+    if (name === 'alpha') await fake.advance('310s');
+  },
+};

@@ -1,0 +1,188 @@
+import { type LiveEvent } from '@conclave/center-api';
+import { type SchemaObject } from '@nestjs/swagger';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { LiveService } from '../../apps/server/src/center/live/live.service.js';
+import { person } from '../../apps/server/src/center/testing/test-center.js';
+import { Contract } from './contract.js';
+import { type Example, example, requestOf } from './example.js';
+import { examples, story } from './examples.js';
+import { leaksIn, type Stage, type Step, stepMs, stepsOf } from './scenario.js';
+import { Team, teamNames } from './team.js';
+import { password, startUsers, type Users } from './users.js';
+import { common, type Headers, type Response, World } from './world.js';
+
+const isFull = process.env['CONCLAVE_FULL'] === '1';
+const seeds =
+  process.env['ISOLATION_SEED']?.split(',').map(Number) ?? (isFull ? [1, 2, 3, 4, 5, 6, 7, 8] : [1]);
+
+let users: Users;
+let stage: Stage;
+
+beforeAll(async () => {
+  users = await startUsers();
+  const world = await World.open(users.member);
+  const served = await world.send({}, { method: 'GET', url: '/api/docs/openapi.json', body: {} });
+  stage = { member: users.member, contract: new Contract(served.body as Contract['document']) };
+  await world.close();
+});
+afterAll(() => users.close());
+
+async function openWorld(): Promise<World> {
+  const world = await World.open(users.member);
+  onTestFinished(() => world.close());
+  return world;
+}
+
+describe('the route table', () => {
+  it('has an example for every route', () => {
+    const routes = [...new Set(examples.map(({ route }) => route))].sort();
+    expect(routes, 'add an example; see test/isolation/README.md').toEqual(
+      [...stage.contract.operations.keys()].sort(),
+    );
+  });
+
+  it('describes the authentication of every route', () => {
+    for (const { route, access } of examples) {
+      const security = access === 'anonymous' ? [] : [{ cookie: [] }, { basic: [] }];
+      expect(stage.contract.operations.get(route)?.security, route).toEqual(security);
+    }
+  });
+
+  it('rejects responses that differ from their schemas', () => {
+    const check = (status: number, body: unknown): string =>
+      stage.contract.violationsOf('GET /apps', { status, body }).join();
+    expect(check(200, [{ name: 'a', isDeclared: true }])).toBe('');
+    expect(check(200, [{ name: 'a' }])).toMatch(/isDeclared/);
+    expect(check(200, [{ name: 'a', isDeclared: true, internal: 1 }])).toMatch(/internal/);
+    expect(check(201, [])).toMatch(/not described/);
+    expect(check(403, { code: 'other', message: '' })).toMatch(/code/);
+  });
+});
+
+describe('one team', () => {
+  const mentions = ({ body }: Response): number => JSON.stringify(body ?? '').split('alpha').length - 1;
+
+  async function check(world: World, sample: Example, alpha: Team): Promise<void> {
+    const { route, access } = sample;
+    const request = requestOf(sample, alpha, new Team('beta'));
+    const label = (who: string, body: unknown = ''): string => `${route} ${who}: ${JSON.stringify(body)}`;
+    const send = async (login: Headers): Promise<Response> => {
+      const response = await world.send(login, request);
+      expect.soft(stage.contract.violationsOf(route, response), label('schema')).toEqual([]);
+      return response;
+    };
+    const expectDenied = async (user: string | undefined, status: number): Promise<void> => {
+      const response = await send(user === undefined ? {} : await world.login(user));
+      expect.soft(response.status, label(user ?? 'without a login', response.body)).toBe(status);
+    };
+    if (access !== 'anonymous') await expectDenied(undefined, 401);
+    if (access === undefined || access === 'root') await expectDenied('roleless', 403);
+    if (access === 'root') await expectDenied('alpha', 403);
+
+    const user = access === 'root' ? 'root' : 'alpha';
+    const response = await send(await (sample.isAboutLogin ? world.newLogin('alpha2') : world.login(user)));
+    if (response.status < 300) alpha.remember(route, response.body);
+    expect.soft(response.status, label(user, response.body)).toBeLessThan(sample.mayFail ? 500 : 300);
+    if (request.method !== 'GET' || user === 'root' || sample.isGeneral || sample.mayFail) return;
+    const complete = await send(await world.login('root'));
+    expect.soft(mentions(complete), label('has no data of the team', complete.body)).toBeGreaterThan(0);
+    expect.soft(ownPart(response), label('differs from what root receives')).toEqual(ownPart(complete));
+  }
+
+  it('receives all of its data and every kind of event, and callers without a role receive nothing', async () => {
+    const world = await openWorld();
+    const alpha = new Team('alpha');
+    const listen = async (user: string) => world.listen(await world.login(user), alpha.env);
+    await expect(world.listen({}, alpha.env)).rejects.toThrow('401');
+    await expect(listen('roleless')).rejects.toThrow('401');
+    const [ownEvents, allEvents] = [await listen('alpha'), await listen('root')];
+    const events: LiveEvent[] = [];
+    for (const action of story) {
+      await world.fake.advance(stepMs);
+      await ('run' in action ? action.run(world, alpha, new Team('beta')) : check(world, action, alpha));
+      const own = await ownEvents();
+      expect.soft(own, 'run' in action ? action.title : action.route).toEqual(await allEvents());
+      events.push(...own);
+    }
+    expect(events.flatMap((event) => stage.contract.violationsOfType('LiveEvent', event))).toEqual([]);
+    const { properties } = stage.contract.document.components?.schemas?.['LiveEvent'] as SchemaObject;
+    expect([...new Set(events.map(({ kind }) => kind))].sort()).toEqual(
+      (properties?.['kind'] as SchemaObject).enum,
+    );
+    expect(world.defects).toEqual([]);
+  });
+
+  it('can use Basic authentication instead of a session', async () => {
+    const world = await openWorld();
+    const statusWith = async (secret: string): Promise<number> => {
+      const authorization = `Basic ${btoa(`alpha:${secret}`)}`;
+      return (await world.send({ authorization }, { method: 'GET', url: '/api/v1/apps', body: {} })).status;
+    };
+    expect([await statusWith(password), await statusWith('wrong')]).toEqual([200, 401]);
+  });
+});
+
+/** Removes the list items about other teams' apps, of which root sees more. */
+function ownPart({ body }: Response): unknown {
+  const isForeign = (item: Record<string, unknown> | null): boolean =>
+    [common.app, new Team('beta').app].includes(String(item?.['app'] ?? item?.['name']));
+  return JSON.parse(JSON.stringify(body), (_, value: unknown) =>
+    Array.isArray(value) ? (value as Record<string, unknown>[]).filter((item) => !isForeign(item)) : value,
+  );
+}
+
+describe('two teams', () => {
+  it.each(seeds)(
+    "nothing that beta does in private changes alpha's responses or events (seed %i)",
+    async (seed) => {
+      const leaks = await leaksIn(stepsOf(seed, isFull ? 400 : 100), stage);
+      if (process.env['DUMP'])
+        (await import('node:fs')).writeFileSync(process.env['DUMP'], JSON.stringify(leaks));
+      expect(leaks.map(({ shared }) => shared).slice(0, 3)).toEqual(
+        leaks.map(({ alone }) => alone).slice(0, 3),
+      );
+    },
+  );
+
+  const root = person('root');
+  const plants: Readonly<Record<string, readonly [path: string, plant: (world: World) => void]>> = {
+    'a list that is limited before it is scoped': [
+      '/activity',
+      ({ center: { activity } }) => {
+        const list = activity.list.bind(activity);
+        activity.list = async (principal, ...rest) =>
+          (await list(root, ...rest)).filter((entry) => principal.may('viewer', entry));
+      },
+    ],
+    'an error that shows whether a namespace exists': [
+      '/namespaces/beta-main',
+      ({ center: { drafts } }) => {
+        const read = drafts.read.bind(drafts);
+        drafts.read = (principal, name) => read(root, name).then(() => read(principal, name));
+      },
+    ],
+    'unscoped live events': [
+      '/activity',
+      ({ center }) => {
+        const live = center.app.get(LiveService);
+        const events = live.events.bind(live);
+        live.events = (_, env) => events(root, env);
+      },
+    ],
+  };
+
+  const shortSteps: readonly Step[] = [
+    ...teamNames.flatMap((team) => story.slice(0, 6).map((action) => ({ team, action }))),
+    { team: 'alpha', action: example('GET /activity', ({ env }) => ({ query: { env, limit: 3 } })) },
+    {
+      team: 'alpha',
+      action: example('GET /envs/{env}/apps/{app}/namespaces/{namespace}'),
+      isAimedAtOther: true,
+    },
+  ];
+
+  it.each(Object.entries(plants))('the test finds a planted leak: %s', async (_, [path, plant]) => {
+    const leaks = await leaksIn(shortSteps, { ...stage, plant });
+    expect(leaks.map(({ shared }) => shared.step)).toEqual([expect.stringContaining(path)]);
+  });
+});

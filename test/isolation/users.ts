@@ -1,0 +1,71 @@
+import { createClient, grpcTransportOver } from '@conclave/client';
+import { GrpcChannel, GrpcError, nodeRuntime } from '@conclave/grpc';
+import { etcdserverpb as pb } from '@conclave/protocol';
+import { clusterSourcePaths } from '../../apps/server/src/center/cluster/cluster-source.js';
+import { EndpointSource } from '../../apps/server/src/center/cluster/endpoint-source.js';
+import { RefusedCallError } from '../../apps/server/src/center/member/member-calls.js';
+import { StoreUsers } from '../../apps/server/src/center/member/store-users.js';
+import { type Member } from '../../apps/server/src/center/runtime/runtime.js';
+import { startEmbedded } from '../../apps/server/src/embed.js';
+import { rolesOf, teamNames } from './team.js';
+
+export const password = 'correct horse battery';
+
+/** Each team has a second user, for requests that end sessions. */
+const roles: Readonly<Record<string, readonly string[]>> = {
+  root: ['root'],
+  roleless: [],
+  ...Object.fromEntries(teamNames.flatMap((name) => [name, `${name}2`].map((user) => [user, rolesOf(name)]))),
+};
+
+export interface Users {
+  readonly member: Member;
+  close(): Promise<void>;
+}
+
+/** Starts a real member with authentication. It holds the users and roles, and the center calls it as root. */
+export async function startUsers(): Promise<Users> {
+  const embedded = await startEmbedded();
+  const runtime = { ...nodeRuntime, connect: () => embedded.connect() };
+  const channel = new GrpcChannel({ target: { host: 'member', port: 2379 } }, runtime);
+  const client = createClient({
+    endpoints: ['member:2379'],
+    transport: grpcTransportOver(runtime),
+    auth: { username: 'root', password },
+  });
+  // The member's monitor serves only its own center.
+  const cluster = new EndpointSource(client.cluster, () => 1);
+  let metadata = {};
+  const member: Member = {
+    isPresent: true,
+    call: async (path, request) => {
+      if (path === clusterSourcePaths.observe) return Buffer.from(JSON.stringify(await cluster.observe()));
+      if (path === clusterSourcePaths.metrics) return Buffer.from(JSON.stringify(await cluster.metrics()));
+      try {
+        return (await channel.unary(path, request, { timeoutMs: 60_000, metadata })).message;
+      } catch (error) {
+        throw error instanceof GrpcError ? new RefusedCallError(error) : error;
+      }
+    },
+  };
+  await createUsers(new StoreUsers(member));
+  const login = pb.AuthenticateRequest.encode({ name: 'root', password }).finish();
+  const { token } = pb.AuthenticateResponse.decode(
+    await member.call('/etcdserverpb.Auth/Authenticate', login),
+  );
+  metadata = { token };
+  const close = async (): Promise<void> => {
+    await Promise.all([client.close(), channel.close()]);
+    await embedded.stop();
+  };
+  return { member, close };
+}
+
+async function createUsers(users: StoreUsers): Promise<void> {
+  for (const role of new Set(Object.values(roles).flat())) await users.addRole(role);
+  for (const [name, granted] of Object.entries(roles)) {
+    await users.addUser(name, password);
+    for (const role of granted) await users.grantRole(name, role);
+  }
+  await users.enableAuthentication();
+}

@@ -1,0 +1,126 @@
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { authorHeader, type LiveEvent } from '@conclave/center-api';
+import { type ConclaveClient } from '@conclave/client';
+import { type FakeClientOptions, type FakeConclave, fakeConclave } from '@conclave/client/testing';
+import { WebSocket } from 'ws';
+import { Sessions } from '../../apps/server/src/center/access/sessions.js';
+import { MemberAccounts } from '../../apps/server/src/center/member/accounts.js';
+import { type Member } from '../../apps/server/src/center/runtime/runtime.js';
+import { openTestCenter, person, type TestCenter } from '../../apps/server/src/center/testing/test-center.js';
+import { type Request } from './example.js';
+
+export interface Response {
+  readonly status: number;
+  readonly body: unknown;
+}
+
+export type Headers = Readonly<Record<string, string>>;
+
+/** A public namespace of a third team, which both teams use. */
+export const common = { env: 'prod', app: 'platform', namespace: 'common' };
+
+/** A real center on a store in memory, whose clock moves only between steps. */
+export class World {
+  private readonly logins = new Map<string, Headers>();
+  private readonly sockets: WebSocket[] = [];
+
+  private constructor(
+    readonly fake: FakeConclave,
+    readonly store: ConclaveClient,
+    readonly center: TestCenter,
+    private readonly member: Member,
+    readonly defects: readonly unknown[],
+    private readonly folder: string,
+    private readonly clients = [store],
+  ) {}
+
+  static async open(member: Member): Promise<World> {
+    const fake = fakeConclave();
+    const { clock } = fake;
+    const store = fake.client();
+    const defects: unknown[] = [];
+    const onDefect = (error: unknown): void => void defects.push(error);
+    const folder = mkdtempSync(join(tmpdir(), 'conclave-isolation-'));
+    const options = {
+      wall: () => clock.wall(),
+      clock,
+      member,
+      index: join(folder, 'index.sqlite'),
+      onDefect,
+    };
+    const center = await openTestCenter(store, options);
+    await center.app.listen(0, '127.0.0.1');
+    const root = person('root');
+    const { catalogue, drafts, releases } = center;
+    for (const action of [
+      () => catalogue.createEnv(root, { name: 'dev' }),
+      () => catalogue.createEnv(root, { name: common.env }),
+      () => catalogue.createApp(root, { name: common.app }),
+      () => catalogue.createNamespace(root, common.app, { name: common.namespace, isPublic: true }),
+      () => drafts.save(root, common, { content: 'region: north\n', seen: '0' }),
+      () => releases.release(root, { env: common.env, documents: [common] }),
+    ]) {
+      await action();
+      await fake.advance('1s');
+    }
+    return new World(fake, store, center, member, defects, folder);
+  }
+
+  /** A client of the store, which closes with the world. */
+  client(options: FakeClientOptions): ConclaveClient {
+    this.clients.push(this.fake.client(options));
+    return this.clients.at(-1)!;
+  }
+
+  async login(user: string): Promise<Headers> {
+    if (!this.logins.has(user)) this.logins.set(user, await this.newLogin(user));
+    return this.logins.get(user)!;
+  }
+
+  /** Skips the password, because hashing it would take most of the test's time. */
+  async newLogin(user: string): Promise<Headers> {
+    const { authRevision } = await new MemberAccounts(this.member).describe(user, false);
+    return {
+      cookie: `conclave-session=${await this.center.app.get(Sessions).begin({ user, authRevision })}`,
+    };
+  }
+
+  async send(login: Headers, { method, url, body }: Request): Promise<Response> {
+    const response = await this.center.app.inject({
+      method,
+      url,
+      headers: { ...login, [authorHeader]: 'person test' },
+      ...(method === 'GET' ? {} : { payload: body }),
+    });
+    return { status: response.statusCode, body: response.body === '' ? undefined : response.json() };
+  }
+
+  /** Opens a live connection. The result returns the events since its last call. */
+  async listen(login: Headers, env: string): Promise<() => Promise<LiveEvent[]>> {
+    const socket = new WebSocket(`${await this.center.app.getUrl()}/api/v1/live?env=${env}`, {
+      headers: login,
+    });
+    const events: LiveEvent[] = [];
+    socket.on('message', (data: Buffer) => events.push(JSON.parse(data.toString()) as LiveEvent));
+    await once(socket, 'open');
+    this.sockets.push(socket);
+    return async () => {
+      await this.fake.settle();
+      if (socket.readyState !== WebSocket.OPEN) throw new Error('the live connection has closed');
+      // The pong follows all events that the center has sent.
+      socket.ping();
+      await once(socket, 'pong');
+      return events.splice(0);
+    };
+  }
+
+  async close(): Promise<void> {
+    for (const socket of this.sockets) socket.terminate();
+    await this.center.close();
+    await Promise.all(this.clients.map((client) => client.close()));
+    rmSync(this.folder, { recursive: true });
+  }
+}
