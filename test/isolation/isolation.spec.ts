@@ -136,8 +136,6 @@ describe('two teams', () => {
     "nothing that beta does in private changes alpha's responses or events (seed %i)",
     async (seed) => {
       const leaks = await leaksIn(stepsOf(seed, isFull ? 400 : 100), stage);
-      if (process.env['DUMP'])
-        (await import('node:fs')).writeFileSync(process.env['DUMP'], JSON.stringify(leaks));
       expect(leaks.map(({ shared }) => shared).slice(0, 3)).toEqual(
         leaks.map(({ alone }) => alone).slice(0, 3),
       );

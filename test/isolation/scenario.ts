@@ -1,4 +1,5 @@
 import { type LiveEvent } from '@conclave/center-api';
+import { centerPrefixes, decodeAudit } from '@conclave/config-model';
 import fc from 'fast-check';
 import { type Member } from '../../apps/server/src/center/runtime/runtime.js';
 import { type Contract } from './contract.js';
@@ -123,7 +124,20 @@ async function perform(
   if (violations.length > 0) throw new Error(`${action.route} violates its schema: ${violations.join('; ')}`);
   if (response.status < 300 && !isAimedAtOther) own.remember(action.route, response.body);
   const title = `${request.method} ${request.url}`;
+  if (/^GET \/(activity|audit)$/.test(action.route))
+    return { title, response: await withoutTies(world, response) };
   return { title, response: action.isMeasured ? { status: response.status } : response };
+}
+
+/** Audit entries of the same millisecond are in random order, so only their time is compared. */
+async function withoutTies({ store }: World, response: Response): Promise<Response> {
+  const { entries } = await store.kv.range(centerPrefixes.audit, { prefix: true });
+  const times = entries.filter(({ text }) => text.includes('alpha')).map(({ text }) => decodeAudit(text).at);
+  const tied = new Set<unknown>(times.filter((at, index) => at === times[index - 1]));
+  return JSON.parse(JSON.stringify(response), (_, value: unknown) => {
+    const { at, action } = (value ?? {}) as { readonly at?: unknown; readonly action?: unknown };
+    return action !== undefined && tied.has(at) ? { at } : value;
+  }) as Response;
 }
 
 function observationOf(title: string, response: unknown, events: readonly LiveEvent[]): Observation {
@@ -147,5 +161,8 @@ function masked(value: unknown): string {
     if (counters.has(key) && /^[0-9a-f]+$/.test(field)) return '#';
     return key === 'key' && field.startsWith('/conclave/scopes/') ? field.replace(/[^/]+$/, '#') : field;
   });
-  return text.replace(/\b[0-9a-f]{16}\b/g, '#').replace(/(?<=\d{13}-)[0-9a-f]{8}\b/g, '#');
+  return text
+    .replace(/(?<=\btoken )\d+/g, '#')
+    .replace(/\b[0-9a-f]{16}\b/g, '#')
+    .replace(/(?<=\d{13}-)[0-9a-f]{8}\b/g, '#');
 }
