@@ -159,7 +159,7 @@ describe('the HTTP API', () => {
           lifecycle.restore(object),
         ]),
     ]);
-    const described = Object.entries(center.openApi.paths).flatMap(([path, item]) =>
+    const described = Object.entries(center.openApi().paths).flatMap(([path, item]) =>
       Object.keys(item).map((method) => `${method.toUpperCase()} ${path}`),
     );
     expect([...asked].sort()).toEqual(described.sort());
