@@ -1,13 +1,13 @@
+import { execFile } from 'node:child_process';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
 import { repositoryRoot } from '../members/member-process.js';
-import { runCommand } from './server/command.js';
 
 it('the demo stops three bad changes', { timeout: 180_000 }, async () => {
   const program = join(repositoryRoot, 'apps/demo/dist/main.js');
-  const { code, stdout, stderr } = await runCommand(process.execPath, [program, '--bad-changes']);
-  const output = stdout.toString() + stderr;
-  expect(code, output).toBe(0);
+  const { stdout, stderr } = await promisify(execFile)(process.execPath, [program, '--bad-changes']);
+  const output = stdout + stderr;
   expect(output).toContain('must be an integer');
   expect(output).toContain('It reached 0 of 3 instances.');
   expect(output).toContain('did you mean retry.max?');

@@ -21,7 +21,7 @@ class Billing implements OnApplicationBootstrap {
   constructor(@InjectConfig(BillingConfig) private readonly config: ConfigRef<BillingConfig>) {}
 
   onApplicationBootstrap(): void {
-    this.config.value$.subscribe(({ retryMax, timeoutMs }) => {
+    this.config.select((value) => value).subscribe(({ retryMax, timeoutMs }) => {
       const values = { 'retry.max': String(retryMax), timeout: String(timeoutMs) };
       process.send?.({ kind: 'config', release: '', values } satisfies Report);
     });
@@ -40,7 +40,8 @@ class Billing implements OnApplicationBootstrap {
       app: 'shop',
       env: 'dev',
       scope: 'app',
-      config: { instanceId: process.env['DEMO_WORKER'], cache: false },
+      instanceId: process.env['DEMO_WORKER'],
+      cache: false,
     }),
     ConclaveModule.forFeature([BillingConfig]),
   ],

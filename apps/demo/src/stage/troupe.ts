@@ -45,7 +45,7 @@ export class Troupe {
   /** Asks all workers to shut down in order, and waits for them. */
   async stop(): Promise<void> {
     await Promise.all(
-      [...this.children.values()].map(async (child) => {
+      [...this.children.values()].filter(({ connected }) => connected).map(async (child) => {
         const ended = new Promise((resolve) => child.once('exit', resolve));
         const message: StageMessage = { kind: 'stop' };
         child.send(message);

@@ -197,7 +197,7 @@ describe('the HTTP API', () => {
         approvals[call]({ env: '~env', id: '~id' }),
       ),
     ]);
-    const described = Object.entries(center.openApi.paths).flatMap(([path, item]) =>
+    const described = Object.entries(center.openApi().paths).flatMap(([path, item]) =>
       Object.keys(item).map((method) => `${method.toUpperCase()} ${path}`),
     );
     expect([...asked].sort()).toEqual(described.sort());
