@@ -56,7 +56,9 @@ async function main(): Promise<void> {
   process.stdout.write('Starting a member and three workers …\n');
   const member = await Member.start();
   try {
-    await new CenterClient({ url: member.url, author: { kind: 'program', name: 'demo' } }).createEnv({ name: env });
+    await new CenterClient({ url: member.url, author: { kind: 'program', name: 'demo' } }).createEnv({
+      name: env,
+    });
     // The live view clears the screen, so the transcript comes last.
     if (!process.argv.includes('--bad-changes')) await showLiveView(member);
     await new BadChanges(member.url).play();
@@ -70,10 +72,14 @@ async function showLiveView(member: Member): Promise<void> {
   const title = `Conclave demo: three Nest workers, one member; look at ${member.url}/console/${env}`;
   const screen = new Screen(process.stdout, title);
   const client = createClient({ endpoints: [member.url] });
-  const troupe = new Troupe(member.url, new URL('./worker/main.js', import.meta.url), (worker, report: Report) => {
-    observations.take(worker, report);
-    screen.take(worker, report);
-  });
+  const troupe = new Troupe(
+    member.url,
+    new URL('./worker/main.js', import.meta.url),
+    (worker, report: Report) => {
+      observations.take(worker, report);
+      screen.take(worker, report);
+    },
+  );
   try {
     await play({
       client,

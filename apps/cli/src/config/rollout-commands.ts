@@ -8,6 +8,7 @@ import {
 } from '@conclave/center-api';
 import { refText } from '@conclave/config-model';
 import { exitCodes, UsageError } from '../exit-codes.js';
+import { warnOfRelease } from './declared-command.js';
 import { changeLines } from './changes.js';
 import { type PreflightFlags, preflightOptions, reportPreflight } from './preflight-flags.js';
 import { pollIntervalMs } from './release-progress.js';
@@ -87,6 +88,7 @@ export async function startRollout(
       ...changeLines(each.changes),
     ]);
     session.show({ ...outcome, preview }, () => [...changes, ...previewLines(preview)]);
+    warnOfRelease(session, outcome);
     reportPreflight(session.terminal, outcome, release.preflight);
     return outcome.preflight?.isBlocked === true ? exitCodes.blocked : exitCodes.done;
   }

@@ -13,7 +13,7 @@ export const pages = [
 
 /** The pages that belong to no environment. */
 export const storePages = [
-  { name: 'environments', to: '/-/environments', letter: 'e' },
+  { name: 'environments', to: '/-/environments', letter: 'n' },
   { name: 'cluster', to: '/-/cluster', letter: 'm' },
   { name: 'access', to: '/-/access', letter: 's' },
   { name: 'users', to: '/-/users', letter: 'u' },

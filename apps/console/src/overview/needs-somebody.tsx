@@ -67,7 +67,13 @@ export function NeedsSomebody({
     <div className="panel">
       <h2>{say('needsSomebody')}</h2>
       <div className="list">
-        {needs.length + links.length + suspended.length + rollouts.length + webhooks.length + approvals.count === 0 &&
+        {needs.length +
+          links.length +
+          suspended.length +
+          rollouts.length +
+          webhooks.length +
+          approvals.count ===
+          0 &&
           (isKnown ? isStoreHealthy : hasFailed) && (
             <div className="dim">{say(isKnown ? 'allGood' : 'notKnown')}</div>
           )}

@@ -39,7 +39,10 @@ export class BadChanges {
     await center.createApp({ name: billing.app });
     await center.createNamespace(billing.app, { name: billing.namespace });
     await center.editDraft(billing, { set: { 'retry.max': 3, timeout: 500 } });
-    await center.release({ env: billing.env, documents: [{ app: billing.app, namespace: billing.namespace }] });
+    await center.release({
+      env: billing.env,
+      documents: [{ app: billing.app, namespace: billing.namespace }],
+    });
     await Promise.all(pods.map((pod) => this.troupe.start(pod)));
     await until(async () => (await center.progress(billing)).applied === pods.length);
   }
@@ -63,7 +66,9 @@ export class BadChanges {
     await this.config('set shop/billing timeout=1');
     await this.config('release shop/billing --rollout 1,100% --bake 30s --wait');
     await until(() => [...this.applied.values()].every((all) => all.at(-1)?.['timeout'] === '500'));
-    print(`=> It reached ${this.reached('timeout', '500')} of ${pods.length} instances, and all run the good value again.\n`);
+    print(
+      `=> It reached ${this.reached('timeout', '500')} of ${pods.length} instances, and all run the good value again.\n`,
+    );
     await this.discardDraft();
   }
 
@@ -79,7 +84,13 @@ export class BadChanges {
 
   private async config(command: string): Promise<void> {
     print(`$ conclave config ${command}`);
-    const words = [executable(), 'config', ...command.split(' '), `--center=${this.url}`, `--env=${billing.env}`];
+    const words = [
+      executable(),
+      'config',
+      ...command.split(' '),
+      `--center=${this.url}`,
+      `--env=${billing.env}`,
+    ];
     await once(spawn(process.execPath, words, { stdio: ['ignore', 'inherit', 'inherit'] }), 'exit');
   }
 }
@@ -91,7 +102,8 @@ function print(line: string): void {
 async function until(isDone: () => boolean | Promise<boolean>): Promise<void> {
   const deadline = performance.now() + patienceMs;
   while (!(await isDone())) {
-    if (performance.now() > deadline) throw new Error('the instances did not reach the expected state in a minute');
+    if (performance.now() > deadline)
+      throw new Error('the instances did not reach the expected state in a minute');
     await pause(100);
   }
 }

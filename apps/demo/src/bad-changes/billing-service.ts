@@ -1,7 +1,13 @@
 // One instance of the service that the bad changes are aimed at.
 import 'reflect-metadata';
 import { type ConfigRef } from '@conclave/client';
-import { ConclaveModule, ConfigClass, ConfigKey, InjectConfig, RolloutHealthCheck } from '@conclave/client/nest';
+import {
+  ConclaveModule,
+  ConfigClass,
+  ConfigKey,
+  InjectConfig,
+  RolloutHealthCheck,
+} from '@conclave/client/nest';
 import { Injectable, Module, type OnApplicationBootstrap } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
 import { IsInt, Min } from 'class-validator';
@@ -21,10 +27,12 @@ class Billing implements OnApplicationBootstrap {
   constructor(@InjectConfig(BillingConfig) private readonly config: ConfigRef<BillingConfig>) {}
 
   onApplicationBootstrap(): void {
-    this.config.select((value) => value).subscribe(({ retryMax, timeoutMs }) => {
-      const values = { 'retry.max': String(retryMax), timeout: String(timeoutMs) };
-      process.send?.({ kind: 'config', release: '', values } satisfies Report);
-    });
+    this.config
+      .select((value) => value)
+      .subscribe(({ retryMax, timeoutMs }) => {
+        const values = { 'retry.max': String(retryMax), timeout: String(timeoutMs) };
+        process.send?.({ kind: 'config', release: '', values } satisfies Report);
+      });
   }
 
   @RolloutHealthCheck()

@@ -45,12 +45,14 @@ export class Troupe {
   /** Asks all workers to shut down in order, and waits for them. */
   async stop(): Promise<void> {
     await Promise.all(
-      [...this.children.values()].filter(({ connected }) => connected).map(async (child) => {
-        const ended = new Promise((resolve) => child.once('exit', resolve));
-        const message: StageMessage = { kind: 'stop' };
-        child.send(message);
-        await ended;
-      }),
+      [...this.children.values()]
+        .filter(({ connected }) => connected)
+        .map(async (child) => {
+          const ended = new Promise((resolve) => child.once('exit', resolve));
+          const message: StageMessage = { kind: 'stop' };
+          child.send(message);
+          await ended;
+        }),
     );
     this.children.clear();
   }

@@ -11,6 +11,7 @@ import { type ConfigSettings, namespaceName, shownName } from './config-options.
 import { DataKeys } from './data-keys.js';
 import { type ConfigFreshness, type DocumentView, type NamespaceStatus } from './document-view.js';
 import { type DocumentLayers, documentOrRefusal, extendedNames } from './effective-document.js';
+import { LayerSources } from './layer-sources.js';
 import { LocalFiles } from './local-files.js';
 import { type FeedDependencies, NamespaceFeed } from './namespace-feed.js';
 import { type AdmissionContext, ReleaseAdmission } from './release-admission.js';
@@ -64,6 +65,7 @@ export class ConfigReader {
   private isPrepared = false;
   private replaced: Subscription | undefined;
   private readonly unknown: ConfigFreshness;
+  private readonly layers: LayerSources;
 
   constructor(
     private readonly context: ReaderDependencies,
@@ -96,6 +98,7 @@ export class ConfigReader {
     this.dataKeys = new DataKeys(context, settings, () => this.onNewKeys());
     const error = new UnavailableError('the store has not been reached yet');
     this.unknown = { kind: 'stale', since: clock.wall(), error };
+    this.layers = new LayerSources(settings, this.files, this.cache, this.tracked, this.unknown);
   }
 
   /**
@@ -202,13 +205,19 @@ export class ConfigReader {
   /** The inputs that a view would have with these releases. A pinned document is left out. */
   partsWith(name: string, find: (name: string) => LoadedRelease | undefined): DocumentLayers {
     const release = find(name);
-    const below = this.below(release, find);
-    return { ...this.commonParts(name), release, below, source: 'server', freshness: { kind: 'live' } };
+    const below = this.layers.below(release, find);
+    return {
+      ...this.layers.commonParts(name),
+      release,
+      below,
+      source: 'server',
+      freshness: { kind: 'live' },
+    };
   }
 
   /** The cached document, for a start whose newest release is refused. */
   cachedView(name: string): DocumentView | undefined {
-    const parts = this.cachedParts(name);
+    const parts = this.layers.cachedParts(name);
     return parts && documentOrRefusal(parts).view;
   }
 
@@ -373,7 +382,7 @@ export class ConfigReader {
     if (!this.isPrepared || this.stopping.signal.aborted) return;
     const updates: Update[] = [];
     for (const tracked of among) {
-      const parts = tracked.isAsked ? this.partsOf(tracked) : undefined;
+      const parts = tracked.isAsked ? this.layers.partsOf(tracked) : undefined;
       if (parts === undefined) continue;
       for (const base of tracked.bases) this.warnIfUnreadable(this.tracked.get(base));
       const { release, below, pinned, override, source } = parts;
@@ -407,58 +416,6 @@ export class ConfigReader {
 
   private cachedInstead(name: string): DocumentView | undefined {
     return this.settings.mode === 'require-live' ? undefined : this.cachedView(name);
-  }
-
-  /** The inputs of the current view, or undefined when there is nothing to show. */
-  private partsOf(tracked: TrackedNamespace): DocumentLayers | undefined {
-    const { name, live, freshness } = tracked;
-    const pinned = this.files.pinned.get(name);
-    if (pinned !== undefined) {
-      const kept: ConfigFreshness = { kind: 'pinned', source: pinned.source };
-      return { ...this.commonParts(name), pinned, source: 'override', freshness: kept };
-    }
-    if (live !== undefined && (live.rejected === undefined || live.release !== undefined)) {
-      const { release, revision } = live;
-      const below = this.below(release, (other) => this.tracked.get(other)?.live?.release);
-      const fresh = freshness ?? { kind: 'live' };
-      return { ...this.commonParts(name), release, revision, below, source: 'server', freshness: fresh };
-    }
-    if (live === undefined && (!tracked.isOverdue || this.settings.mode === 'require-live')) return undefined;
-    const cached = this.cachedParts(name);
-    if (cached !== undefined || live !== undefined || this.settings.mode !== 'defaults') return cached;
-    return { ...this.commonParts(name), freshness: freshness ?? this.unknown };
-  }
-
-  private cachedParts(name: string): DocumentLayers | undefined {
-    const cached = this.cache?.namespace(name);
-    if (cached === undefined) return undefined;
-    const below = this.below(cached.release, (other) => this.cache?.namespace(other)?.release);
-    const freshness: ConfigFreshness = { kind: 'cached', savedAt: this.cache?.savedAt ?? 0 };
-    return { ...this.commonParts(name), ...cached, below, source: 'cache', freshness };
-  }
-
-  private commonParts(name: string): Omit<DocumentLayers, 'freshness'> {
-    const namespace = shownName(this.settings, name);
-    const override = this.files.overrides.get(name);
-    const { env, secretKeys: keys } = this.settings;
-    return {
-      secrets: { env, keys, name },
-      namespace,
-      name,
-      override,
-      release: undefined,
-      below: [],
-      pinned: undefined,
-      source: 'default',
-      revision: 0n,
-    };
-  }
-
-  private below(release: LoadedRelease | undefined, find: (name: string) => LoadedRelease | undefined) {
-    return extendedNames(release).flatMap((name) => {
-      const found = find(name);
-      return found === undefined ? [] : [{ name, release: found }];
-    });
   }
 
   private rowsToKeep(): ReadonlyMap<string, StoredRows> {

@@ -29,7 +29,7 @@ export const centerFlags = {
   centerKeyring: text(
     'center-keyring',
     '',
-    'File with the master keys for secrets, the same on every member. Snapshots do not contain it, so back it up separately.',
-    { defaultNote: 'center/master.keys in the data directory, which only a single member generates' },
+    'File with the master keys for secrets, the same on every member. Only a single member generates it. Snapshots do not contain it, so back it up separately.',
+    { defaultNote: '<data-dir>/center/master.keys' },
   ),
 } as const;

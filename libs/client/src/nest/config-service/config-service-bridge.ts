@@ -25,6 +25,7 @@ interface ServiceChange {
  */
 export function attachConfigService(service: ConfigServiceLike, connections: Connections): void {
   const { values } = connections;
+  values.attachService();
   const own = service.get.bind(service);
   connections.configs.applicationValue = (path) => own(path) as ConfigValue | undefined;
   define(service, 'get', {

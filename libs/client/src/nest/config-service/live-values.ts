@@ -44,6 +44,7 @@ export class LiveValues {
   private readonly sources = new Map<ConclaveClient, Source>();
   private readonly layers: LiveLayer[] = [];
   private readonly told = new Subject<ValueChange>();
+  private hasService = false;
   private readonly subscriptions = new Subscription();
   private flat: Values = new Map();
   /** Hot. Emits changes, but not the first values. */
@@ -67,11 +68,8 @@ export class LiveValues {
     namespace: string,
     definition?: ConfigClassDefinition<object>,
   ): Promise<void> {
-    let refusal: unknown;
-    // The subscription starts the reading. A malformed name fails at once.
-    const asking = client.config.document$(namespace).subscribe({ error: (error) => (refusal = error) });
-    if (refusal !== undefined) throw refusal;
-    this.subscriptions.add(asking);
+    // A class has already started the reading, and declared its keys.
+    if (definition === undefined || this.hasService) this.readAll(client, namespace);
     const source = this.sources.get(client) ?? this.addSource(client);
     let layer = source.layers.find((one) => one.namespace === namespace);
     if (layer === undefined) {
@@ -89,6 +87,21 @@ export class LiveValues {
   close(): void {
     this.subscriptions.unsubscribe();
     this.told.complete();
+  }
+
+  /** ConfigService can read any key, so from now on no key of these namespaces counts as unknown. */
+  attachService(): void {
+    this.hasService = true;
+    for (const [client, { layers }] of this.sources)
+      for (const { namespace } of layers) this.readAll(client, namespace);
+  }
+
+  private readAll(client: ConclaveClient, namespace: string): void {
+    let refusal: unknown;
+    // The subscription starts the reading. A malformed name fails at once.
+    const asking = client.config.document$(namespace).subscribe({ error: (error) => (refusal = error) });
+    if (refusal !== undefined) throw refusal;
+    this.subscriptions.add(asking);
   }
 
   private addSource(client: ConclaveClient): Source {
