@@ -5,6 +5,7 @@ import { tableLines } from '../table.js';
 import { counted } from './changes.js';
 import { requireEnv } from './known-names.js';
 import { type ConfigSession } from './session.js';
+import { sharedHistoryNotice } from './sharing-notice.js';
 import { utcTime } from './status-commands.js';
 import { namespaceOf, positiveInteger } from './words.js';
 
@@ -116,6 +117,7 @@ export const edit =
           ? await center.lifecycle.changeEnv(name, { description, isProduction: production, position: place })
           : await center.lifecycle.changeApp(name, { description });
     session.show(changed, () => [`updated ${kind} ${name}`]);
+    if (isPublic === true) session.terminal.tell(sharedHistoryNotice);
   };
 
 export const clone =

@@ -5,6 +5,7 @@ import { UsageError } from '../exit-codes.js';
 import { visible } from '../table.js';
 import { requireEnv } from './known-names.js';
 import { type ConfigSession } from './session.js';
+import { sharedHistoryNotice } from './sharing-notice.js';
 import { namespaceOf } from './words.js';
 
 interface LinkOptions {
@@ -50,6 +51,7 @@ export async function links(
     const link = await center.decideLink(base, app, approve === undefined ? 'rejected' : 'approved');
     session.show(link, () => [linkLine(link)]);
   }
+  if (makePublic || approve !== undefined) session.terminal.tell(sharedHistoryNotice);
 }
 
 function linkLine({ env, base, app, namespaces, decision }: PrivateLink): string {
