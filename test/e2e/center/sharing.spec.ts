@@ -84,6 +84,21 @@ describe.skipIf(browserPath === undefined)('two teams in the console', () => {
     await page.goto(`${fixture.url}/console/${env}/pay/db?view=settings`);
     await page.getByText('shop is approved to extend').waitFor();
   });
+
+  it('confirm before a namespace becomes public in all environments', async () => {
+    const page = openedPage();
+    await openAs('bob', '/pay/db?view=settings');
+    const checkbox = page.getByRole('checkbox', { name: /^Public/ });
+    const dialog = page.getByRole('dialog', { name: 'Make pay / db public in all environments?' });
+    await checkbox.click();
+    await dialog.getByText('from before it was shared').waitFor();
+    await dialog.getByRole('button', { name: 'Cancel' }).click();
+    expect((await config('ann', 'get', 'pay/db')).code).not.toBe(0);
+    await checkbox.click();
+    await dialog.getByRole('button', { name: 'Make public' }).click();
+    await page.getByRole('checkbox', { name: /^Public/, checked: true }).click();
+    await page.getByRole('checkbox', { name: /^Public/, checked: false }).waitFor();
+  });
 });
 
 describe('two teams in the shell', () => {

@@ -82,6 +82,7 @@ function addChanges(kind: Kind, group: Command, make: Make): void {
   creating.addOption(
     new Option('--format <format>', 'document format; defaults to yaml').choices([...documentFormats]),
   );
-  for (const command of [creating, editing]) command.option('--public', 'let other apps view and extend it');
+  for (const command of [creating, editing])
+    command.option('--public', 'let other apps view and extend it, in all environments');
   editing.option('--no-public', 'reject new links from other apps');
 }

@@ -1,6 +1,7 @@
 import { type NamespaceName, type NamespaceState, type SaveDraft } from '@conclave/center-api';
 import { familyOf, formatRef } from '@conclave/config-model';
 import { useMutation, useQuery } from '@tanstack/react-query';
+import { useState } from 'react';
 import { center, queries, read } from '../center.js';
 import { DescriptionForm } from '../lifecycle/description-form.js';
 import { ownerOf } from '../lifecycle/lifecycle-queries.js';
@@ -8,6 +9,7 @@ import { ObjectPanel } from '../lifecycle/object-actions.js';
 import { useConnection } from '../parts/connection.js';
 import { Failure } from '../parts/failure.js';
 import { useDenial } from '../parts/write-button.js';
+import { MakePublicDialog } from '../sharing/make-public-dialog.js';
 import { useTexts } from '../texts/texts.js';
 import { ExtendsList } from './extends-list.js';
 import { converted, FormatChoice } from './format-choice.js';
@@ -89,6 +91,7 @@ function About({
   const { say } = useTexts();
   const needs = ownerOf({ kind: 'app', app });
   const denial = useDenial(needs);
+  const [isConfirming, setConfirming] = useState(false);
   const changing = useMutation({
     mutationFn: (change: { readonly isPublic?: boolean; readonly description?: string }) =>
       center().changeNamespace(app, namespace, change),
@@ -110,10 +113,19 @@ function About({
             type="checkbox"
             disabled={denial !== undefined}
             checked={state.isPublic}
-            onChange={({ target }) => changing.mutate({ isPublic: target.checked })}
+            onChange={({ target }) =>
+              target.checked ? setConfirming(true) : changing.mutate({ isPublic: false })
+            }
           />
           {say('publicText')}
         </label>
+        {isConfirming && (
+          <MakePublicDialog
+            name={{ app, namespace }}
+            confirm={() => changing.mutate({ isPublic: true })}
+            onClose={() => setConfirming(false)}
+          />
+        )}
       </div>
     </section>
   );

@@ -1,10 +1,11 @@
 import { allows, type LinkDecision, type PrivateLink } from '@conclave/center-api';
 import { useMutation, useQuery } from '@tanstack/react-query';
-import { type ReactElement } from 'react';
+import { type ReactElement, useState } from 'react';
 import { center, queries, read } from '../center.js';
 import { Failure } from '../parts/failure.js';
 import { WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
+import { MakePublicDialog } from './make-public-dialog.js';
 
 export function usePrivateLinks(env: string): readonly PrivateLink[] {
   return (
@@ -46,6 +47,7 @@ function LinkLine({ link }: { readonly link: PrivateLink }): ReactElement {
 
 function Choices({ link: { env, base, app, decision } }: { readonly link: PrivateLink }): ReactElement {
   const { say } = useTexts();
+  const [isConfirming, setConfirming] = useState(false);
   const deciding = useMutation({
     mutationFn: (choice: LinkDecision | 'public'): Promise<unknown> =>
       choice === 'public'
@@ -61,9 +63,11 @@ function Choices({ link: { env, base, app, decision } }: { readonly link: Privat
           role: 'admin',
           scope: value === 'public' ? { env: '*', app: base.app, namespace: '*' } : { env, ...base },
         }}
-        title={value === 'public' ? say('makePublicHint') : undefined}
+        title={
+          value === 'rejected' ? undefined : say(value === 'public' ? 'makePublicHint' : 'sharedHistory')
+        }
         disabled={deciding.isPending}
-        onClick={() => deciding.mutate(value)}
+        onClick={() => (value === 'public' ? setConfirming(true) : deciding.mutate(value))}
       >
         {label}
       </WriteButton>
@@ -76,6 +80,13 @@ function Choices({ link: { env, base, app, decision } }: { readonly link: Privat
         {choice('public', say('makePublic'))}
       </div>
       <Failure error={deciding.error} />
+      {isConfirming && (
+        <MakePublicDialog
+          name={base}
+          confirm={() => deciding.mutate('public')}
+          onClose={() => setConfirming(false)}
+        />
+      )}
     </>
   );
 }

@@ -10,7 +10,7 @@ export const bringingEn = {
   aboutTitle: 'General',
   description: 'Description',
   descriptionHint: 'Purpose and owner',
-  publicText: 'Public: other teams can view and extend this namespace',
+  publicText: 'Public: other teams can view and extend this namespace in all environments',
   extendsTitle: 'Extends',
   extendsText:
     'This namespace inherits values from the namespaces below and can override them. Later entries take precedence. Changes are saved to the draft.',
@@ -35,7 +35,7 @@ export const bringingZh: Readonly<Record<keyof typeof bringingEn, string>> = {
   aboutTitle: '基本信息',
   description: '描述',
   descriptionHint: '用途和负责人',
-  publicText: '设为公共命名空间，允许其他团队查看和关联',
+  publicText: '设为公共命名空间，允许其他团队在所有环境中查看和关联',
   extendsTitle: '关联命名空间',
   extendsText: '继承下列命名空间的配置，并可覆盖其中的值。靠后的优先级更高，修改会保存到草稿。',
   onlyComments: '仅注释或顺序不同',

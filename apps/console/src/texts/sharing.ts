@@ -10,6 +10,9 @@ export const sharingEn = {
   approveLink: 'Approve',
   rejectLink: 'Reject',
   makePublic: 'Make public',
+  makePublicTitle: 'Make {{name}} public in all environments?',
+  sharedHistory:
+    'The tokens of apps that use it can also read its retained releases and their comments, including those from before it was shared. First rotate any secret that it ever contained.',
   makePublicHint: 'Every team can then view and extend it, in all environments.',
   'action_link-approved': 'Approved the link from {{subject}} to {{name}}',
   'action_link-rejected': 'Rejected the link from {{subject}} to {{name}}',
@@ -27,6 +30,9 @@ export const sharingZh: Readonly<Record<keyof typeof sharingEn, string>> = {
   approveLink: '批准',
   rejectLink: '拒绝',
   makePublic: '设为公共',
+  makePublicTitle: '在所有环境中将 {{name}} 设为公共？',
+  sharedHistory:
+    '使用它的应用的令牌还能读取其保留的发布及发布说明，包括共享之前的发布。请先轮换其中曾包含的所有密钥。',
   makePublicHint: '此后所有团队都可以在所有环境中查看并继承它。',
   'action_link-approved': '批准了 {{subject}} 对 {{name}} 的继承',
   'action_link-rejected': '拒绝了 {{subject}} 对 {{name}} 的继承',
