@@ -1,5 +1,5 @@
 import { type Actor, type NamespaceRef } from '@conclave/config-model';
-import { type ChangedValue, type Int64 } from './namespace.js';
+import { type ChangedSetting, type ChangedValue, type Int64 } from './namespace.js';
 
 /** A namespace that was released or rolled back. */
 export interface ActivityRelease {
@@ -10,6 +10,8 @@ export interface ActivityRelease {
   /** The first few changes, not all of them. */
   readonly changes: readonly ChangedValue[];
   readonly changeCount: number;
+  /** Changes of the format and the extended namespaces; absent when there are none. */
+  readonly settings?: readonly ChangedSetting[];
 }
 
 /** One entry of the audit: an action, its author and its effect. */

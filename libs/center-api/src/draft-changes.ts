@@ -1,15 +1,7 @@
 import { type ConfigValue, parseRef, refText } from '@conclave/config-model';
-import { type DraftDocument, type EditDraft, type NamespaceState } from './namespace.js';
+import { type ChangedSetting, type DraftDocument, type EditDraft, type NamespaceState } from './namespace.js';
 
-/**
- * A setting that the draft changes. The values that differ because of it are among the changes of the draft.
- */
-export interface ChangedSetting {
-  readonly setting: 'format' | 'extends';
-  /** An empty text means that there was no setting. */
-  readonly before: string;
-  readonly after: string;
-}
+export { type ChangedSetting };
 
 type Documents = Pick<NamespaceState, 'current' | 'draft'>;
 

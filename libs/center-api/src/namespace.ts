@@ -23,10 +23,12 @@ export interface ChangedValue {
   readonly at?: number;
 }
 
-/** A change of the extended namespaces, each as `app/namespace`. */
-export interface ExtendsChange {
-  readonly before: readonly string[];
-  readonly after: readonly string[];
+/** A changed setting of a document. The values that differ because of it are listed separately. */
+export interface ChangedSetting {
+  readonly setting: 'format' | 'extends';
+  /** An empty string means that there was no setting. */
+  readonly before: string;
+  readonly after: string;
 }
 
 /** The document in force. */
@@ -61,8 +63,8 @@ export interface DraftDocument {
   readonly savedBy: Actor;
   /** The differences from the document in force. */
   readonly changes: readonly ChangedValue[];
-  /** Present when the extended namespaces change. */
-  readonly extendsChange?: ExtendsChange;
+  /** Changes of the format and the extended namespaces; absent when there are none. */
+  readonly settings?: readonly ChangedSetting[];
   /** The reason why the draft cannot be released, with line and column. */
   readonly problem?: string;
   /**

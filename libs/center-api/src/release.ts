@@ -1,6 +1,6 @@
 import { type Actor, type DocumentFormat } from '@conclave/config-model';
 import { type ChangedSetting } from './draft-changes.js';
-import { type ChangedValue, type ExtendsChange, type Int64, type NamespaceName } from './namespace.js';
+import { type ChangedValue, type Int64, type NamespaceName } from './namespace.js';
 
 /** A draft to release, identified by what its author saw. */
 export interface DraftToRelease {
@@ -33,10 +33,8 @@ export interface ReleasedDocument {
   /** The number of the new release. */
   readonly release: Int64;
   readonly changes: readonly ChangedValue[];
-  /** Changes of the format and the extended namespaces; absent when the config center does not report them. */
+  /** Changes of the format and the extended namespaces; absent when there are none. */
   readonly settings?: readonly ChangedSetting[];
-  /** Present when the extended namespaces change. */
-  readonly extendsChange?: ExtendsChange;
   /** The number of instances that use this namespace, directly or because another one extends it. */
   readonly instances: number;
 }
@@ -100,8 +98,6 @@ export interface ReleaseDetail extends ReleaseSummary {
   readonly content: string;
   /** The differences from the previous release, or from the requested one. */
   readonly changes: readonly ChangedValue[];
-  /** Changes of the format and the extended namespaces; absent when the config center does not report them. */
+  /** Changes of the format and the extended namespaces; absent when there are none. */
   readonly settings?: readonly ChangedSetting[];
-  /** Present when the extended namespaces change. */
-  readonly extendsChange?: ExtendsChange;
 }

@@ -3,11 +3,10 @@ import {
   type ChangedValue,
   changedSettings,
   type DiffLine,
-  type ExtendsChange,
   lineDiff,
   type NamespaceState,
 } from '@conclave/center-api';
-import { type ConfigValue, parseRef, refText } from '@conclave/config-model';
+import { type ConfigValue } from '@conclave/config-model';
 import { visible } from '../table.js';
 
 const signs = { added: '+', removed: '-', unchanged: ' ' } as const;
@@ -55,18 +54,9 @@ export function settingLines(state: NamespaceState): readonly string[] {
 
 export function changedSettingLines(settings: readonly ChangedSetting[] = []): readonly string[] {
   return settings.map(
-    ({ setting, before, after }) => `  ~ ${setting}  ${before || 'none'} → ${after || 'none'}`,
+    ({ setting, before, after }) =>
+      `  ~ ${setting}  ${visible(before) || 'none'} → ${visible(after) || 'none'}`,
   );
-}
-
-export function extendsLines({
-  extendsChange,
-}: {
-  readonly extendsChange?: ExtendsChange;
-}): readonly string[] {
-  const list = (refs: readonly string[]): string =>
-    visible(refs.map(parseRef).map(refText).join(', ')) || 'none';
-  return extendsChange ? [`  ~ extends  ${list(extendsChange.before)} → ${list(extendsChange.after)}`] : [];
 }
 
 function shown(value: ConfigValue): string {

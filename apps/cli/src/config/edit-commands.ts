@@ -17,7 +17,7 @@ import {
 } from '@conclave/config-model';
 import { editAndSave } from '../editor.js';
 import { UsageError } from '../exit-codes.js';
-import { changedSettingLines, changeLines, counted, extendsLines, settingLines } from './changes.js';
+import { changedSettingLines, changeLines, counted, settingLines } from './changes.js';
 import { valueIn } from './get-command.js';
 import { requireEnv } from './known-names.js';
 import { type ConfigSession } from './session.js';
@@ -130,9 +130,9 @@ export async function diff(
 
 function showDraft(session: ConfigSession, ref: string, draft: DraftDocument): void {
   session.show(draft, () => [
-    `drafted  ${ref} in '${session.env}': ${counted(draft.changes.length + extendsLines(draft).length, 'change')} to release`,
+    `drafted  ${ref} in '${session.env}': ${counted(draft.changes.length + (draft.settings?.length ?? 0), 'change')} to release`,
     ...changeLines(draft.changes),
-    ...extendsLines(draft),
+    ...changedSettingLines(draft.settings),
     ...(draft.problem === undefined ? [] : [`  it cannot be released yet: ${draft.problem}`]),
     ...(draft.conflicts ?? []).map(({ path }) => `  conflict: a newer release also changed '${path}'`),
   ]);

@@ -17,7 +17,7 @@ export function ReleaseLine({
   readonly changed?: string;
 }) {
   const { say } = useTexts();
-  const { app, namespace, changes, changeCount } = release;
+  const { app, namespace, changes, changeCount, settings = [] } = release;
   const wanted = changed.toLowerCase();
   const shown = changes.find(({ path }) => path.toLowerCase().includes(wanted)) ?? changes[0];
   return (
@@ -40,6 +40,14 @@ export function ReleaseLine({
           </>
         )}
         {changeCount > 1 && say('comma') + say('andMore', { count: changeCount - 1 })}
+        {settings.map(({ setting, before, after }, at) => (
+          <span key={setting}>
+            {(shown !== undefined || at > 0) && say('comma')}
+            {say(setting === 'format' ? 'format' : 'extendsTitle')}
+            {say('colon')}
+            {before || '–'} → {after || '–'}
+          </span>
+        ))}
       </span>
     </div>
   );

@@ -172,7 +172,7 @@ function Changes({ detail: { changes, settings } }: { readonly detail: ReleaseDe
   const { say } = useTexts();
   if (changes.length + (settings?.length ?? 0) > 0)
     return <Diff name="" changes={changes} settings={settings} />;
-  return <div className="empty">{say(settings === undefined ? 'noValueChanged' : 'sameAsOther')}</div>;
+  return <div className="empty">{say('noValueChanged')}</div>;
 }
 
 /** Selects the release to compare with, among those that are kept. */

@@ -146,7 +146,6 @@ export const en = {
   // History
   inForce: 'current',
   compareWith: 'Compare with',
-  sameAsOther: 'No differences.',
   releaseBefore: 'previous release',
   findChange: 'Filter by changed key',
   bringBack: 'Roll back to this release',

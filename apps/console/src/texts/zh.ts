@@ -134,7 +134,6 @@ export const zh: Texts = {
   keepsLast: '该实例继续使用上一份有效配置。',
   inForce: '当前版本',
   compareWith: '对比',
-  sameAsOther: '没有差异。',
   releaseBefore: '上一版本',
   findChange: '按变更的键筛选',
   bringBack: '回滚到此版本',

@@ -45,7 +45,6 @@ export {
   type Env,
   type EnvironmentPair,
   type ExtendedNamespace,
-  type ExtendsChange,
   type Failure,
   type FailureCode,
   type FailureReason,

@@ -1,5 +1,6 @@
 import { type App, CenterError, type Env, type NamespaceSummary } from '@conclave/center-api';
 import {
+  type CurrentRow,
   type CatalogueObject,
   type DocumentFormat,
   formatRef,
@@ -14,6 +15,7 @@ import {
 import { Injectable } from '@nestjs/common';
 import { Principal } from '../access/principal.js';
 import { checkNotDeleted } from '../namespace/deleted.js';
+import { settingChanges } from '../namespace/inheritance.js';
 import { StoreClient } from '../runtime/runtime.js';
 import { type LiveRow, LiveRows, ofKind } from '../store/live-rows.js';
 import { Tombstones } from '../store/tombstones.js';
@@ -50,13 +52,11 @@ export class Catalogue {
     const declared = new Map(
       ofKind(await this.catalogue(), 'app').map(({ key, row }) => [key.app, row] as const),
     );
-    return (await this.names('app', declared, viewer))
-      .sort()
-      .map((name) => ({
-        name,
-        isDeclared: declared.has(name),
-        ...described(declared.get(name)?.description),
-      }));
+    return (await this.names('app', declared, viewer)).sort().map((name) => ({
+      name,
+      isDeclared: declared.has(name),
+      ...described(declared.get(name)?.description),
+    }));
   }
 
   /** @param app default: all apps. */
@@ -66,8 +66,10 @@ export class Catalogue {
     for (const { key, row } of ofKind(await this.catalogue(), 'namespace')) {
       if (isAsked(key.ref.app)) found.set(formatRef(key.ref), declaredSummary(key.ref, row));
     }
+    const released = new Map<string, CurrentRow>();
     for (const { key, row } of ofKind(await this.rows.read('config'), 'current')) {
       if (key.id.env !== env || !isAsked(key.id.app)) continue;
+      released.set(formatRef(key.id), row);
       const known = found.get(formatRef(key.id));
       const summary = known ?? undeclaredSummary(key.id, row.format);
       found.set(formatRef(key.id), { ...summary, format: row.format, release: row.release.toString() });
@@ -75,9 +77,10 @@ export class Catalogue {
     for (const { key, row } of ofKind(await this.rows.read('drafts'), 'draft')) {
       if (key.id.env !== env || !isAsked(key.id.app)) continue;
       const summary = found.get(formatRef(key.id)) ?? undeclaredSummary(key.id, row.format);
+      const { settings = [] } = settingChanges(released.get(formatRef(key.id)), row);
       found.set(formatRef(key.id), {
         ...summary,
-        draftChanges: row.changes.size,
+        draftChanges: row.changes.size + settings.length,
         draftSavedAt: row.savedAt,
       });
     }

@@ -38,7 +38,7 @@ import { ReleaseDigests } from '../history/release-digests.js';
 import { changedValues, shownChange } from '../namespace/changed-values.js';
 import { checkNotDeleted, isDeletedError, notDeleted } from '../namespace/deleted.js';
 import { includesRef } from '../namespace/dependents.js';
-import { extendsChangeOf, mergeBases, viewableBases } from '../namespace/inheritance.js';
+import { settingChanges, mergeBases, viewableBases } from '../namespace/inheritance.js';
 import { canViewReleased, checkShared } from '../namespace/sharing.js';
 import { type InForceDocument, readNamespace, type StoredNamespace } from '../namespace/stored-namespace.js';
 import { CenterClock, StoreClient } from '../runtime/runtime.js';
@@ -278,7 +278,7 @@ function shownDraft(
     savedAt,
     savedBy,
     changes: problem === undefined ? changedValues(inForce, draft, draft.changes) : [],
-    ...extendsChangeOf(current?.row.extends, draft.extends),
+    ...settingChanges(current?.row, draft),
     ...(problem === undefined ? {} : { problem }),
     ...(draft.conflicts.length === 0
       ? {}

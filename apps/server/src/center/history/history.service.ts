@@ -4,7 +4,7 @@ import { type ChangeNotes, type NamespaceId, releaseKey, type ReleaseRow } from 
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../access/principal.js';
 import { changedValues } from '../namespace/changed-values.js';
-import { extendsChangeOf } from '../namespace/inheritance.js';
+import { settingChanges } from '../namespace/inheritance.js';
 import { readNamespace, readRelease } from '../namespace/stored-namespace.js';
 import { releasesPrefix } from '../publishing/in-force.js';
 import { StoreClient } from '../runtime/runtime.js';
@@ -84,7 +84,7 @@ export class HistoryService {
       format: release.format,
       content: release.content,
       changes: changedValues(former, release, release.changes),
-      ...extendsChangeOf(former?.extends, release.extends),
+      ...settingChanges(former, release),
     };
   }
 

@@ -16,6 +16,7 @@ import {
 import { Injectable } from '@nestjs/common';
 import { LRUCache } from 'lru-cache';
 import { changedValues, recentValuesOf } from '../namespace/changed-values.js';
+import { settingChanges } from '../namespace/inheritance.js';
 import { readRelease } from '../namespace/stored-namespace.js';
 import { previewedChanges } from '../publishing/release-changes.js';
 import { StoreClient } from '../runtime/runtime.js';
@@ -25,7 +26,7 @@ export type ReleaseHead = Omit<ReleaseRow, 'content' | 'changes'>;
 /** The part of a row that a keys-only read returns. */
 export type RowVersion = Pick<Entry, 'key' | 'modRevision'>;
 
-type Preview = Pick<ActivityRelease, 'isInForce' | 'changes' | 'changeCount'>;
+type Preview = Pick<ActivityRelease, 'isInForce' | 'changes' | 'changeCount' | 'settings'>;
 
 /** How many releases `lastChanges` searches. Values that were last changed before them have no note. */
 const releasesMax = 20;
@@ -51,9 +52,11 @@ export class ReleaseDigests {
     const [release, current] = await this.versions([releaseKey(id, number), currentKey(id)]);
     if (release === undefined) return undefined;
     const shown = await this.fromRelease('preview', release, async (row) => {
-      if (row.diff?.first !== undefined) return { changes: row.diff.first, changeCount: row.diff.count };
+      const settings = await this.settingsOf(id, row);
+      if (row.diff?.first !== undefined)
+        return { changes: row.diff.first, changeCount: row.diff.count, ...settings };
       const all = changedValues(await readRelease(this.client, id, row.basedOn), row, row.changes);
-      return { changes: all.slice(0, previewedChanges), changeCount: all.length };
+      return { changes: all.slice(0, previewedChanges), changeCount: all.length, ...settings };
     });
     const inForce = current && (await this.from('number', current, (text) => decodeCurrent(text).release));
     return shown && { isInForce: inForce === number, ...shown };
@@ -79,6 +82,14 @@ export class ReleaseDigests {
     const [version] = await this.versions([releaseKey(id, number)]);
     const found = version && (await this.fromRelease('last', version, (row) => this.searchBack(id, row)));
     return found ?? new Map();
+  }
+
+  /** Empty when the previous release has been pruned, because its settings are unknown. */
+  private async settingsOf(id: NamespaceId, row: ReleaseRow): Promise<Pick<Preview, 'settings'>> {
+    if (row.basedOn === 0n) return settingChanges(undefined, row);
+    const [version] = await this.versions([releaseKey(id, row.basedOn)]);
+    const former = version && (await this.head(version));
+    return former === undefined ? {} : settingChanges(former, row);
   }
 
   private async searchBack(id: NamespaceId, release: ReleaseRow): Promise<ChangeNotes> {

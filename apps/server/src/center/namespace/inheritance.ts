@@ -1,6 +1,7 @@
-import { type EffectiveConfig, type ExtendsChange } from '@conclave/center-api';
+import { type ChangedSetting, type EffectiveConfig, settingsBetween } from '@conclave/center-api';
 import { type ConclaveClient } from '@conclave/client';
 import {
+  type DocumentHead,
   type DocumentText,
   formatRef,
   type NamespaceRef,
@@ -61,11 +62,17 @@ export async function mergeBases(
   return { format, content: renderDocument(format, values, tree), inherited };
 }
 
-/** The optional field of a response; empty when the lists are equal. */
-export function extendsChangeOf(
-  former: readonly NamespaceRef[] | undefined,
-  next: readonly NamespaceRef[],
-): { readonly extendsChange?: ExtendsChange } {
-  const [before, after] = [(former ?? []).map(formatRef), next.map(formatRef)];
-  return before.join() === after.join() ? {} : { extendsChange: { before, after } };
+type Settings = Pick<DocumentHead, 'format' | 'extends'>;
+
+/** The optional field of a response; empty when no setting changes. */
+export function settingChanges(
+  former: Settings | undefined,
+  next: Settings,
+): { readonly settings?: readonly ChangedSetting[] } {
+  const named = ({ format, extends: bases }: Settings): Parameters<typeof settingsBetween>[0] => ({
+    format,
+    extends: bases.map(formatRef),
+  });
+  const settings = settingsBetween(former === undefined ? null : named(former), named(next));
+  return settings.length === 0 ? {} : { settings };
 }

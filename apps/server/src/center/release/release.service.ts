@@ -10,7 +10,7 @@ import { type Principal } from '../access/principal.js';
 import { Catalogue } from '../catalogue/catalogue.js';
 import { Instances } from '../instance/instances.js';
 import { changedValues } from '../namespace/changed-values.js';
-import { extendsChangeOf } from '../namespace/inheritance.js';
+import { settingChanges } from '../namespace/inheritance.js';
 import { type StoredNamespace } from '../namespace/stored-namespace.js';
 import { ReleasePipeline } from '../publishing/release-pipeline.js';
 import { type DocumentToRelease, ReleaseConflictError } from '../publishing/release-request.js';
@@ -95,7 +95,7 @@ export class ReleaseService {
       namespace: id.namespace,
       release: ((current?.row.release ?? 0n) + 1n).toString(),
       changes: changedValues(inForce, document, document.changes),
-      ...extendsChangeOf(current?.row.extends, document.extends),
+      ...settingChanges(current?.row, document),
       instances: (await this.instances.takers(id.env, [id])).length,
     };
   }

@@ -17,7 +17,7 @@ import { type Principal } from '../access/principal.js';
 import { Instances } from '../instance/instances.js';
 import { changedValues } from '../namespace/changed-values.js';
 import { isDeletedError } from '../namespace/deleted.js';
-import { extendsChangeOf } from '../namespace/inheritance.js';
+import { settingChanges } from '../namespace/inheritance.js';
 import {
   type InForceDocument,
   readNamespace,
@@ -134,7 +134,7 @@ export class RollbackService {
       namespace,
       release: ((current?.row.release ?? 0n) + 1n).toString(),
       changes: changedValues(inForce, former),
-      ...extendsChangeOf(current?.row.extends, former.extends),
+      ...settingChanges(current?.row, former),
       instances: (await this.instances.takers(id.env, [id])).length,
     };
     return { shown, document: documentOf(id, current, former) };

@@ -120,14 +120,30 @@ describe('the release pipeline', () => {
     await expect(releaseDuring(() => teams.setPublic('pay/pub2', false), 200)).resolves.toBeDefined();
   });
 
+  it.each([
+    ['a: 1\n', 1],
+    ['a: 2\n', 2],
+  ])('counts `extends` among the changes of the draft %j', async (content, draftChanges) => {
+    await teams.publish('shop/main', 'a: 1\n');
+    await teams.save('shop/main', content, { extends: ['pay/pub'] });
+    await conclave.settle();
+    expect(await center.catalogue.namespaces(shop, 'prod', 'shop')).toContainEqual(
+      expect.objectContaining({ namespace: 'main', draftChanges }),
+    );
+  });
+
   it('reports a change of only `extends`', async () => {
     await teams.publish('shop/main', 'a: 1\n');
     await teams.save('shop/main', 'a: 1\n', { extends: ['pay/pub'] });
-    const changed = { changes: [], extendsChange: { before: [], after: ['pay/pub'] } };
+    const changed = { changes: [], settings: [{ setting: 'extends', before: '', after: 'pay/pub' }] };
     expect((await center.drafts.read(shop, main)).draft).toMatchObject(changed);
     expect((await teams.release(shop, 'shop/main')).documents).toMatchObject([changed]);
+    const listed = (await center.activity.list(shop, 'prod')).flatMap(({ releases = [] }) => releases);
+    expect(listed.find(({ release }) => release === '2')).toMatchObject(changed);
     expect(await center.history.release(shop, main, 2n)).toMatchObject(changed);
-    expect((await center.rollbacks.rollback(shop, main)).documents[0]?.extendsChange?.after).toEqual([]);
+    expect((await center.rollbacks.rollback(shop, main)).documents[0]?.settings).toEqual([
+      { setting: 'extends', before: 'pay/pub', after: '' },
+    ]);
   });
 
   it('enforces the limits that it reports before it reads a namespace', async () => {
