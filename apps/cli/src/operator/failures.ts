@@ -61,6 +61,8 @@ export function describeFailure(error: unknown, outage?: string): string {
   if (outage !== undefined) return outage;
   if (reason?.startsWith('Timeout'))
     return `${message}; the cluster may have no quorum; check \`conclave endpoint health --cluster\``;
+  // The SDK has added its own next step to the server's error.
+  if (reason === 'PermissionDenied' && message.includes('needs read and write permission')) return message;
   if (reason !== undefined)
     return replacements[reason] ?? [message, remedies[reason] ?? []].flat().join('; ');
   if (code !== 'timeout' && code !== 'unavailable') return message;

@@ -1,4 +1,4 @@
-import { escapeScopedName } from '@conclave/config-model';
+import { encodeSegment, escapeScopedName } from '@conclave/config-model';
 import { catchError, type MonoTypeOperatorFunction, throwError } from 'rxjs';
 import { isConclaveError, UnauthorizedError } from '../base/errors.js';
 import { type Location, type Scopes, titleOf } from './scopes.js';
@@ -17,9 +17,10 @@ export function withGrant(error: unknown, scopes: Scopes, location: Location): u
     username === undefined
       ? "ROLE is one of this client's roles"
       : 'the role of an app token has the name of its user';
+  const remedy =
+    tokenMismatch(scopes, location) ?? `An administrator can grant it (${role}): ${commands.join(' && ')}`;
   return new UnauthorizedError(
-    `${error.message}: ${titleOf(location)} needs read and write permission for its keys. ` +
-      `An administrator can grant it (${role}): ${commands.join(' && ')}`,
+    `${error.message}: ${titleOf(location)} needs read and write permission for its keys. ${remedy}`,
     { cause: error, reason, ...(endpoint === undefined ? {} : { endpoint }) },
   );
 }
@@ -32,6 +33,19 @@ export function explained<T>(call: Promise<T>, scopes: Scopes, location: Locatio
 /** {@link withGrant} for an observable. */
 export function explain<T>(scopes: Scopes, location: Location): MonoTypeOperatorFunction<T> {
   return catchError((error: unknown) => throwError(() => withGrant(error, scopes, location)));
+}
+
+/** A grant for another environment's or app's scope would remove the separation that scopes provide. */
+function tokenMismatch(
+  { settings: { username = '', app, env } }: Scopes,
+  { scope }: Location,
+): string | undefined {
+  const [, tokenApp, tokenEnv] = /^([^@/:]+)@([^@/:]+)\/[a-z0-9]+$/.exec(username) ?? [];
+  if (tokenApp === undefined || env === undefined || (scope !== 'app' && scope !== 'env')) return undefined;
+  const isOtherApp = scope === 'app' && app !== undefined && encodeSegment(app) !== tokenApp;
+  if (!isOtherApp && encodeSegment(env) === tokenEnv) return undefined;
+  const used = isOtherApp ? `${app} in ${env}` : env;
+  return `This token is for ${tokenApp} in ${tokenEnv}, but the client uses ${used}; use a token for ${used}, or correct the client's app and env`;
 }
 
 interface Grant {
