@@ -85,6 +85,18 @@ describe.skipIf(browserPath === undefined)('two teams in the console', () => {
     await page.getByText('shop is approved to extend').waitFor();
   });
 
+  it('can choose an approved private base again', async () => {
+    const page = openedPage();
+    await openAs('ann', '/shop/main?view=settings');
+    const base = page.getByRole('listitem').filter({ hasText: 'pay/db' });
+    await base
+      .getByRole('button', { name: /pay\/db/ })
+      .last()
+      .click();
+    await page.getByRole('combobox', { name: 'Extend another namespace' }).selectOption('pay/db');
+    await base.waitFor();
+  });
+
   it('confirm before a namespace becomes public in all environments', async () => {
     const page = openedPage();
     await openAs('bob', '/pay/db?view=settings');

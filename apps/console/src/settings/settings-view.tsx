@@ -10,6 +10,7 @@ import { useConnection } from '../parts/connection.js';
 import { Failure } from '../parts/failure.js';
 import { useDenial } from '../parts/write-button.js';
 import { MakePublicDialog } from '../sharing/make-public-dialog.js';
+import { usePrivateLinks } from '../sharing/private-links.js';
 import { useTexts } from '../texts/texts.js';
 import { ExtendsList } from './extends-list.js';
 import { converted, FormatChoice } from './format-choice.js';
@@ -45,6 +46,9 @@ export default function SettingsView({
       }),
     onSuccess: () => queries.invalidateQueries({ queryKey: ['config'] }),
   });
+  const approved = usePrivateLinks(name.env).filter(
+    ({ app, decision }) => app === name.app && decision === 'approved',
+  );
   const extendable = all.filter(
     ({ app, namespace, isPublic, format }) =>
       formatRef({ app, namespace }) !== own &&
@@ -67,7 +71,7 @@ export default function SettingsView({
             <p className="dim">{say('extendsText')}</p>
             <ExtendsList
               chosen={below}
-              there={extendable.map(formatRef)}
+              there={[...new Set([...extendable, ...approved.map(({ base }) => base)].map(formatRef))]}
               choose={(refs) => saving.mutate({ extends: refs })}
             />
           </div>

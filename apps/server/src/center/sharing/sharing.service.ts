@@ -35,13 +35,16 @@ export class SharingService {
     private readonly tombstones: Tombstones,
   ) {}
 
-  /** The links of which the caller can view either end. */
+  /** The links of which the caller can view either end, and the unused approvals for the caller's apps. */
   async links(principal: Principal, env: string): Promise<readonly PrivateLink[]> {
     principal.checkAnyRole();
     const declared = ofKind(await this.rows.read('catalogue'), 'namespace');
     const shared = new Set(declared.filter(({ row }) => row.public).map(({ key }) => formatRef(key.ref)));
+    const canViewEnd = ({ base, dependents }: Link): boolean =>
+      [base, ...dependents].some((id) => principal.may('viewer', id));
     const links = (await this.find(env, (base) => !shared.has(formatRef(base)))).filter(
-      ({ base, dependents }) => [base, ...dependents].some((id) => principal.may('viewer', id)),
+      (link) =>
+        canViewEnd(link) || (link.dependents.length === 0 && principal.may('viewer', { env, app: link.app })),
     );
     const shown = await Promise.all(
       links.map(async (link) => {

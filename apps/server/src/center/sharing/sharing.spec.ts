@@ -233,7 +233,9 @@ describe('a private link', () => {
     await sharing.decide(pay, base, 'shop', 'approved');
     await teams.publish('shop/main', 'a: 1\n', { extends: [] });
     await conclave.settle();
-    expect(await sharing.links(pay, 'prod')).toMatchObject([{ decision: 'approved' }]);
+    for (const team of [pay, shop])
+      expect(await sharing.links(team, 'prod')).toMatchObject([{ decision: 'approved' }]);
+    expect(await sharing.links(userWith('eve', 'config:admin:*/other/*'), 'prod')).toEqual([]);
     await center.rollbacks.rollback(shop, main);
     expect(await center.activity.list(pay, 'prod')).toContainEqual(
       expect.objectContaining({ action: 'link-approved', subject: 'shop' }),
