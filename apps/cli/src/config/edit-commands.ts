@@ -53,6 +53,8 @@ export async function set(
   }
   const draft = await session.center.editDraft(name, edit).catch((error: unknown) => {
     if (!(error instanceof CenterError) || error.code !== 'not-found') throw error;
+    // The name of a deleted object is reserved, so creating it would fail too.
+    if (error.reason === 'deleted') throw new UsageError(error.message);
     throw new UsageError(`${error.message}, or add --create`);
   });
   showDraft(session, ref, draft);
