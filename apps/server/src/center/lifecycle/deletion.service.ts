@@ -159,9 +159,12 @@ async function inUse(
   const texts = new Set<string>();
   for (const usage of usages) texts.add(usageText(await names.of(usage)));
   const more = texts.size > namedMax ? ` and ${texts.size - namedMax} more` : '';
+  const hint = texts.has(usageText({}))
+    ? '; to list the apps that extend it, run: conclave config links'
+    : '';
   const message =
     `${objectText(object)} is in use by ${[...texts].slice(0, namedMax).join(', ')}${more}; nothing was deleted; ` +
-    'stop the instances that read it, and release the namespaces that extend it without that link';
+    `stop the instances that read it, and release the namespaces that extend it without that link${hint}`;
   return new CenterError({ code: 'conflict', reason: 'in-use', message });
 }
 

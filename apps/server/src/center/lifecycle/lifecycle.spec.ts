@@ -146,7 +146,10 @@ describe('deleting', () => {
     );
     await share(false);
     await expect(deletions().delete(owner, shopApp)).rejects.toEqual(
-      failure('conflict', /by an app that you cannot view, instance shop-1 of shop in prod;/),
+      failure(
+        'conflict',
+        /by an app that you cannot view, instance shop-1 of shop in prod;.*conclave config links$/,
+      ),
     );
     await expect(deletions().delete(other, shopApp)).rejects.toEqual(failure('forbidden', /admin/));
   });
