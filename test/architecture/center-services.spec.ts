@@ -51,6 +51,12 @@ describe('the config center', () => {
     expect(injected.filter((name) => !name.endsWith('Service'))).toEqual(['Access']);
   });
 
+  // They load class-validator at run time. In the bundled package that is another copy or none, so fields are rejected.
+  it("derives no DTO with Nest's mapped types", () => {
+    const mapping = files.filter(({ text }) => /\b(Pick|Omit|Partial|Intersection)Type\(/.test(text));
+    expect(mapping.map(({ path }) => path)).toEqual([]);
+  });
+
   it('encodes audit entries in one place', () => {
     const encoding = files.filter(({ text }) => text.includes('encodeAudit('));
     expect(encoding.map(({ path }) => path)).toEqual([`${center}/audit-log/audit-entry.ts`]);

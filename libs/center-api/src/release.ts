@@ -1,6 +1,6 @@
 import { type Actor, type DocumentFormat, type KeyWarning } from '@conclave/config-model';
 import { type ChangedSetting } from './draft-changes.js';
-import { type ChangedValue, type ExtendsChange, type Int64, type NamespaceName } from './namespace.js';
+import { type ChangedValue, type Int64, type NamespaceName } from './namespace.js';
 import { type Preflight, type PreflightOptions } from './preflight.js';
 
 /** A draft to release, identified by what its author saw. */
@@ -37,10 +37,8 @@ export interface ReleasedDocument {
   /** The number of the new release. */
   readonly release: Int64;
   readonly changes: readonly ChangedValue[];
-  /** Changes of the format and the extended namespaces; absent when the config center does not report them. */
+  /** Changes of the format and the extended namespaces; absent when there are none. */
   readonly settings?: readonly ChangedSetting[];
-  /** Present when the extended namespaces change. */
-  readonly extendsChange?: ExtendsChange;
   /** The number of instances that use this namespace, directly or because another one extends it. */
   readonly instances: number;
   /** Changed values that no config class reads, or that have the wrong type and were not checked by preflight. */
@@ -114,8 +112,6 @@ export interface ReleaseDetail extends ReleaseSummary {
   readonly content: string;
   /** The differences from the previous release, or from the requested one. */
   readonly changes: readonly ChangedValue[];
-  /** Changes of the format and the extended namespaces; absent when the config center does not report them. */
+  /** Changes of the format and the extended namespaces; absent when there are none. */
   readonly settings?: readonly ChangedSetting[];
-  /** Present when the extended namespaces change. */
-  readonly extendsChange?: ExtendsChange;
 }

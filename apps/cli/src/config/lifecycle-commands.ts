@@ -6,6 +6,7 @@ import { counted } from './changes.js';
 import { requireEnv } from './known-names.js';
 import { enforcementWarning } from './preflight-flags.js';
 import { type ConfigSession } from './session.js';
+import { sharedHistoryNotice } from './sharing-notice.js';
 import { utcTime } from './status-commands.js';
 import { namespaceOf, positiveInteger } from './words.js';
 
@@ -126,6 +127,7 @@ export const edit =
           : await center.lifecycle.changeApp(name, { description });
     if (enforcePreflight === true) session.terminal.tell(enforcementWarning);
     session.show(changed, () => [`updated ${kind} ${name}`]);
+    if (isPublic === true) session.terminal.tell(sharedHistoryNotice);
   };
 
 export const clone =

@@ -5,7 +5,7 @@ import { Injectable } from '@nestjs/common';
 import { type Principal } from '../access/principal.js';
 import { DeclaredSecrets } from '../declared/declared-secrets.js';
 import { changedValues } from '../namespace/changed-values.js';
-import { extendsChangeOf } from '../namespace/inheritance.js';
+import { settingChanges } from '../namespace/inheritance.js';
 import { readNamespace, readRelease } from '../namespace/stored-namespace.js';
 import { isUnapproved, Protections } from '../protection/protections.js';
 import { releasesPrefix } from '../publishing/in-force.js';
@@ -92,7 +92,7 @@ export class HistoryService {
       format: release.format,
       content: release.content,
       changes: changedValues(former, release, release.changes),
-      ...extendsChangeOf(former?.extends, release.extends),
+      ...settingChanges(former, release),
     });
   }
 

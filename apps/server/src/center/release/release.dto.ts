@@ -34,7 +34,7 @@ export class DraftToReleaseDto implements DraftToRelease {
   readonly without?: readonly string[];
 }
 
-export class CreateReleaseDto implements CreateRelease {
+export class DraftsDto {
   @ApiProperty({ example: 'prod' })
   @IsString()
   readonly env!: string;
@@ -44,13 +44,29 @@ export class CreateReleaseDto implements CreateRelease {
   @ValidateNested({ each: true })
   @Type(() => DraftToReleaseDto)
   readonly documents!: readonly DraftToReleaseDto[];
+}
 
+/** The fields that releases and rollouts share. */
+export class ProposalDto extends DraftsDto {
   @ApiPropertyOptional()
   @IsOptional()
   @IsString()
   @MaxLength(commentMax)
   readonly comment?: string;
 
+  @IsPreflightOptions()
+  readonly preflight?: PreflightOptionsDto;
+
+  @ApiPropertyOptional({
+    description: 'The reason for releasing secrets whose key instances have not reported.',
+  })
+  @IsOptional()
+  @IsString()
+  @MaxLength(commentMax)
+  readonly allowMissingKeys?: string;
+}
+
+export class CreateReleaseDto extends ProposalDto implements CreateRelease {
   @ApiPropertyOptional({ description: 'Report the outcome without changing anything.' })
   @IsOptional()
   @IsBoolean()
@@ -60,15 +76,6 @@ export class CreateReleaseDto implements CreateRelease {
   @IsOptional()
   @IsBoolean()
   readonly skipUnchanged?: boolean;
-
-  @IsPreflightOptions()
-  readonly preflight?: PreflightOptionsDto;
-
-  @ApiPropertyOptional({ description: 'The reason for releasing secrets whose key instances have not reported.' })
-  @IsOptional()
-  @IsString()
-  @MaxLength(commentMax)
-  readonly allowMissingKeys?: string;
 }
 
 export class CreateRollbackDto implements CreateRollback {

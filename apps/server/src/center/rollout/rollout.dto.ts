@@ -1,5 +1,5 @@
 import { type CreateRollout, type PreviewRollout, type RolloutPlan } from '@conclave/center-api';
-import { ApiProperty, ApiPropertyOptional, OmitType, PickType } from '@nestjs/swagger';
+import { ApiProperty, ApiPropertyOptional } from '@nestjs/swagger';
 import { Type } from 'class-transformer';
 import {
   IsArray,
@@ -11,7 +11,7 @@ import {
   Matches,
   ValidateNested,
 } from 'class-validator';
-import { CreateReleaseDto } from '../release/release.dto.js';
+import { DraftsDto, ProposalDto } from '../release/release.dto.js';
 
 export class RolloutPlanDto implements RolloutPlan {
   @ApiProperty({ description: 'The size of the cohort at each step.', example: ['1', '10%', '100%'] })
@@ -40,10 +40,7 @@ export class RolloutPlanDto implements RolloutPlan {
   readonly manual?: boolean;
 }
 
-export class CreateRolloutDto
-  extends OmitType(CreateReleaseDto, ['dryRun', 'skipUnchanged'])
-  implements CreateRollout
-{
+export class CreateRolloutDto extends ProposalDto implements CreateRollout {
   @ApiProperty({ type: RolloutPlanDto })
   @IsObject()
   @ValidateNested()
@@ -51,21 +48,25 @@ export class CreateRolloutDto
   readonly plan!: RolloutPlanDto;
 }
 
-export class PreviewRolloutDto
-  extends PickType(CreateRolloutDto, ['env', 'documents', 'plan'])
-  implements PreviewRollout {}
+export class PreviewRolloutDto extends DraftsDto implements PreviewRollout {
+  @ApiProperty({ type: RolloutPlanDto })
+  @IsObject()
+  @ValidateNested()
+  @Type(() => RolloutPlanDto)
+  readonly plan!: RolloutPlanDto;
+}
 
-/** The parts of the path that identify a rollout. */
-export class RolloutParams {
+export class RolloutQuery {
   @ApiProperty({ example: 'prod' })
   @IsString()
   readonly env!: string;
+}
 
+/** The parts of the path that identify a rollout. */
+export class RolloutParams extends RolloutQuery {
   @ApiProperty({ description: 'The id of the rollout.' })
   @Matches(/^[0-9a-z]{1,40}$/, {
     message: 'id must be a rollout id, which has only digits and lowercase letters',
   })
   readonly id!: string;
 }
-
-export class RolloutQuery extends PickType(RolloutParams, ['env']) {}
