@@ -22,7 +22,8 @@ export interface PreflightViolation {
  * namespaces. `not-shared`: the app may not read a document. `limit`: too many apps read the namespaces. `failed`:
  * the check could not be written to the store.
  */
-export type NotCheckedReason = 'unsupported' | 'no-response' | 'no-validators' | 'not-shared' | 'limit' | 'failed';
+export type NotCheckedReason =
+  'unsupported' | 'no-response' | 'no-validators' | 'not-shared' | 'limit' | 'failed';
 
 /** Instances of one app with the same build, namespaces and overridden paths. Up to two of them are asked. */
 export interface PreflightGroup {

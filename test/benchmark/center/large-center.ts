@@ -16,7 +16,11 @@ const documentBytes = 100_000;
 const parallelApps = 10;
 
 /** Every app gets one namespace and its instances. The newest releases are all of one large document. */
-export async function fillLargeCenter(center: CenterClient, client: ConclaveClient, size: CenterSize): Promise<void> {
+export async function fillLargeCenter(
+  center: CenterClient,
+  client: ConclaveClient,
+  size: CenterSize,
+): Promise<void> {
   await center.createEnv({ name: env });
   let next = 0;
   const work = async (): Promise<void> => {
@@ -30,7 +34,12 @@ export async function fillLargeCenter(center: CenterClient, client: ConclaveClie
   }
 }
 
-async function addApp(center: CenterClient, client: ConclaveClient, app: string, instances: number): Promise<void> {
+async function addApp(
+  center: CenterClient,
+  client: ConclaveClient,
+  app: string,
+  instances: number,
+): Promise<void> {
   const ref = { app, namespace: 'main' };
   const content = Array.from({ length: 20 }, (_, key) => `key${key}: ${app}.example\n`).join('');
   await center.createApp({ name: app });
@@ -38,7 +47,9 @@ async function addApp(center: CenterClient, client: ConclaveClient, app: string,
   await center.saveDraft({ env, ...ref }, { content, seen: '0' });
   await center.release({ env, documents: [ref] });
   const sha256 = createHash('sha256').update(content).digest('hex');
-  const namespaces = new Map([[formatRef(ref), { state: 'applied', release: 1n, sha256, source: 'live' } as const]]);
+  const namespaces = new Map([
+    [formatRef(ref), { state: 'applied', release: 1n, sha256, source: 'live' } as const],
+  ]);
   for (let at = 0; at < instances; at += 1) {
     const row = { sdk: '1', labels: { zone: 'a' }, address: `10.0.0.${at}`, startedAt: 1, namespaces };
     await client.kv.put(instanceKey({ env, app, instance: `${app}-${at}` }), encodeInstance(row));

@@ -64,7 +64,9 @@ export class CheckExchange {
     const { kv } = this.client;
     const hash = createHash('sha256').update(candidates.join('')).digest('hex');
     await Promise.all(candidates.map((text, at) => kv.put(`${candidatesPrefix(id)}${at}`, text, { lease })));
-    await kv.put(checkKey(id), encodeCheck({ targets, candidates: candidates.length, hash, verdictLease }), { lease });
+    await kv.put(checkKey(id), encodeCheck({ targets, candidates: candidates.length, hash, verdictLease }), {
+      lease,
+    });
     return hash;
   }
 

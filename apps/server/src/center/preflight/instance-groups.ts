@@ -18,7 +18,9 @@ export function instanceGroups(reports: readonly Report[]): readonly InstanceGro
   const groups = new Map<string, { readonly first: Report; readonly members: Report[] }>();
   for (const report of reports) {
     const { id, row } = report;
-    const namespaces = [...row.namespaces].map(([name, { overridden = [] }]) => [name, ...overridden].join('\n'));
+    const namespaces = [...row.namespaces].map(([name, { overridden = [] }]) =>
+      [name, ...overridden].join('\n'),
+    );
     const key = JSON.stringify([id.app, ...(responds(row) ? [row.build, namespaces.sort()] : [])]);
     const group = groups.get(key) ?? { first: report, members: [] };
     groups.set(key, group);

@@ -2,7 +2,16 @@ import { type PreflightOptions } from '@conclave/center-api';
 import { applyDecorators } from '@nestjs/common';
 import { ApiPropertyOptional } from '@nestjs/swagger';
 import { Type } from 'class-transformer';
-import { IsArray, IsBoolean, IsObject, IsString, Matches, MaxLength, ValidateIf, ValidateNested } from 'class-validator';
+import {
+  IsArray,
+  IsBoolean,
+  IsObject,
+  IsString,
+  Matches,
+  MaxLength,
+  ValidateIf,
+  ValidateNested,
+} from 'class-validator';
 
 /** `IsOptional` would let null pass, which must not count as a reason. */
 const IsAbsentOr = (): PropertyDecorator => ValidateIf((_, value) => value !== undefined);

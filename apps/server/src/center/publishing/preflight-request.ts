@@ -9,7 +9,10 @@ export interface PreflightRequest extends PreflightOptions {
 }
 
 /** The `preflight` of a proposal, and the field of the response that receives its result. */
-export function requestPreflight(create: { readonly preflight?: PreflightOptions; readonly dryRun?: boolean }): {
+export function requestPreflight(create: {
+  readonly preflight?: PreflightOptions;
+  readonly dryRun?: boolean;
+}): {
   readonly request: PreflightRequest;
   readonly response: { readonly preflight?: Preflight };
 } {
