@@ -1,4 +1,4 @@
-import { type Comparison, compare, type StateView } from '@conclave/client';
+import { type Comparison, compare, type Entry, type StateView } from '@conclave/client';
 import { Injectable } from '@nestjs/common';
 import { type Observable } from 'rxjs';
 import { StoreClient } from '../runtime/runtime.js';
@@ -13,7 +13,8 @@ import {
 
 /** How long the result of a rollout is kept. It is no longer than a deleted name stays reserved. */
 export const resultRetentionMs = 7 * 86_400_000;
-const resultsMax = 1_000;
+const endedMax = 50;
+const pageSize = 1_000;
 
 /** Reads stored rollouts, for any caller. */
 @Injectable()
@@ -33,18 +34,30 @@ export class RolloutRows {
     return row && entry !== null ? { row, revision: entry.modRevision } : undefined;
   }
 
-  /** The active rollouts of an environment, then the ended ones; each newest first. */
-  async list(env: string): Promise<readonly RolloutRow[]> {
+  /**
+   * The matching rollouts of an environment: the active ones, then the latest ended ones; each newest first.
+   * The limit applies after the filter, so that other teams' rollouts cannot displace the caller's.
+   */
+  async list(env: string, matches: (row: RolloutRow) => boolean): Promise<readonly RolloutRow[]> {
     const { kv } = this.client;
-    const options = { prefix: true, sort: { by: 'key', order: 'descend' } } as const;
-    const active = await kv.range(activeKey({ env, id: '' }), options);
-    const ended = await kv.range(endedKey({ env, id: '' }), {
-      ...options,
-      limit: resultsMax,
-      revision: active.revision,
-    });
-    return [...active.entries, ...ended.entries].flatMap(({ text }) => decodeRollout(text) ?? []);
+    const matching = (entries: readonly Entry[]): RolloutRow[] =>
+      entries.flatMap(({ text }) => decodeRollout(text) ?? []).filter(matches);
+    const { entries, revision } = await kv.range(activeKey({ env, id: '' }), { prefix: true });
+    const options = { sort: { by: 'key', order: 'descend' }, limit: pageSize, revision } as const;
+    const prefix = endedKey({ env, id: '' });
+    let page = (await kv.range(prefix, { ...options, prefix: true })).entries;
+    const ended = matching(page);
+    while (page.length === pageSize && ended.length < endedMax) {
+      page = (await kv.range(prefix, { ...options, rangeEnd: page.at(-1)!.key })).entries;
+      ended.push(...matching(page));
+    }
+    return [...newestFirst(matching(entries)), ...newestFirst(ended).slice(0, endedMax)];
   }
+}
+
+/** Ids order rollouts only to the second. */
+function newestFirst(rows: RolloutRow[]): readonly RolloutRow[] {
+  return rows.sort((a, b) => b.startedAt - a.startedAt);
 }
 
 /** Fails when a user or a driver has changed or ended the rollout since it was read. */

@@ -33,7 +33,6 @@ import { canView, previewOf, rolloutView } from './rollout-view.js';
 
 /** Each lost attempt means that the driver or another user has written. */
 const attemptsMax = 10;
-const endedMax = 50;
 
 type RolloutName = Pick<RolloutRow, 'env' | 'id'>;
 
@@ -53,12 +52,12 @@ export class RolloutService {
 
   async list(principal: Principal, env: string): Promise<readonly Rollout[]> {
     principal.checkAnyRole();
-    const rows = (await this.rollouts.list(env)).filter((row) => this.isVisible(principal, row));
+    const rows = await this.rollouts.list(env, (row) => this.isVisible(principal, row));
     const active = rows.filter(({ end }) => end === undefined);
     const reports = active.length === 0 ? [] : await this.instances.reports(env);
     return [
       ...active.map((row) => rolloutView(principal, row, new Readers(row).of(reports))),
-      ...rows.slice(active.length, active.length + endedMax).map((row) => rolloutView(principal, row, [])),
+      ...rows.slice(active.length).map((row) => rolloutView(principal, row, [])),
     ];
   }
 

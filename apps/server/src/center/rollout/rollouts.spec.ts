@@ -1,9 +1,11 @@
 import { type Rollout } from '@conclave/center-api';
+import { op } from '@conclave/client';
 import { decodeInstance, encodeInstance, grayKey, instanceKey } from '@conclave/config-model';
 import { afterEach, describe, expect, it } from 'vitest';
 import { DeletionService } from '../lifecycle/deletion.service.js';
 import { ann, billing, limits, RolloutWorld } from '../testing/rollout-world.js';
 import { userWith } from '../testing/test-center.js';
+import { decodeRollout, encodeRollout, endedKey } from './rollout-row.js';
 
 const staged = { steps: ['1', '50%', '100%'], bakeMs: 20_000 };
 const gray = { steps: ['1'], bakeMs: 20_000, manual: true };
@@ -231,5 +233,23 @@ describe('a gray release', () => {
     expect(JSON.stringify([preview, running, ended])).not.toMatch(/private-pod|cart/);
     expect(await rollouts.list(other, 'prod')).toEqual([]);
     await expect(rollouts.abort(other, rollout)).rejects.toMatchObject({ code: 'not-found' });
+  });
+
+  it("stays listed after more than a page of another team's results", async () => {
+    world = await RolloutWorld.open(1);
+    const { rollouts } = world.any;
+    const rollout = await rollouts.abort(ann, await world.rollOut(gray));
+    const row = decodeRollout((await world.store.kv.get(endedKey(rollout)))!.text)!;
+    const documents = row.documents.map((document) => ({ ...document, app: 'cart' }));
+    for (let batch = 0; batch < 11; batch += 1) {
+      const later = Array.from({ length: 100 }, (_, at) => ({ ...row, documents, id: `z${batch}z${at}` }));
+      await world.store.kv
+        .txn()
+        .do(...later.map((each) => op.put(endedKey(each), encodeRollout(each))))
+        .commit();
+    }
+    const listedFor = (app: string) => rollouts.list(userWith(app, `config:viewer:prod/${app}/*`), 'prod');
+    expect((await listedFor('shop')).map(({ id }) => id)).toEqual([rollout.id]);
+    expect(await listedFor('cart')).toHaveLength(50);
   });
 });
