@@ -1,5 +1,12 @@
 import { createHash } from 'node:crypto';
-import { type AppliedRelease, encodeInstance, instanceKey, publicationRows } from '@conclave/config-model';
+import {
+  type AppliedRelease,
+  declaredRowKey,
+  encodeDeclared,
+  encodeInstance,
+  instanceKey,
+  publicationRows,
+} from '@conclave/config-model';
 import { type Activity } from './example.js';
 import { common } from './world.js';
 
@@ -53,6 +60,29 @@ export const writePrivateLink: Activity = {
     const about = { author: name, comment: '', createdAt: fake.clock.wall() };
     const rows = publicationRows([{ ...document, extends: [{ app, namespace: base }] }], about);
     for (const { key, value } of rows) await store.kv.put(key, value);
+  },
+};
+
+/** The team's build declares a key in its own namespace and a secret one in the public namespace. */
+export const declareKeys: Activity = {
+  title: 'declare the keys of a build',
+  run: async ({ store, fake }, { name, env, app, namespace }) => {
+    const namespaces = new Map([
+      [`${app}/${namespace}`, { keys: [{ path: `${name}-key` }], isOpen: true }],
+      [
+        `${common.app}/${common.namespace}`,
+        { keys: [{ path: name === 'beta' ? 'region' : 'zone', secret: true }], isOpen: true },
+      ],
+    ]);
+    const row = encodeDeclared({ reportedAt: Math.floor(fake.clock.wall()), namespaces });
+    await store.kv.put(declaredRowKey(env, app, `${name}-build`), row);
+  },
+};
+
+export const startWebhookReceiver: Activity = {
+  title: 'start a webhook receiver',
+  run: async (world, own) => {
+    own.webhookUrl = await world.webhookUrl();
   },
 };
 

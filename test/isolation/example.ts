@@ -24,6 +24,8 @@ interface Traits {
   readonly isMeasured?: true;
   /** The request checks a password or ends a session, so the team's second user sends it, and only once. */
   readonly isAboutLogin?: true;
+  /** The team's second user sends the request, because authors cannot approve their own changes. */
+  readonly isReview?: true;
 }
 
 /** A request to a route, about the objects of the team `own`. */
@@ -44,6 +46,13 @@ export interface Request {
   readonly url: string;
   readonly body: object;
 }
+
+export const ns = '/envs/{env}/apps/{app}/namespaces/{namespace}';
+export const root = { access: 'root' } as const;
+export const mayFail = { mayFail: true } as const;
+export const general = { isGeneral: true } as const;
+export const none = (): Input => ({});
+export const inEnv = ({ env }: Team): Input => ({ query: { env } });
 
 export function example(
   route: Example['route'],

@@ -6,17 +6,29 @@ import {
   type Trial,
 } from '@conclave/center-api';
 import { holdLocks, reportForeignNamespace, startInstance, writePrivateLink } from './activities.js';
-import { type Activity, type Example, example, type Input } from './example.js';
+import {
+  type Activity,
+  type Example,
+  example,
+  general,
+  inEnv,
+  type Input,
+  mayFail,
+  none,
+  ns,
+  root,
+} from './example.js';
+import {
+  approvals,
+  rollouts,
+  safeReleaseAdministration,
+  safeReleaseReads,
+  secrets,
+} from './safe-release-examples.js';
 import { type Team } from './team.js';
 import { password } from './users.js';
 import { common } from './world.js';
 
-const ns = '/envs/{env}/apps/{app}/namespaces/{namespace}';
-const root = { access: 'root' } as const;
-const mayFail = { mayFail: true } as const;
-const general = { isGeneral: true } as const;
-const none = (): Input => ({});
-const inEnv = ({ env }: Team): Input => ({ query: { env } });
 const inApp = ({ env, app }: Team): Input => ({ query: { env, app } });
 const commonName = `${common.app}/${common.namespace}`;
 
@@ -257,14 +269,19 @@ const administration = [
 /** What each team does, in an order in which every request succeeds. See README.md to add a route. */
 export const story: readonly (Example | Activity)[] = [
   ...setup,
+  ...rollouts,
   ...config,
   ...lifecycle,
+  ...secrets,
+  ...approvals,
   ...coordination,
   ...mistakes,
   holdLocks,
   ...reads,
+  ...safeReleaseReads,
   ...sessions,
   ...administration,
+  ...safeReleaseAdministration,
 ];
 
 export const examples = story.filter((step) => 'route' in step);

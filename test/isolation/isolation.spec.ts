@@ -80,7 +80,7 @@ describe('one team', () => {
     if (access === 'root') await expectDenied('alpha', 403);
 
     const user = access === 'root' ? 'root' : 'alpha';
-    const response = await send(await (sample.isAboutLogin ? world.newLogin('alpha2') : world.login(user)));
+    const response = await send(await world.loginFor(user, sample));
     if (response.status < 300) alpha.remember(route, response.body);
     expect.soft(response.status, label(user, response.body)).toBeLessThan(sample.mayFail ? 500 : 300);
     if (request.method !== 'GET' || user === 'root' || sample.isGeneral || sample.mayFail) return;

@@ -118,7 +118,7 @@ async function perform(
     return { title: action.title };
   }
   const request = requestOf(action, own, other);
-  const login = await (action.isAboutLogin ? world.newLogin(`${team}2`) : world.login(team));
+  const login = await world.loginFor(team, action);
   const response = await world.send(login, request);
   const violations = contract.violationsOf(action.route, response);
   if (violations.length > 0) throw new Error(`${action.route} violates its schema: ${violations.join('; ')}`);
@@ -154,9 +154,13 @@ function observationOf(title: string, response: unknown, events: readonly LiveEv
  */
 const counters = new Set(['revision', 'token', 'draft', 'detail', 'id']);
 
-/** Replaces revisions, lease IDs and random IDs. */
+/** Replaces revisions, lease IDs, random IDs, sampled times, and the keys and ciphertexts that follow a key's ID. */
 function masked(value: unknown): string {
   const text = JSON.stringify(value, (key, field: unknown) => {
+    // One timer drives all rollouts, and starts with the first of any team.
+    if (key === 'bakedMs') return '#';
+    // The center learns when a lock was acquired from samples of the revision, and any caller's read takes one.
+    if (key === 'since' && typeof field === 'object') return { ...field, at: '#' };
     if (typeof field !== 'string') return field;
     if (counters.has(key) && /^[0-9a-f]+$/.test(field)) return '#';
     return key === 'key' && field.startsWith('/conclave/scopes/') ? field.replace(/[^/]+$/, '#') : field;
@@ -164,5 +168,8 @@ function masked(value: unknown): string {
   return text
     .replace(/(?<=\btoken )\d+/g, '#')
     .replace(/\b[0-9a-f]{16}\b/g, '#')
+    .replace(/\b[0-9a-f]{32}\b/g, '#')
+    .replace(/\b0[0-9a-z]{6}[0-9a-f]{6}\b/g, '#')
+    .replace(/(?<=k-#(:|":"))[\w+/=-]+/g, '#')
     .replace(/(?<=\d{13}-)[0-9a-f]{8}\b/g, '#');
 }

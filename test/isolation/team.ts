@@ -9,6 +9,8 @@ export class Team {
   readonly instance: string;
   /** The key prefix of the app's locks, elections and services. */
   readonly scope: string;
+  /** Empty until the team has started its webhook receiver. */
+  webhookUrl = '';
   private readonly responses = new Map<string, unknown>();
 
   constructor(readonly name: TeamName) {

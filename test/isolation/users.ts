@@ -11,7 +11,7 @@ import { rolesOf, teamNames } from './team.js';
 
 export const password = 'correct horse battery';
 
-/** Each team has a second user, for requests that end sessions. */
+/** Each team has a second user, for reviews and for requests that end sessions. */
 const roles: Readonly<Record<string, readonly string[]>> = {
   root: ['root'],
   roleless: [],

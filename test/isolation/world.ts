@@ -6,11 +6,15 @@ import { authorHeader, type LiveEvent } from '@conclave/center-api';
 import { type ConclaveClient } from '@conclave/client';
 import { type FakeClientOptions, type FakeConclave, fakeConclave } from '@conclave/client/testing';
 import { WebSocket } from 'ws';
+import { Principal } from '../../apps/server/src/center/access/principal.js';
 import { Sessions } from '../../apps/server/src/center/access/sessions.js';
+import { ProtectionService } from '../../apps/server/src/center/approval/protection.service.js';
+import { createKeyringFile } from '../../apps/server/src/center/keys/keyring-file.js';
 import { MemberAccounts } from '../../apps/server/src/center/member/accounts.js';
 import { type Member } from '../../apps/server/src/center/runtime/runtime.js';
 import { openTestCenter, person, type TestCenter } from '../../apps/server/src/center/testing/test-center.js';
-import { type Request } from './example.js';
+import { WebhookReceiver } from '../../apps/server/src/center/testing/webhook-receiver.js';
+import { type Example, type Request } from './example.js';
 
 export interface Response {
   readonly status: number;
@@ -22,10 +26,14 @@ export type Headers = Readonly<Record<string, string>>;
 /** A public namespace of a third team, which both teams use. */
 export const common = { env: 'prod', app: 'platform', namespace: 'common' };
 
+/** An environment in which releases need approval. */
+export const protectedEnv = 'regulated';
+
 /** A real center on a store in memory, whose clock moves only between steps. */
 export class World {
   private readonly logins = new Map<string, Headers>();
   private readonly sockets: WebSocket[] = [];
+  private receiver: WebhookReceiver | undefined;
 
   private constructor(
     readonly fake: FakeConclave,
@@ -44,11 +52,14 @@ export class World {
     const defects: unknown[] = [];
     const onDefect = (error: unknown): void => void defects.push(error);
     const folder = mkdtempSync(join(tmpdir(), 'conclave-isolation-'));
+    const keyring = { file: join(folder, 'master.keys') };
+    await createKeyringFile(keyring.file);
     const options = {
       wall: () => clock.wall(),
       clock,
       member,
       index: join(folder, 'index.sqlite'),
+      keyring,
       onDefect,
     };
     const center = await openTestCenter(store, options);
@@ -58,6 +69,9 @@ export class World {
     for (const action of [
       () => catalogue.createEnv(root, { name: 'dev' }),
       () => catalogue.createEnv(root, { name: common.env }),
+      () => catalogue.createEnv(root, { name: protectedEnv }),
+      () =>
+        center.app.get(ProtectionService).set(new Principal('root', root.grants, true), protectedEnv, true),
       () => catalogue.createApp(root, { name: common.app }),
       () => catalogue.createNamespace(root, common.app, { name: common.namespace, isPublic: true }),
       () => drafts.save(root, common, { content: 'region: north\n', seen: '0' }),
@@ -73,6 +87,17 @@ export class World {
   client(options: FakeClientOptions): ConclaveClient {
     this.clients.push(this.fake.client(options));
     return this.clients.at(-1)!;
+  }
+
+  /** The URL of a receiver on the loopback interface, which closes with the world. */
+  async webhookUrl(): Promise<string> {
+    this.receiver ??= await WebhookReceiver.start();
+    return this.receiver.url;
+  }
+
+  /** The login with which a team sends a request. */
+  loginFor(team: string, { isAboutLogin, isReview }: Example): Promise<Headers> {
+    return isAboutLogin || isReview ? this.newLogin(`${team}2`) : this.login(team);
   }
 
   async login(user: string): Promise<Headers> {
@@ -120,6 +145,7 @@ export class World {
   async close(): Promise<void> {
     for (const socket of this.sockets) socket.terminate();
     await this.center.close();
+    this.receiver?.close();
     await Promise.all(this.clients.map((client) => client.close()));
     rmSync(this.folder, { recursive: true });
   }
