@@ -5,7 +5,7 @@ import { type InteractiveTerminal } from '../terminal.js';
 import { addApprovals } from './approval-commands.js';
 import { check } from './check-command.js';
 import { declared } from './declared-command.js';
-import { diff, edit, set } from './edit-commands.js';
+import { diff, edit, extend, set } from './edit-commands.js';
 import { exportArguments, exportFolder } from './export-command.js';
 import { errorLines, exitCodeOf } from './failures.js';
 import { get } from './get-command.js';
@@ -143,6 +143,10 @@ function addEditing(make: MakeCommand): void {
         'format of the namespace that --create creates; defaults to yaml',
       ).choices([...documentFormats]),
     );
+  make('extend', 'set the namespaces that the draft inherits values from', extend)
+    .argument('<namespace>', namespaceHelp)
+    .argument('[base...]', 'app/namespace; later bases take precedence')
+    .option('--none', 'remove all bases');
   make('edit', 'edit the draft in $VISUAL or $EDITOR', edit).argument('<namespace>', namespaceHelp);
   promoteArguments(make('promote', 'copy released values into the draft of another environment', promote));
   importArguments(make('import', 'create drafts from files, or from an Apollo or Nacos export', importFiles));

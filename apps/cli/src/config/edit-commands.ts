@@ -14,6 +14,7 @@ import {
   type DocumentFormat,
   differenceOf,
   editDocument,
+  formatRef,
   parseReleased,
 } from '@conclave/config-model';
 import { editAndSave } from '../editor.js';
@@ -89,6 +90,26 @@ async function checkUnset(
   throw new UsageError(
     `--unset ${assignment}: no such path; nothing was changed; put assignments before --unset`,
   );
+}
+
+/** `conclave config extend`: replaces the bases of the draft. */
+export async function extend(
+  session: ConfigSession,
+  ref: string,
+  bases: readonly string[],
+  { none = false }: { readonly none?: boolean },
+): Promise<void> {
+  if (none === bases.length > 0)
+    throw new UsageError('name the bases as app/namespace, or pass --none to remove them all');
+  const name = namespaceOf(ref, session.env);
+  const { draft, current } = await session.center.namespace(name);
+  const saved = await session.center.saveDraft(name, {
+    content: draft?.content ?? current?.content ?? '',
+    extends: bases.map((base) => formatRef(namespaceOf(base, session.env))),
+    seen: draft?.revision ?? '0',
+    basedOn: current?.release ?? '0',
+  });
+  showDraft(session, ref, saved);
 }
 
 /** `conclave config edit`: opens the whole draft in the user's editor. */

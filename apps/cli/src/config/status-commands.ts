@@ -1,5 +1,6 @@
 import { CenterError, type StoreRestore } from '@conclave/center-api';
 import { tableLines } from '../table.js';
+import { UsageError } from '../exit-codes.js';
 import { requireEnv } from './known-names.js';
 import { pollIntervalMs, progressLine } from './release-progress.js';
 import { type ConfigSession } from './session.js';
@@ -67,6 +68,13 @@ export function utcTime(at: number): string {
 export async function instances(session: ConfigSession, app: string | undefined): Promise<void> {
   const found = await session.center.instances(session.env, app);
   if (found.length === 0) await requireEnv(session, session.env);
+  if (
+    found.length === 0 &&
+    app !== undefined &&
+    !(await session.center.apps()).some(({ name }) => name === app)
+  ) {
+    throw new UsageError(`there is no app '${app}'; pass the name of an app, without a namespace`);
+  }
   session.show(found, () =>
     tableLines(
       ['INSTANCE', 'APP', 'ADDRESS', 'NAMESPACES'],

@@ -1,0 +1,17 @@
+import { expect, it, onTestFinished } from 'vitest';
+import { CenterFixture } from './center-fixture.js';
+
+it('conclave config extend sets and removes the bases of a draft', async () => {
+  const fixture = await CenterFixture.start('conclave');
+  onTestFinished(() => fixture.end());
+  await fixture.config('set', 'shop/common', 'level=info', '--create');
+  await fixture.config('set', 'shop/main', 'port=1', '--create');
+  for (let run = 0; run < 2; run += 1) {
+    expect(await fixture.config('extend', 'shop/main', 'shop/common')).toMatchObject({ code: 0 });
+  }
+  await fixture.config('release', 'shop/common', 'shop/main');
+  expect(String((await fixture.config('get', 'shop/main', 'level')).stdout).trim()).toBe('info');
+  expect(await fixture.config('extend', 'shop/main')).toMatchObject({ code: 2 });
+  expect(String((await fixture.config('extend', 'shop/main', '--none')).stdout)).toContain('shop/common');
+  expect(await fixture.config('instances', 'shop/main')).toMatchObject({ code: 2 });
+});
