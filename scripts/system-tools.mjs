@@ -25,6 +25,7 @@ export const systemTools = {
   promtool: 'prometheus',
   psql: 'postgresql-client',
   script: 'bsdutils',
+  setsid: 'util-linux',
   socat: 'socat',
   sqlite3: 'sqlite3',
   strace: 'strace',

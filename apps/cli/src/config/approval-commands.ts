@@ -94,6 +94,11 @@ async function apply(session: ConfigSession, id: string): Promise<void> {
   const result = await session.center.approvals.apply({ env: session.env, id });
   session.show(result, () => [
     `applied request ${id} to ${result.documents.map(refText).join(', ')} in '${result.env}'`,
+    ...('plan' in result
+      ? [
+          `started rollout ${result.id}; to follow it, run: conclave config rollout status ${result.id} --env ${result.env}`,
+        ]
+      : []),
   ]);
 }
 

@@ -11,7 +11,7 @@ import { changedSettingLines, changeLines, counted } from './changes.js';
 import { warnOfRelease } from './declared-command.js';
 import { type PreflightFlags, preflightOptions, reportPreflight, withPreflight } from './preflight-flags.js';
 import { hasApplied, progressLines, waitForInstances, type WaitTarget } from './release-progress.js';
-import { planOf, type RolloutOptions, startRollout } from './rollout-commands.js';
+import { planOf, type RolloutOptions, startRollout, warnOfRollouts } from './rollout-commands.js';
 import { type ConfigSession } from './session.js';
 import { namespaceOf, positiveInteger, shareOf, timeOf } from './words.js';
 
@@ -59,6 +59,7 @@ export async function release(
       plan,
       options,
     );
+  await warnOfRollouts(session, documents);
   const preflight = preflightOptions(rollbackOnFailure ? { ...options, check: true } : options);
   const outcome = await withPreflight(session.terminal, preflight, (field) => {
     const request = { env, documents, comment, dryRun, allowMissingKeys: options.allowMissingKeys, ...field };
@@ -89,6 +90,7 @@ export async function rollback(
     comment,
     dryRun,
   };
+  await warnOfRollouts(session, [request]);
   const outcome = await withPreflight(session.terminal, preflight, (field) =>
     session.center.rollback({ ...request, ...field }),
   );

@@ -6,9 +6,9 @@ import {
   type Rollout,
   type RolloutPlan,
 } from '@conclave/center-api';
-import { refText } from '@conclave/config-model';
+import { type NamespaceRef, refText } from '@conclave/config-model';
 import { exitCodes, UsageError } from '../exit-codes.js';
-import { warnOfRelease } from './declared-command.js';
+import { warnOfRelease, warnOfSet } from './declared-command.js';
 import { changeLines } from './changes.js';
 import { type PreflightFlags, preflightOptions, reportPreflight } from './preflight-flags.js';
 import { pollIntervalMs } from './release-progress.js';
@@ -92,6 +92,7 @@ export async function startRollout(
     reportPreflight(session.terminal, outcome, release.preflight);
     return outcome.preflight?.isBlocked === true ? exitCodes.blocked : exitCodes.done;
   }
+  const changes = await draftLines(session, release.documents);
   let rollout: Rollout;
   try {
     rollout = await center.rollouts.start({ ...release, plan });
@@ -103,6 +104,7 @@ export async function startRollout(
   }
   session.showLines([
     `started rollout ${rollout.id} of ${rollout.documents.map(refText).join(', ')} in '${env}'`,
+    ...changes,
     ...previewLines(preview),
   ]);
   if (options.wait !== undefined) return follow(session, rollout, timeoutMs);
@@ -134,6 +136,39 @@ export function controlRollout(action: 'pause' | 'resume' | 'promote' | 'abort')
     const rollout = await session.center.rollouts[action](await find(session, name));
     session.show(rollout, () => [summaryLine(rollout), ...nextLines(rollout)]);
   };
+}
+
+/** The changes that a rollout is about to take from the drafts. It also warns of unknown keys. */
+async function draftLines(session: ConfigSession, refs: readonly NamespaceRef[]): Promise<readonly string[]> {
+  const lines: string[] = [];
+  for (const { app, namespace } of refs) {
+    const name = { env: session.env, app, namespace };
+    const changes = (await session.center.namespace(name)).draft?.changes ?? [];
+    const values = changes.flatMap(({ path, after }) =>
+      after === undefined ? [] : [[path, after] as const],
+    );
+    await warnOfSet(session, name, Object.fromEntries(values));
+    lines.push(...changeLines(changes));
+  }
+  return lines;
+}
+
+/** Names the rollouts that a release or rollback of these namespaces aborts. An older center has no such route. */
+export async function warnOfRollouts(
+  { center, env, terminal }: ConfigSession,
+  refs: readonly NamespaceRef[],
+): Promise<void> {
+  const rollouts = await center.rollouts.list(env).catch((error: unknown) => {
+    if (!(error instanceof CenterError)) throw error;
+  });
+  const names = new Set(refs.map(refText));
+  for (const { id, state, documents } of rollouts ?? []) {
+    const affected = documents.map(refText).filter((name) => names.has(name));
+    if (affected.length === 0 || state === 'promoted' || state === 'aborted') continue;
+    terminal.tell(
+      `warning: rollout ${id} of ${affected.join(', ')} is in progress; a new release or rollback aborts it and returns its changes to the draft`,
+    );
+  }
 }
 
 /** @param name an id, or `app/namespace` for the newest rollout of that namespace. */

@@ -9,19 +9,7 @@ import { SecretActions } from '../secrets/secret-actions.js';
 import { useTexts } from '../texts/texts.js';
 import { type ValueRow } from './value-rows.js';
 
-/** One value in the table. A click or Enter starts editing, Enter saves the draft, and Escape cancels. */
-export function ValueLine({
-  needs,
-  row,
-  typed,
-  violations,
-  warning,
-  measure,
-  index,
-  isNamed,
-  set,
-  remove,
-}: {
+interface ValueLineProps {
   readonly needs: Needs;
   readonly row: ValueRow;
   /** The entered value, until the draft has it. */
@@ -35,7 +23,21 @@ export function ValueLine({
   readonly isNamed: boolean;
   readonly set: (value: ConfigValue) => void;
   readonly remove: () => void;
-}) {
+}
+
+/** One value in the table. A click or Enter starts editing, Enter saves the draft, and Escape cancels. */
+export function ValueLine({
+  needs,
+  row,
+  typed,
+  violations,
+  warning,
+  measure,
+  index,
+  isNamed,
+  set,
+  remove,
+}: ValueLineProps) {
   const { say } = useTexts();
   const { path, value, change, by, at, origin } = row;
   return (

@@ -73,17 +73,8 @@ function Running({
   readonly isTold: boolean;
 }) {
   const { say } = useTexts();
-  const {
-    app,
-    namespace,
-    state,
-    release,
-    error,
-    source,
-    extends: below = [],
-    overridden = [],
-    trial,
-  } = running;
+  const { app, namespace, state, release, error, source, trial } = running;
+  const { extends: below = [], overridden = [] } = running;
   return (
     <div className="body" style={{ borderTop: '1px solid var(--line)' }}>
       <div className="row" style={{ marginBottom: 6 }}>

@@ -1,4 +1,4 @@
-import { type Progress } from '@conclave/center-api';
+import { type NamespaceSummary, type Progress } from '@conclave/center-api';
 import { useQuery, type UseQueryResult } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
 import { ApprovalLinks } from '../approval/approval-links.js';
@@ -32,7 +32,7 @@ export function NeedsSomebody({
   readonly env: string;
   readonly progress: Pick<UseQueryResult<readonly Progress[]>, 'data' | 'error'>;
 }) {
-  const { say, language } = useTexts();
+  const { say } = useTexts();
   const namespaces = useQuery(read.namespaces(env));
   const cluster = useQuery(clusterQuery(10_000));
   const suspended = useSuspendedPurges();
@@ -45,38 +45,16 @@ export function NeedsSomebody({
   const isStoreHealthy = cluster.isSuccess && problems.length === 0 && locks.data?.length === 0;
   const isKnown = progress.data !== undefined && namespaces.data !== undefined;
   const hasFailed = progress.error !== null || namespaces.error !== null;
-  const needs: Need[] = [];
-  for (const { app, namespace, rejected, pending } of progress.data ?? []) {
-    const name = `${app} / ${namespace}`;
-    if (rejected > 0)
-      needs.push({ app, namespace, isBad: true, text: say('refuses', { count: rejected, name }) });
-    if (pending > 0)
-      needs.push({ app, namespace, isBad: false, text: say('behind', { count: pending, name }) });
-  }
-  for (const { app, namespace, draftSavedAt } of namespaces.data ?? []) {
-    if (draftSavedAt === undefined || Date.now() - draftSavedAt < dayMs) continue;
-    const time = ago(draftSavedAt, language);
-    needs.push({
-      app,
-      namespace,
-      isBad: false,
-      text: say('draftWaits', { name: `${app} / ${namespace}`, time }),
-    });
-  }
+  const needs = useNeeds(progress.data ?? [], namespaces.data ?? []);
+  const lists = [needs, links, suspended, rollouts, webhooks];
+  const isEmpty = approvals.count === 0 && lists.every(({ length }) => length === 0);
   return (
     <div className="panel">
       <h2>{say('needsSomebody')}</h2>
       <div className="list">
-        {needs.length +
-          links.length +
-          suspended.length +
-          rollouts.length +
-          webhooks.length +
-          approvals.count ===
-          0 &&
-          (isKnown ? isStoreHealthy : hasFailed) && (
-            <div className="dim">{say(isKnown ? 'allGood' : 'notKnown')}</div>
-          )}
+        {isEmpty && (isKnown ? isStoreHealthy : hasFailed) && (
+          <div className="dim">{say(isKnown ? 'allGood' : 'notKnown')}</div>
+        )}
         {cluster.isError && isKnown && <div className="dim">{say('clusterNotKnown')}</div>}
         {problems.map((problem) => (
           <Link key={problemKey(problem)} to="/-/cluster">
@@ -100,4 +78,27 @@ export function NeedsSomebody({
       </div>
     </div>
   );
+}
+
+function useNeeds(progress: readonly Progress[], namespaces: readonly NamespaceSummary[]): readonly Need[] {
+  const { say, language } = useTexts();
+  const needs: Need[] = [];
+  for (const { app, namespace, rejected, pending } of progress) {
+    const name = `${app} / ${namespace}`;
+    if (rejected > 0)
+      needs.push({ app, namespace, isBad: true, text: say('refuses', { count: rejected, name }) });
+    if (pending > 0)
+      needs.push({ app, namespace, isBad: false, text: say('behind', { count: pending, name }) });
+  }
+  for (const { app, namespace, draftSavedAt } of namespaces) {
+    if (draftSavedAt === undefined || Date.now() - draftSavedAt < dayMs) continue;
+    const time = ago(draftSavedAt, language);
+    needs.push({
+      app,
+      namespace,
+      isBad: false,
+      text: say('draftWaits', { name: `${app} / ${namespace}`, time }),
+    });
+  }
+  return needs;
 }

@@ -2,12 +2,12 @@ import { firstValueFrom } from 'rxjs';
 import { describe, expect, it, vi } from 'vitest';
 import { nextTurn } from '../base/runtime.js';
 import { FakeWorld } from '../testing/fake-client.js';
-import { ConfigReader } from './config-reader.js';
+import { LayerSources } from './layer-sources.js';
 import { FakeCenter } from './testing/fake-center.js';
 
 /** Counts how often the inputs of a view are gathered during a start. */
 async function looksAtStart(namespaces: number): Promise<number> {
-  const looks = vi.spyOn(ConfigReader.prototype as unknown as { partsOf(): unknown }, 'partsOf');
+  const looks = vi.spyOn(LayerSources.prototype, 'partsOf');
   const world = new FakeWorld();
   const { config } = world.client('', world.clock, { app: 'shop', cache: false, report: false });
   await Promise.all(

@@ -1,6 +1,8 @@
 import { compare, type Comparison, op, type Operation } from '@conclave/client';
 import {
   ConfigModelError,
+  currentKey,
+  decodeCurrent,
   decodeDraft,
   draftKey,
   type DraftRow,
@@ -15,14 +17,15 @@ import { type StoreClient } from '../runtime/runtime.js';
 
 /**
  * Puts an aborted rollout's content back into the draft. If users have started a new draft meanwhile, both are
- * merged, and the newer edit takes precedence where they overlap.
+ * merged. Where they overlap, a newer edit or release takes precedence.
  */
 export async function restoreDraft(
   client: Pick<StoreClient, 'kv'>,
   id: NamespaceId,
-  frozen: DraftRow,
+  aborted: DraftRow,
 ): Promise<{ readonly condition: Comparison; readonly operation: Operation }> {
   const key = draftKey(id);
+  const frozen = await rebased(client, id, aborted);
   const entry = await client.kv.get(key);
   const draft = entry === null ? frozen : await merged(client, id, frozen, decodeDraft(entry.text));
   return {
@@ -31,14 +34,46 @@ export async function restoreDraft(
   };
 }
 
+/** Without this, the draft would keep its own value at a path that a hotfix changed, and the next release would undo the hotfix. */
+async function rebased(
+  client: Pick<StoreClient, 'kv'>,
+  id: NamespaceId,
+  frozen: DraftRow,
+): Promise<DraftRow> {
+  const entry = await client.kv.get(currentKey(id));
+  const basedOn = entry === null ? frozen.basedOn : decodeCurrent(entry.text).release;
+  if (basedOn === frozen.basedOn) return frozen;
+  const [base, current] = await Promise.all([baseOf(client, id, frozen), readRelease(client, id, basedOn)]);
+  if (base === undefined || current?.format !== frozen.format) return frozen;
+  try {
+    const { content, conflicts } = mergeDrafts(base, current, frozen);
+    const dropped = new Set(conflicts.map(({ path }) => path));
+    const changes = new Map([...frozen.changes].filter(([path]) => !dropped.has(path)));
+    const bases = sameExtends(current, base) ? frozen.extends : current.extends;
+    return { ...frozen, basedOn, content, changes, extends: bases, earlierEditors: editorsOf(frozen) };
+  } catch (error) {
+    if (error instanceof ConfigModelError) return frozen;
+    throw error;
+  }
+}
+
+async function baseOf(
+  client: Pick<StoreClient, 'kv'>,
+  id: NamespaceId,
+  { basedOn, format }: DraftRow,
+): Promise<Pick<DraftRow, 'format' | 'content' | 'extends'> | undefined> {
+  return basedOn === 0n
+    ? { format, content: format === 'json' ? '{}' : '', extends: [] }
+    : readRelease(client, id, basedOn);
+}
+
 async function merged(
   client: Pick<StoreClient, 'kv'>,
   id: NamespaceId,
   frozen: DraftRow,
   newer: DraftRow,
 ): Promise<DraftRow> {
-  const empty = { format: frozen.format, content: frozen.format === 'json' ? '{}' : '', extends: [] };
-  const base = frozen.basedOn === 0n ? empty : await readRelease(client, id, frozen.basedOn);
+  const base = await baseOf(client, id, frozen);
   if (base === undefined || newer.format !== frozen.format) return newer;
   try {
     return {

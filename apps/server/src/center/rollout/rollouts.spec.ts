@@ -180,6 +180,16 @@ describe('a gray release', () => {
     expect(await draftOf()).toBe('version: 2\nfix: 1\n');
   });
 
+  it('does not put a value back into the draft that a hotfix has replaced', async () => {
+    world = await RolloutWorld.open(1);
+    const rollout = await world.rollOut(gray, { a: 8 });
+    await world.release({ a: 1 }, [billing]);
+    expect(await after('1s', rollout)).toMatchObject({ state: 'aborted' });
+    const { draft } = await world.any.center.drafts.read(ann, billing);
+    expect(draft).toMatchObject({ content: 'version: 2\na: 1\n', changes: [{ path: 'version' }] });
+    expect(draft?.conflicts).toBeUndefined();
+  });
+
   it('merges a newer draft into the restored one', async () => {
     world = await RolloutWorld.open(1);
     const rollout = await world.rollOut(gray, { a: 1 });
