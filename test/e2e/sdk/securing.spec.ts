@@ -113,6 +113,7 @@ describe.skipIf(!hasProgram('etcdctl'))('a store that is secured while its apps 
     await expect
       .poll(rights, { interval: 200, timeout: 15_000 })
       .toEqual([
+        'read /conclave/config/dev/shop/_center/checks/ /conclave/config/dev/shop/_center/checks0',
         'read /conclave/config/dev/shop/billing/ /conclave/config/dev/shop/billing0',
         'read shop/orders/ shop/orders0',
         'readwrite /conclave/instances/dev/shop/ /conclave/instances/dev/shop0',

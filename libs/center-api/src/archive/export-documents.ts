@@ -48,6 +48,9 @@ export interface ConfigExport {
 export async function readExport(center: CenterClient, options: ExportOptions): Promise<ConfigExport> {
   const { env, previous = new FolderManifest(), onProgress } = options;
   const [envs, apps, { grants }] = await Promise.all([center.envs(), center.apps(), center.session()]);
+  // The list omits environments in which the user has no role.
+  if (!allows(grants, 'viewer', { env }))
+    checkRole(grants, 'viewer', { env, app: options.app }, `view ${env}; nothing was exported`);
   const { isProduction } = findNamed('environment', env, envs);
   // The list omits apps that the user cannot view. The missing permission is reported below.
   if (options.app !== undefined && allows(grants, 'viewer', { app: options.app }))
