@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { CenterClient } from '@conclave/center-api';
 import { expect, it, onTestFinished } from 'vitest';
-import { conclaveProgram, MemberProcess } from '../../members/member-process.js';
+import { conclaveProgram, freePorts, MemberProcess } from '../../members/member-process.js';
 import { runCommand } from '../server/command.js';
 
 const noTemporaryFolder = { TMPDIR: '/dev/null/tmp' };
@@ -51,7 +51,8 @@ it('the config center needs only the data directory, even a deep one, also after
 });
 
 it('a standalone center without a temporary folder exits and names --database', async () => {
-  const words = [conclaveProgram, 'center', '--endpoints=127.0.0.1:0', '--listen=127.0.0.1:0'];
+  const [port] = await freePorts(1);
+  const words = [conclaveProgram, 'center', `--endpoints=127.0.0.1:${port}`, '--listen=127.0.0.1:0'];
   const { code, stderr } = await runCommand(process.execPath, words, { environment: noTemporaryFolder });
   expect([code, stderr]).toEqual([1, expect.stringContaining('set --database')]);
 });

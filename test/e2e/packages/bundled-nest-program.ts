@@ -45,6 +45,7 @@ class Jobs {
       endpoints: [process.argv[2] ?? '127.0.0.1:2379'],
       app: 'shop',
       env: 'dev',
+      scope: 'app',
       cache: false,
       metrics: true,
     }),
