@@ -66,7 +66,7 @@ async function requestsOfPages(url: string): Promise<ReadonlyMap<string, readonl
         if (request.method() === 'GET' && request.url().includes('/api/v1/')) urls.add(request.url());
       });
       await page.goto(`${url}/console${path}`);
-      await page.getByRole('heading').first().waitFor();
+      await page.getByRole('link', { name: 'Overview' }).first().waitFor();
       // A page sends its requests in waves, each after the responses to the previous one.
       for (let known = -1; known < urls.size; await delay(2_000)) known = urls.size;
       await page.context().close();
