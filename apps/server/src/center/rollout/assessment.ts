@@ -23,6 +23,11 @@ export interface FleetMemory {
   readonly absentMs: ReadonlyMap<string, number>;
   /** The processes outside the cohort whose loss would prove a crash. */
   readonly outsiders: ReadonlySet<string>;
+  /**
+   * The processes that have been failing since the driver's first observation, when no canary was. They say nothing
+   * about a later failure. Undefined before that observation.
+   */
+  readonly alreadyFailing?: ReadonlySet<string>;
   /** The time since each recent crash outside the cohort. */
   readonly crashAgesMs: readonly number[];
 }
@@ -79,16 +84,21 @@ function assessOutside(
   const others = readers.filter(
     (reader) => reader.isNewSdk && reader.isOwnApp && !selected.has(nameOf(reader)),
   );
+  const failing = others.filter(isFailing).map(processOf);
+  const isCohortFailing = readers.some((reader) => selected.has(nameOf(reader)) && isFailing(reader));
+  const known = before.alreadyFailing ?? new Set(isCohortFailing ? [] : failing);
+  const alreadyFailing = new Set(failing.filter((process) => known.has(process)));
   const crashes = [...before.outsiders].filter((process) => !running.has(process) && !stopped.has(process));
   const crashAgesMs = [...before.crashAgesMs.map((ms) => ms + elapsedMs), ...crashes.map(() => 0)].filter(
     (ms) => ms < 2 * patienceMs,
   );
   return {
     outside: {
-      failing: others.filter(isFailing).length / Math.max(1, others.length),
+      failing: (failing.length - alreadyFailing.size) / Math.max(1, others.length - alreadyFailing.size),
       crashed: crashAgesMs.length / Math.max(1, others.length, crashAgesMs.length),
     },
     outsiders: new Set(others.map(processOf)),
+    alreadyFailing,
     crashAgesMs,
   };
 }

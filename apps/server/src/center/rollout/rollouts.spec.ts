@@ -126,6 +126,17 @@ describe('a staged rollout', () => {
     expect(await after('90s', rollout)).toMatchObject({ state: 'promoted' });
   });
 
+  it('aborts at once although an instance outside the cohort was already failing', async () => {
+    world = await RolloutWorld.open(3);
+    const seen = new Set<unknown>();
+    world.isHealthy = (instance) => seen.add(instance).values().next().value !== instance;
+    await world.conclave.advance('120s');
+    const rollout = await world.rollOut({ steps: ['100%'], bakeMs: 60_000 });
+    expect(await after('5s', rollout)).toMatchObject({ state: 'running', selected: 2 });
+    world.isHealthy = () => false;
+    expect(await after('15s', rollout)).toMatchObject({ state: 'aborted', reason: { code: 'unhealthy' } });
+  });
+
   it('is blocked by preflight at its start', async () => {
     world = await RolloutWorld.open(1);
     await world.edit({ max: 'seven' }, [billing]);
