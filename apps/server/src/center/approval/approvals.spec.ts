@@ -232,6 +232,18 @@ describe('a protected environment', () => {
     expect((await center.history.releases(bob, billing))[0]).toMatchObject({ approvedBy: 'bob' });
   });
 
+  it('lets the requester promote a gray release only after its last step has baked', async () => {
+    await edit(2);
+    const { rollouts } = world.any;
+    const plan = { steps: ['1'], bakeMs: 20_000, manual: true };
+    const start = () => world.whileTimePasses(rollouts.start(ann, { env, documents: [billing], plan }));
+    await approvals.decide(bob, await requestOf(start()), 'approved');
+    const rollout = await start();
+    await expect(rollouts.promote(ann, rollout)).rejects.toThrow('only the user who approved');
+    await world.conclave.advance('30s');
+    expect(await rollouts.promote(ann, rollout)).toMatchObject({ state: 'promoted' });
+  });
+
   it('flags releases that bypassed the gate, also when an undo restores them', async () => {
     await releaseWithoutGate(2);
     expect(await unapproved()).toEqual(['2']);

@@ -8,7 +8,7 @@ import { ReleasePipeline } from '../publishing/release-pipeline.js';
 import { ReleaseConflictError, type ReleaseRequest } from '../publishing/release-request.js';
 import { CenterClock, StoreClient } from '../runtime/runtime.js';
 import { restoreDraft } from './restored-draft.js';
-import { auditOfRollout } from './rollout-audit.js';
+import { auditOfRollout, driverActor } from './rollout-audit.js';
 import {
   activeKey,
   encodeRollout,
@@ -100,7 +100,10 @@ export class RolloutEndings {
     };
     const instances = (await this.instances.takers(env, ids)).length;
     try {
-      const promotion = { approval: row.approval, skipsSteps: row.progress.step < plan.steps.length - 1 };
+      // The driver promotes without storing the end of the last bake.
+      const isBaked = by === driverActor || row.progress.bakedMs >= plan.bakeMs;
+      const skipsSteps = row.progress.step < plan.steps.length - 1 || !isBaked;
+      const promotion = { approval: row.approval, skipsSteps };
       const proposal = {
         kind: 'promotion',
         caller,
