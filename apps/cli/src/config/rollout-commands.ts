@@ -207,5 +207,7 @@ async function follow(session: ConfigSession, first: Rollout, timeoutMs = Infini
   const isOpen = rollout.state === 'running' || rollout.state === 'paused';
   const note = isOpen ? ['stopped waiting; the rollout has not ended'] : [];
   session.show(rollout, () => [stateLine(rollout), ...note, ...nextLines(rollout)]);
-  return isOpen || rollout.state === 'aborted' ? exitCodes.blocked : exitCodes.done;
+  // An open rollout can still be promoted, and `blocked` promises that nothing was released.
+  if (isOpen) return exitCodes.failed;
+  return rollout.state === 'aborted' ? exitCodes.blocked : exitCodes.done;
 }
