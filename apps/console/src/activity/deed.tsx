@@ -10,7 +10,7 @@ import { CoordinationAction, coordinationActions } from '../coordination/coordin
 import { useTexts } from '../texts/texts.js';
 import { TrialDeed } from '../trial/trial-deed.js';
 import { isAccessAction } from '../users/access-actions.js';
-import { AccessDeed } from '../users/access-deed.js';
+import { AccessActionLine } from '../users/access-action-line.js';
 import { isWebhookAction, WebhookAction } from '../webhooks/webhook-links.js';
 
 const known = [
@@ -38,7 +38,7 @@ export function Deed({ env, entry }: { readonly env: string; readonly entry: Act
   if (isLifecycleAction(action)) return <LifecycleAction entry={entry} />;
   if (isApprovalAction(action)) return <ApprovalAction action={action} entry={entry} />;
   if (isRolloutAction(action)) return <RolloutAction env={env} entry={entry} />;
-  if (isAccessAction(action)) return <AccessDeed action={action} entry={entry} />;
+  if (isAccessAction(action)) return <AccessActionLine action={action} entry={entry} />;
   const onLocks = coordinationActions.find((each) => each === action);
   if (onLocks !== undefined) return <CoordinationAction env={env} action={onLocks} entry={entry} />;
   if (isWebhookAction(action)) return <WebhookAction action={action} entry={entry} />;

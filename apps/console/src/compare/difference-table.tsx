@@ -40,7 +40,9 @@ interface Selection {
 export function DifferenceTable({ rows, ...selection }: Selection & { readonly rows: readonly Row[] }) {
   const { say } = useTexts();
   const { comparison, selected, select, isReadOnly } = selection;
-  const safe = rows.filter((row) => row.targetDraft === 'unchanged' && row.after !== undefined);
+  const safe = rows.filter(
+    (row) => row.targetDraft === 'unchanged' && row.after !== undefined && row.after !== secretMask,
+  );
   const heading = ({ env, release }: ComparedEnvironment): string =>
     `${env} · ${release === null ? say('compareUnreleased') : say('release', { number: release })}`;
   return (

@@ -3,7 +3,7 @@ import { useMutation, useQuery } from '@tanstack/react-query';
 import { type ReactElement, useState } from 'react';
 import { center, read } from '../center.js';
 import { Ask } from '../parts/ask.js';
-import { useDenials, WriteButton } from '../parts/write-button.js';
+import { useNeedsAll, WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
 
 /** Restores the previous release, for all namespaces that were released together. In production it asks first. */
@@ -20,10 +20,10 @@ export function Undo({
   const undo = useMutation({ mutationFn: () => center().rollback({ env, app, namespace, seenRelease }) });
   // An environment that has not loaded yet may be production.
   const isProduction = useQuery(read.envs()).data?.find(({ name }) => name === env)?.isProduction ?? true;
-  const denialOf = useDenials();
-  const missing = releases
-    .map((each) => ({ role: 'releaser', scope: { env, app: each.app, namespace: each.namespace } }) as const)
-    .find((needs) => denialOf(needs) !== undefined);
+  const needs = useNeedsAll(
+    'releaser',
+    releases.map((each) => ({ env, app: each.app, namespace: each.namespace })),
+  );
   const name = releases.map((each) => `${each.app}/${each.namespace}`).join(say('comma'));
   const run = (): void => {
     setIsAsking(false);
@@ -33,7 +33,7 @@ export function Undo({
     <div>
       <WriteButton
         className="button"
-        {...(missing === undefined ? {} : { needs: missing })}
+        needs={needs}
         disabled={undo.isPending || undo.isSuccess}
         onClick={isProduction ? () => setIsAsking(true) : run}
       >

@@ -1,11 +1,17 @@
 import './rollout.css';
-import { type CreateRollout, parseLabels, type RolloutPlan, type RolloutPreview } from '@conclave/center-api';
+import {
+  completePlan,
+  type CreateRollout,
+  parseLabels,
+  type RolloutPlan,
+  type RolloutPreview,
+} from '@conclave/center-api';
 import { keepPreviousData, useMutation, useQuery } from '@tanstack/react-query';
 import { useNavigate } from '@tanstack/react-router';
 import { useState } from 'react';
 import { center } from '../center.js';
 import { Ask } from '../parts/ask.js';
-import { WriteButton } from '../parts/write-button.js';
+import { useNeedsAll, WriteButton } from '../parts/write-button.js';
 import { MissingKeys } from '../secrets/missing-keys.js';
 import { useTexts } from '../texts/texts.js';
 import { reloadRollouts } from './rollout-queries.js';
@@ -15,19 +21,20 @@ type Release = Omit<CreateRollout, 'plan'>;
 const defaults = { steps: '1, 10%, 100%', minutes: '5', labels: '', manual: false };
 const namedMax = 5;
 
-/** A Chinese keyboard types full-width commas and percent signs. @throws CenterError for a malformed label. */
+/** A Chinese keyboard types full-width commas and percent signs. @throws CenterError for a malformed field. */
 function planOf({ steps, minutes, labels, manual }: typeof defaults): RolloutPlan {
   const items = (text: string): readonly string[] =>
     text
       .split(/[,，]/)
       .map((item) => item.trim())
       .filter(Boolean);
-  return {
+  // JSON would send a bake time of NaN as null, which the center reads as the default.
+  return completePlan({
     steps: items(steps.normalize('NFKC')),
     bakeMs: Math.round(Number(minutes) * 60_000),
     labels: parseLabels(items(labels)),
     manual,
-  };
+  });
 }
 
 /** The release page's button for a staged rollout or a gray release. */
@@ -40,19 +47,14 @@ export function RolloutButton({
 }) {
   const { say } = useTexts();
   const [isOpen, setIsOpen] = useState(false);
-  const {
-    env,
-    documents: [first],
-  } = release;
-  const scope = { env, app: first?.app, namespace: first?.namespace };
+  const { env, documents } = release;
+  const needs = useNeedsAll(
+    'releaser',
+    documents.map(({ app, namespace }) => ({ env, app, namespace })),
+  );
   return (
     <>
-      <WriteButton
-        className="button"
-        needs={{ role: 'releaser', scope }}
-        disabled={disabled}
-        onClick={() => setIsOpen(true)}
-      >
+      <WriteButton className="button" needs={needs} disabled={disabled} onClick={() => setIsOpen(true)}>
         {say('rolloutButton')}
       </WriteButton>
       {isOpen && <RolloutDialog release={release} onClose={() => setIsOpen(false)} />}

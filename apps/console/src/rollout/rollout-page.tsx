@@ -7,7 +7,7 @@ import { center } from '../center.js';
 import { Ask } from '../parts/ask.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { When } from '../parts/when.js';
-import { WriteButton } from '../parts/write-button.js';
+import { useNeedsAll, WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
 import { isActive, reloadRollouts, rolloutQuery } from './rollout-queries.js';
 import { namesOf, RolloutState, tones } from './rollout-state.js';
@@ -72,15 +72,12 @@ function Controls({ rollout }: { readonly rollout: Rollout }) {
       return reloadRollouts();
     },
   });
-  const {
-    env,
-    state,
-    documents: [first],
-  } = rollout;
-  const shared = {
-    needs: { role: 'releaser', scope: { env, app: first?.app, namespace: first?.namespace } },
-    disabled: control.isPending,
-  } as const;
+  const { env, state, documents } = rollout;
+  const needs = useNeedsAll(
+    'releaser',
+    documents.map(({ app, namespace }) => ({ env, app, namespace })),
+  );
+  const shared = { needs, disabled: control.isPending };
   const toggle = state === 'paused' ? 'resume' : 'pause';
   return (
     <div className="rollout-buttons">

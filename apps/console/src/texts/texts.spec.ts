@@ -8,6 +8,14 @@ import { en, type TextKey } from './en.js';
 import { findingEn } from './finding.js';
 import { importEn } from './import-export.js';
 import { loginEn } from './login.js';
+import { approvalsEn } from './approvals.js';
+import { declaredEn } from './declared.js';
+import { lifecycleEn } from './lifecycle.js';
+import { preflightEn } from './preflight.js';
+import { restoreEn } from './restore.js';
+import { rolloutsEn } from './rollouts.js';
+import { secretsEn } from './secrets.js';
+import { sharingEn } from './sharing.js';
 import { ago, until } from './time.js';
 import { trialEn } from './trial.js';
 import { usersEn } from './users.js';
@@ -24,6 +32,14 @@ it('no text takes the place of another one', () => {
     findingEn,
     importEn,
     loginEn,
+    approvalsEn,
+    declaredEn,
+    lifecycleEn,
+    preflightEn,
+    restoreEn,
+    rolloutsEn,
+    secretsEn,
+    sharingEn,
     trialEn,
     usersEn,
     webhooksEn,

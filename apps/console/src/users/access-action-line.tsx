@@ -7,7 +7,7 @@ import { type AccessAction } from './access-actions.js';
 import { roleLabel } from './role-choice.js';
 
 /** The sentence for an audit entry about a user, a token or authentication. */
-export function AccessDeed({
+export function AccessActionLine({
   action,
   entry: { subject = '', detail = '' },
 }: {
