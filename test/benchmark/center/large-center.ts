@@ -32,6 +32,8 @@ export async function fillLargeCenter(
     await center.saveDraft(large, { content: largeDocument(release), seen: '0' });
     await center.release({ env, documents: [{ app: large.app, namespace: large.namespace }] });
   }
+  // Without a draft, the release page is empty.
+  await center.saveDraft(large, { content: largeDocument(size.releases), seen: '0' });
 }
 
 async function addApp(

@@ -58,25 +58,32 @@ export async function measureLocks(effort: Effort, isQuick: boolean): Promise<st
   }
 }
 
-/** Each round rotates the order, and a ratio compares figures of the same round. */
+/**
+ * Each round rotates the order, and a ratio compares figures of the same round. Rounds last one second, because the
+ * speed of a shared machine can double between longer ones. So the page polls in every round, twice its real rate.
+ */
 async function throughputTable({ rounds, seconds }: Effort, variants: readonly Variant[]): Promise<string> {
   const rates = variants.map((): number[] => []);
   for (const variant of variants) await cyclesPerSecond(variant, Math.min(2, seconds));
-  for (let round = 0; round < rounds; round++) {
+  for (let round = 0; round < rounds * seconds; round++) {
     for (let turn = 0; turn < variants.length; turn++) {
       const at = (round + turn) % variants.length;
-      rates[at].push(await cyclesPerSecond(variants[at], seconds));
+      rates[at].push(await cyclesPerSecond(variants[at], 1));
       process.stderr.write(
-        `  round ${round + 1}/${rounds}, ${variants[at].name}: ${rates[at][round].toFixed(0)}/s\n`,
+        `  round ${round + 1}/${rounds * seconds}, ${variants[at].name}: ${rates[at][round].toFixed(0)}/s\n`,
       );
     }
   }
   const rows = variants.map(({ name, floor }, at) => {
-    const ratio = median(rates[at].map((rate, round) => rate / rates[0][round]));
+    const ratios = rates[at].map((rate, round) => rate / rates[0][round]).sort((a, b) => a - b);
+    const ratio = median(ratios);
+    const quartiles = [0.25, 0.75]
+      .map((part) => ratios[Math.floor(part * ratios.length)].toFixed(2))
+      .join(' to ');
     const verdict = floor === undefined ? '' : `${floor} ${ratio >= floor ? 'met' : 'MISSED'}`;
-    return [name, median(rates[at]).toFixed(0), ratio.toFixed(2), verdict];
+    return [name, median(rates[at]).toFixed(0), ratio.toFixed(2), quartiles, verdict];
   });
-  return table([`lock and release, ${workers} workers`, 'cycles/s', 'ratio', 'at least'], rows);
+  return table([`lock and release, ${workers} workers`, 'cycles/s', 'ratio', 'quartiles', 'at least'], rows);
 }
 
 async function cyclesPerSecond({ client, page }: Variant, seconds: number): Promise<number> {
