@@ -78,7 +78,7 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   users: ['token'],
 
-  webhook: [],
+  webhook: ['catalogue'],
 };
 
 const libraries = [

@@ -1,11 +1,11 @@
-import { CenterError } from '@conclave/center-api';
-import { compare, isConclaveError, op, type StateView } from '@conclave/client';
+import { compare, op, type StateView } from '@conclave/client';
 import { ConfigModelError, declaredRowKey } from '@conclave/config-model';
 import { Injectable, type OnModuleDestroy, type OnModuleInit } from '@nestjs/common';
 import { LRUCache } from 'lru-cache';
 import { type Subscription } from 'rxjs';
 import { CenterClock, DefectLog, StoreClient } from '../runtime/runtime.js';
 import { type LiveRow, LiveRows, ofKind } from '../store/live-rows.js';
+import { isOutage } from '../store/store-away.js';
 import { type AppId, type Build, consideredBuilds, DeclaredBuilds } from './declared-builds.js';
 import { DeclaredSecrets } from './declared-secrets.js';
 
@@ -75,10 +75,12 @@ export class BuildRetention implements OnModuleInit, OnModuleDestroy {
     if (this.isStopped) return;
     const listed = await this.builds.list(id, listedMax, 'ascend');
     if (listed.length === 0) return;
-    const running = await this.runningKeys(id);
     const oldest = this.clock.wall() - retentionMs;
     for (let start = 0; start < listed.length && !this.isStopped; start += consideredBuilds) {
       const builds = await this.builds.read(listed.slice(start, start + consideredBuilds));
+      // Finding the running builds reads every instance, and each start of the center makes a pass for every app.
+      const hasOld = builds.some(({ row }) => row !== undefined && row.reportedAt < oldest);
+      const running = hasOld ? await this.runningKeys(id) : new Set();
       // The flags are stored before any report with them is deleted.
       await this.secrets.persist(id, builds);
       for (const [at, build] of builds.entries()) {
@@ -109,8 +111,4 @@ export function buildKey({ env, app }: AppId, build: string | undefined): string
     if (error instanceof ConfigModelError) return undefined;
     throw error;
   }
-}
-
-function isOutage(error: unknown): boolean {
-  return error instanceof CenterError ? error.code === 'unavailable' : isConclaveError(error);
 }

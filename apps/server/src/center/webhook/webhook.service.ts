@@ -8,10 +8,11 @@ import {
   type WebhookDelivery,
 } from '@conclave/center-api';
 import { compare, type Entry, op } from '@conclave/client';
-import { appKey, checkedName, envKey } from '@conclave/config-model';
+import { checkedName } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../access/principal.js';
 import { AuditWriter } from '../audit-log/audit-writer.js';
+import { Catalogue } from '../catalogue/catalogue.js';
 import { CenterClock, StoreClient } from '../runtime/runtime.js';
 import { messageOf } from './payload.js';
 import { newSecret } from './signature.js';
@@ -37,6 +38,7 @@ export class WebhookService {
     private readonly audit: AuditWriter,
     private readonly sender: WebhookSender,
     private readonly clock: CenterClock,
+    private readonly catalogue: Catalogue,
   ) {}
 
   async list(principal: Principal): Promise<readonly Webhook[]> {
@@ -120,11 +122,12 @@ export class WebhookService {
     const filter = { envs: [...new Set(envs)], apps: [...new Set(apps)], events: [...new Set(events)] };
     const { kv } = this.client;
     // A misspelled filter would silently match nothing.
+    const [knownEnvs, knownApps] = await Promise.all([this.catalogue.envs(), this.catalogue.apps()]);
     for (const env of filter.envs)
-      if ((await kv.get(envKey(env))) === null)
+      if (!knownEnvs.some((known) => known.name === env))
         throw invalid('envs', `environment ${env} does not exist; check its name`);
     for (const app of filter.apps)
-      if ((await kv.get(appKey(app))) === null)
+      if (!knownApps.some((known) => known.name === app))
         throw invalid('apps', `app ${app} does not exist; check its name`);
     const { count } = await kv.range(webhookRoot, { prefix: true, countOnly: true });
     if (count >= webhooksMax)
