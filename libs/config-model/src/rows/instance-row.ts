@@ -1,5 +1,6 @@
 import { ConfigModelError } from '../error.js';
 import { type InstanceTraits } from '../gray/match.js';
+import { parseRef } from '../keyspace/namespace-ref.js';
 import { type ConfigTree, type ConfigValue, isTree } from '../value.js';
 import { type Coordination, coordinationField, coordinationOf } from './coordination.js';
 import { healthOf, type InstanceHealth } from './instance-health.js';
@@ -122,6 +123,7 @@ export function decodeInstance(text: string): InstanceRow {
   const labels = Object.entries(row.object('labels')).map(([name, value]) => [name, String(value)]);
   const namespaces = new Map<string, AppliedRelease>();
   for (const [name, applied] of Object.entries(row.object('namespaces'))) {
+    if (!isRef(name)) continue;
     if (!isTree(applied)) throw row.wrong(`namespaces.${name}`, 'an object');
     const { state } = applied;
     if (state !== 'applied' && state !== 'rejected' && state !== 'missing')
@@ -147,6 +149,17 @@ export function decodeInstance(text: string): InstanceRow {
     ...(row.has('keyIds') ? { keyIds: row.strings('keyIds') } : {}),
     ...(row.has('build') ? { build: row.string('build') } : {}),
   };
+}
+
+/** Apps write their own reports, and lists for all teams parse these names. So a malformed one is dropped here. */
+function isRef(name: string): boolean {
+  try {
+    parseRef(name);
+    return true;
+  } catch (error) {
+    if (error instanceof ConfigModelError) return false;
+    throw error;
+  }
 }
 
 function sharedIdOf({ instanceId, alias }: ConfigTree): Pick<InstanceRow, 'sharedId'> {
@@ -176,13 +189,13 @@ function detailsOf(name: string, applied: ConfigTree): Partial<AppliedRelease> {
     ...(source === 'live' || source === 'cache' || source === 'pinned' ? { source } : {}),
     ...extendsOf(applied),
     ...(isTree(running) ? { running: { ...releaseOf(name, running), ...extendsOf(running) } } : {}),
-    ...(isTexts(causes) ? { causes } : {}),
+    ...(isTexts(causes) ? { causes: causes.filter(isRef) } : {}),
     ...(isTexts(overridden) ? { overridden } : {}),
   };
 }
 
 function extendsOf({ extends: below = null }: ConfigTree): Pick<AppliedRelease, 'extends'> {
-  const extended = isTree(below) ? Object.entries(below) : [];
+  const extended = isTree(below) ? Object.entries(below).filter(([name]) => isRef(name)) : [];
   if (extended.length === 0) return {};
   return {
     extends: new Map(extended.map(([name, each]) => [name, releaseOf(name, isTree(each) ? each : {})])),

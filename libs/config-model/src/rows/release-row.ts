@@ -26,7 +26,7 @@ export interface ReleaseRow {
   readonly restores?: bigint;
   /** The author of each change since the previous release. */
   readonly changes?: ChangeNotes;
-  /** Lets lists show the release without parsing two documents. Absent in releases of older programs. */
+  /** Lets lists show the release without parsing two documents. Absent in releases of older config centers. */
   readonly diff?: ReleaseDiff;
   /** Present when the release passed the gate of a protected environment. */
   readonly approval?: ReleaseApproval;

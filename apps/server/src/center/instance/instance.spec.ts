@@ -81,6 +81,19 @@ describe('instances of several teams', () => {
     expect(await center.instances.allProgress(platformUser, env)).toEqual([progress]);
   });
 
+  it("are unaffected by malformed namespace names in another team's report", async () => {
+    const { center, release, report } = await open();
+    const applied = { state: 'applied', ...(await release(shared, 1)) } as const;
+    const errors: unknown[] = [];
+    const events$ = center.app.get(LiveService).events(platformUser, env);
+    const subscription = events$.subscribe({ error: (error) => errors.push(error) });
+    const odd = { ...applied, extends: new Map([['y', applied]]), causes: ['z'] };
+    await report('bank', 'pod', { x: applied, 'bank/main': odd });
+    subscription.unsubscribe();
+    expect(errors).toEqual([]);
+    expect(await center.instances.allProgress(platformUser, env)).toMatchObject([{ namespace: 'shared' }]);
+  });
+
   it('do not count another app that asked for a private namespace in vain', async () => {
     const { center, release, report } = await open();
     await release(hidden, 1);

@@ -32,9 +32,9 @@ export function readsOf(id: InstanceId, { namespaces }: InstanceRow): readonly P
   const reads: PlacedUsage[] = [{ usage: id, place: { env, app } }];
   for (const [name, { state, extends: bases }] of namespaces) {
     for (const uses of [name, ...(bases?.keys() ?? [])]) {
-      const ref = readable(() => parseRef(uses));
+      const ref = parseRef(uses);
       // An instance that only asks for another app's namespace, without getting it, does not depend on it.
-      if (ref === undefined || (state === 'missing' && ref.app !== app)) continue;
+      if (state === 'missing' && ref.app !== app) continue;
       reads.push({ usage: { ...id, uses }, place: { env, ...ref } });
     }
   }

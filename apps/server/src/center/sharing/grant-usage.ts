@@ -43,7 +43,7 @@ export class GrantUsage {
   isBehind(app: string): boolean {
     return (this.reports.get(app) ?? []).some(({ namespaces }) =>
       [...namespaces].some(([name, { state, sha256, release }]) => {
-        const releases = refOf(name).flatMap((ref) => this.graph.releases(ref));
+        const releases = this.graph.releases(parseRef(name));
         if (state === 'missing' || releases.length === 0) return false;
         return (
           state === 'rejected' ||
@@ -54,15 +54,6 @@ export class GrantUsage {
   }
 
   private refs(app: string, namesOf: (report: InstanceRow) => readonly string[]): readonly NamespaceRef[] {
-    return [...new Set((this.reports.get(app) ?? []).flatMap(namesOf))].flatMap(refOf);
-  }
-}
-
-/** Instances write their own reports, so a malformed name must not stop other apps' revocations. */
-function refOf(name: string): readonly NamespaceRef[] {
-  try {
-    return [parseRef(name)];
-  } catch {
-    return [];
+    return [...new Set((this.reports.get(app) ?? []).flatMap(namesOf))].map(parseRef);
   }
 }
