@@ -195,9 +195,14 @@ export class ConfigReader {
     this.news.next();
   }
 
+  /** A view counts as good before any class has seen it. This takes that back. */
+  keepOutOfCache(tracked: TrackedNamespace): void {
+    tracked.forgetRows((name) => this.find(name));
+  }
+
   /** Records that a config class rejects the view at its start, and uses the cached one. */
   rejectedAtStart(tracked: TrackedNamespace): void {
-    tracked.forgetRows((name) => this.find(name));
+    this.keepOutOfCache(tracked);
     this.admission.revertPartsOf(tracked);
     this.news.next();
   }
@@ -363,7 +368,7 @@ export class ConfigReader {
     if (!this.isPrepared) return;
     // A base that a dependent rejects is not cached either: the cache could not start that dependent.
     const suspects = new Set(
-      this.asked.flatMap((one) => (one.isRefused || one.isValidating ? one.bases : [])),
+      this.asked.flatMap((one) => (one.isRejected || one.isValidating ? one.bases : [])),
     );
     for (const tracked of this.tracked.values()) if (!suspects.has(tracked.name)) tracked.keepRows();
     for (const tracked of this.asked) tracked.keepDocuments();
@@ -372,9 +377,9 @@ export class ConfigReader {
 
   /** Retries the documents that could not be decrypted. */
   private onNewKeys(): void {
-    const refused = this.asked.filter(({ refusal }) => refusal !== undefined);
-    for (const tracked of refused) tracked.inputs = [];
-    if (refused.length > 0) this.onShown(refused.flatMap(({ live }) => live ?? []));
+    const rejected = this.asked.filter(({ refusal }) => refusal !== undefined);
+    for (const tracked of rejected) tracked.inputs = [];
+    if (rejected.length > 0) this.onShown(rejected.flatMap(({ live }) => live ?? []));
   }
 
   /** Renews the views whose inputs have changed, and emits them together. */

@@ -200,6 +200,21 @@ describe('config classes', () => {
     );
   });
 
+  it('a start that fails leaves the last good release in the cache', async () => {
+    const center = new FakeCenter();
+    center.publish({ billing: { content: 'max: 1' } });
+    const first = center.client();
+    await first.config.ref(billingClass());
+    await center.clock.advance(1_000);
+    await first.close();
+    center.publish({ billing: { content: 'max: 99' } });
+    const failing = center.client();
+    await expect(failing.config.ref(billingClass({ onInvalid: 'fail' }))).rejects.toThrow('max is 99');
+    await center.clock.advance(1_000);
+    await failing.close();
+    expect((await center.client().config.ref(billingClass())).value.max).toBe(1);
+  });
+
   it('all classes have a release before any subscriber is told of it, over several namespaces', async () => {
     const center = new FakeCenter();
     center.publish({ billing: { content: 'max: 1' }, other: { content: 'max: 1' } });

@@ -398,6 +398,7 @@ export class Configs {
       const place = `${tracked.name} in '${reader.settings.env}'`;
       const hint = view.exists ? [] : [`nothing is released for ${place}`];
       this.running.failedToStart(tracked, definition, reason);
+      reader.keepOutOfCache(tracked);
       throw new ConfigInvalidError(shown, view.revision, [...result.violations, ...hint]);
     }
     return { value: instead.value, view: cached, reason };

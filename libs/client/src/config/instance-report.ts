@@ -142,7 +142,6 @@ export class InstanceReport {
 
   private async tell(): Promise<void> {
     const { settings, collect } = this.context;
-    const build = this.context.build();
     const { labels, address } = settings.traits;
     const namespaces = collect();
     const health = this.context.health();
@@ -150,8 +149,9 @@ export class InstanceReport {
     if (namespaces.size === 0 && coordination === undefined) return;
     const { startedAt } = this;
     const lease = await this.leaseToUse();
+    const build = this.context.build();
     // First, so that the center finds the keys of every build that it sees running.
-    await this.declared.write(this.context.build(), lease.id, this.stopping.signal);
+    await this.declared.write(build, lease.id, this.stopping.signal);
     const { instanceId, alias } = settings.traits;
     const shared = alias === undefined ? {} : { sharedId: { instanceId, alias } };
     const row = encodeInstance({

@@ -100,7 +100,7 @@ export class TrackedNamespace {
   }
 
   /** True when the newest documents could not be combined, or a config class rejects them. */
-  get isRefused(): boolean {
+  get isRejected(): boolean {
     return this.refusals.size > 0 || this.refusal !== undefined;
   }
 
@@ -146,7 +146,7 @@ export class TrackedNamespace {
   /** Remembers the current rows as good, unless they are refused. */
   keepRows(): void {
     const { live } = this;
-    if (live === undefined || this.isRefused || (live.rejected !== undefined && live.release === undefined))
+    if (live === undefined || this.isRejected || (live.rejected !== undefined && live.release === undefined))
       return;
     if (this.isValidating) return;
     // A trial ends with its lease. A start without the store could not notice that, so the rows of a trial

@@ -71,7 +71,7 @@ export function appliedParts(
   return asked.filter(
     (other) =>
       other !== rejected &&
-      !other.isRefused &&
+      !other.isRejected &&
       documentsOf(other.parts).some(({ release }) => revisions.includes(release.modRevision)),
   );
 }
