@@ -13,5 +13,11 @@ it('conclave config extend sets and removes the bases of a draft', async () => {
   expect(String((await fixture.config('get', 'shop/main', 'level')).stdout).trim()).toBe('info');
   expect(await fixture.config('extend', 'shop/main')).toMatchObject({ code: 2 });
   expect(String((await fixture.config('extend', 'shop/main', '--none')).stdout)).toContain('shop/common');
+  // The draft now conflicts with a rollback, and saving it would silently confirm its value.
+  await fixture.config('set', 'shop/main', 'port=2');
+  await fixture.config('release', 'shop/main');
+  await fixture.config('set', 'shop/main', 'port=3');
+  await fixture.config('rollback', 'shop/main');
+  expect(await fixture.config('extend', 'shop/main', '--none')).toMatchObject({ code: 3 });
   expect(await fixture.config('instances', 'shop/main')).toMatchObject({ code: 2 });
 });

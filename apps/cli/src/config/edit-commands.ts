@@ -103,6 +103,11 @@ export async function extend(
     throw new UsageError('name the bases as app/namespace, or pass --none to remove them all');
   const name = namespaceOf(ref, session.env);
   const { draft, current } = await session.center.namespace(name);
+  // Saving would confirm the draft's values over those of a newer release.
+  if (draft?.problem !== undefined || draft?.conflicts !== undefined) {
+    const message = `the draft of ${ref} is invalid or conflicts with a newer release; nothing was changed; review it with conclave config edit`;
+    throw new CenterError({ code: 'conflict', message });
+  }
   const saved = await session.center.saveDraft(name, {
     content: draft?.content ?? current?.content ?? '',
     extends: bases.map((base) => formatRef(namespaceOf(base, session.env))),

@@ -14,7 +14,7 @@ import { type PreflightFlags, preflightOptions, reportPreflight } from './prefli
 import { pollIntervalMs } from './release-progress.js';
 import { nextLines, previewLines, stateLine, statusLines, summaryLine } from './rollout-lines.js';
 import { type ConfigSession } from './session.js';
-import { namespaceOf } from './words.js';
+import { namespaceOf, timeOf } from './words.js';
 
 interface WaitOptions {
   readonly wait?: string | true;
@@ -31,14 +31,9 @@ export interface RolloutOptions extends WaitOptions {
 
 /** Without any response for this long, `--wait` gives up. The rollout continues. */
 const silenceMaxMs = 5 * 60_000;
-const units: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000 };
 
 function durationOf(flag: string, text: string | undefined): number | undefined {
-  if (text === undefined) return undefined;
-  const [, amount, unit = 's'] = /^(\d{1,6})([smh])?$/.exec(text) ?? [];
-  if (amount === undefined)
-    throw new UsageError(`${flag} ${text}: expected a duration, such as 30s, 5m or 1h`);
-  return Number(amount) * units[unit]!;
+  return text === undefined ? undefined : timeOf(text, flag);
 }
 
 /** The plan that the flags of `release` describe; undefined for an ordinary release. @throws UsageError, CenterError */

@@ -42,12 +42,13 @@ export function shareOf(text: string): number {
   return share;
 }
 
-const units: Readonly<Record<string, number>> = { s: 1_000, m: 60_000 };
+const units: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000 };
 
-/** Parses `60s` or `2m` into milliseconds. @throws UsageError. */
-export function timeOf(text: string): number {
-  const [, amount, unit = 's'] = /^(\d{1,6})(s|m)?$/.exec(text) ?? [];
-  if (amount === undefined) throw new UsageError(`--timeout ${text}: expected a duration, such as 60s or 2m`);
+/** Parses `60s`, `2m` or `1h` into milliseconds. @throws UsageError. */
+export function timeOf(text: string, flag = '--timeout'): number {
+  const [, amount, unit = 's'] = /^(\d{1,6})([smh])?$/.exec(text) ?? [];
+  if (amount === undefined)
+    throw new UsageError(`${flag} ${text}: expected a duration, such as 60s, 2m or 1h`);
   return Number(amount) * (units[unit] ?? 1);
 }
 
