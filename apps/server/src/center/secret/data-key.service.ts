@@ -105,7 +105,7 @@ export class DataKeyService {
     }
     await this.keys.ensure(id);
     const stored = await this.readers.distribute(id, { linked: [], direct: [app] });
-    await this.audit.record(principal.actor, { action: 'key-reader-added', ...id, subject: app });
+    await this.audit.recordApplied(principal.actor, { action: 'key-reader-added', ...id, subject: app });
     return summaryOf(stored);
   }
 
@@ -124,7 +124,7 @@ export class DataKeyService {
       }
       return this.readers.remove(stored, [app], revision);
     });
-    await this.audit.record(principal.actor, { action: 'key-reader-removed', ...id, subject: app });
+    await this.audit.recordApplied(principal.actor, { action: 'key-reader-removed', ...id, subject: app });
     return this.reencrypt(principal, id);
   }
 

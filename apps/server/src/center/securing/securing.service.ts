@@ -60,8 +60,9 @@ export class SecuringService {
       if (this.first !== undefined) await this.users.enableAuthentication();
       // The link proves who the caller is. Without one, anybody can make this request.
       const actor = { kind: 'person', name: root, verified: this.first !== undefined } as const;
-      await this.audit.record(actor, { action: 'administrator-created', subject: root });
-      if (this.first !== undefined) await this.audit.record(actor, { action: 'authentication-enabled' });
+      await this.audit.recordApplied(actor, { action: 'administrator-created', subject: root });
+      if (this.first !== undefined)
+        await this.audit.recordApplied(actor, { action: 'authentication-enabled' });
     };
     await (this.first === undefined ? make() : this.first.use(link, make));
     return this.state();
@@ -82,7 +83,7 @@ export class SecuringService {
       throw new CenterError({ code: 'conflict', message });
     }
     await this.users.enableAuthentication();
-    await this.audit.record(principal.actor, { action: 'authentication-enabled' });
+    await this.audit.recordApplied(principal.actor, { action: 'authentication-enabled' });
     return this.state();
   }
 }

@@ -83,11 +83,11 @@ export class TokenService {
       // Users cannot be part of a transaction, so a concurrent delete undoes the token.
       await checkNotDeleted(this.client, [{ env, app }]);
       await this.rights.recordBases(name, { app, env }, rights);
+      await this.audit.record(principal.actor, { action: 'token-created', env, app, subject: name });
     } catch (error) {
       await this.remove(name).catch(() => undefined);
       throw error;
     }
-    await this.audit.record(principal.actor, { action: 'token-created', env, app, subject: name });
     return { name, app, env, rights: all, clients: 0, token: `${name}:${password}` };
   }
 
@@ -98,7 +98,7 @@ export class TokenService {
     const right = appScopeRight(place);
     if (coversAppScope(await this.users.rights(name), place)) return { name, granted: [] };
     await this.users.grantRight(name, right);
-    await this.audit.record(principal.actor, { action: 'token-upgraded', ...place, subject: name });
+    await this.audit.recordApplied(principal.actor, { action: 'token-upgraded', ...place, subject: name });
     return { name, granted: [right] };
   }
 
@@ -107,7 +107,7 @@ export class TokenService {
     principal.checkAdministrator();
     const place = await this.existingPlace(name);
     await this.remove(name);
-    await this.audit.record(principal.actor, { action: 'token-deleted', ...place, subject: name });
+    await this.audit.recordApplied(principal.actor, { action: 'token-deleted', ...place, subject: name });
   }
 
   private async existingPlace(name: string): Promise<AppPlace> {

@@ -10,7 +10,6 @@ import {
 import { Injectable } from '@nestjs/common';
 import { Access, addressOf } from '../access/access.js';
 import { type Principal } from '../access/principal.js';
-import { type AuditEvent } from '../audit-log/audit-events.js';
 import { AuditWriter } from '../audit-log/audit-writer.js';
 import { Accounts } from '../member/accounts.js';
 import { StoreUsers } from '../member/store-users.js';
@@ -59,7 +58,7 @@ export class UsersService {
       throw new CenterError({ code: 'already-exists', field: 'name', message });
     }
     await this.users.addUser(name, password);
-    await this.record(principal, { action: 'user-created', subject: name });
+    await this.audit.recordApplied(principal.actor, { action: 'user-created', subject: name });
     try {
       for (const role of wanted) await this.grant(principal, name, role);
     } catch (cause) {
@@ -73,7 +72,7 @@ export class UsersService {
     principal.checkAdministrator();
     checkUnprotected(await this.get(principal, name), 'remove');
     await this.users.deleteUser(name);
-    await this.record(principal, { action: 'user-deleted', subject: name });
+    await this.audit.recordApplied(principal.actor, { action: 'user-deleted', subject: name });
   }
 
   async grantRole(principal: Principal, name: string, role: string): Promise<User> {
@@ -96,7 +95,7 @@ export class UsersService {
     }
     if (held === rootRole) checkUnprotected(user, 'revoke the root role of');
     await this.users.revokeRole(name, held);
-    await this.record(principal, { action: 'role-revoked', subject: name, detail: held });
+    await this.audit.recordApplied(principal.actor, { action: 'role-revoked', subject: name, detail: held });
     return this.get(principal, name);
   }
 
@@ -105,7 +104,7 @@ export class UsersService {
     checkPassword(password);
     await this.get(principal, name);
     await this.setPassword(name, password);
-    await this.record(principal, { action: 'password-reset', subject: name });
+    await this.audit.recordApplied(principal.actor, { action: 'password-reset', subject: name });
   }
 
   /** Returns the cookie of a new session. */
@@ -125,7 +124,7 @@ export class UsersService {
       throw new CenterError({ code: 'invalid', field: 'oldPassword', message });
     }
     await this.setPassword(name, change.password);
-    await this.record(principal, { action: 'password-changed', subject: name });
+    await this.audit.recordApplied(principal.actor, { action: 'password-changed', subject: name });
     return this.access.logIn({ name, password: change.password }, headers);
   }
 
@@ -144,7 +143,7 @@ export class UsersService {
     const key = prefixOfKeysRole(role);
     if (key !== undefined) await this.users.grantRight(role, { key, isPrefix: true, access: 'readwrite' });
     await this.users.grantRole(name, role);
-    await this.record(principal, { action: 'role-granted', subject: name, detail: role });
+    await this.audit.recordApplied(principal.actor, { action: 'role-granted', subject: name, detail: role });
   }
 
   private async find(principal: Principal, name: string): Promise<User | undefined> {
@@ -159,14 +158,6 @@ export class UsersService {
     const user = placeOf(name) === undefined ? await this.find(principal, name) : undefined;
     if (user !== undefined) return user;
     throw new CenterError({ code: 'not-found', message: `there is no user '${name}'; nothing was changed` });
-  }
-
-  /** The usual errors of a write claim that nothing was changed, which is no longer true here. */
-  private async record(principal: Principal, event: AuditEvent): Promise<void> {
-    await this.audit.record(principal.actor, event).catch((cause: unknown) => {
-      const message = 'the change was applied, but its audit entry may be missing; check the Cluster page';
-      throw new CenterError({ code: 'unknown-outcome', message }, { cause });
-    });
   }
 }
 
