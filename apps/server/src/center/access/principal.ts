@@ -24,7 +24,7 @@ export class Principal {
   /** Everybody, in a store without authentication. */
   static readonly anybody = new Principal(undefined, [fullGrant], true);
 
-  /** A logged-in user keeps their name. Otherwise nobody checks the claimed name, so it is not verified. */
+  /** A logged-in user keeps their name. Otherwise the claimed name is marked as not verified. */
   withAuthor({ kind, name }: Pick<Actor, 'kind' | 'name'>): Principal {
     const actor = { kind, name: this.user ?? name, verified: this.user !== undefined };
     return new Principal(this.user, this.grants, this.isAdministrator, actor);

@@ -1,8 +1,8 @@
 import { type FormerLeader, type Since } from '@conclave/center-api';
 import { type Entry, isConclaveError } from '@conclave/client';
 import { Injectable } from '@nestjs/common';
+import { LRUCache } from 'lru-cache';
 import { StoreClient } from '../runtime/runtime.js';
-import { BoundedMap } from './bounded-map.js';
 import { firstIndexFrom, RevisionTimes, type Sample } from './revision-times.js';
 import { valueText } from './stored-names.js';
 
@@ -17,8 +17,8 @@ export interface Contender {
 /** Reads who held a lock at earlier samples. Results are kept, because compaction deletes their evidence. */
 @Injectable()
 export class HolderHistory {
-  private readonly starts = new BoundedMap<Since>(10_000);
-  private readonly leaders = new BoundedMap<readonly FormerLeader[]>(500);
+  private readonly starts = new LRUCache<string, Since>({ max: 10_000 });
+  private readonly leaders = new LRUCache<string, readonly FormerLeader[]>({ max: 500 });
 
   constructor(
     private readonly client: StoreClient,

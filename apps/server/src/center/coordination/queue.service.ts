@@ -1,9 +1,9 @@
 import { type ElectionDetail, type NamePage, type Queue, type QueueQuery } from '@conclave/center-api';
 import { type ScopeFolder } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
+import { LRUCache } from 'lru-cache';
 import { type Principal } from '../access/principal.js';
 import { CenterClock, StoreClient } from '../runtime/runtime.js';
-import { BoundedMap } from './bounded-map.js';
 import { type ScanRange } from './folder-scan.js';
 import { HolderHistory } from './holder-history.js';
 import { canView, viewerScope } from './name-access.js';
@@ -21,7 +21,9 @@ const rescanMs = 30_000;
 /** Lists locks and elections with their holders and waiters. */
 @Injectable()
 export class QueueService {
-  private readonly suspects = new BoundedMap<{ at: number; queues: readonly StoredName[] }>(2_000);
+  private readonly suspects = new LRUCache<string, { at: number; queues: readonly StoredName[] }>({
+    max: 2_000,
+  });
 
   constructor(
     private readonly client: StoreClient,

@@ -15,7 +15,7 @@ import { PublicNamespaces, type PublicRefs } from '../store/public-namespaces.js
 /** More changes than this at once are reported as one, about everything of their kind. */
 const singleMax = 20;
 
-/** Tells open pages what has changed, without any values. */
+/** Notifies open pages of changes, without any values. */
 @Injectable()
 export class LiveService {
   constructor(
@@ -53,14 +53,14 @@ function condensed(all: readonly LiveEvent[]): readonly LiveEvent[] {
   return [...new Set(events.map(({ kind }) => kind))].map((kind) => ({ kind }));
 }
 
-/** Other teams hear of a public namespace's releases and settings, but not of its drafts or gray releases. */
+/** Other teams are notified of a public namespace's releases and settings, but not of its drafts or gray releases. */
 function publicEventOf(publics: PublicRefs, env: string, { key, row }: LiveRow): LiveEvent | undefined {
   if (key.kind === 'namespace') return (row as NamespaceRow).public ? { kind: 'names' } : undefined;
   if (key.kind !== 'current' || key.id.env !== env || !publics.has(formatRef(key.id))) return undefined;
   return { kind: 'config', app: key.id.app, namespace: key.id.namespace };
 }
 
-/** Each kind of row names who can hear of it. A kind without a rule here does not compile, and reaches nobody. */
+/** Each kind of row names who is notified of it. A kind without a rule here does not compile. */
 function eventOf(principal: Principal, env: string, { key, row }: LiveRow): LiveEvent | undefined {
   const when = (scope: Scope, event: LiveEvent): LiveEvent | undefined =>
     principal.may('viewer', scope) ? event : undefined;

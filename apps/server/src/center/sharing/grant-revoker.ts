@@ -1,5 +1,4 @@
-import { CenterError } from '@conclave/center-api';
-import { compare, isConclaveError, type Revision, type Timer } from '@conclave/client';
+import { compare, type Revision, type Timer } from '@conclave/client';
 import { type Actor, encodeSegment, formatRef, type NamespaceRef, refText } from '@conclave/config-model';
 import { Injectable, type OnModuleDestroy, type OnModuleInit } from '@nestjs/common';
 import { firstValueFrom } from 'rxjs';
@@ -11,6 +10,7 @@ import { append } from '../namespace/link-graph.js';
 import { decisionOn, isPublic } from '../namespace/sharing.js';
 import { CenterClock, DefectLog, Member, StoreClient } from '../runtime/runtime.js';
 import { LiveRows } from '../store/live-rows.js';
+import { isOutage } from '../store/store-away.js';
 import { type AppPlace, readsPrefix } from '../token/app-rights.js';
 import { type GrantRecord, GrantRecords } from '../token/grant-records.js';
 import { placeOf } from '../token/token-names.js';
@@ -81,7 +81,7 @@ export class GrantRevoker implements OnModuleInit, OnModuleDestroy {
       void this.sweep()
         .catch((error: unknown) => {
           // The next sweep retries after a failure of the store.
-          if (!(error instanceof CenterError) && !isConclaveError(error)) this.defects.report(error);
+          if (!isOutage(error)) this.defects.report(error);
         })
         .finally(() => this.schedule());
     });

@@ -7,7 +7,7 @@ import { Tombstones } from './tombstones.js';
 /** The public namespaces at one revision, by `app/namespace`. */
 export type PublicRefs = ReadonlyMap<string, NamespaceRef>;
 
-/** Tells lists which namespaces are public. It follows the store, so writes use `namespace/sharing.ts` instead. */
+/** Provides the public namespaces for lists. It follows the store, so writes use `namespace/sharing.ts` instead. */
 @Injectable()
 export class PublicNamespaces {
   private readonly byView = new WeakMap<object, PublicRefs>();

@@ -62,7 +62,7 @@ function idOf(object: CatalogueObject): string {
 }
 
 /**
- * Tells lists what to hide. It follows the store, so writes use `namespace/deleted.ts` instead.
+ * Provides what lists must hide. It follows the store, so writes use `namespace/deleted.ts` instead.
  *
  * Invariant: `written` is the revision of the last catalogue row that this center wrote. Lists include that row.
  */
