@@ -12,8 +12,8 @@ import { LRUCache } from 'lru-cache';
 
 type Parsed = DocumentText & { readonly values: ReturnType<typeof valuesOf> };
 
-/** One request compares the same two documents several times, and parsing is most of its cost. */
-const recent = new LRUCache<string, Parsed>({ max: 2 });
+/** Parsing is most of a comparison's cost, and one page compares a draft, the current release and two others. */
+const recent = new LRUCache<string, Parsed>({ max: 4 });
 
 export function recentValuesOf({ format, content }: DocumentText): Parsed['values'] {
   const known = recent.get(content);
