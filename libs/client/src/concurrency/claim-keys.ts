@@ -42,19 +42,14 @@ export function claimKeys({ former, scope }: Location, current: ClaimKey): Claim
 }
 
 /**
- * Creates all keys at one revision, which is their common token. Its results, in both branches: one per key,
- * then the oldest blocker of each key.
+ * Creates all keys at one revision, which is their common token. The results of a success begin with the
+ * predecessor of each key. Those of a failure: each own key, then the oldest blocker of each.
  */
 export function enqueueTxn(txn: TxnBuilder, keys: ClaimKeys, value: Value, lease: LeaseId): TxnBuilder {
-  for (const { key } of keys)
-    txn
-      .if(compare.missing(key))
-      .do(op.put(key, value, { lease }))
-      .else(op.get(key));
-  for (const { blockers } of keys) {
-    const owner = op.range(blockers, firstOfQueue);
-    txn.do(owner).else(owner);
-  }
+  for (const { key, blockers } of keys)
+    txn.if(compare.missing(key)).do(op.range(blockers, lastOfQueue)).else(op.get(key));
+  for (const { key, blockers } of keys)
+    txn.do(op.put(key, value, { lease })).else(op.range(blockers, firstOfQueue));
   return txn;
 }
 
@@ -69,11 +64,16 @@ export function enqueueIfFreeTxn(txn: TxnBuilder, keys: ClaimKeys, value: Value,
 }
 
 /** Its results: each own key, then the predecessor of each, then the cession key of each, if there are any. */
-export function standingTxn(txn: TxnBuilder, keys: ClaimKeys, token: bigint): TxnBuilder {
-  const before = { ...lastOfQueue, maxCreateRevision: token - 1n };
-  for (const { key } of keys) txn.do(op.get(key));
+export function standingTxn(
+  txn: TxnBuilder,
+  keys: ClaimKeys,
+  token: bigint,
+  serializable: boolean,
+): TxnBuilder {
+  const before = { ...lastOfQueue, maxCreateRevision: token - 1n, serializable };
+  for (const { key } of keys) txn.do(op.get(key, { serializable }));
   for (const { blockers } of keys) txn.do(op.range(blockers, before));
-  for (const { cession } of keys) if (cession !== undefined) txn.do(op.get(cession));
+  for (const { cession } of keys) if (cession !== undefined) txn.do(op.get(cession, { serializable }));
   return txn;
 }
 

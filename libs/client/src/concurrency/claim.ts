@@ -1,4 +1,4 @@
-import { EMPTY, firstValueFrom, merge, type Observable, takeUntil } from 'rxjs';
+import { EMPTY, firstValueFrom, merge, mergeMap, type Observable, takeUntil } from 'rxjs';
 import { abortable, cancellationOf, pause, throwIfCancelled } from '../base/cancellation.js';
 import { type Entry } from '../base/entry.js';
 import { asConclaveError } from '../base/error-mapping.js';
@@ -7,15 +7,20 @@ import { type Value } from '../base/key-range.js';
 import { type StopSignal } from '../base/stop.js';
 import { rangeResult, type TxnResult } from '../kv/txn.js';
 import { aborted$ } from '../watch/aborted.js';
+import { delayed$ } from '../watch/delayed.js';
 import { type ClaimKeys, enqueueIfFreeTxn, enqueueTxn, standingTxn, withdrawTxn } from './claim-keys.js';
 import { type ConcurrencyContext } from './context.js';
 import { type Ahead, queuePosition } from './queue-position.js';
 import { type Session } from './session.js';
 
-/** The position of a claim: owner, or behind the entry whose deletion it waits for. */
-type Standing =
-  | { readonly kind: 'owner'; readonly revision: bigint }
-  | { readonly kind: 'behind'; readonly revision: bigint; readonly predecessor: Entry };
+/** The position of a waiting claim at `revision`: behind the entry whose deletion it waits for. */
+interface Behind {
+  readonly revision: bigint;
+  readonly predecessor: Entry;
+}
+
+/** A claim watches its own key only after this time, because a watch costs more than a short wait or hold. */
+export const watchOwnKeyAfterMs = 50;
 
 /**
  * The claim is first in the queue but must queue again at the end, because the last leader resigned in favour
@@ -47,6 +52,8 @@ export class Claim {
   private attempt: Promise<unknown> = Promise.resolve();
   /** The number of puts whose outcome is unknown: they may have been applied, or may still be. */
   private unknownPuts = 0;
+  /** The position at which `enqueue` created the keys. Undefined if it owned, or found keys of a lost request. */
+  private queuedAt: Behind | undefined;
   private withdrawing: Promise<void> | undefined;
 
   constructor(
@@ -71,7 +78,7 @@ export class Claim {
   ): Promise<Claim> {
     const claim = new Claim(context, session, keys, '');
     claim.created = token;
-    await claim.standing(stop);
+    await claim.readPosition(stop);
     return claim;
   }
 
@@ -96,7 +103,13 @@ export class Claim {
     const result = await this.repeat(stop, true, () =>
       enqueueTxn(context.kv.txn(), keys, value, session.leaseId).commit(),
     );
-    return this.learn(result);
+    if (!result.succeeded) return this.recover(result);
+    const predecessor = this.found(result, 0).reduce(newer);
+    this.cluster = result.clusterId;
+    this.created = result.revision;
+    if (predecessor === undefined) this.confirmed = result.revision;
+    else this.queuedAt = { revision: result.revision, predecessor };
+    return predecessor === undefined;
   }
 
   /**
@@ -114,7 +127,7 @@ export class Claim {
       this.confirmed = result.revision;
       return true;
     }
-    return this.found(result, 0).some((own) => own !== undefined) && this.learn(result);
+    return this.found(result, 0).some((own) => own !== undefined) && this.recover(result);
   }
 
   /**
@@ -125,35 +138,38 @@ export class Claim {
    */
   async waitForTurn(stop: StopSignal, onQueued?: (ahead: number) => void): Promise<void> {
     const tell = onQueued === undefined ? undefined : onChange(onQueued);
-    for (;;) {
-      const standing = await this.standing(stop);
-      if (standing.kind === 'owner') return;
+    let behind = this.queuedAt ?? (await this.readPosition(stop));
+    while (behind !== undefined) {
       const position$ =
         tell === undefined
           ? EMPTY
-          : queuePosition(this.context.watches, await this.ahead(standing.revision, stop), tell);
-      await this.predecessorOrOwnKeyGone(standing, position$, stop);
+          : queuePosition(this.context.watches, await this.ahead(behind.revision, stop), tell);
+      await this.predecessorOrOwnKeyGone(behind, position$, stop);
+      behind = await this.readPosition(stop, behind.revision);
     }
   }
 
   /**
    * Reads the own key and its predecessor at one revision. A vanished predecessor does not yet mean
    * ownership: another key may stand before it, and the own key may be gone too, for example with its
-   * session.
+   * session. Returns undefined when the claim owns.
+   *
+   * A result that is newer than `after` needs no quorum. No key can appear before the own one, so a claim that
+   * is first at any committed revision stays first until its key is deleted. A linearizable read could not rule
+   * out that deletion either; the lease deadline and the holder's watch cover it.
    */
-  async standing(stop: StopSignal): Promise<Standing> {
+  private async readPosition(stop: StopSignal, after?: bigint): Promise<Behind | undefined> {
     const result = await this.repeat(stop, false, () =>
-      standingTxn(this.context.kv.txn(), this.keys, this.created).commit(),
+      standingTxn(this.context.kv.txn(), this.keys, this.created, after !== undefined).commit(),
     );
+    if (after !== undefined && result.revision <= after) return this.readPosition(stop);
     this.cluster = result.clusterId;
     this.checkOwn(this.found(result, 0));
     const predecessor = this.found(result, 1).reduce(newer);
-    if (predecessor === undefined) {
-      if (this.keys[0].cession !== undefined) await this.standBackFor(this.found(result, 2), stop);
-      this.confirmed = result.revision;
-      return { kind: 'owner', revision: result.revision };
-    }
-    return { kind: 'behind', revision: result.revision, predecessor };
+    if (predecessor !== undefined) return { revision: result.revision, predecessor };
+    if (this.keys[0].cession !== undefined) await this.standBackFor(this.found(result, 2), stop);
+    this.confirmed = result.revision;
+    return undefined;
   }
 
   /**
@@ -185,19 +201,15 @@ export class Claim {
     }
   }
 
-  private learn(result: TxnResult): boolean {
+  /** An earlier attempt created the keys, but its response was lost. Returns true when the claim owns. */
+  private recover(result: TxnResult): boolean {
     this.cluster = result.clusterId;
-    if (result.succeeded) {
-      this.created = result.revision;
-    } else {
-      // An earlier attempt has put the key although its answer was lost. Its outcome is known now.
-      this.unknownPuts = Math.max(0, this.unknownPuts - 1);
-      const found = this.found(result, 0);
-      const own = found.reduce(newer);
-      if (own === undefined) throw new ConclaveError('server', `${this.key} exists and cannot be read`, true);
-      this.created = own.createRevision;
-      this.checkOwn(found);
-    }
+    this.unknownPuts = Math.max(0, this.unknownPuts - 1);
+    const found = this.found(result, 0);
+    const own = found.reduce(newer);
+    if (own === undefined) throw new ConclaveError('server', `${this.key} exists and cannot be read`, true);
+    this.created = own.createRevision;
+    this.checkOwn(found);
     // A reader's own key is not among the keys that block it. It owns when none of those is older.
     const isOwner = this.found(result, 1).every(
       (oldest) => oldest === undefined || oldest.createRevision >= this.created,
@@ -284,21 +296,20 @@ export class Claim {
 
   /**
    * Waits until the predecessor or the own key is deleted. Only the predecessor is watched, so that one
-   * release wakes one waiter. The own key is watched so that its loss is noticed at once. Any other news,
+   * release wakes one waiter. The own key is watched so that its loss ends a long wait. Any other news,
    * such as a compaction or a replaced store, ends the wait too, and the caller reads the queue again.
    */
-  private async predecessorOrOwnKeyGone(
-    standing: Extract<Standing, { kind: 'behind' }>,
-    position$: Observable<unknown>,
-    stop: StopSignal,
-  ) {
-    const { watches } = this.context;
-    const fromRevision = standing.revision + 1n;
+  private async predecessorOrOwnKeyGone(behind: Behind, position$: Observable<unknown>, stop: StopSignal) {
+    const { watches, clock } = this.context;
+    const fromRevision = behind.revision + 1n;
     const news = (key: string | Uint8Array) =>
       watches.events(key, { fromRevision, filter: ['delete'], trackKeys: false });
+    const own$ = delayed$(clock, watchOwnKeyAfterMs).pipe(
+      mergeMap(() => merge(...this.keys.map(({ key }) => news(key)))),
+    );
     const lost = this.session.signal;
     await firstValueFrom(
-      merge(news(standing.predecessor.keyBytes), ...this.keys.map(({ key }) => news(key)), position$).pipe(
+      merge(news(behind.predecessor.keyBytes), own$, position$).pipe(
         takeUntil(merge(aborted$(stop), aborted$(lost))),
       ),
       { defaultValue: undefined },

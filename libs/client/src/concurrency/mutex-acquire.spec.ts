@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { LockTimeoutError, MaybeAppliedError } from '../base/errors.js';
 import { FakeWorld } from '../testing/fake-client.js';
 import { outcomeOf } from '../testing/outcome.js';
@@ -98,10 +98,10 @@ describe('mutex: acquire and release', () => {
     const world = new FakeWorld();
     const first = await world.client().locks.mutex('m').acquire();
     const second = outcomeOf(world.client().locks.mutex('m').acquire());
-    await world.clock.settle();
+    await world.clock.advance(50);
     const watchedBefore = world.store.watchers.length;
     const third = outcomeOf(world.client().locks.mutex('m').acquire());
-    await world.clock.settle();
+    await world.clock.advance(50);
     const watched = world.store.watchers.slice(watchedBefore).map((stream) => stream.created?.key.toString());
     const [, secondKey, thirdKey] = world.store.keys();
     expect(watched.sort()).toEqual([secondKey, thirdKey]);
@@ -114,6 +114,56 @@ describe('mutex: acquire and release', () => {
     await first.release();
     await world.clock.settle();
     expect(third.value?.isHeld()).toBe(true);
+  });
+
+  it('hands a lock over with one write, one watch and one serializable read', async () => {
+    const world = new FakeWorld();
+    const first = await world.client().locks.mutex('m').acquire();
+    const txn = vi.spyOn(world.store, 'txn');
+    const second = outcomeOf(world.client().locks.mutex('m').acquire());
+    await world.clock.settle();
+    expect(txn).toHaveBeenCalledOnce();
+    expect(world.store.watchers.map((stream) => stream.created?.key.toString())).toEqual([first.key]);
+    await first.release();
+    await world.clock.settle();
+    expect(second.value?.isHeld()).toBe(true);
+    expect(txn).toHaveBeenCalledTimes(3);
+    const serializable = { request: { value: { serializable: true } } };
+    expect(txn.mock.calls[2]?.[0].success).toMatchObject([serializable, serializable]);
+  });
+
+  it('keeps its place when a lagging member does not have its key yet', async () => {
+    const world = new FakeWorld();
+    const first = await world.client().locks.mutex('m').acquire();
+    const current = world.store.txn.bind(world.store);
+    vi.spyOn(world.store, 'txn').mockImplementation(async (request, options) => {
+      const ranges = request.success.flatMap(({ request: op }) =>
+        op?.$case === 'request_range' ? [op.value] : [],
+      );
+      if (!ranges.some((range) => range.serializable)) return current(request, options);
+      for (const range of ranges) range.revision = first.token;
+      const response = await current(request, options);
+      return { ...response, header: { ...response.header!, revision: first.token } };
+    });
+    const second = outcomeOf(world.client().locks.mutex('m').acquire());
+    await world.clock.settle();
+    const token = world.store.revision;
+    await first.release();
+    await world.clock.settle();
+    expect(second.value?.token).toBe(token);
+  });
+
+  it('does not own when its key was deleted before it began to watch it', async () => {
+    const world = new FakeWorld();
+    const first = await world.client().locks.mutex('m').acquire();
+    const second = outcomeOf(world.client().locks.mutex('m').acquire());
+    await world.clock.settle();
+    const deletedAt = world.store.deleteKey(world.store.keys()[1] ?? '');
+    await first.release();
+    await world.clock.settle();
+    expect(second.settled).toBe(false);
+    await world.clock.advance(1_000);
+    expect(second.value?.token).toBeGreaterThan(deletedAt);
   });
 
   it('P13 goes on waiting over a compaction and a lost stream', async () => {

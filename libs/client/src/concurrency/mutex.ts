@@ -4,6 +4,7 @@ import { LockLostError, type LossReason } from '../base/errors.js';
 import { type Value } from '../base/key-range.js';
 import { heldWhileSubscribed } from '../base/process-hold.js';
 import { acquirer, type AcquireOptions, type Acquired, type Target, tryAcquire } from './acquisition.js';
+import { watchOwnKeyAfterMs } from './claim.js';
 import { type ConcurrencyContext } from './context.js';
 import { runGuarded } from './guarded-run.js';
 import { heldByChain } from './held-chain.js';
@@ -45,7 +46,7 @@ type HandleAcquirer = (options: AcquireOptions) => Promise<LockHandle>;
 /** The words for messages about a lock. */
 class LockKind implements HeldKind {
   readonly type = 'lock';
-  readonly watchAfterMs = 50;
+  readonly watchAfterMs = watchOwnKeyAfterMs;
   readonly what: string;
   constructor(readonly name: string) {
     this.what = `lock '${name}'`;

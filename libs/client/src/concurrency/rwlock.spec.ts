@@ -79,10 +79,11 @@ describe('read-write lock', () => {
     const world = new FakeWorld();
     await world.client().locks.rwlock('rw').read.acquire();
     await world.client().locks.rwlock('rw').read.acquire();
+    await world.clock.advance(50);
     const watchedBy = async (act: () => unknown): Promise<string[]> => {
       const before = new Set(world.store.watchers);
       act();
-      await world.clock.settle();
+      await world.clock.advance(50);
       const added = world.store.watchers.filter((stream) => !before.has(stream));
       return added.map((stream) => stream.created?.key.toString() ?? '').sort();
     };

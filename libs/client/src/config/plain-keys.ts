@@ -1,6 +1,7 @@
 import { type ConfigValue, unflatten } from '@conclave/config-model';
 import { distinctUntilChanged, Observable, ReplaySubject, share } from 'rxjs';
 import { type Clock } from '../base/runtime.js';
+import { delayed$ } from '../watch/delayed.js';
 import { type WatchSignal } from '../watch/resuming-watch.js';
 import { type Codec, type StateView } from '../watch/state.js';
 import { type DocumentView, type ValueOrigin } from './document-view.js';
@@ -79,11 +80,7 @@ export function plainValue<T>(
     distinctUntilChanged(),
     share({
       connector: () => new ReplaySubject<T>(1),
-      resetOnRefCountZero: () =>
-        new Observable<void>((subscriber) => {
-          const timer = clock.setTimer(keepWarmMs, () => subscriber.next());
-          return () => timer.cancel();
-        }),
+      resetOnRefCountZero: () => delayed$(clock, keepWarmMs),
     }),
   );
 }

@@ -1,5 +1,6 @@
-import { defer, Observable, ReplaySubject, share, tap } from 'rxjs';
+import { defer, type Observable, ReplaySubject, share, tap } from 'rxjs';
 import { type Clock } from '../base/runtime.js';
+import { delayed$ } from './delayed.js';
 
 interface SharedState {
   readonly options: object;
@@ -30,10 +31,7 @@ export class SharedStates {
   }
 
   private begin<V>(prefix: string, options: object, keepWarmMs: number, source$: Observable<V>): SharedState {
-    const warm$ = new Observable<void>((subscriber) => {
-      const timer = this.clock.setTimer(keepWarmMs, () => subscriber.next());
-      return () => timer.cancel();
-    });
+    const warm$ = delayed$(this.clock, keepWarmMs);
     const forget = (): void => {
       const others = this.inUse.get(prefix)?.filter((one) => one !== shared) ?? [];
       if (others.length === 0) this.inUse.delete(prefix);
