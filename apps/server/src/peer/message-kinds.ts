@@ -63,8 +63,8 @@ export type Lane = 'urgent' | 'bulk';
 
 /**
  * The lane of a message. Messages with data of clients have a lane of their own. So small messages, on which
- * elections and reads depend, never wait behind them.
+ * elections and reads depend, never wait behind them. `committed` has no effect if it overtakes its entry.
  */
 export function laneOf(kind: WireKind): Lane {
-  return kind === 'append' || kind === 'propose' ? 'bulk' : 'urgent';
+  return kind === 'append' || kind === 'committed' || kind === 'propose' ? 'bulk' : 'urgent';
 }

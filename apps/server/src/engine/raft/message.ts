@@ -168,9 +168,10 @@ export interface StaleTerm extends Envelope {
 }
 
 /**
- * Tells a candidate, beside a refused vote, that the entry at `index` with term `entryTerm` is committed. The
- * candidate may still campaign by a configuration that is over. Former members know that it is over and have
- * longer logs, so they would refuse it for ever. With this message it applies the change instead.
+ * The entry at `index` with term `entryTerm` is committed. A leader sends this when it has no entries to send.
+ *
+ * It also accompanies a rejected vote, because the candidate may still use an outdated configuration. Former
+ * members have longer logs, so they would reject it for ever. With this message it applies the change instead.
  */
 export interface Committed extends Envelope {
   readonly kind: 'committed';

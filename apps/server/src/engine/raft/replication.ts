@@ -15,12 +15,17 @@ export function wantsAppend(raft: Raft, progress: Progress): boolean {
 
 /**
  * Sends the entries that the member lacks, as far as its window allows: one append at a time while probing,
- * several while replicating, an empty one when only the commit index is new. If the log no longer holds what
- * the member lacks, the host is asked to send a snapshot.
+ * several while replicating. If the log no longer holds what the member lacks, the host is asked to send a
+ * snapshot. A new commit index alone goes in a `committed` message, which needs no reply.
  */
 export function sendAppends(raft: Raft, progress: Progress): void {
   while (wantsAppend(raft, progress)) {
     const { log, id: from, term, config } = raft;
+    if (progress.state === 'replicate' && !progress.verify && progress.next > log.lastIndex) {
+      progress.sentCommit = log.commit;
+      const position = { index: log.commit, entryTerm: log.termAt(log.commit) };
+      return raft.outbox.send({ kind: 'committed', from, to: progress.member, term, ...position });
+    }
     const previousIndex = progress.next - 1;
     if (progress.needsSnapshot || !log.knows(previousIndex)) {
       if (progress.becomeSnapshot()) raft.snapshots.push({ to: progress.member });

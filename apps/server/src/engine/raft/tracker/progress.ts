@@ -40,7 +40,7 @@ export class Progress {
   recentActive = false;
   /** The value of `recentActive` before the last check-quorum round reset it. */
   previouslyActive = false;
-  /** The highest commit index that an append carried to the member. */
+  /** The highest commit index that was sent to the member. */
   sentCommit = 0;
   /** The highest read round that the member has confirmed in this term. */
   readAcknowledged = 0;
