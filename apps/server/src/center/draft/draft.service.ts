@@ -56,7 +56,7 @@ import { KeyedQueue } from './keyed-queue.js';
  */
 const attemptsMax = 500;
 
-type TextChange = (before: DocumentText, stored: StoredNamespace) => string | Promise<string>;
+export type TextChange = (before: DocumentText, stored: StoredNamespace) => string | Promise<string>;
 
 interface NextDraft {
   /** The release that the author saw in force; default: the current one. */
@@ -173,18 +173,30 @@ export class DraftService {
   async edit(principal: Principal, id: NamespaceId, edit: EditDraft): Promise<DraftDocument> {
     principal.check('editor', [id]);
     const edits = editsOf(edit);
-    return this.rewrite(principal, id, (before) => editDocument(before.format, before.content, edits));
+    const change: TextChange = (before) => editDocument(before.format, before.content, edits);
+    return this.rewrite(principal, id, change, [...edits.keys()]);
   }
 
-  /** Replaces the draft's text. `change` runs again if another write comes first. */
-  async rewrite(principal: Principal, id: NamespaceId, change: TextChange): Promise<DraftDocument> {
+  /**
+   * Replaces the draft's text. `change` runs again if another write comes first. Conflicts with a newer release
+   * remain unless `chosenPaths` has all of them, because an unrelated edit must not decide to undo a hotfix.
+   */
+  async rewrite(
+    principal: Principal,
+    id: NamespaceId,
+    change: TextChange,
+    chosenPaths: readonly string[] = [],
+  ): Promise<DraftDocument> {
     principal.check('editor', [id]);
-    return this.editQueue.run(draftKey(id), () => this.applyEdits(id, change, principal));
+    return this.editQueue.run(draftKey(id), () =>
+      this.applyEdits(id, change, new Set(chosenPaths), principal),
+    );
   }
 
   private async applyEdits(
     id: NamespaceId,
     change: TextChange,
+    chosenPaths: ReadonlySet<string>,
     principal: Principal,
   ): Promise<DraftDocument> {
     for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
@@ -193,7 +205,9 @@ export class DraftService {
       const before = draft ?? inForceText(stored);
       const { format, extends: below } = before;
       const next = { format, extends: below, content: await editedContent(before, stored, change) };
-      const written = await this.write(stored, next, principal.actor);
+      const isConflicting = draft?.conflicts.some(({ path }) => !chosenPaths.has(path)) === true;
+      const base = isConflicting ? { basedOn: stored.draft!.row.basedOn } : {};
+      const written = await this.write(stored, { ...next, ...base }, principal.actor);
       if (written !== undefined) return written;
     }
     throw draftMoved(id);

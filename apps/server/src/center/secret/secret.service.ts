@@ -20,7 +20,7 @@ import {
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../access/principal.js';
 import { AuditWriter } from '../audit-log/audit-writer.js';
-import { DraftService } from '../draft/draft.service.js';
+import { DraftService, type TextChange } from '../draft/draft.service.js';
 import { effectiveDraft } from '../draft/effective-draft.js';
 import { currentText, DocumentSecrets } from '../keys/document-secrets.js';
 import { cleartextAt, misplacedError } from '../keys/namespace-cipher.js';
@@ -41,13 +41,15 @@ export class SecretService {
     principal.check('editor', [id]);
     checkEdits(new Map(secrets.map(({ path }) => [path, ''])));
     let wasReleasedInCleartext = false;
-    const draft = await this.drafts.rewrite(principal, id, async (before, stored) => {
+    const encrypt: TextChange = async (before, stored) => {
       const values = new Map(secrets.flatMap((secret) => cleartextOf(before, secret)));
       const current = currentText(stored);
       wasReleasedInCleartext = current !== undefined && cleartextAt(current, secrets).size > 0;
       const cipher = await this.documents.forEncrypting(id);
       return cipher.write(before, values, [...secretsOf(before), ...secretsOf(current)]);
-    });
+    };
+    const chosenPaths = secrets.flatMap(({ path, value }) => (value === undefined ? [] : [path]));
+    const draft = await this.drafts.rewrite(principal, id, encrypt, chosenPaths);
     return { draft, wasReleasedInCleartext };
   }
 
