@@ -91,6 +91,14 @@ describe('a protected environment', () => {
     expect(events[0]).toMatchObject({ env, drafts: ['shop/billing'] });
   });
 
+  it('keeps the comment of the request when the release has none', async () => {
+    await edit(2);
+    const requesting = center.releases.release(ann, { env, documents: [billing], comment: 'for the sale' });
+    await approvals.decide(bob, await requestOf(world.whileTimePasses(requesting)), 'approved');
+    await release();
+    expect((await center.drafts.read(ann, billing)).current?.comment).toBe('for the sale');
+  });
+
   it('denies approval to the requester, every editor, and users without the role', async () => {
     await center.drafts.save(cyd, billing, { content: '# only a comment\nversion: 1\n', seen: '0' });
     await edit(2, bob);

@@ -51,6 +51,7 @@ export class ApprovalGate {
       return {
         operations: [op.put(key, encodeRequest({ ...row, state: 'used' }))],
         approval: { request: id, by: row.decided?.by.name },
+        comment: row.requested.comment,
       };
     }
     if (row?.state === 'pending' || row?.state === 'rejected') throw approvalRequired(row);

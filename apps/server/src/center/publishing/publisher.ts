@@ -94,7 +94,9 @@ export class Publisher {
       );
       const moved = request.documents.filter(({ seenCurrent }, at) => seenCurrent !== inForce[at]?.revision);
       if (moved.length > 0) throw new ReleaseConflictError(moved.map(({ id }) => ({ id, what: 'current' })));
-      const released = await this.attempt(request, inForce, await admit?.());
+      const admission = await admit?.();
+      const comment = request.comment || (admission?.comment ?? '');
+      const released = await this.attempt({ ...request, comment }, inForce, admission);
       if (released !== undefined) return released;
       const edited = await this.movedDrafts(request.documents);
       if (edited.length > 0) throw new ReleaseConflictError(edited);

@@ -40,6 +40,8 @@ export interface Clearance {
   /** They mark the approval as used. */
   readonly operations: readonly Operation[];
   readonly approval?: ReleaseApproval;
+  /** The comment of the approved request, for a release that has none of its own. */
+  readonly comment?: string;
 }
 
 /** The pipeline's part of a commit. */
