@@ -27,6 +27,9 @@ export const conclaveProgram =
     ? join(repositoryRoot, 'bin/conclave')
     : join(process.env['CONCLAVE_PACKAGES'], 'server/bin/conclave');
 
+/** The executable that etcd members run. The benchmark's `--etcd` replaces it. */
+export const etcdProgram = { path: 'etcd' };
+
 /** True when a program is installed. Tests against a missing one are skipped. */
 export function hasProgram(name: string): boolean {
   return spawnSync('which', [name], { stdio: 'ignore' }).status === 0;
@@ -214,7 +217,7 @@ export class MemberProcess {
   private spawn(): Promise<number | string> {
     const own =
       this.kind === 'etcd'
-        ? ['etcd']
+        ? [etcdProgram.path]
         : [process.execPath, ...(this.options.nodeArguments ?? []), this.program, 'server'];
     const [command, ...args] = [
       ...(this.options.wrapper ?? []),
