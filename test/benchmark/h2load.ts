@@ -54,7 +54,11 @@ function flagsOf(load: Load, body: string): string[] {
   const { requests, perConnection, logFile, token } = load;
   // Without this limit, a connection whose handshake ends after the measured time sends for ever.
   const limit = `--connection-active-timeout=${Math.ceil(load.warmUpSeconds + load.seconds) + 1}`;
-  const duration = [limit, `--warm-up-time=${load.warmUpSeconds * 1000}ms`, `-D${load.seconds * 1000}ms`];
+  const duration = [
+    limit,
+    `--warm-up-time=${Math.round(load.warmUpSeconds * 1000)}ms`,
+    `-D${Math.round(load.seconds * 1000)}ms`,
+  ];
   return [
     `-c${load.connections}`,
     `-m${load.streamsPerConnection}`,
@@ -77,7 +81,8 @@ function run(
   args: readonly string[],
   { signal, requests, warmUpSeconds, seconds }: Load,
 ): Promise<string> {
-  const timeout = requests === undefined ? (warmUpSeconds + seconds + overdueSeconds) * 1000 : undefined;
+  const timeout =
+    requests === undefined ? Math.ceil(warmUpSeconds + seconds + overdueSeconds) * 1000 : undefined;
   return new Promise((resolve, reject) => {
     const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'inherit'], signal, timeout });
     let text = '';

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { register } from 'node:module';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { hasProgram, repositoryRoot } from '../members/member-process.js';
+import { etcdProgram, hasProgram, repositoryRoot } from '../members/member-process.js';
 import { measureBackup } from './backup.js';
 import { ceilingTable } from './ceiling/ceiling.js';
 import { measureCenter } from './center/center.js';
@@ -11,6 +11,9 @@ import { measurePreflight } from './center/preflight-times.js';
 import { measureRollback } from './center/rollback-times.js';
 import { type ClusterEffort, type ClusterFigures, measureCluster } from './cluster/cluster.js';
 import { measureLocks } from './center/locks.js';
+import { etcdVersion } from './etcd-version.js';
+import { latencyShapes, measureLatency } from './latency/latency.js';
+import { type RatioRow } from './latency/row.js';
 import { measureImport } from './import/import-times.js';
 import { measureMillionKeys } from './million-keys.js';
 import { compareMix, mixSettings } from './mix/mix.js';
@@ -50,15 +53,18 @@ const usage = `npm run bench -- [options]
                                restore, the time from a snapshot to the first read; locks, lock throughput
                                against release 6c23ad2, and the list of 10,000 held locks; pages, the CPU time of
                                each console page with 1,000 apps
+  --only=latency               locks, put latency and put throughput on three members; --shape takes a list of
+                               ${latencyShapes.join(', ')}
+  --etcd=PATH                  the etcd executable of all parts, default etcd on the PATH
   --against=FOLDER             instead of all parts: requests, watch and keys beside another checkout, which is built
   --backup-volume=FOLDER       where --only=backup writes its backups; by default on the data disk
   --shape=TEXT                 only rows whose name contains this
   --members=3                  three members get the mix, by default one
   --all-settings               the mix on one member, as a user, over TLS, on three members and with all three
-  --tls                        the mix goes over TLS
-  --user                       mix, profile, start and sizes run as a user with 20 permissions
-  --rounds=N                   alternating rounds per figure, default 5
-  --seconds=N                  length of a round, default 5
+  --tls                        mix and latency go over TLS
+  --user                       mix, latency, profile, start and sizes run as a user with 20 permissions
+  --rounds=N                   alternating rounds per figure, default 5; for latency 7
+  --seconds=N                  length of a round, default 5; for latency 1
   --keys=N                     keys of the parts keys and start, default 1000000
   --kills=N                    kills of a leader, default 50
   --quick                      one short round of everything, to see that it works`;
@@ -66,6 +72,7 @@ const usage = `npm run bench -- [options]
 const { values } = parseArgs({
   options: {
     only: { type: 'string', default: 'requests,mix,watch,keys,cluster,sdk,profile' },
+    etcd: { type: 'string', default: 'etcd' },
     against: { type: 'string' },
     'backup-volume': { type: 'string' },
     shape: { type: 'string', default: '' },
@@ -73,8 +80,8 @@ const { values } = parseArgs({
     'all-settings': { type: 'boolean', default: false },
     tls: { type: 'boolean', default: false },
     user: { type: 'boolean', default: false },
-    rounds: { type: 'string', default: '5' },
-    seconds: { type: 'string', default: '5' },
+    rounds: { type: 'string' },
+    seconds: { type: 'string' },
     keys: { type: 'string', default: '1000000' },
     kills: { type: 'string', default: '50' },
     quick: { type: 'boolean', default: false },
@@ -97,10 +104,10 @@ async function withTargets<T>(
   }
 }
 
-function effortOf(): ClusterEffort {
+function effortOf(defaults = { rounds: 5, seconds: 5 }): ClusterEffort {
   const quick = { rounds: 1, seconds: 1, warmUpSeconds: 1, kills: 1, transfers: 1, entriesBehind: 12_000 };
   if (values.quick) return quick;
-  const { rounds, seconds, kills } = values;
+  const { rounds = defaults.rounds, seconds = defaults.seconds, kills } = values;
   return {
     rounds: Number(rounds),
     seconds: Number(seconds),
@@ -125,6 +132,14 @@ async function mixFigures(effort: ClusterEffort): Promise<Comparison[]> {
   return [...columns].flatMap(([title, rows]) =>
     rows.map((row) => ({ ...row, name: `${title}: ${row.name}` })),
   );
+}
+
+function latencyFigures(): Promise<RatioRow[]> {
+  const shapes = values.shape === '' ? latencyShapes : values.shape.split(',');
+  const unknown = shapes.filter((shape) => !latencyShapes.includes(shape));
+  if (unknown.length > 0)
+    throw new Error(`--shape: no row "${unknown[0]}"; the rows are ${latencyShapes.join(', ')}`);
+  return measureLatency(shapes, setting, effortOf({ rounds: 7, seconds: 1 }));
 }
 
 async function clusterFigures(parts: readonly string[], effort: ClusterEffort): Promise<ClusterFigures> {
@@ -202,13 +217,13 @@ async function compareBuilds(folder: string, effort: ClusterEffort): Promise<voi
 }
 
 async function main(): Promise<void> {
-  const missing = ['etcd', 'h2load'].filter((program) => !hasProgram(program));
-  if (missing.length > 0)
-    throw new Error(`install these first: ${missing.join(', ')} (Debian: etcd-server, nghttp2-client)`);
+  if (!hasProgram('h2load')) throw new Error('install h2load first (Debian: nghttp2-client)');
+  etcdProgram.path = values.etcd;
   const effort = effortOf();
   const parts = values.only.split(',');
-  const machine = describeMachine();
+  const machine = { ...describeMachine(), etcd: etcdVersion(values.etcd) };
   process.stdout.write(`${JSON.stringify(machine)}\n\n`);
+  const latency = parts.includes('latency') ? await latencyFigures() : [];
   const comparisons: Comparison[] = [];
   if (parts.includes('requests')) {
     comparisons.push(...(await withTargets((targets) => compareRequests(targets, effort, values.shape))));
@@ -249,6 +264,7 @@ async function main(): Promise<void> {
     at: new Date().toISOString(),
     machine,
     effort,
+    latency,
     comparisons,
     millionKeys,
     cluster,

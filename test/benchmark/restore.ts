@@ -1,10 +1,10 @@
 import { execFile } from 'node:child_process';
-import { readFileSync, rmSync, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { GrpcChannel } from '@conclave/grpc';
 import { etcdserverpb } from '@conclave/protocol';
-import { conclaveProgram, type MemberKind, MemberProcess } from '../members/member-process.js';
+import { conclaveProgram, etcdProgram, type MemberKind, MemberProcess } from '../members/member-process.js';
 import { KeyLoad, keyOf } from './key-load.js';
 import { table, thousands } from './report.js';
 import { median } from './rounds.js';
@@ -73,9 +73,10 @@ async function fillAndSave(member: MemberProcess, from: number, to: number): Pro
   await member.stop('SIGKILL');
 }
 
-/** The etcdctl of both 3.4 and 3.5 can restore. */
+/** etcd 3.4 restores with etcdctl. Later versions have etcdutl next to the server. */
 function restoreCommand(kind: MemberKind): [string, ...string[]] {
-  if (kind === 'etcd') return ['etcdctl', 'snapshot', 'restore'];
+  const etcdutl = join(dirname(etcdProgram.path), 'etcdutl');
+  if (kind === 'etcd') return [existsSync(etcdutl) ? etcdutl : 'etcdctl', 'snapshot', 'restore'];
   return [process.execPath, '--import', reportPeak, conclaveProgram, 'snapshot', 'restore', '--exact'];
 }
 

@@ -31,17 +31,28 @@ export async function compare<T>(
   measure: (target: T) => Promise<number>,
   note: () => Promise<string> | string = () => '',
 ): Promise<Comparison> {
-  const figures: Record<TargetName, number[]> = { conclave: [], etcd: [] };
+  const title = `${about.name} (${about.unit})`;
+  const figures = await alternate(title, ['conclave', 'etcd'], rounds, (name) => measure(targets[name]));
+  const ratio = median(figures.conclave) / median(figures.etcd);
+  return { ...about, floor: about.floor, ...figures, ratio, note: await note() };
+}
+
+/** Measures each side once per round, and reverses their order after every round. */
+export async function alternate<Name extends string>(
+  title: string,
+  sides: readonly Name[],
+  rounds: number,
+  measure: (side: Name) => Promise<number>,
+): Promise<Record<Name, number[]>> {
+  const figures = Object.fromEntries(sides.map((side) => [side, [] as number[]])) as Record<Name, number[]>;
   for (let round = 0; round < rounds; round++) {
-    const order: TargetName[] = round % 2 === 0 ? ['conclave', 'etcd'] : ['etcd', 'conclave'];
-    for (const name of order) {
-      const figure = await measure(targets[name]);
-      figures[name].push(figure);
+    for (const side of round % 2 === 0 ? sides : [...sides].reverse()) {
+      const figure = await measure(side);
+      figures[side].push(figure);
       process.stderr.write(
-        `  ${about.name}, round ${round + 1}/${rounds}, ${name}: ${figure.toFixed(0)} ${about.unit}\n`,
+        `  ${title}, round ${round + 1}/${rounds}, ${side}: ${figure.toFixed(figure < 100 ? 2 : 0)}\n`,
       );
     }
   }
-  const ratio = median(figures.conclave) / median(figures.etcd);
-  return { ...about, floor: about.floor, ...figures, ratio, note: await note() };
+  return figures;
 }

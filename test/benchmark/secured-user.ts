@@ -35,9 +35,9 @@ export async function secure(call: Call, folder: string): Promise<string> {
   return logIn(call);
 }
 
-/** Returns a new token of the user that `secure` has made. */
-export async function logIn(call: Call): Promise<string> {
-  const request = pb.AuthenticateRequest.encode({ name: 'app', password }).finish();
+/** Returns a new token of a user that `secure` has created. */
+export async function logIn(call: Call, name: 'app' | 'root' = 'app'): Promise<string> {
+  const request = pb.AuthenticateRequest.encode({ name, password }).finish();
   const answer = await call('/etcdserverpb.Auth/Authenticate', request);
   return pb.AuthenticateResponse.decode(answer).token;
 }

@@ -4,13 +4,14 @@ import { get as httpsGet } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { type ClientOptions } from '@conclave/client';
 import { GrpcChannel } from '@conclave/grpc';
 import { etcdserverpb } from '@conclave/protocol';
 import { TestAuthority } from '../../e2e/grpc-interop/certificates.js';
 import { MemberCluster } from '../../members/member-cluster.js';
 import { type MemberKind, type MemberProcess } from '../../members/member-process.js';
 import { eventually } from '../cluster/cluster-target.js';
-import { type Call, secure } from '../secured-user.js';
+import { type Call, logIn, password, secure } from '../secured-user.js';
 import { folder } from './keys.js';
 
 /** How the members of a mix run and how they are reached. */
@@ -19,11 +20,13 @@ export interface MixSetting {
   readonly tls: boolean;
   /** True to send the requests as a user with 20 permissions. */
   readonly asUser: boolean;
+  /** The executable of another Conclave build. */
+  readonly program?: string;
 }
 
 const connections = 4;
 
-/** One or three members that get the mix. All requests go to their leader. */
+/** One or three members that get the mix. All requests go to one member, by default the leader. */
 export class MixTarget {
   /** The token of the user who sends the requests. */
   token: string | undefined;
@@ -34,13 +37,13 @@ export class MixTarget {
     readonly name: MemberKind,
     private readonly cluster: MemberCluster,
     private readonly certificates: string,
-    private leader: MemberProcess,
-    private readonly tls: boolean,
+    private member: MemberProcess,
+    readonly tls: boolean,
   ) {}
 
   static async start(
     name: MemberKind,
-    { members, tls }: MixSetting,
+    { members, tls, program }: MixSetting,
     nodeArguments: readonly string[] = [],
   ): Promise<MixTarget> {
     const certificates = mkdtempSync(join(tmpdir(), 'bench-mix-'));
@@ -55,6 +58,7 @@ export class MixTarget {
       nodeArguments,
       clientScheme: tls ? 'https' : 'http',
     });
+    if (program !== undefined) for (const member of cluster.members) member.program = program;
     const target = new MixTarget(name, cluster, certificates, cluster.members[0], tls);
     try {
       await cluster.start();
@@ -67,11 +71,21 @@ export class MixTarget {
   }
 
   get url(): string {
-    return this.leader.url;
+    return this.member.url;
+  }
+
+  /** Options for an SDK client that uses the same member, certificate and user. */
+  get clientOptions(): ClientOptions {
+    return {
+      endpoints: [this.url],
+      keyPrefix: `${folder}/`,
+      auth: this.token === undefined ? 'none' : { username: 'app', password },
+      ...(this.tls ? { tls: { caFile: join(this.certificates, 'ca.pem') } } : {}),
+    };
   }
 
   get leaderPid(): number {
-    return this.leader.pid;
+    return this.member.pid;
   }
 
   get pids(): number[] {
@@ -97,7 +111,7 @@ export class MixTarget {
     for (const member of this.cluster.members) await this.metrics(member);
   }
 
-  async metrics({ url }: MemberProcess = this.leader): Promise<string> {
+  async metrics({ url }: MemberProcess = this.member): Promise<string> {
     const get = this.tls ? httpsGet : httpGet;
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       get(`${url}/metrics`, { rejectUnauthorized: false, agent: false }, resolve).once('error', reject);
@@ -114,15 +128,42 @@ export class MixTarget {
     this.token = await secure(this.call, folder);
   }
 
+  /** Sends all further requests to a member that currently has this role. */
+  async connectTo(role: 'leader' | 'follower'): Promise<void> {
+    const isSecured = this.token !== undefined;
+    // etcd reports a member's status only to root.
+    if (isSecured) await this.authenticate('root');
+    await this.findLeader();
+    if (role === 'follower') {
+      [this.member] = this.cluster.members.filter((member) => member !== this.member);
+      await this.connect(this.member);
+    }
+    if (isSecured) await this.authenticate('app');
+  }
+
+  /** The member's current revision and term. */
+  async header(): Promise<etcdserverpb.ResponseHeader> {
+    const { RangeRequest, RangeResponse } = etcdserverpb;
+    const request = RangeRequest.fromPartial({ key: Buffer.from(`${folder}/absent`), serializable: true });
+    return RangeResponse.decode(
+      await this.call('/etcdserverpb.KV/Range', RangeRequest.encode(request).finish()),
+    ).header!;
+  }
+
   async remove(): Promise<void> {
     await Promise.all(this.channels.map((channel) => channel.close()));
     await this.cluster.remove();
     rmSync(this.certificates, { recursive: true, force: true });
   }
 
+  private async authenticate(user: 'app' | 'root'): Promise<void> {
+    this.token = undefined;
+    this.token = await logIn(this.call, user);
+  }
+
   private async findLeader(): Promise<void> {
     const { StatusRequest, StatusResponse } = etcdserverpb;
-    this.leader = await eventually('a member leads', async () => {
+    this.member = await eventually('a member leads', async () => {
       for (const member of this.cluster.members) {
         await this.connect(member);
         const status = await this.call('/etcdserverpb.Maintenance/Status', StatusRequest.encode({}).finish());

@@ -29,7 +29,7 @@ async function filled(library: KvLibrary): Promise<void> {
   for (let index = 0; index < keyCount; index++) await library.put(`benchmark/sdk/${index}`, value);
 }
 
-async function perSecond(
+export async function perSecond(
   once: (lane: number) => Promise<unknown>,
   inFlight: number,
   seconds: number,

@@ -1,0 +1,47 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { type ConclaveClient } from '@conclave/client';
+import { perSecond } from '../sdk/loads.js';
+
+/** Waits for the named lock on behalf of one client. Resolves with the function that releases it. */
+export type Acquire = (name: string) => Promise<() => Promise<unknown>>;
+
+export function sdkLock(client: ConclaveClient): Acquire {
+  return async (name) => {
+    const handle = await client.locks.mutex(name).acquire();
+    return () => handle.release();
+  };
+}
+
+/** Cycles of acquire and release per second, one after the other. */
+export function lockRate(acquire: Acquire, seconds: number): Promise<number> {
+  return perSecond(async () => (await acquire('uncontended'))(), 1, seconds);
+}
+
+/** Pairs of sequential puts per second. A lock cycle needs two durable writes, so this is its ceiling. */
+export function twoPutsRate(client: ConclaveClient, seconds: number): Promise<number> {
+  return perSecond(() => client.kv.put('ceiling', 'a').then(() => client.kv.put('ceiling', 'b')), 1, seconds);
+}
+
+/**
+ * How often per second one lock passes to another client, while all clients compete for it. A client that acquires it
+ * twice in a row has not received a hand-off.
+ *
+ * @throws when two clients hold the lock at once.
+ */
+export async function handOffRate(clients: readonly Acquire[], seconds: number): Promise<number> {
+  const end = performance.now() + seconds * 1000;
+  let [handOffs, holders] = [0, 0];
+  let previous: number | undefined;
+  const compete = async (client: number): Promise<void> => {
+    const release = await clients[client]('contended');
+    if (++holders > 1) throw new Error('two clients hold the lock at once');
+    if (previous !== undefined && previous !== client && performance.now() < end) handOffs++;
+    previous = client;
+    // Holding the lock for one event loop turn makes a second holder visible.
+    await nextTurn();
+    holders--;
+    await release();
+  };
+  await perSecond(compete, clients.length, seconds);
+  return handOffs / seconds;
+}

@@ -1,0 +1,74 @@
+import { type ConclaveClient, createClient } from '@conclave/client';
+import { releasedProgram } from '../../members/released-program.js';
+import { type MixSetting, MixTarget } from '../mix/mix-target.js';
+import { type TargetName } from '../target.js';
+import { putRate } from './put-loads.js';
+
+export type Role = 'leader' | 'follower';
+export type Security = Pick<MixSetting, 'tls' | 'asUser'>;
+
+/** The servers and clients of a run. A cluster starts when a row first needs it, and later rows reuse it. */
+export class Stage {
+  private readonly clusters = new Map<string, MixTarget>();
+  /** The clusters of the current row, with the term in which their roles were found. */
+  private readonly terms = new Map<MixTarget, bigint>();
+  private readonly cleanUps: (() => Promise<unknown>)[] = [];
+
+  constructor(readonly security: Security) {}
+
+  /** Three members, of which the one with `role` receives all requests. */
+  async cluster(name: TargetName, role: Role): Promise<MixTarget> {
+    let target = this.clusters.get(name);
+    if (target === undefined) {
+      target = await MixTarget.start(name, { ...this.security, members: 3 });
+      this.clusters.set(name, target);
+      await this.prepare(target);
+    }
+    await target.connectTo(role);
+    this.terms.set(target, (await target.header()).raft_term);
+    return target;
+  }
+
+  /** One member of this build or of a release, for the current row. */
+  async member(release?: string): Promise<MixTarget> {
+    const program = release === undefined ? {} : { program: releasedProgram(release) };
+    const target = await MixTarget.start('conclave', { ...this.security, ...program, members: 1 });
+    this.afterRow(() => target.remove());
+    await this.prepare(target);
+    return target;
+  }
+
+  /** An SDK client with its own connection and session, for the current row. */
+  client(target: MixTarget): ConclaveClient {
+    const client = createClient(target.clientOptions);
+    this.afterRow(() => client.close());
+    return client;
+  }
+
+  afterRow(cleanUp: () => Promise<unknown>): void {
+    this.cleanUps.unshift(cleanUp);
+  }
+
+  /** @throws when an election has invalidated the roles that the row names. */
+  async checkRoles(): Promise<void> {
+    for (const [target, term] of this.terms) {
+      if ((await target.header()).raft_term !== term)
+        throw new Error(`${target.name} held an election during the row; repeat it on an idle machine`);
+    }
+  }
+
+  async endRow(): Promise<void> {
+    this.terms.clear();
+    for (const cleanUp of this.cleanUps.splice(0)) await cleanUp();
+  }
+
+  async remove(): Promise<void> {
+    for (const target of this.clusters.values()) await target.remove();
+  }
+
+  /** Concurrent puts give V8 the thousands of requests that it needs, within seconds. etcd gets the same load. */
+  private async prepare(target: MixTarget): Promise<void> {
+    if (this.security.asUser) await target.logIn();
+    await putRate(target, 20, 2);
+  }
+}
