@@ -1,6 +1,6 @@
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { register } from 'node:module';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { etcdProgram, hasProgram, repositoryRoot } from '../members/member-process.js';
 import { measureBackup } from './backup.js';
@@ -13,11 +13,12 @@ import { type ClusterEffort, type ClusterFigures, measureCluster } from './clust
 import { measureLocks } from './center/locks.js';
 import { etcdVersion } from './etcd-version.js';
 import { latencyShapes, measureLatency } from './latency/latency.js';
-import { type RatioRow } from './latency/row.js';
 import { measureImport } from './import/import-times.js';
 import { measureMillionKeys } from './million-keys.js';
-import { compareMix, mixSettings } from './mix/mix.js';
+import { compareMix, headlineRows, mixSettings } from './mix/mix.js';
+import { compareBuilds } from './other-build.js';
 import { profileMix } from './profile.js';
+import { type RatioRow, ratioRowTable } from './ratio-row.js';
 import {
   comparisonTable,
   describeMachine,
@@ -35,7 +36,7 @@ import { sizeTable } from './sizes/size-table.js';
 import { measureSizes } from './sizes/sizes.js';
 import { measureRestore } from './restore.js';
 import { measureStart } from './start.js';
-import { Target, type TargetName } from './target.js';
+import { withTargets } from './target.js';
 import { measureUsers } from './users.js';
 import { compareWatch } from './watch.js';
 
@@ -53,10 +54,11 @@ const usage = `npm run bench -- [options]
                                restore, the time from a snapshot to the first read; locks, lock throughput
                                against release 6c23ad2, and the list of 10,000 held locks; pages, the CPU time of
                                each console page with 1,000 apps
-  --only=latency               locks, put latency and put throughput on three members; --shape takes a list of
-                               ${latencyShapes.join(', ')}
+  --only=latency               locks, puts and releases on three members; --shape takes a list of
+                               ${latencyShapes.join(', ')}; not by default: failover
+  --only=headline              six rows of the mix, on one member and on three
   --etcd=PATH                  the etcd executable of all parts, default etcd on the PATH
-  --against=FOLDER             instead of all parts: requests, watch and keys beside another checkout, which is built
+  --against=FOLDER             instead of all parts: requests, watch, SDK and keys against another built checkout
   --backup-volume=FOLDER       where --only=backup writes its backups; by default on the data disk
   --shape=TEXT                 only rows whose name contains this
   --members=3                  three members get the mix, by default one
@@ -64,7 +66,7 @@ const usage = `npm run bench -- [options]
   --tls                        mix and latency go over TLS
   --user                       mix, latency, profile, start and sizes run as a user with 20 permissions
   --rounds=N                   alternating rounds per figure, default 5; for latency 7
-  --seconds=N                  length of a round, default 5; for latency 1
+  --seconds=N                  length of a round, default 5; for latency and --against 1, for headline 0.5
   --keys=N                     keys of the parts keys and start, default 1000000
   --kills=N                    kills of a leader, default 50
   --quick                      one short round of everything, to see that it works`;
@@ -88,21 +90,6 @@ const { values } = parseArgs({
     help: { type: 'boolean', default: false },
   },
 });
-
-async function withTargets<T>(
-  run: (targets: Record<TargetName, Target>) => Promise<T>,
-  peer?: string,
-): Promise<T> {
-  const targets = { conclave: await Target.create('conclave'), etcd: await Target.create('etcd', peer) };
-  try {
-    await targets.conclave.start();
-    await targets.etcd.start();
-    return await run(targets);
-  } finally {
-    await targets.conclave.remove();
-    await targets.etcd.remove();
-  }
-}
 
 function effortOf(defaults = { rounds: 5, seconds: 5 }): ClusterEffort {
   const quick = { rounds: 1, seconds: 1, warmUpSeconds: 1, kills: 1, transfers: 1, entriesBehind: 12_000 };
@@ -134,12 +121,18 @@ async function mixFigures(effort: ClusterEffort): Promise<Comparison[]> {
   );
 }
 
-function latencyFigures(): Promise<RatioRow[]> {
+async function latencyFigures(): Promise<RatioRow[]> {
+  const known = [...latencyShapes, 'failover'];
   const shapes = values.shape === '' ? latencyShapes : values.shape.split(',');
-  const unknown = shapes.filter((shape) => !latencyShapes.includes(shape));
+  const unknown = shapes.filter((shape) => !known.includes(shape));
   if (unknown.length > 0)
-    throw new Error(`--shape: no row "${unknown[0]}"; the rows are ${latencyShapes.join(', ')}`);
-  return measureLatency(shapes, setting, effortOf({ rounds: 7, seconds: 1 }));
+    throw new Error(`--shape: no row "${unknown[0]}"; the rows are ${known.join(', ')}`);
+  if (shapes.includes('failover') && (values.tls || values.user))
+    throw new Error('--shape=failover supports neither --tls nor --user; run it without them');
+  const effort = effortOf({ rounds: 7, seconds: 1 });
+  const rows = await measureLatency(shapes, setting, { ...effort, instances: values.quick ? 20 : 1_000 });
+  if (shapes.includes('failover')) await clusterFigures(['failover'], effort);
+  return rows;
 }
 
 async function clusterFigures(parts: readonly string[], effort: ClusterEffort): Promise<ClusterFigures> {
@@ -201,21 +194,6 @@ async function ceilingFigures(effort: ClusterEffort): Promise<void> {
   process.stdout.write(`${await withTargets((targets) => ceilingTable(targets, effort))}\n\n`);
 }
 
-/** The member of another checkout takes the place of etcd. */
-async function compareBuilds(folder: string, effort: ClusterEffort): Promise<void> {
-  const program = resolve(folder, 'bin/conclave');
-  if (!existsSync(program))
-    throw new Error(`--against: ${program} is missing; name the folder of a checkout`);
-  const rates = [
-    ...(await withTargets((targets) => compareRequests(targets, effort, values.shape), program)),
-    await withTargets((targets) => compareWatch(targets, effort), program),
-  ];
-  const rows = rates.map((row) => ({ ...row, floor: 1, note: '' }));
-  process.stdout.write(`${comparisonTable(rows, 'the other build')}\n\n`);
-  const filled = await withTargets((targets) => measureMillionKeys(targets, keys, effort.seconds), program);
-  process.stdout.write(`${millionKeyTable(filled, 'the other build')}\n\n`);
-}
-
 async function main(): Promise<void> {
   if (!hasProgram('h2load')) throw new Error('install h2load first (Debian: nghttp2-client)');
   etcdProgram.path = values.etcd;
@@ -224,6 +202,10 @@ async function main(): Promise<void> {
   const machine = { ...describeMachine(), etcd: etcdVersion(values.etcd) };
   process.stdout.write(`${JSON.stringify(machine)}\n\n`);
   const latency = parts.includes('latency') ? await latencyFigures() : [];
+  const headline = parts.includes('headline')
+    ? await headlineRows(effortOf({ rounds: 5, seconds: 0.5 }))
+    : [];
+  if (headline.length > 0) process.stdout.write(`${ratioRowTable(headline)}\n\n`);
   const comparisons: Comparison[] = [];
   if (parts.includes('requests')) {
     comparisons.push(...(await withTargets((targets) => compareRequests(targets, effort, values.shape))));
@@ -265,6 +247,7 @@ async function main(): Promise<void> {
     machine,
     effort,
     latency,
+    headline,
     comparisons,
     millionKeys,
     cluster,
@@ -275,5 +258,6 @@ async function main(): Promise<void> {
 }
 
 if (values.help) process.stdout.write(`${usage}\n`);
-else if (values.against !== undefined) await compareBuilds(values.against, effortOf());
+else if (values.against !== undefined)
+  await compareBuilds(values.against, effortOf({ rounds: 5, seconds: 1 }), keys, values.shape);
 else await main();

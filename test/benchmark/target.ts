@@ -60,3 +60,19 @@ export class Target {
     return { resident: kilobytes('VmRSS') * 1024, anonymous: kilobytes('RssAnon') * 1024 };
   }
 }
+
+/** Runs with one member of each kind. `peer` is the executable of a Conclave build that replaces etcd. */
+export async function withTargets<T>(
+  run: (targets: Record<TargetName, Target>) => Promise<T>,
+  peer?: string,
+): Promise<T> {
+  const targets = { conclave: await Target.create('conclave'), etcd: await Target.create('etcd', peer) };
+  try {
+    await targets.conclave.start();
+    await targets.etcd.start();
+    return await run(targets);
+  } finally {
+    await targets.conclave.remove();
+    await targets.etcd.remove();
+  }
+}

@@ -1,4 +1,4 @@
-import { type ConclaveClient, createClient } from '@conclave/client';
+import * as currentSdk from '@conclave/client';
 import { type Figures } from '../sdk/task.js';
 
 export const fleetNamespace = { env: 'prod', app: 'shop', namespace: 'billing' } as const;
@@ -14,6 +14,11 @@ export interface FleetTask {
   readonly releases: number;
   /** For preflight: the instances are spread over this many builds, and each has a validator. */
   readonly builds?: number;
+  /** The URL of another build of the SDK. */
+  readonly sdk?: string;
+  readonly connection?: Pick<currentSdk.ClientOptions, 'auth' | 'tls'>;
+  /** Adds figures for each round of this many releases: `p99Ms0`, `medianMs0`, `p99Ms1` and so on. */
+  readonly releasesPerRound?: number;
 }
 
 /**
@@ -25,6 +30,7 @@ export interface FleetTask {
 export async function followReleases(address: string, task: FleetTask): Promise<Figures> {
   const { first, size, warmUps, releases } = task;
   const endpoints = address.split(',');
+  const sdk = task.sdk === undefined ? currentSdk : ((await import(task.sdk)) as typeof currentSdk);
   const delays: number[] = [];
   let missing = size * releases;
   let isOver: () => void = () => undefined;
@@ -34,23 +40,39 @@ export async function followReleases(address: string, task: FleetTask): Promise<
     if (--missing === 0) isOver();
   };
   const clients = Array.from({ length: size }, (_, at) =>
-    startInstance(endpoints, first + at, arrived, task.builds),
+    startInstance(sdk, endpoints, first + at, arrived, task),
   );
   await over;
   await Promise.all(clients.map((client) => client.close()));
-  delays.sort((a, b) => a - b);
-  return { p99Ms: delays[Math.floor(delays.length * 0.99)], medianMs: delays[delays.length >> 1] };
+  const figures = percentiles(delays, '');
+  const perRound = size * (task.releasesPerRound ?? Infinity);
+  for (let round = 0; (round + 1) * perRound <= delays.length; round++)
+    Object.assign(
+      figures,
+      percentiles(delays.slice(round * perRound, (round + 1) * perRound), String(round)),
+    );
+  return figures;
+}
+
+function percentiles(delays: readonly number[], suffix: string): Figures {
+  const sorted = [...delays].sort((a, b) => a - b);
+  return {
+    [`p99Ms${suffix}`]: sorted[Math.floor(sorted.length * 0.99)],
+    [`medianMs${suffix}`]: sorted[sorted.length >> 1],
+  };
 }
 
 function startInstance(
+  sdk: typeof currentSdk,
   endpoints: readonly string[],
   number: number,
   arrived: (sentAt: unknown) => void,
-  builds: number | undefined,
-): ConclaveClient {
+  { builds, connection }: FleetTask,
+): currentSdk.ConclaveClient {
   const at = number % endpoints.length;
   const { app, env, namespace } = fleetNamespace;
-  const client = createClient({
+  const client = sdk.createClient({
+    ...connection,
     endpoints: [...endpoints.slice(at), ...endpoints.slice(0, at)],
     config: {
       app,

@@ -2,7 +2,8 @@ import { CenterClient } from '@conclave/center-api';
 import { type MemberCluster } from '../../members/member-cluster.js';
 import { type Limit } from '../cluster/limit.js';
 import { inClientProcess } from '../sdk/client-process.js';
-import { fleetNamespace } from './fleet.js';
+import { type Figures } from '../sdk/task.js';
+import { type FleetTask, fleetNamespace } from './fleet.js';
 
 const { env, ...document } = fleetNamespace;
 /**
@@ -10,40 +11,88 @@ const { env, ...document } = fleetNamespace;
  */
 const processes = 2;
 /** The first releases are slower, until the code is compiled. */
-const warmUps = 5;
+export const warmUps = 5;
 const releases = 25;
 /** The pause between releases, in which the instances report. People do not release faster than that. */
 const settledMs = 2_000;
+const startLimitMs = 180_000;
 
 /** Measures the time from saving and releasing a value to the callback in each of many instances. */
 export async function measureRelease(cluster: MemberCluster, instances: number): Promise<Limit> {
   const [url = ''] = cluster.urls;
   const center = new CenterClient({ url, author: { kind: 'person', name: 'Ann' } });
-  await center.createEnv({ name: env });
-  await center.createApp({ name: document.app });
-  await center.createNamespace(document.app, { name: document.namespace });
-  const release = async (): Promise<void> => {
-    await center.editDraft(fleetNamespace, { set: { sentAt: Date.now() } });
-    await center.release({ env, documents: [document] });
-    await pause(settledMs);
-  };
-  await release();
-  const fleets = Array.from({ length: processes }, (_, at) => {
-    const size = instances / processes;
-    const task = { kind: 'fleet', first: at * size, size, warmUps, releases } as const;
-    return inClientProcess({ library: 'conclave', address: cluster.addresses, task });
-  });
-  while ((await center.instances(env)).length < instances) await pause(500);
+  const release = await prepareReleases(center);
+  const fleet = await startFleet(
+    { center, release, addresses: cluster.addresses, instances },
+    { warmUps, releases },
+  );
   for (let round = 0; round < releases; round++) await release();
-  const figures = await Promise.all(fleets);
-  const worst = (name: string): number => Math.max(...figures.map((each) => each[name]));
+  const worst = await fleet.figures();
   return {
     name: `value saved and released, to callback in ${instances.toLocaleString('en-US')} instances, p99`,
     unit: 'ms',
-    value: worst('p99Ms'),
+    value: worst['p99Ms'],
     atMost: 250,
-    note: `median ${worst('medianMs').toFixed(0)} ms; three members`,
+    note: `median ${worst['medianMs'].toFixed(0)} ms; three members`,
   };
+}
+
+/** Creates and releases the namespace. Returns a function that releases a new value, and reports how long that took. */
+export async function prepareReleases(center: CenterClient): Promise<() => Promise<number>> {
+  await center.createEnv({ name: env });
+  await center.createApp({ name: document.app });
+  await center.createNamespace(document.app, { name: document.namespace });
+  const release = async (): Promise<number> => {
+    const sentAt = Date.now();
+    await center.editDraft(fleetNamespace, { set: { sentAt } });
+    await center.release({ env, documents: [document] });
+    const elapsedMs = Date.now() - sentAt;
+    await pause(settledMs);
+    return elapsedMs;
+  };
+  await release();
+  return release;
+}
+
+export interface Fleet {
+  release(): Promise<number>;
+  /** Resolves after the last release, with each figure of the process in which it is worst. */
+  figures(): Promise<Figures>;
+}
+
+interface FleetSetting {
+  readonly center: CenterClient;
+  readonly release: () => Promise<number>;
+  readonly addresses: string;
+  readonly instances: number;
+  /** Aborting kills the processes. */
+  readonly signal?: AbortSignal;
+}
+
+/** Resolves when all instances have reported. */
+export async function startFleet(
+  { center, release, addresses, instances, signal }: FleetSetting,
+  options: Omit<FleetTask, 'kind' | 'first' | 'size'>,
+): Promise<Fleet> {
+  const size = instances / processes;
+  const finished = Promise.all(
+    Array.from({ length: processes }, (_, at) => {
+      const task = { ...options, kind: 'fleet', first: at * size, size } as const;
+      return inClientProcess({ library: 'conclave', address: addresses, task }, signal);
+    }),
+  );
+  const deadline = performance.now() + startLimitMs;
+  do {
+    if (performance.now() > deadline) throw new Error(`not all of ${instances} instances have started`);
+    await Promise.race([pause(500), finished]);
+  } while ((await center.instances(env)).length < instances);
+  const figures = async (): Promise<Figures> => {
+    const all = await finished;
+    return Object.fromEntries(
+      Object.keys(all[0]).map((name) => [name, Math.max(...all.map((each) => each[name]))]),
+    );
+  };
+  return { release, figures };
 }
 
 function pause(ms: number): Promise<void> {

@@ -1,16 +1,17 @@
 import { type Effort } from '../requests.js';
 import { alternate } from '../rounds.js';
-import { handOffRate, lockRate, sdkLock, twoPutsRate } from './lock-loads.js';
+import { type Acquire, contendedRates, lockRate, sdkLock, twoPutsRate } from './lock-loads.js';
 import { putRate, steadyPutP99, steadyRate } from './put-loads.js';
-import { type RatioRow, ratioRowTable, type Series } from './row.js';
-import { type Role, type Security, Stage } from './stage.js';
+import { releaseDelays } from './release-delays.js';
+import { type RatioRow, ratioRowTable, type Series } from '../ratio-row.js';
+import { previousRelease, type Role, type Security, Stage } from './stage.js';
 
 /** Runs one side of a row for some seconds, and returns its figure. */
 type Side = (seconds: number) => Promise<number>;
-type Measurement = (stage: Stage, effort: Effort) => Promise<RatioRow[]>;
+type LatencyEffort = Effort & { readonly instances: number };
+type Measurement = (stage: Stage, effort: LatencyEffort) => Promise<RatioRow[]>;
 
 const firstRelease = '452b565';
-const previousRelease = '6c23ad2';
 const competitors = 10;
 /** V8 optimizes by the number of calls, so a warm-up by time alone would leave the slower side colder. */
 const callsPerWarmUpSecond = 1_500;
@@ -23,6 +24,7 @@ const measurements: Readonly<Record<string, Measurement>> = {
   leader: (stage, effort) => putThroughput(stage, effort, 'leader'),
   follower: (stage, effort) => putThroughput(stage, effort, 'follower'),
   single: singleConnection,
+  release: releases,
 };
 
 export const latencyShapes = Object.keys(measurements);
@@ -31,7 +33,7 @@ export const latencyShapes = Object.keys(measurements);
 export async function measureLatency(
   shapes: readonly string[],
   security: Security,
-  effort: Effort,
+  effort: LatencyEffort,
 ): Promise<RatioRow[]> {
   const stage = new Stage(security);
   const rows: RatioRow[] = [];
@@ -85,6 +87,11 @@ async function uncontendedLock(stage: Stage, effort: Effort): Promise<RatioRow[]
     etcd: (seconds) => lockRate(sdkLock(theirs), seconds),
     'two puts': (seconds) => twoPutsRate(ours, seconds),
   };
+  const redis = await stage.redis();
+  for (const [name, servers] of redis) {
+    const acquire = servers.client();
+    sides[name] = (seconds) => lockRate(acquire, seconds);
+  }
   const series = await measure('lock', sides, effort);
   return [
     rateRow('Uncontended lock and release, over etcd', series['Conclave'], series['etcd'], 1.3),
@@ -93,25 +100,42 @@ async function uncontendedLock(stage: Stage, effort: Effort): Promise<RatioRow[]
       series['two puts'],
       series['etcd'],
     ),
+    ...redis.map(([name]) => redlockRow('Uncontended lock and release', series['Conclave'], series[name])),
   ];
 }
 
 async function handOffs(stage: Stage, effort: Effort): Promise<RatioRow[]> {
   const target = await stage.cluster('conclave', 'leader');
-  const clients = Array.from({ length: competitors }, () => sdkLock(stage.client(target)));
-  const sides: Record<string, Side> = {
-    Conclave: (seconds) => handOffRate(clients, seconds),
-    puts: (seconds) => putRate(target, 1, seconds),
+  const redis = await stage.redis();
+  const acquisitions: Record<string, number[]> = {};
+  const competing = (name: string, connect: () => Acquire): Side => {
+    const clients = Array.from({ length: competitors }, connect);
+    acquisitions[name] = [];
+    return async (seconds) => {
+      const rates = await contendedRates(clients, seconds);
+      acquisitions[name].push(rates.acquisitions);
+      return rates.handOffs;
+    };
   };
+  const sides: Record<string, Side> = {
+    puts: (seconds) => putRate(target, 1, seconds),
+    Conclave: competing('Conclave', () => sdkLock(stage.client(target))),
+  };
+  for (const [name, servers] of redis) sides[name] = competing(name, () => servers.client());
+  const acquired = (name: string): Series => ({ name, figures: acquisitions[name].slice(-effort.rounds) });
   const series = await measure('hand-off', sides, effort);
+  const ours = series['Conclave'];
   return [
-    rateRow(
-      'Hand-offs of one lock among ten clients, over sequential puts',
-      series['Conclave'],
-      series['puts'],
-      0.45,
-    ),
+    rateRow('Hand-offs of one lock among ten clients, over sequential puts', ours, series['puts'], 0.45),
+    ...redis.flatMap(([name]) => [
+      redlockRow('Hand-offs', ours, series[name]),
+      redlockRow('Acquisitions by any of the ten', acquired('Conclave'), acquired(name)),
+    ]),
   ];
+}
+
+function redlockRow(what: string, ours: Series, redlock: Series): RatioRow {
+  return rateRow(`${what}, over ${redlock.name}`, ours, { ...redlock, name: 'Redlock' });
 }
 
 async function steadyPuts(stage: Stage, effort: Effort): Promise<RatioRow[]> {
@@ -140,7 +164,7 @@ async function putThroughput(stage: Stage, effort: Effort, role: Role): Promise<
 async function singleConnection(stage: Stage, effort: Effort): Promise<RatioRow[]> {
   // The first release has no authentication.
   const release = stage.security.asUser || stage.security.tls ? previousRelease : firstRelease;
-  const [ours, earlier] = [await stage.member(), await stage.member(release)];
+  const [ours, earlier] = [await stage.temporary(1), await stage.temporary(1, release)];
   const sides: Record<string, Side> = {
     Conclave: (seconds) => putRate(ours, 1, seconds),
     [release]: (seconds) => putRate(earlier, 1, seconds),
@@ -148,4 +172,10 @@ async function singleConnection(stage: Stage, effort: Effort): Promise<RatioRow[
   const series = await measure('single', sides, effort);
   const name = `Puts on one connection and one member, over ${release}`;
   return [rateRow(name, series['Conclave'], series[release], 1)];
+}
+
+async function releases(stage: Stage, { rounds, instances }: LatencyEffort): Promise<RatioRow[]> {
+  // Idle members still send heartbeats, and this row starts six of its own.
+  await stage.remove();
+  return releaseDelays(stage, rounds, instances);
 }

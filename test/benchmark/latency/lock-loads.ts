@@ -23,19 +23,25 @@ export function twoPutsRate(client: ConclaveClient, seconds: number): Promise<nu
 }
 
 /**
- * How often per second one lock passes to another client, while all clients compete for it. A client that acquires it
- * twice in a row has not received a hand-off.
+ * How often per second one lock is acquired while all clients compete for it, and how often it passes to another
+ * client. The two differ for a lock without a queue, which its last holder usually acquires again.
  *
  * @throws when two clients hold the lock at once.
  */
-export async function handOffRate(clients: readonly Acquire[], seconds: number): Promise<number> {
+export async function contendedRates(
+  clients: readonly Acquire[],
+  seconds: number,
+): Promise<{ handOffs: number; acquisitions: number }> {
   const end = performance.now() + seconds * 1000;
-  let [handOffs, holders] = [0, 0];
+  let [handOffs, acquisitions, holders] = [0, 0, 0];
   let previous: number | undefined;
   const compete = async (client: number): Promise<void> => {
     const release = await clients[client]('contended');
     if (++holders > 1) throw new Error('two clients hold the lock at once');
-    if (previous !== undefined && previous !== client && performance.now() < end) handOffs++;
+    if (performance.now() < end) {
+      acquisitions++;
+      if (previous !== undefined && previous !== client) handOffs++;
+    }
     previous = client;
     // Holding the lock for one event loop turn makes a second holder visible.
     await nextTurn();
@@ -43,5 +49,5 @@ export async function handOffRate(clients: readonly Acquire[], seconds: number):
     await release();
   };
   await perSecond(compete, clients.length, seconds);
-  return handOffs / seconds;
+  return { handOffs: handOffs / seconds, acquisitions: acquisitions / seconds };
 }

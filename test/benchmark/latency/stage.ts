@@ -1,18 +1,22 @@
 import { type ConclaveClient, createClient } from '@conclave/client';
+import { hasProgram } from '../../members/member-process.js';
 import { releasedProgram } from '../../members/released-program.js';
 import { type MixSetting, MixTarget } from '../mix/mix-target.js';
 import { type TargetName } from '../target.js';
 import { putRate } from './put-loads.js';
+import { RedisServers } from './redis-servers.js';
 
 export type Role = 'leader' | 'follower';
 export type Security = Pick<MixSetting, 'tls' | 'asUser'>;
+
+export const previousRelease = '6c23ad2';
 
 /** The servers and clients of a run. A cluster starts when a row first needs it, and later rows reuse it. */
 export class Stage {
   private readonly clusters = new Map<string, MixTarget>();
   /** The clusters of the current row, with the term in which their roles were found. */
   private readonly terms = new Map<MixTarget, bigint>();
-  private readonly cleanUps: (() => Promise<unknown>)[] = [];
+  private readonly cleanUps: (() => unknown)[] = [];
 
   constructor(readonly security: Security) {}
 
@@ -29,10 +33,10 @@ export class Stage {
     return target;
   }
 
-  /** One member of this build or of a release, for the current row. */
-  async member(release?: string): Promise<MixTarget> {
+  /** Members of this build or of a release, for the current row. */
+  async temporary(members: 1 | 3, release?: string): Promise<MixTarget> {
     const program = release === undefined ? {} : { program: releasedProgram(release) };
-    const target = await MixTarget.start('conclave', { ...this.security, ...program, members: 1 });
+    const target = await MixTarget.start('conclave', { ...this.security, ...program, members });
     this.afterRow(() => target.remove());
     await this.prepare(target);
     return target;
@@ -45,7 +49,34 @@ export class Stage {
     return client;
   }
 
-  afterRow(cleanUp: () => Promise<unknown>): void {
+  /** A signal that aborts when the current row ends. */
+  rowSignal(): AbortSignal {
+    const controller = new AbortController();
+    this.afterRow(() => controller.abort());
+    return controller.signal;
+  }
+
+  /** Redis for the current row, by name. It has neither TLS nor a user, so secured runs have none. */
+  async redis(): Promise<[name: string, servers: RedisServers][]> {
+    if (this.security.tls || this.security.asUser) return [];
+    if (!hasProgram('redis-server')) {
+      process.stdout.write('Redlock is skipped: redis-server is not installed (Debian: redis-server).\n\n');
+      return [];
+    }
+    const started: [string, RedisServers][] = [];
+    for (const isDurable of [false, true]) {
+      const servers = new RedisServers();
+      this.afterRow(() => servers.remove());
+      await servers.start(isDurable);
+      started.push([
+        isDurable ? 'Redlock with `appendfsync always`' : 'Redlock without persistence',
+        servers,
+      ]);
+    }
+    return started;
+  }
+
+  afterRow(cleanUp: () => unknown): void {
     this.cleanUps.unshift(cleanUp);
   }
 
@@ -62,8 +93,10 @@ export class Stage {
     for (const cleanUp of this.cleanUps.splice(0)) await cleanUp();
   }
 
+  /** Stops the shared clusters. A later row would start them again. */
   async remove(): Promise<void> {
     for (const target of this.clusters.values()) await target.remove();
+    this.clusters.clear();
   }
 
   /** Concurrent puts give V8 the thousands of requests that it needs, within seconds. etcd gets the same load. */

@@ -11,6 +11,9 @@ export interface MixRow {
   run(target: MixTarget, effort: Effort): Promise<number>;
 }
 
+/** A part of the rows' names, or a list of whole names. */
+export type RowSelection = string | readonly string[];
+
 /** Requests of this size fill gigabytes within seconds, so their rounds are short. */
 const bulkyBytes = 10_000;
 
@@ -18,13 +21,15 @@ const bulkyBytes = 10_000;
  * The rows for one store. Requests that are always the same come from h2load. Those that vary come from this process, over
  * 4 connections. Reads come first, because writes slow down the reads of etcd, and large writes last.
  */
-export function mixRows(prepared: Prepared, nameContains: string): MixRow[] {
+export function mixRows(prepared: Prepared, selection: RowSelection): MixRow[] {
   const shapes = mixShapes(prepared);
   const reads = shapes.filter(({ path }) => path.endsWith('/Range'));
   const bulky = shapes.filter(isBulky);
   const others = shapes.filter((shape) => !reads.includes(shape) && !isBulky(shape));
   const rows = [...reads.map(repeated), ...variedLoads.map(varied), ...[...others, ...bulky].map(repeated)];
-  return rows.filter(({ name }) => name.includes(nameContains));
+  return rows.filter(({ name }) =>
+    typeof selection === 'string' ? name.includes(selection) : selection.includes(name),
+  );
 }
 
 function isBulky({ message }: MixShape): boolean {

@@ -80,8 +80,17 @@ export class MixTarget {
       endpoints: [this.url],
       keyPrefix: `${folder}/`,
       auth: this.token === undefined ? 'none' : { username: 'app', password },
-      ...(this.tls ? { tls: { caFile: join(this.certificates, 'ca.pem') } } : {}),
+      ...(this.tls ? { tls: { caFile: this.caFile } } : {}),
     };
+  }
+
+  get caFile(): string {
+    return join(this.certificates, 'ca.pem');
+  }
+
+  /** The addresses of all members, separated by commas. */
+  get addresses(): string {
+    return this.cluster.addresses;
   }
 
   get leaderPid(): number {

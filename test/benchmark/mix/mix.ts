@@ -1,11 +1,12 @@
 import { etcdserverpb } from '@conclave/protocol';
+import { comparedRow, type RatioRow } from '../ratio-row.js';
 import { type Effort } from '../requests.js';
 import { compare, type Comparison, median } from '../rounds.js';
 import { type TargetName } from '../target.js';
 import { type Call } from '../secured-user.js';
 import { fill } from './keys.js';
 import { type MixSetting, MixTarget } from './mix-target.js';
-import { type MixRow, mixRows } from './mix-row.js';
+import { type MixRow, mixRows, type RowSelection } from './mix-row.js';
 import { type Prepared, singleKeys } from './shapes.js';
 import { tallied, type Tally } from './tally.js';
 
@@ -22,11 +23,31 @@ export const mixSettings: Readonly<Record<string, MixSetting>> = {
   'all three together': { members: 3, tls: true, asUser: true },
 };
 
+/** Common requests, and the two kinds of put at which Conclave's lead is smallest. */
+const headline = [
+  'get',
+  'prefix of 100 keys',
+  '90 gets to 10 puts of random keys',
+  'put',
+  'put, 1 connection',
+  'put, value of 10 KB',
+];
+
+/** The part of the mix that the benchmarks page publishes. */
+export async function headlineRows(effort: Effort): Promise<RatioRow[]> {
+  const rows: RatioRow[] = [];
+  for (const title of ['one member', 'three members']) {
+    for (const row of await compareMix(mixSettings[title], effort, headline))
+      rows.push(comparedRow({ ...row, name: `${title}: ${row.name}` }, 'etcd'));
+  }
+  return rows;
+}
+
 /** Compares the requests that people send. */
 export async function compareMix(
   setting: MixSetting,
   effort: Effort,
-  nameContains: string,
+  selection: RowSelection,
 ): Promise<Comparison[]> {
   const started: MixTarget[] = [];
   try {
@@ -36,9 +57,9 @@ export async function compareMix(
     const prepared = { conclave: await prepare(conclave.call), etcd: await prepare(etcd.call) };
     for (const target of started) await target.restart();
     if (setting.asUser) for (const target of started) await target.logIn();
-    const ofEtcd = mixRows(prepared.etcd, nameContains);
+    const ofEtcd = mixRows(prepared.etcd, selection);
     const results: Comparison[] = [];
-    for (const [at, ours] of mixRows(prepared.conclave, nameContains).entries()) {
+    for (const [at, ours] of mixRows(prepared.conclave, selection).entries()) {
       results.push(
         await compareRow(targets, shortened(effort, setting), { conclave: ours, etcd: ofEtcd[at] }),
       );

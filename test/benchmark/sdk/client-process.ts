@@ -14,9 +14,10 @@ interface Order {
 }
 
 /** Runs a measurement in a new client process, so that each library starts with an empty heap. */
-export async function inClientProcess(order: Order): Promise<Figures> {
+export async function inClientProcess(order: Order, signal?: AbortSignal): Promise<Figures> {
   const child = spawn(process.execPath, [fileURLToPath(import.meta.url), JSON.stringify(order)], {
     stdio: ['ignore', 'pipe', 'inherit'],
+    signal,
   });
   let printed = '';
   child.stdout.on('data', (chunk) => (printed += String(chunk)));
@@ -24,7 +25,10 @@ export async function inClientProcess(order: Order): Promise<Figures> {
     child.on('error', reject);
     child.on('close', resolve);
   });
-  if (code !== 0) throw new Error(`the client process ended with ${code}: ${JSON.stringify(order)}`);
+  if (code !== 0)
+    throw new Error(
+      `the client process ended with ${code}: ${order.task.kind} with ${order.library} at ${order.address}`,
+    );
   return JSON.parse(printed) as Figures;
 }
 

@@ -16,8 +16,9 @@ export function openLibrary(name: LibraryName, address: string): KvLibrary {
   return name === 'conclave' ? openConclave(address) : openEtcd3(address);
 }
 
-function openConclave(address: string): KvLibrary {
-  const client = createClient({ endpoints: [address] });
+/** @param create The `createClient` of another build of the SDK. */
+export function openConclave(address: string, create = createClient): KvLibrary {
+  const client = create({ endpoints: [address] });
   return {
     put: (key, value) => client.kv.put(key, value),
     get: async (key) => (await client.kv.get(key))?.value.toString(),

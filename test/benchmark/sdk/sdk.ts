@@ -34,7 +34,14 @@ const pairs: Readonly<Record<Pair, { readonly library: LibraryName; readonly tar
 };
 
 /** The usual effort gives 5,000 calls. The rate of locks rises until then, with both libraries. */
-const callsPerWarmUpSecond = 2_500;
+export const callsPerWarmUpSecond = 2_500;
+
+export const sdkLoads = [
+  { name: 'put, 100 in flight', floor: 5, kind: 'put', inFlight: 100 },
+  { name: 'get, 100 in flight', floor: 5, kind: 'get', inFlight: 100 },
+  { name: 'lock and release, one after the other', floor: 3, kind: 'lock', inFlight: 1 },
+  { name: 'lock and release, 100 locks at once', floor: 3, kind: 'lock', inFlight: 100 },
+] as const;
 
 /**
  * Compares the SDK with npm `etcd3`. Each measurement has a new client process, and the rounds alternate
@@ -42,17 +49,10 @@ const callsPerWarmUpSecond = 2_500;
  */
 export async function measureSdk(targets: Targets, effort: Effort): Promise<SdkFigures> {
   const { seconds } = effort;
-  const many = { inFlight: 100, seconds, warmUpCalls: callsPerWarmUpSecond * effort.warmUpSeconds };
-  const rows = [
-    await row(targets, effort, 'put, 100 in flight', 5, { ...many, kind: 'put' }),
-    await row(targets, effort, 'get, 100 in flight', 5, { ...many, kind: 'get' }),
-    await row(targets, effort, 'lock and release, one after the other', 3, {
-      ...many,
-      kind: 'lock',
-      inFlight: 1,
-    }),
-    await row(targets, effort, 'lock and release, 100 locks at once', 3, { ...many, kind: 'lock' }),
-  ];
+  const warmUpCalls = callsPerWarmUpSecond * effort.warmUpSeconds;
+  const rows: SdkRow[] = [];
+  for (const { name, floor, ...load } of sdkLoads)
+    rows.push(await row(targets, effort, name, floor, { ...load, seconds, warmUpCalls }));
   return {
     rows,
     limits: [...(await states(targets)), ...(await fanOuts(targets, seconds)), await idleness(targets)],

@@ -1,5 +1,5 @@
-import { table, thousands } from '../report.js';
-import { median } from '../rounds.js';
+import { table, thousands } from './report.js';
+import { type Comparison, median } from './rounds.js';
 
 /** One side of a ratio, with its figure of each round. */
 export interface Series {
@@ -17,6 +17,15 @@ export interface RatioRow {
   readonly atMost?: number;
 }
 
+export function comparedRow({ name, conclave, etcd }: Comparison, peer: string): RatioRow {
+  return {
+    name,
+    unit: '/s',
+    dividend: { name: 'Conclave', figures: conclave },
+    divisor: { name: peer, figures: etcd },
+  };
+}
+
 export function ratioRowTable(rows: readonly RatioRow[]): string {
   return table(['Row', 'Ratio', 'Spread', 'Target', 'Medians'], rows.map(cellsOf));
 }
@@ -31,7 +40,7 @@ function cellsOf(row: RatioRow): string[] {
   return [
     name,
     median(ratios).toFixed(2),
-    `${Math.min(...ratios).toFixed(2)} to ${Math.max(...ratios).toFixed(2)}`,
+    ratios.length === 1 ? '' : `${Math.min(...ratios).toFixed(2)} to ${Math.max(...ratios).toFixed(2)}`,
     verdict(row, median(ratios)),
     `${absolute(dividend)}, ${absolute(divisor)}`,
   ];

@@ -1,0 +1,105 @@
+import { readFileSync } from 'node:fs';
+import { type IncomingMessage } from 'node:http';
+import { request } from 'node:https';
+import { text } from 'node:stream/consumers';
+import { CenterClient } from '@conclave/center-api';
+import { releasedSdk } from '../../members/released-program.js';
+import { type FleetTask, fleetNamespace } from '../center/fleet.js';
+import { type Fleet, prepareReleases, startFleet, warmUps } from '../center/release-times.js';
+import { type MixTarget } from '../mix/mix-target.js';
+import { thousands } from '../report.js';
+import { alternate } from '../rounds.js';
+import { password } from '../secured-user.js';
+import { type Figures } from '../sdk/task.js';
+import { type RatioRow, type Series } from '../ratio-row.js';
+import { previousRelease, type Stage } from './stage.js';
+
+const releasesPerRound = 2;
+
+/** Releases in turns to two fleets: this build's server and SDK, and the previous release's. */
+export async function releaseDelays(stage: Stage, rounds: number, instances: number): Promise<RatioRow[]> {
+  const task = { warmUps, releases: warmUps + rounds * releasesPerRound, releasesPerRound };
+  const fleets = {
+    Conclave: await start(stage, await stage.temporary(3), instances, task),
+    [previousRelease]: await start(stage, await stage.temporary(3, previousRelease), instances, {
+      ...task,
+      sdk: releasedSdk(previousRelease),
+    }),
+  };
+  const names = ['Conclave', previousRelease] as const;
+  await alternate('release (ms until saved and released)', names, task.releases, (name) =>
+    fleets[name].release(),
+  );
+  const [ours, earlier] = [await fleets.Conclave.figures(), await fleets[previousRelease].figures()];
+  const byRound = (name: string, figures: Figures, figure: string): Series => ({
+    name,
+    figures: Array.from({ length: rounds }, (_, round) => figures[`${figure}${round}`]),
+  });
+  const pooled = (name: string, figure: string): Series => ({ name, figures: [ours[figure]] });
+  const name = `Release to callback in ${thousands(instances)} instances, p99 over median`;
+  const unit = ' ms';
+  return [
+    { name, unit, dividend: pooled('p99', 'p99Ms'), divisor: pooled('median', 'medianMs'), atMost: 2 },
+    {
+      name: 'The same within each round',
+      unit,
+      dividend: byRound('p99', ours, 'p99Ms'),
+      divisor: byRound('median', ours, 'medianMs'),
+    },
+    {
+      name: `Its median, over ${previousRelease}`,
+      unit,
+      dividend: byRound('Conclave', ours, 'medianMs'),
+      divisor: byRound(previousRelease, earlier, 'medianMs'),
+      atMost: 1,
+    },
+  ];
+}
+
+async function start(
+  stage: Stage,
+  target: MixTarget,
+  instances: number,
+  task: Omit<FleetTask, 'kind' | 'first' | 'size'>,
+): Promise<Fleet> {
+  const { asUser, tls } = stage.security;
+  const center = new CenterClient({
+    url: target.url,
+    author: { kind: 'person', name: 'root' },
+    ...(asUser ? { user: { name: 'root', password } } : {}),
+    ...(tls ? { fetch: trustingFetch(target.caFile) } : {}),
+  });
+  const release = await prepareReleases(center);
+  const { app, env } = fleetNamespace;
+  const connection = {
+    ...(tls ? { tls: { caFile: target.caFile } } : {}),
+    ...(asUser ? { auth: credentialsOf((await center.createAppToken({ app, env, rights: [] })).token) } : {}),
+  };
+  const addresses = target.addresses;
+  return startFleet(
+    { center, release, addresses, instances, signal: stage.rowSignal() },
+    { ...task, connection },
+  );
+}
+
+function credentialsOf(token: string): { username: string; password: string } {
+  const colon = token.lastIndexOf(':');
+  return { username: token.slice(0, colon), password: token.slice(colon + 1) };
+}
+
+/** Node's own `fetch` has no option for a CA. This covers what CenterClient sends: a URL and a string body. */
+function trustingFetch(caFile: string): typeof fetch {
+  const ca = readFileSync(caFile);
+  return async (url, { method, headers, body } = {}) => {
+    const options = { ca, method, headers: Object.fromEntries(new Headers(headers)) };
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      request(url as string, options, resolve)
+        .once('error', reject)
+        .end(body);
+    });
+    return new Response((await text(response)) || null, {
+      status: response.statusCode ?? 0,
+      headers: response.headers as Record<string, string>,
+    });
+  };
+}
