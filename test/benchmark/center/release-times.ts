@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { CenterClient } from '@conclave/center-api';
 import { type MemberCluster } from '../../members/member-cluster.js';
 import { type Limit } from '../cluster/limit.js';
@@ -16,6 +17,7 @@ const releases = 25;
 /** The pause between releases, in which the instances report. People do not release faster than that. */
 const settledMs = 2_000;
 const startLimitMs = 180_000;
+const endLimitMs = 30_000;
 
 /** Measures the time from saving and releasing a value to the callback in each of many instances. */
 export async function measureRelease(cluster: MemberCluster, instances: number): Promise<Limit> {
@@ -47,7 +49,7 @@ export async function prepareReleases(center: CenterClient): Promise<() => Promi
     await center.editDraft(fleetNamespace, { set: { sentAt } });
     await center.release({ env, documents: [document] });
     const elapsedMs = Date.now() - sentAt;
-    await pause(settledMs);
+    await sleep(settledMs);
     return elapsedMs;
   };
   await release();
@@ -84,17 +86,16 @@ export async function startFleet(
   const deadline = performance.now() + startLimitMs;
   do {
     if (performance.now() > deadline) throw new Error(`not all of ${instances} instances have started`);
-    await Promise.race([pause(500), finished]);
+    await Promise.race([sleep(500), finished]);
   } while ((await center.instances(env)).length < instances);
   const figures = async (): Promise<Figures> => {
-    const all = await finished;
+    // An instance that falls behind applies only the newest release, and its process would wait forever.
+    const all = await Promise.race([finished, sleep(endLimitMs, undefined, { ref: false })]);
+    if (all === undefined)
+      throw new Error('an instance has skipped a release; repeat the run on an idle machine');
     return Object.fromEntries(
       Object.keys(all[0]).map((name) => [name, Math.max(...all.map((each) => each[name]))]),
     );
   };
   return { release, figures };
-}
-
-function pause(ms: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, ms));
 }
