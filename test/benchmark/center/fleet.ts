@@ -3,6 +3,9 @@ import { type Figures } from '../sdk/task.js';
 
 export const fleetNamespace = { env: 'prod', app: 'shop', namespace: 'billing' } as const;
 
+/** Hundreds of TLS handshakes at once in one process can exceed the dial timeout, and then all of them start over. */
+const waveSize = 25;
+
 export interface FleetTask {
   readonly kind: 'fleet';
   /** The number of the first instance. */
@@ -39,9 +42,14 @@ export async function followReleases(address: string, task: FleetTask): Promise<
     if (missing <= size * (releases - warmUps)) delays.push(Date.now() - Number(sentAt));
     if (--missing === 0) isOver();
   };
-  const clients = Array.from({ length: size }, (_, at) =>
-    startInstance(sdk, endpoints, first + at, arrived, task),
-  );
+  const clients: currentSdk.ConclaveClient[] = [];
+  while (clients.length < size) {
+    const wave = Array.from({ length: Math.min(waveSize, size - clients.length) }, (_, at) =>
+      startInstance(sdk, endpoints, first + clients.length + at, arrived, task),
+    );
+    clients.push(...wave);
+    await Promise.all(wave.map((client) => client.ready()));
+  }
   await over;
   await Promise.all(clients.map((client) => client.close()));
   const figures = percentiles(delays, '');
