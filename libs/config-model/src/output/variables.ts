@@ -1,0 +1,73 @@
+import { ConfigModelError, quoted } from '../error.js';
+import { plainPath } from '../formats/path.js';
+import { type ConfigTree } from '../value.js';
+import { collisionsOf, type NamedValue, namedValues } from './named-values.js';
+import { type OutputProblem, UnrepresentableError } from './unrepresentable.js';
+
+/** Selects and names environment variables. */
+export interface VariableOptions {
+  /** Begins every name. `APP` and `APP_` both give `APP_RETRY_MAX`. */
+  readonly prefix?: string | undefined;
+  /** Only the variables with these names, prefix included. Other values are ignored and cause no error. */
+  readonly only?: readonly string[] | undefined;
+}
+
+const validName = /^[A-Za-z_][A-Za-z0-9_]*$/;
+
+/** @throws ConfigModelError `invalid-name` for a prefix or name that no variable can have. */
+export function checkVariableOptions({ prefix, only = [] }: VariableOptions): void {
+  const invalid = [...(prefix === undefined ? [] : [prefix]), ...only].find((name) => !validName.test(name));
+  if (invalid === undefined) return;
+  throw new ConfigModelError(
+    'invalid-name',
+    `invalid variable name or prefix ${quoted(invalid)}: use A-Z, a-z, 0-9 and '_', and do not begin with a digit`,
+  );
+}
+
+/** The variable for a path: `retry.max`, `retry-max` and `retryMax` all become `RETRY_MAX`. */
+export function variableName(path: string, prefix?: string): string {
+  const name = plainPath(path)
+    .replace(/([a-z0-9])([A-Z])/g, '$1_$2')
+    .replace(/[^A-Za-z0-9\u0080-\uffff]/g, '_')
+    .replace(/[a-z]+/g, (letters) => letters.toUpperCase());
+  if (prefix === undefined) return name;
+  return prefix.endsWith('_') ? prefix + name : `${prefix}_${name}`;
+}
+
+/**
+ * Converts a tree to environment variables. Lists become JSON.
+ *
+ * @throws UnrepresentableError for a name collision, or a name or value that no variable can have;
+ * ConfigModelError `invalid-name` for invalid options.
+ */
+export function renderVariables(tree: ConfigTree, options: VariableOptions = {}): Map<string, string> {
+  const { variables, problems } = variablesOf(tree, options);
+  if (problems.length > 0) throw new UnrepresentableError('environment variables', problems);
+  return new Map(variables.map(({ name, text }) => [name, text]));
+}
+
+/** The selected variables, and the problems that every kind of variable output has with them. */
+export function variablesOf(
+  tree: ConfigTree,
+  options: VariableOptions,
+): { variables: NamedValue[]; problems: OutputProblem[] } {
+  checkVariableOptions(options);
+  const only = options.only && new Set(options.only);
+  const variables = namedValues(tree, (path) => variableName(path, options.prefix)).filter(
+    ({ name }) => only?.has(name) ?? true,
+  );
+  const problems = collisionsOf(variables);
+  for (const variable of variables) {
+    const reason = problemOf(variable);
+    if (reason !== undefined) problems.push({ paths: [variable.path], reason });
+  }
+  return { variables, problems };
+}
+
+function problemOf({ name, text }: NamedValue): string | undefined {
+  if (!validName.test(name)) return 'gives a name that is empty, begins with a digit or is not ASCII';
+  if (text.includes('\0')) return 'contains a NUL character';
+  return /\p{Surrogate}/u.test(text)
+    ? 'contains an unpaired surrogate, which UTF-8 cannot encode'
+    : undefined;
+}
