@@ -221,3 +221,11 @@ export { KeyChecker, type KeyWarning, keyWarningsMax } from './declared/key-chec
 export { mergeKeys } from './declared/merge-keys.js';
 export { secretMask, SecretPaths } from './declared/secret-paths.js';
 export { editDistance, nearest } from './nearest.js';
+export { type OutputFormat, outputFormats, renderOutput } from './output/render-output.js';
+export { UnrepresentableError } from './output/unrepresentable.js';
+export {
+  checkVariableOptions,
+  renderVariables,
+  variableName,
+  type VariableOptions,
+} from './output/variables.js';
