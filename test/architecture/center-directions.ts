@@ -29,6 +29,8 @@ const features: Readonly<Record<string, readonly string[]>> = {
 
   declared: ['index', 'instance', 'namespace'],
 
+  delivery: ['lifecycle', 'namespace', 'token'],
+
   draft: ['catalogue', 'declared', 'history', 'keys', 'namespace'],
 
   history: ['declared', 'namespace', 'protection', 'publishing'],

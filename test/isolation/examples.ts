@@ -198,6 +198,7 @@ const reads = [
   example('GET /namespaces', inApp),
   example(`GET ${ns}`),
   example(`GET ${ns}/effective`),
+  example('GET /envs/{env}/apps/{app}/config', ({ namespace }) => ({ query: { namespace } })),
   example(`GET ${ns}/releases`),
   example(`GET ${ns}/releases/{release}`, () => ({ params: { release: '1' } })),
   example(`GET ${ns}/progress`),

@@ -67,5 +67,12 @@ async function createUsers(users: StoreUsers): Promise<void> {
     await users.addUser(name, password);
     for (const role of granted) await users.grantRole(name, role);
   }
+  // The route that delivers configuration checks key permissions, like those of an app token.
+  for (const name of teamNames) {
+    for (const path of [`${name}-app`, 'platform/common']) {
+      const right = { key: `/conclave/config/prod/${path}/`, isPrefix: true, access: 'read' } as const;
+      await users.grantRight(rolesOf(name)[0], right);
+    }
+  }
   await users.enableAuthentication();
 }

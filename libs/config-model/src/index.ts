@@ -229,3 +229,4 @@ export {
   variableName,
   type VariableOptions,
 } from './output/variables.js';
+export { mergeNamespaces } from './output/merge-namespaces.js';

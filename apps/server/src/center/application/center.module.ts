@@ -8,6 +8,7 @@ import { CatalogueModule } from '../catalogue/catalogue.module.js';
 import { ClusterModule } from '../cluster/cluster.module.js';
 import { CoordinationModule } from '../coordination/coordination.module.js';
 import { DeclaredModule } from '../declared/declared.module.js';
+import { DeliveryModule } from '../delivery/delivery.module.js';
 import { DraftModule } from '../draft/draft.module.js';
 import { HistoryModule } from '../history/history.module.js';
 import { InfoModule } from '../info/info.module.js';
@@ -38,6 +39,7 @@ const features: readonly Type[] = [
   ClusterModule,
   CoordinationModule,
   DeclaredModule,
+  DeliveryModule,
   DraftModule,
   HistoryModule,
   InfoModule,

@@ -53,10 +53,13 @@ function describe(
   { isAnonymous, schema }: ResponseSchemas['routes'][string] = {},
 ): void {
   // Nest lists only the success status, which it takes from the method or from @HttpCode.
-  const [status] = Object.keys(operation.responses);
+  const [status, ...others] = Object.keys(operation.responses);
   const content = schema === undefined ? {} : { content: { 'application/json': { schema } } };
   operation.responses = {
-    [status]: { description: 'The request succeeded.', ...content },
+    // A route that writes its own response describes it with @ApiResponse.
+    ...(others.length > 0
+      ? operation.responses
+      : { [status]: { description: 'The request succeeded.', ...content } }),
     default: { $ref: '#/components/responses/Failure' },
   };
   operation.security = isAnonymous ? [] : [{ cookie: [] }, { basic: [] }];

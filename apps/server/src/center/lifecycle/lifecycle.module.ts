@@ -16,5 +16,6 @@ import { RowCopier } from './row-copier.js';
   imports: [AuditLogModule, CatalogueModule, KeysModule, MemberModule, StoreModule],
   controllers: [LifecycleController],
   providers: [CloneService, DeletionService, Purger, PurgeSteps, ReaderWatch, RowCopier],
+  exports: [PurgeSteps],
 })
 export class LifecycleModule {}

@@ -1,4 +1,4 @@
-import { type ConfigTree, mergeTrees } from '@conclave/config-model';
+import { type ConfigTree, mergeNamespaces } from '@conclave/config-model';
 import { firstValueFrom, Subscription } from 'rxjs';
 import { ConfigUnavailableError } from '../../base/errors.js';
 import { createClient } from '../../client.js';
@@ -41,7 +41,7 @@ export function configCenterLoader(
           statuses.get(namespace)?.error ?? 'the store was not reached, and the cache does not have it';
         throw new ConfigUnavailableError(`the configuration '${namespace}' cannot be loaded: ${why}`);
       });
-      const tree = documents.reduceRight<ConfigTree>((below, view) => mergeTrees(below, treeOf(view)), {});
+      const tree = mergeNamespaces(documents.map(treeOf));
       // ConfigModule copies only enumerable members. The objects that flat names stand for are not enumerable
       // in the tree, so they are copied here.
       return Object.fromEntries(Object.getOwnPropertyNames(tree).map((name) => [name, tree[name]]));
