@@ -1,4 +1,5 @@
 import {
+  Agent,
   type IncomingHttpHeaders,
   type IncomingMessage,
   request as send,
@@ -19,6 +20,9 @@ const centerPaths = /^\/(?:api|console)(?:\/|\?|$)/;
  * Forwards requests for the config center and its console. It adds how the client came, and changes nothing else.
  */
 export class CenterProxy {
+  /** A release completes thousands of long polls at once, and their clients return at once. So no connection closes. */
+  private readonly agent = new Agent({ keepAlive: true, maxFreeSockets: Infinity, timeout: 5_000 });
+
   constructor(private readonly center: CenterPlaceSource) {}
 
   /** True when the config center serves this path. */
@@ -36,11 +40,14 @@ export class CenterProxy {
       response.writeHead(503, { 'content-type': 'application/json' }).end(JSON.stringify(failure));
     };
     this.center.ready().then((socketPath) => {
-      const { method = 'GET', url = '/' } = request;
-      const onward = send({ socketPath, method, path: url, headers: headersOf(request) }, (answer) => {
+      // The client may have left while the center was starting.
+      if (response.destroyed) return;
+      const { method = 'GET', url: path = '/' } = request;
+      const options = { agent: this.agent, socketPath, method, path, headers: headersOf(request) };
+      const onward = send(options, (answer) => {
         response.writeHead(answer.statusCode ?? 502, answer.headers);
-        answer.pipe(response);
         answer.on('error', () => response.destroy());
+        relay(answer, response);
       });
       onward.on('error', failed);
       response.on('close', () => onward.destroy());
@@ -76,6 +83,14 @@ export class CenterProxy {
       onward.end();
     }, end);
   }
+}
+
+/** Most responses arrive in one read. Sending those whole saves setting up a pipe. */
+function relay(answer: IncomingMessage, response: ServerResponse): void {
+  process.nextTick(() => {
+    if (answer.complete) response.end(answer.read() as Buffer | null);
+    else answer.pipe(response);
+  });
 }
 
 /** The proxy overwrites its own headers when a client sends them. So no client can pretend to have another address. */

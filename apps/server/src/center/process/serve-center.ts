@@ -24,6 +24,9 @@ export interface RunningCenter {
   close(): Promise<void>;
 }
 
+/** A whole fleet of long polls can connect at once, and a Unix socket with a full backlog rejects the rest. */
+const backlog = 10_000;
+
 const clock: CenterClock = {
   wall: () => Date.now(),
   setTimer: (ms, callback) => nodeRuntime.clock.setTimer(ms, callback),
@@ -44,7 +47,7 @@ export async function serveCenter(serving: CenterServing): Promise<RunningCenter
     await client.close();
   };
   try {
-    await app.listen(listen);
+    await app.listen({ ...listen, backlog });
   } catch (error) {
     // Otherwise the timers and watches keep a process alive that serves nothing.
     await close();
