@@ -96,12 +96,12 @@ async function load(url: string): Promise<void> {
   if (!response.ok) throw new Error(`${url} failed: ${text}`);
 }
 
-function centerPid({ pid }: MemberProcess): number {
+export function centerPid({ pid }: MemberProcess): number {
   return Number(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').trim());
 }
 
 /** Of all threads, so garbage collection and compilation count. */
-function cpuMs(pid: number): number {
+export function cpuMs(pid: number): number {
   const threadNs = (thread: string): number =>
     parseInt(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8'), 10);
   return readdirSync(`/proc/${pid}/task`).reduce((sum, thread) => sum + threadNs(thread), 0) / 1e6;
