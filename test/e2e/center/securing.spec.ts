@@ -79,7 +79,7 @@ describe.skipIf(browserPath === undefined)('a store that is secured while progra
     for (const app of apps) {
       await page.getByRole('row', { name: app }).getByRole('button', { name: 'Issue token' }).click();
       await page.getByRole('button', { name: 'Create token' }).click();
-      const line = await page.getByRole('dialog').locator('pre').innerText();
+      const line = await page.getByRole('dialog').locator('pre').first().innerText();
       expect(line).toMatch(new RegExp(`^CONCLAVE_TOKEN=${app}@${env}/\\w+:[\\w-]+$`));
       expect(await obstacles(page)).toEqual([]);
       tokens.set(app, line.slice(line.indexOf('=') + 1));

@@ -1,5 +1,6 @@
 import { type KeyRight, type NewAppToken } from '@conclave/center-api';
 import { useMutation } from '@tanstack/react-query';
+import { basePath } from '../base-path.js';
 import { center, queries } from '../center.js';
 import { Ask } from '../parts/ask.js';
 import { Copyable } from '../parts/copyable.js';
@@ -27,18 +28,26 @@ export function TokenDialog({ of, onClose }: { readonly of: AppInEnv; readonly o
 }
 
 function Secret({
-  made: { name, token },
+  made: { name, token, env, app },
   onClose,
 }: {
   readonly made: NewAppToken;
   readonly onClose: () => void;
 }) {
   const { say } = useTexts();
+  const place = `envs/${encodeURIComponent(env)}/apps/${encodeURIComponent(app)}`;
+  const url = `${location.origin}${basePath}/api/v1/${place}/config?namespace=NAME`;
   return (
     <>
       <p>{say('secretOnce')}</p>
       <Copyable text={`CONCLAVE_TOKEN=${shellWord(token)}`} />
       <p className="dim token-part">{say('secretUse')}</p>
+      <details className="token-part">
+        <summary>{say('readOverHttp')}</summary>
+        <div className="token-part">
+          <Copyable text={`curl -fsS -u "$CONCLAVE_TOKEN" ${shellWord(url)}`} />
+        </div>
+      </details>
       <details className="token-part">
         <summary>{say('otherClients')}</summary>
         <dl className="facts token-part">

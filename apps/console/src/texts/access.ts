@@ -108,6 +108,7 @@ export const accessEn = {
   secretOnce: 'Copy the token now. It cannot be shown again.',
   secretUse:
     'Set this environment variable on every instance, then restart them. No code changes are needed.',
+  readOverHttp: 'Read the configuration without the SDK',
   otherClients: 'Credentials for other etcd clients',
   secretTaken: 'Done',
   removeTitle: 'Revoke {{name}}?',
@@ -228,6 +229,7 @@ export const accessZh: Readonly<Record<keyof typeof accessEn, string>> = {
   createToken: '创建令牌',
   secretOnce: '请立即复制令牌，关闭后无法再次查看。',
   secretUse: '为每个实例设置这个环境变量，然后重启。代码无需修改。',
+  readOverHttp: '不使用 SDK 读取配置',
   otherClients: '其他 etcd 客户端使用的凭证',
   secretTaken: '完成',
   removeTitle: '吊销 {{name}}？',
