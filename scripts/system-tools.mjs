@@ -35,6 +35,8 @@ export const systemTools = {
   '/usr/include/dlfcn.h': 'libc6-dev',
   '/usr/lib/postgresql/*/bin/postgres': 'postgresql',
   '/usr/lib/python3/dist-packages/etcd3': 'python3-etcd3',
+  '/usr/lib/python3/dist-packages/javaproperties': 'python3-javaproperties',
+  '/usr/lib/python3/dist-packages/yaml': 'python3-yaml',
   '/usr/sbin/mariadbd': 'mariadb-server',
   '/usr/share/fonts/opentype/noto/NotoSansCJK-Regular.ttc': 'fonts-noto-cjk',
 };

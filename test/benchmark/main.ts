@@ -7,6 +7,7 @@ import { measureBackup } from './backup.js';
 import { ceilingTable } from './ceiling/ceiling.js';
 import { measureCenter } from './center/center.js';
 import { measurePageCosts } from './center/page-costs.js';
+import { measurePolls } from './center/poll-times.js';
 import { measurePreflight } from './center/preflight-times.js';
 import { measureRollback } from './center/rollback-times.js';
 import { type ClusterEffort, type ClusterFigures, measureCluster } from './cluster/cluster.js';
@@ -41,6 +42,7 @@ const usage = `npm run bench -- [options]
                                cluster-requests, failover, transfer, catch-up; not by default: center, the config
                                center, and crowd, many watches and leases of one client behind nginx;
                                preflight, the time of a check with 1,000 instances;
+                               polls, from a release to the last of 1,000 long polls;
                                rollout, from a failure report to the rollback of 1,000 instances;
                                users, requests of a user with 20 permissions; engine, the CPU time of the mix
                                in the engine alone, and where it goes; start, the time until a member answers;
@@ -168,6 +170,11 @@ async function preflightFigures(): Promise<void> {
   process.stdout.write(`${limitTable([await measurePreflight(values.quick ? 20 : 1_000)], 'preflight')}\n\n`);
 }
 
+async function pollFigures(effort: ClusterEffort): Promise<void> {
+  const limits = await measurePolls(values.quick ? 20 : 1_000, effort.rounds);
+  process.stdout.write(`${limitTable(limits, 'long polls with authentication')}\n\n`);
+}
+
 async function centerFigures(effort: ClusterEffort): Promise<void> {
   const limits = await withTargets((targets) => measureCenter(targets.conclave, effort, values.quick));
   process.stdout.write(`${limitTable(limits, 'the config center')}\n\n`);
@@ -231,6 +238,7 @@ async function main(): Promise<void> {
     );
   if (parts.includes('locks')) process.stdout.write(`${await measureLocks(effort, values.quick)}\n\n`);
   if (parts.includes('preflight')) await preflightFigures();
+  if (parts.includes('polls')) await pollFigures(effort);
   if (parts.includes('rollout')) await rolloutFigures();
   if (parts.includes('import')) await importFigures();
   if (parts.includes('users')) await userFigures(effort);
