@@ -26,6 +26,7 @@ export const responseSchemas = (): ResponseSchemas => ({
     "GET /api/v1/envs": {"schema":{"type":"array","items":{"$ref":"#/components/schemas/Env"}}},
     "GET /api/v1/envs/{env}/approvals": {"schema":{"$ref":"#/components/schemas/Approvals"}},
     "GET /api/v1/envs/{env}/approvals/{id}": {"schema":{"$ref":"#/components/schemas/ApprovalReview"}},
+    "GET /api/v1/envs/{env}/apps/{app}/config": {},
     "GET /api/v1/envs/{env}/apps/{app}/keys": {"schema":{"$ref":"#/components/schemas/AppKeys"}},
     "GET /api/v1/envs/{env}/apps/{app}/namespaces/{namespace}": {"schema":{"$ref":"#/components/schemas/NamespaceState"}},
     "GET /api/v1/envs/{env}/apps/{app}/namespaces/{namespace}/declared": {"schema":{"$ref":"#/components/schemas/DeclaredKeys"}},
