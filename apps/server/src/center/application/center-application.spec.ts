@@ -200,7 +200,9 @@ describe('the HTTP API', () => {
     const described = Object.entries(center.openApi().paths).flatMap(([path, item]) =>
       Object.keys(item).map((method) => `${method.toUpperCase()} ${path}`),
     );
-    expect([...asked].sort()).toEqual(described.sort());
+    // This route is for applications without a client library.
+    const withoutClient = ['GET /api/v1/envs/{env}/apps/{app}/config'];
+    expect([...asked, ...withoutClient].sort()).toEqual(described.sort());
   });
 
   it('tells what is wrong with a request, and where', async () => {
