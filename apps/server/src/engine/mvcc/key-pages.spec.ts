@@ -1,9 +1,10 @@
 import fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { MemoryBackend } from '../backend/memory-backend.js';
 import { KeyPages } from './key-pages.js';
 import { MvccStore } from './mvcc-store.js';
 import { PageReader } from './page-reader.js';
+import { type RangeQuery } from './range-query.js';
 import { type RangeResult } from './range-result.js';
 
 const key = (number: number): string => `k${String(number).padStart(3, '0')}`;
@@ -55,6 +56,7 @@ describe('KeyPages', () => {
 const step = fc.oneof(
   fc.record({ kind: fc.constantFrom('put' as const, 'delete' as const), at: fc.nat(49) }),
   fc.record({ kind: fc.constant('range' as const), at: fc.nat(49), length: fc.nat(50), age: fc.nat(2) }),
+  fc.record({ kind: fc.constant('range' as const), at: fc.nat(49), length: fc.nat(3), age: fc.nat(2) }),
 );
 
 function text({ kvs, count, more }: RangeResult): string {
@@ -63,6 +65,28 @@ function text({ kvs, count, more }: RangeResult): string {
 }
 
 describe('a store that keeps pages', () => {
+  it('joins the small pages of many locks, and still sees later writes to them', () => {
+    const { store } = partsWith(600);
+    const own = (at: number): RangeQuery => ({ bounds: { from: key(at), to: `${key(at)}0`, single: false } });
+    const all = { bounds: { from: 'k', to: 'l', single: false } };
+    for (let at = 0; at < 600; at++) store.range(own(at));
+    const scan = vi.spyOn(store.backend, 'scan');
+    expect(store.range(all).count).toBe(600);
+    expect(scan.mock.calls.length).toBeLessThan(10);
+    scan.mockClear();
+    store.range(all);
+    expect(scan).not.toHaveBeenCalled();
+    for (let at = 0; at < 600; at += 3) {
+      const txn = store.begin();
+      if (at % 2 === 0) txn.delete(key(at));
+      else txn.put(`${key(at)}/waiter`, Buffer.of(1), 0n);
+      txn.end();
+    }
+    const fresh = MvccStore.open(store.backend);
+    for (const query of [...Array.from({ length: 600 }, (_, at) => own(at)), all])
+      expect(text(store.range(query))).toBe(text(fresh.range(query)));
+  });
+
   it('answers like one that has just been opened', () => {
     let values = 0;
     const run = fc.property(fc.array(step, { minLength: 20, maxLength: 60, size: 'max' }), (steps) => {

@@ -8,6 +8,10 @@ const defaultBytesMax = 64 * 1024 * 1024;
 /** A page is renewed when so many of its keys have changed at most, and when it has not more rows than this. */
 const changedMax = 8;
 const renewedRowsMax = 256;
+/** A page with fewer rows is cheaper to read again than to read around. */
+const smallRows = 8;
+/** Bounds the work of one read, however many of the small pages are empty. */
+const replacedMax = 128;
 
 /**
  * The pages that ranges have read and may want again, in memory. Those that were not used for the longest time go
@@ -36,11 +40,27 @@ export class KeyPages {
     return renewed;
   }
 
-  /** Where the first page behind `from` begins, if that is below `to`. Otherwise `to`. */
+  /**
+   * Where a read from `from` should stop: at the next page that is worth preserving, or at `to`. It crosses small
+   * pages, because each held lock leaves one, and a range over all locks would need a read for every gap between them.
+   */
   nextStart(from: ByteString, to: ByteString | undefined): ByteString | undefined {
     if (this.byUse.size === 0) return to;
     const pages = this.byStart.cursor(from, to, false);
-    return pages.next() ? pages.key : to;
+    for (let crossed = 0; pages.next(); crossed++) {
+      if (crossed === replacedMax || pages.value!.length >= smallRows) return pages.key;
+    }
+    return to;
+  }
+
+  /** Keeps a new page instead of those that begin inside it, and returns their number. No page may cover its start. */
+  replace(page: KeyPage): number {
+    const inside: KeyPage[] = [];
+    for (const pages = this.byStart.cursor(page.from, page.to, false); pages.next();)
+      inside.push(pages.value!);
+    for (const each of inside) this.remove(each);
+    this.keep(page);
+    return inside.length;
   }
 
   /** Keeps a page that a range has used. A new one must not overlap with others. */

@@ -114,7 +114,8 @@ export class RangeScan {
     else this.from = page.to;
     this.left--;
     this.count += end - first;
-    if (holds || (known === undefined && this.isWorthKeeping(page))) pages.keep(page);
+    if (holds) pages.keep(page);
+    else if (known === undefined && this.isWorthKeeping(page)) this.left -= pages.replace(page);
   }
 
   private readPage(to: ByteString | undefined): KeyPage {
