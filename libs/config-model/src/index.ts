@@ -98,6 +98,7 @@ export {
   etcdElectionName,
   etcdLockName,
   parseScopedKey,
+  parseScopedName,
   type Scope,
   type ScopedKey,
   type ScopedName,

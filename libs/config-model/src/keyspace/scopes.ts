@@ -86,10 +86,18 @@ export function parseScopedKey(key: string, keyPrefix = ''): ScopedKey | undefin
   if (scope === undefined) return undefined;
   const [first, segment, ...rest] = key.slice(scopePrefix(scope).length).split('/');
   const folder = scopeFolders.find((known) => known === first);
-  if (folder === undefined || segment === undefined || segment === '' || rest.length === 0) return undefined;
-  const name = unescapeScopedName(segment);
-  // With two spellings of one name, two different queues would look like the same lock.
-  return escapeScopedName(name) === segment ? { scope, folder, name, rest: rest.join('/') } : undefined;
+  if (folder === undefined || segment === undefined || rest.length === 0) return undefined;
+  const name = parseScopedName(segment);
+  return name === undefined ? undefined : { scope, folder, name, rest: rest.join('/') };
+}
+
+/**
+ * The name in one key segment; undefined unless {@link escapeScopedName} writes it this way. With two spellings of
+ * one name, two different queues would look like the same lock.
+ */
+export function parseScopedName(segment: string): string | undefined {
+  if (!segment.includes('%')) return segment === '' ? undefined : segment;
+  return /%(?!25|2F)/.test(segment) ? undefined : decodeURIComponent(segment);
 }
 
 /** The app scope or environment scope that contains a key or prefix; undefined when there is none. */

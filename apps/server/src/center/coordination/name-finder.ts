@@ -40,10 +40,13 @@ export class NameFinder {
     const ranges = await this.rangesOf(principal, query, folders);
     const scans = await Promise.all(ranges.map((range) => this.scan(range)));
     const words = (query.text ?? '').toLowerCase().split(/\s+/).filter(Boolean);
+    const viewable = new Map<Scope, boolean>();
+    const isWanted = (name: StoredName): boolean => {
+      if (!viewable.has(name.scope)) viewable.set(name.scope, canView(principal, name.scope));
+      return viewable.get(name.scope) === true && matches(name, words);
+    };
     return {
-      names: scans
-        .flatMap(({ names }) => names)
-        .filter((name) => canView(principal, name.scope) && matches(name, words)),
+      names: ([] as StoredName[]).concat(...scans.map(({ names }) => names.filter(isWanted))),
       incomplete: ranges.filter((_, at) => scans[at]?.isComplete !== true).map(({ prefix }) => prefix),
     };
   }
@@ -133,6 +136,26 @@ function matches({ name, scope }: StoredName, words: readonly string[]): boolean
   return words.every((word) => text.includes(word));
 }
 
+/** The first items in key order. Input that is nearly sorted costs one comparison per item. */
+function firstAfter<Found>(
+  found: readonly Found[],
+  after: string,
+  count: number,
+  keyOf: (found: Found) => string,
+): Found[] {
+  const sorted = (items: Found[]): Found[] =>
+    items.sort((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1)).slice(0, count);
+  let first: Found[] = [];
+  let bound: string | undefined;
+  for (const each of found) {
+    const key = keyOf(each);
+    if ((bound !== undefined && key > bound) || key <= after || first.push(each) < 2 * count) continue;
+    first = sorted(first);
+    bound = keyOf(first.at(-1)!);
+  }
+  return sorted(first);
+}
+
 /** Selects one page, and loads the details of only its items. */
 export async function pageOf<Found, Item>(
   found: readonly Found[],
@@ -144,7 +167,7 @@ export async function pageOf<Found, Item>(
   keyOf: (found: Found) => string,
   load: (page: readonly Found[]) => Promise<readonly Item[]>,
 ): Promise<NamePage<Item>> {
-  const rest = found.filter((each) => keyOf(each) > after).sort((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1));
+  const rest = firstAfter(found, after, limit + 1, keyOf);
   const next = rest.length > limit ? { next: keyOf(rest[limit - 1]!) } : {};
   return { items: await load(rest.slice(0, limit)), total: found.length, ...next, incomplete };
 }
