@@ -222,3 +222,4 @@ export { KeyChecker, type KeyWarning, keyWarningsMax } from './declared/key-chec
 export { mergeKeys } from './declared/merge-keys.js';
 export { secretMask, SecretPaths } from './declared/secret-paths.js';
 export { editDistance, nearest } from './nearest.js';
+export { type ParseCache, setParseCache } from './formats/parse-cache.js';

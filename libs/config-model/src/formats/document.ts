@@ -6,6 +6,7 @@ import { flatten, unflatten } from './flatten.js';
 import { parseJson } from './json.js';
 import { checkNames, checkPathBytes } from './name-check.js';
 import { type DocumentWarning, type Objection, refuse } from './objection.js';
+import { cachedDocument, cacheDocument } from './parse-cache.js';
 import { builtDepthMax } from './path.js';
 import { parseProperties, renderProperties } from './properties.js';
 import { parseYaml, renderYaml } from './yaml.js';
@@ -47,7 +48,7 @@ export interface ReleasedDocument {
  * @throws ConfigModelError `invalid-document` with the position.
  */
 export function parseDocument(format: DocumentFormat, text: string): ParsedDocument {
-  return atOnce(read(format, text, refuse));
+  return cachedDocument(format, text) ?? cacheDocument(text, atOnce(read(format, text, refuse)));
 }
 
 /**
@@ -80,11 +81,16 @@ export function parseStored(
   text: string,
   onWarning?: (warning: DocumentWarning) => void,
 ): ParsedDocument {
-  return atOnce(
-    read(format, text, (warning, limit) =>
-      limit === 'expansion' ? refuse(warning, limit) : onWarning?.(warning),
-    ),
+  const known = cachedDocument(format, text);
+  if (known !== undefined) return known;
+  let warnings = 0;
+  const document = atOnce(
+    read(format, text, (warning, limit) => {
+      warnings += 1;
+      return limit === 'expansion' ? refuse(warning, limit) : onWarning?.(warning);
+    }),
   );
+  return warnings === 0 ? cacheDocument(text, document) : document;
 }
 
 function* read(format: DocumentFormat, given: string, object: Objection): Steps<ParsedDocument> {

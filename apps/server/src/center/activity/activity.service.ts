@@ -1,20 +1,22 @@
-import { type ActivityEntry, type ActivityRelease, CenterError } from '@conclave/center-api';
+import { type ActivityEntry, type ActivityRelease, CenterError, maskedChanges } from '@conclave/center-api';
 import { type Entry, op, type Revision } from '@conclave/client';
 import {
   type AuditRow,
   centerPrefixes,
   ConfigModelError,
+  currentKey,
   decodeAudit,
   parseRef,
+  type SecretPaths,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../access/principal.js';
 import { DeclaredSecrets } from '../declared/declared-secrets.js';
 import { canRead, couldView } from '../audit-log/audit-readers.js';
-import { ReleaseDigests } from '../history/release-digests.js';
+import { ReleaseDigests, type ReleaseId } from '../history/release-digests.js';
 import { CenterIndex } from '../index/center-index.js';
 import { StoreClient } from '../runtime/runtime.js';
-import { Tombstones } from '../store/tombstones.js';
+import { type Deletions, Tombstones } from '../store/tombstones.js';
 
 const pageDefault = 20;
 const pageMax = 100;
@@ -115,48 +117,61 @@ export class ActivityService {
     entries: readonly StoredEntry[],
   ): Promise<readonly ActivityEntry[]> {
     const deletions = await this.tombstones.read();
-    const shown: ActivityEntry[] = [];
-    // One at a time, which bounds the memory for large documents.
-    for (const { id, row } of entries) {
-      const { releases, drafts, paths: _, comment = '', ...fields } = row;
-      const { env = '' } = row;
-      const canView = (name: string): boolean =>
-        couldView(principal, { env, ...parseRef(name) }, row.at, deletions);
-      // A purged name reuses its release numbers.
-      const isKept = ([name]: readonly [string, bigint]): boolean => {
-        const id = { env, ...parseRef(name) };
-        return !deletions.hides(id) && row.at > deletions.lastPurge(id);
-      };
-      const visible = [...(releases ?? [])].filter(([name]) => canView(name));
-      const released = await Promise.all(
-        visible.filter(isKept).map(([name, number]) => this.releaseOf(env, name, number)),
-      );
-      shown.push({
-        id,
-        comment,
-        ...fields,
-        ...(drafts === undefined ? {} : { drafts: drafts.filter(canView) }),
-        ...(releases === undefined
-          ? {}
-          : { releases: released.flat(), namespaces: visible.map(([name]) => parseRef(name)) }),
-      });
-    }
-    return shown;
+    const scoped = entries.map((entry) => scopedEntry(principal, entry, deletions));
+    const previews = await this.previews(scoped.flatMap(({ kept }) => kept));
+    return scoped.map(({ entry, kept }) =>
+      entry.namespaces === undefined
+        ? entry
+        : { ...entry, releases: kept.flatMap((each) => previews.get(each) ?? []) },
+    );
   }
 
-  /** Returns nothing when the release is no longer kept. */
-  private async releaseOf(env: string, name: string, number: bigint): Promise<readonly ActivityRelease[]> {
-    const ref = parseRef(name);
-    const preview = await this.digests.preview({ env, ...ref }, number);
-    if (preview === undefined) return [];
-    return [
-      {
-        ...ref,
+  /** Leaves out the releases that are no longer kept. Each namespace's secret flags are read once per request. */
+  private async previews(releases: readonly ReleaseId[]): Promise<ReadonlyMap<ReleaseId, ActivityRelease>> {
+    const found = new Map<ReleaseId, ActivityRelease>();
+    const secrets = new Map<string, SecretPaths>();
+    for (const [at, preview] of (await this.digests.previews(releases)).entries()) {
+      if (preview === undefined) continue;
+      const { id, number } = releases[at]!;
+      const key = currentKey(id);
+      const paths = secrets.get(key) ?? (await this.declaredSecrets.of(id));
+      secrets.set(key, paths);
+      const changes = maskedChanges(preview.changes, paths);
+      found.set(releases[at]!, {
+        app: id.app,
+        namespace: id.namespace,
         release: number.toString(),
-        ...(await this.declaredSecrets.masked({ env, ...ref }, preview)),
-      },
-    ];
+        ...preview,
+        changes,
+      });
+    }
+    return found;
   }
+}
+
+/** The part of an entry that the caller can view, and the releases whose changes it shows. */
+function scopedEntry(
+  principal: Principal,
+  { id, row }: StoredEntry,
+  deletions: Deletions,
+): { readonly entry: ActivityEntry; readonly kept: readonly ReleaseId[] } {
+  const { releases, drafts, paths: _, comment = '', ...fields } = row;
+  const { env = '' } = row;
+  const canView = (name: string): boolean =>
+    couldView(principal, { env, ...parseRef(name) }, row.at, deletions);
+  const visible = [...(releases ?? [])].filter(([name]) => canView(name));
+  const entry = {
+    id,
+    comment,
+    ...fields,
+    ...(drafts === undefined ? {} : { drafts: drafts.filter(canView) }),
+    ...(releases === undefined ? {} : { namespaces: visible.map(([name]) => parseRef(name)) }),
+  };
+  const kept = visible
+    .map(([name, number]) => ({ id: { env, ...parseRef(name) }, number }))
+    // A purged name reuses its release numbers.
+    .filter((release) => !deletions.hides(release.id) && row.at > deletions.lastPurge(release.id));
+  return { entry, kept };
 }
 
 /** Skips a row that this program cannot read. */

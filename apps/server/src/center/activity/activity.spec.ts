@@ -69,6 +69,17 @@ describe("a team's pages", () => {
       expect(await center.audit.find(ann, { env })).toMatchObject({ entries: alone, hasMore: false });
   });
 
+  it('show each release with its own changes, also across several batches of reads', async () => {
+    await open({ hasIndex: false });
+    for (let at = 1; at <= 35; at += 1) await release(at % 2 === 0 ? pay : shop, `a: ${at}\n`, `${at}`);
+    const entries = (await center.activity.list(root, env, { limit: 35 })).reverse();
+    expect(entries.map(({ releases }) => releases)).toMatchObject(
+      Array.from({ length: 35 }, (_, at) => [
+        { app: at % 2 === 0 ? 'shop' : 'pay', isInForce: at >= 33, changes: [{ after: at + 1 }] },
+      ]),
+    );
+  });
+
   it('find its value although other teams have more matches than the limit', async () => {
     await open();
     await release(pay, Array.from({ length: 600 }, (_, at) => `timeout${at}: 1\n`).join(''));

@@ -15,12 +15,12 @@ import {
   type KeyWarning,
   mergeKeys,
   type NamespaceId,
+  valuesOf,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../access/principal.js';
 import { Instances } from '../instance/instances.js';
 import { type Report } from '../instance/taken-releases.js';
-import { recentValuesOf } from '../namespace/changed-values.js';
 import { type StoredNamespace } from '../namespace/stored-namespace.js';
 import { LiveRows } from '../store/live-rows.js';
 import { buildKey } from './build-retention.js';
@@ -66,10 +66,7 @@ export class DeclaredService {
     const declared = await this.keys(principal, id);
     if (declared.keys.length === 0) return [];
     const before = current && { format: current.row.format, content: current.content };
-    const changes = differenceOf(
-      (before && recentValuesOf(before)) ?? new Map(),
-      recentValuesOf(after) ?? new Map(),
-    );
+    const changes = differenceOf((before && valuesOf(before)) ?? new Map(), valuesOf(after) ?? new Map());
     return new KeyChecker(declared).warnings(changes.map(({ path, after: value }) => [path, value]));
   }
 

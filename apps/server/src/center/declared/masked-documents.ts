@@ -4,8 +4,7 @@ import {
   maskedChanges,
   type NamespaceState,
 } from '@conclave/center-api';
-import { formatRef, type SecretPaths } from '@conclave/config-model';
-import { recentValuesOf } from '../namespace/changed-values.js';
+import { formatRef, type SecretPaths, valuesOf } from '@conclave/config-model';
 import { type DeclaredSecrets } from './declared-secrets.js';
 
 /** Masks the diffs of a draft. Its text stays as it is stored, so a client never saves a mask. */
@@ -22,9 +21,7 @@ export function maskedDraft(draft: DraftDocument, secrets: SecretPaths): DraftDo
 export function withSecretPaths(state: NamespaceState, secrets: SecretPaths): NamespaceState {
   if (secrets.paths.length === 0) return state;
   const { isReadOnly, current, draft } = state;
-  const secretPaths = isReadOnly
-    ? secrets.cleartextIn((current && recentValuesOf(current)) ?? [])
-    : secrets.paths;
+  const secretPaths = isReadOnly ? secrets.cleartextIn((current && valuesOf(current)) ?? []) : secrets.paths;
   return secretPaths.length === 0
     ? state
     : { ...state, secretPaths, draft: draft && maskedDraft(draft, secrets) };

@@ -11,11 +11,12 @@ import {
   type NamespaceId,
   releaseKey,
   type ReleaseRow,
+  valuesOf,
   wholeDocument,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { LRUCache } from 'lru-cache';
-import { changedValues, recentValuesOf } from '../namespace/changed-values.js';
+import { changedValues } from '../namespace/changed-values.js';
 import { settingChanges } from '../namespace/inheritance.js';
 import { readRelease } from '../namespace/stored-namespace.js';
 import { previewedChanges } from '../publishing/release-changes.js';
@@ -26,10 +27,17 @@ export type ReleaseHead = Omit<ReleaseRow, 'content' | 'changes'>;
 /** The part of a row that a keys-only read returns. */
 export type RowVersion = Pick<Entry, 'key' | 'modRevision'>;
 
+export interface ReleaseId {
+  readonly id: NamespaceId;
+  readonly number: bigint;
+}
+
 type Preview = Pick<ActivityRelease, 'isInForce' | 'changes' | 'changeCount' | 'settings'>;
 
 /** How many releases `lastChanges` searches. Values that were last changed before them have no note. */
 const releasesMax = 20;
+/** Each takes two of the 128 operations that a transaction may have by default. */
+const previewsPerRead = 32;
 const cacheBytesMax = 24 * 1024 * 1024;
 
 /**
@@ -47,9 +55,26 @@ export class ReleaseDigests {
     return this.fromRelease('head', version, ({ content: _content, changes: _changes, ...head }) => head);
   }
 
-  /** The first changes of a release; undefined when it is no longer kept. */
-  async preview(id: NamespaceId, number: bigint): Promise<Preview | undefined> {
-    const [release, current] = await this.versions([releaseKey(id, number), currentKey(id)]);
+  /** The first changes of each release, in the same order; undefined for one that is no longer kept. */
+  async previews(releases: readonly ReleaseId[]): Promise<readonly (Preview | undefined)[]> {
+    const previews: (Preview | undefined)[] = [];
+    for (let from = 0; from < releases.length; from += previewsPerRead) {
+      const batch = releases.slice(from, from + previewsPerRead);
+      const versions = await this.versions(
+        batch.flatMap(({ id, number }) => [releaseKey(id, number), currentKey(id)]),
+      );
+      // One at a time, which bounds the memory for large documents.
+      for (const [at, release] of batch.entries())
+        previews.push(await this.preview(release, versions[2 * at], versions[2 * at + 1]));
+    }
+    return previews;
+  }
+
+  private async preview(
+    { id, number }: ReleaseId,
+    release?: RowVersion,
+    current?: RowVersion,
+  ): Promise<Preview | undefined> {
     if (release === undefined) return undefined;
     const shown = await this.fromRelease('preview', release, async (row) => {
       const settings = await this.settingsOf(id, row);
@@ -94,7 +119,7 @@ export class ReleaseDigests {
 
   private async searchBack(id: NamespaceId, release: ReleaseRow): Promise<ChangeNotes> {
     const found = new Map<string, ChangeNote>();
-    const open = new Set(recentValuesOf(release)?.keys());
+    const open = new Set(valuesOf(release)?.keys());
     let { number } = release;
     for (let looked = 0; number > 0n && open.size > 0 && looked < releasesMax; looked += 1) {
       const [version] = await this.versions([releaseKey(id, number)]);

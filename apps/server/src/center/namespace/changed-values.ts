@@ -8,20 +8,6 @@ import {
   type ValueChange,
   valuesOf,
 } from '@conclave/config-model';
-import { LRUCache } from 'lru-cache';
-
-type Parsed = DocumentText & { readonly values: ReturnType<typeof valuesOf> };
-
-/** Parsing is most of a comparison's cost, and one page compares a draft, the current release and two others. */
-const recent = new LRUCache<string, Parsed>({ max: 4 });
-
-export function recentValuesOf({ format, content }: DocumentText): Parsed['values'] {
-  const known = recent.get(content);
-  if (known?.format === format) return known.values;
-  const values = valuesOf({ format, content });
-  recent.set(content, { format, content, values });
-  return values;
-}
 
 /**
  * The differences between two documents, for display. The values of secrets are left out. A text that cannot
@@ -32,8 +18,8 @@ export function changedValues(
   after: DocumentText,
   notes: ChangeNotes = new Map(),
 ): readonly ChangedValue[] {
-  const from = (before && recentValuesOf(before)) ?? new Map<string, ConfigValue>();
-  const to = recentValuesOf(after) ?? new Map<string, ConfigValue>();
+  const from = (before && valuesOf(before)) ?? new Map<string, ConfigValue>();
+  const to = valuesOf(after) ?? new Map<string, ConfigValue>();
   return differenceOf(from, to).map((change) => shownChange(change, notes));
 }
 

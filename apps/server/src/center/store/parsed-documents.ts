@@ -1,0 +1,29 @@
+import { type ParsedDocument, setParseCache } from '@conclave/config-model';
+import { Injectable, type OnApplicationShutdown, type OnModuleInit } from '@nestjs/common';
+import { LRUCache } from 'lru-cache';
+
+/** One page compares up to four documents, and a release also reads its bases and dependents. */
+const documentsMax = 12;
+const bytesMax = 32 * 1024 * 1024;
+
+/**
+ * Keeps recently parsed documents. Parsing is most of the cost of showing, saving or releasing one, and each of these
+ * needs the same text several times. The key is the text, so nothing has to be invalidated.
+ */
+@Injectable()
+export class ParsedDocuments implements OnModuleInit, OnApplicationShutdown {
+  onModuleInit(): void {
+    setParseCache(new LRUCache({ max: documentsMax, maxSize: bytesMax, sizeCalculation: estimatedBytes }));
+  }
+
+  onApplicationShutdown(): void {
+    setParseCache(undefined);
+  }
+}
+
+/** Paths count separately, because aliases and long parent keys make them much larger than the text. */
+function estimatedBytes({ values }: ParsedDocument, text: string): number {
+  let bytes = 6 * text.length;
+  for (const path of values.keys()) bytes += 100 + path.length;
+  return bytes;
+}
