@@ -17,8 +17,9 @@ import { Principal } from '../access/principal.js';
 import { checkNotDeleted } from '../namespace/deleted.js';
 import { settingChanges } from '../namespace/inheritance.js';
 import { StoreClient } from '../runtime/runtime.js';
+import { LastResults } from '../store/last-results.js';
 import { type LiveRow, LiveRows, ofKind } from '../store/live-rows.js';
-import { Tombstones } from '../store/tombstones.js';
+import { type Deletions, Tombstones } from '../store/tombstones.js';
 
 /**
  * Lists apps, environments and namespaces, except deleted ones. They need not be declared: all names in the store
@@ -27,6 +28,9 @@ import { Tombstones } from '../store/tombstones.js';
  */
 @Injectable()
 export class Catalogue {
+  /** Every page lists the namespaces. Callers scope the result. */
+  private readonly summaries = new LastResults<readonly NamespaceSummary[]>();
+
   constructor(
     private readonly client: StoreClient,
     private readonly rows: LiveRows,
@@ -62,34 +66,14 @@ export class Catalogue {
 
   /** @param app default: all apps. */
   async namespaces(env: string, app?: string): Promise<readonly NamespaceSummary[]> {
-    const found = new Map<string, NamespaceSummary>();
-    const isAsked = (name: string): boolean => app === undefined || name === app;
-    for (const { key, row } of ofKind(await this.catalogue(), 'namespace')) {
-      if (isAsked(key.ref.app)) found.set(formatRef(key.ref), declaredSummary(key.ref, row));
-    }
-    const released = new Map<string, CurrentRow>();
-    for (const { key, row } of ofKind(await this.rows.read('config'), 'current')) {
-      if (key.id.env !== env || !isAsked(key.id.app)) continue;
-      released.set(formatRef(key.id), row);
-      const known = found.get(formatRef(key.id));
-      const summary = known ?? undeclaredSummary(key.id, row.format);
-      found.set(formatRef(key.id), { ...summary, format: row.format, release: row.release.toString() });
-    }
-    for (const { key, row } of ofKind(await this.rows.read('drafts'), 'draft')) {
-      if (key.id.env !== env || !isAsked(key.id.app)) continue;
-      const summary = found.get(formatRef(key.id)) ?? undeclaredSummary(key.id, row.format);
-      const { settings = [] } = settingChanges(released.get(formatRef(key.id)), row);
-      found.set(formatRef(key.id), {
-        ...summary,
-        draftChanges: row.changes.size + settings.length,
-        draftSavedAt: row.savedAt,
-      });
-    }
+    const rows = [
+      await this.catalogue(),
+      await this.rows.read('config'),
+      await this.rows.read('drafts'),
+    ] as const;
     const deletions = await this.tombstones.read();
-    return [...found]
-      .filter(([, { app: owner, namespace }]) => !deletions.hides({ env, app: owner, namespace }))
-      .sort(([a], [b]) => (a < b ? -1 : 1))
-      .map(([, summary]) => summary);
+    const all = this.summaries.of(env, [...rows, deletions], () => summariesOf(env, rows, deletions));
+    return app === undefined ? all : all.filter((each) => each.app === app);
   }
 
   /**
@@ -138,6 +122,41 @@ export class Catalogue {
     }
     return [...names];
   }
+}
+
+type Rows = readonly LiveRow[];
+
+function summariesOf(
+  env: string,
+  [catalogue, config, drafts]: readonly [Rows, Rows, Rows],
+  deletions: Deletions,
+): readonly NamespaceSummary[] {
+  const found = new Map<string, NamespaceSummary>();
+  for (const { key, row } of ofKind(catalogue, 'namespace')) {
+    found.set(formatRef(key.ref), declaredSummary(key.ref, row));
+  }
+  const released = new Map<string, CurrentRow>();
+  for (const { key, row } of ofKind(config, 'current')) {
+    if (key.id.env !== env) continue;
+    released.set(formatRef(key.id), row);
+    const known = found.get(formatRef(key.id));
+    const summary = known ?? undeclaredSummary(key.id, row.format);
+    found.set(formatRef(key.id), { ...summary, format: row.format, release: row.release.toString() });
+  }
+  for (const { key, row } of ofKind(drafts, 'draft')) {
+    if (key.id.env !== env) continue;
+    const summary = found.get(formatRef(key.id)) ?? undeclaredSummary(key.id, row.format);
+    const { settings = [] } = settingChanges(released.get(formatRef(key.id)), row);
+    found.set(formatRef(key.id), {
+      ...summary,
+      draftChanges: row.changes.size + settings.length,
+      draftSavedAt: row.savedAt,
+    });
+  }
+  return [...found]
+    .filter(([, { app: owner, namespace }]) => !deletions.hides({ env, app: owner, namespace }))
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([, summary]) => summary);
 }
 
 /** An empty description is stored and shown as none. */

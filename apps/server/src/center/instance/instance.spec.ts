@@ -81,6 +81,30 @@ describe('instances of several teams', () => {
     expect(await center.instances.allProgress(platformUser, env)).toEqual([progress]);
   });
 
+  it('follow every report, release and draft between requests, separately for each environment and caller', async () => {
+    const { center, release, report } = await open();
+    const seen = async () => {
+      expect(await center.instances.list(root, 'test')).toEqual([]);
+      expect(await center.instances.list(shopUser, env)).toEqual([]);
+      expect(await center.catalogue.namespaces(shopUser, env)).toMatchObject([{ draftChanges: 0 }]);
+      expect(await center.catalogue.namespaces(root, 'test')).not.toContainEqual(
+        expect.objectContaining({ release: '1' }),
+      );
+      const [instance] = await center.instances.list(root, env);
+      const [progress] = await center.instances.allProgress(root, env);
+      const summary = (await center.catalogue.namespaces(root, env)).at(-1);
+      return [instance?.namespaces[0]?.state, progress?.applied, summary?.release, summary?.draftChanges];
+    };
+    const first = await release(shared, 1);
+    expect(await seen()).toEqual([undefined, 0, '1', 0]);
+    await report('platform', 'pod', { 'platform/shared': { state: 'applied', ...first } });
+    expect(await seen()).toEqual(['applied', 1, '1', 0]);
+    await release(shared, 2);
+    expect(await seen()).toEqual(['pending', 0, '2', 0]);
+    await center.drafts.edit(root, shared, { set: { value: 3 } });
+    await expect.poll(seen).toEqual(['pending', 0, '2', 1]);
+  });
+
   it("are unaffected by malformed namespace names in another team's report", async () => {
     const { center, release, report } = await open();
     const applied = { state: 'applied', ...(await release(shared, 1)) } as const;

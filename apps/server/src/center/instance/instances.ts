@@ -9,6 +9,7 @@ import {
   parseRef,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
+import { LastResults } from '../store/last-results.js';
 import { type LiveRow, LiveRows, ofKind } from '../store/live-rows.js';
 import { stateOfReport } from './report-states.js';
 import {
@@ -38,27 +39,18 @@ const everyApp: AppFilter = () => true;
 export class Instances {
   /** Grouping the current rows is most of the cost of a small request, so it is done once for each view. */
   private readonly inForceByView = new WeakMap<object, ReadonlyMap<string, InForceByName>>();
+  private readonly reported = new LastResults<readonly Report[]>();
+  private readonly listed = new LastResults<readonly Instance[]>();
+  private readonly subscribers = new LastResults<ReadonlyMap<string, readonly Taker[]>>();
 
   constructor(private readonly rows: LiveRows) {}
 
   async list(env: string, isListed = everyApp): Promise<readonly Instance[]> {
     const reports = await this.reports(env);
     const inForce = await this.inForce(env);
-    return reports
-      .filter(({ id }) => isListed(id.app))
-      .map((report) => {
-        const { sdk, labels, address, startedAt, capabilities, build } = report.row;
-        return {
-          ...report.id,
-          sdk,
-          labels,
-          ...(address === undefined ? {} : { address }),
-          ...(startedAt === undefined ? {} : { startedAt }),
-          ...(capabilities === undefined ? {} : { capabilities }),
-          ...(build === undefined ? {} : { build }),
-          namespaces: stateOfReport(report, inForce).namespaces,
-        };
-      });
+    return this.listed
+      .of(env, [reports, inForce], () => reports.map((report) => stateOfReport(report, inForce).instance))
+      .filter(({ app }) => isListed(app));
   }
 
   /** The instances that use one of these namespaces, directly or because another one extends it. */
@@ -100,14 +92,8 @@ export class Instances {
     isNamed: AppFilter,
   ): Promise<readonly Progress[]> {
     const inForce = await this.inForce(env);
-    const takers = new Map<string, Taker[]>();
-    for (const report of await this.reports(env)) {
-      for (const [name, taken] of stateOfReport(report, inForce).taken) {
-        const known = takers.get(name) ?? [];
-        takers.set(name, known);
-        known.push({ id: report.id, taken });
-      }
-    }
+    const reports = await this.reports(env);
+    const takers = this.subscribers.of(env, [reports, inForce], () => takersByName(reports, inForce));
     return [...inForce]
       .filter(([name]) => isListed(parseRef(name)))
       .map(([name, { current }]) => progressOf(name, current, takers.get(name) ?? [], isNamed));
@@ -115,8 +101,12 @@ export class Instances {
 
   /** The last report of every running instance. */
   async reports(env: string): Promise<readonly Report[]> {
-    const rows = ofKind(await this.rows.read('instances'), 'instance');
-    return rows.filter(({ key }) => key.id.env === env).map(({ key, row }) => ({ id: key.id, row }));
+    const rows = await this.rows.read('instances');
+    return this.reported.of(env, [rows], () =>
+      ofKind(rows, 'instance')
+        .filter(({ key }) => key.id.env === env)
+        .map(({ key, row }) => ({ id: key.id, row })),
+    );
   }
 
   private async inForce(env: string): Promise<InForceByName> {
@@ -125,6 +115,21 @@ export class Instances {
     this.inForceByView.set(entries, byEnv);
     return byEnv.get(env) ?? new Map();
   }
+}
+
+function takersByName(
+  reports: readonly Report[],
+  inForce: InForceByName,
+): ReadonlyMap<string, readonly Taker[]> {
+  const takers = new Map<string, Taker[]>();
+  for (const report of reports) {
+    for (const [name, taken] of stateOfReport(report, inForce).taken) {
+      const known = takers.get(name) ?? [];
+      takers.set(name, known);
+      known.push({ id: report.id, taken });
+    }
+  }
+  return takers;
 }
 
 function inForceByEnv(entries: Iterable<{ readonly value: LiveRow }>): ReadonlyMap<string, InForceByName> {
@@ -160,7 +165,8 @@ function progressOf(
     takers.filter(({ taken }) => wanted.includes(taken.state)).length;
   const unknown = count('unknown');
   return {
-    ...ref,
+    app: ref.app,
+    namespace: ref.namespace,
     release: (current?.release ?? 0n).toString(),
     applied: count('applied'),
     pending: count('pending', 'missing'),

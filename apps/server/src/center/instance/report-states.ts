@@ -1,4 +1,4 @@
-import { type InstanceNamespace } from '@conclave/center-api';
+import { type Instance } from '@conclave/center-api';
 import { type InstanceRow } from '@conclave/config-model';
 import {
   type InForceByName,
@@ -10,7 +10,7 @@ import {
 
 /** A report, compared with the releases that its instance should run. */
 export interface ReportState {
-  readonly namespaces: readonly InstanceNamespace[];
+  readonly instance: Instance;
   readonly taken: ReadonlyMap<string, TakenRelease>;
 }
 
@@ -24,12 +24,29 @@ export function stateOfReport(report: Report, inForce: InForceByName): ReportSta
   if (before?.compared.length === compared.length && compared.every((row, at) => row === before.compared[at]))
     return before;
   const state = {
-    namespaces: runningNamespaces(report, inForce),
+    instance: instanceOf(report, inForce),
     taken: takenReleases(report, inForce),
     compared,
   };
   known.set(report.row, state);
   return state;
+}
+
+function instanceOf(report: Report, inForce: InForceByName): Instance {
+  const { env, app, instance } = report.id;
+  const { sdk, labels, address, startedAt, capabilities, build } = report.row;
+  return {
+    env,
+    app,
+    instance,
+    sdk,
+    labels,
+    ...(address === undefined ? {} : { address }),
+    ...(startedAt === undefined ? {} : { startedAt }),
+    ...(capabilities === undefined ? {} : { capabilities }),
+    ...(build === undefined ? {} : { build }),
+    namespaces: runningNamespaces(report, inForce),
+  };
 }
 
 function comparedRows({ namespaces, startedAt }: InstanceRow, inForce: InForceByName): readonly unknown[] {

@@ -84,11 +84,14 @@ function namedBelow(report: Report, name: string, inForce: InForceByName): reado
 export function isTaker(report: Report, name: string, inForce: InForceByName): boolean {
   const { namespaces, startedAt } = report.row;
   if (namespaces.has(name)) return true;
-  return [...namespaces].some(([asked, running]) =>
-    startedAt === undefined
-      ? namedBelow(report, asked, inForce).some((ref) => formatRef(ref) === name)
-      : running.extends?.has(name) === true,
-  );
+  for (const [asked, running] of namespaces) {
+    const isBase =
+      startedAt === undefined
+        ? namedBelow(report, asked, inForce).some((ref) => formatRef(ref) === name)
+        : running.extends?.has(name) === true;
+    if (isBase) return true;
+  }
+  return false;
 }
 
 function extendedNamespaces(

@@ -67,6 +67,7 @@ const patienceMs = 5_000;
 export class LiveRows implements OnModuleInit, OnApplicationShutdown {
   private readonly states: ReadonlyMap<RowFamily, Observable<StateView<LiveRow>>>;
   private readonly watching = new Subscription();
+  private readonly listed = new WeakMap<object, readonly LiveRow[]>();
 
   constructor(client: StoreClient) {
     const codec = { decode: (value: Uint8Array, key: string) => rowOf(key, new TextDecoder().decode(value)) };
@@ -95,17 +96,19 @@ export class LiveRows implements OnModuleInit, OnApplicationShutdown {
   }
 
   /**
-   * Returns the rows of a family.
+   * Returns the rows of a family. The array is the same object until a row changes, so it can key a cache.
    *
    * @param atLeast the revision of a write that the rows must include.
    * @throws CenterError `unavailable` (rejects) when the rows do not arrive in time.
    */
   async read(family: RowFamily, atLeast: Revision = 0n): Promise<readonly LiveRow[]> {
     const { entries } = await this.view(family, atLeast);
-    return [...entries.values()].map(({ value }) => value);
+    const rows = this.listed.get(entries) ?? Array.from(entries.values(), ({ value }) => value);
+    this.listed.set(entries, rows);
+    return rows;
   }
 
-  /** Like {@link read}, with keys and revisions, and without a copy. */
+  /** Like {@link read}, with keys and revisions. */
   async view(family: RowFamily, atLeast: Revision = 0n): Promise<StateView<LiveRow>> {
     const rows$ = this.views$(family).pipe(
       filter(({ revision }) => revision >= atLeast),
