@@ -44,13 +44,25 @@ export async function writeRows(manager: EntityManager, rows: readonly IndexedRo
   );
 }
 
+/** The query builder's named parameters cost more than the insert itself, so this binds them by position. */
 async function insert<Row extends ObjectLiteral>(
   manager: EntityManager,
   table: EntityTarget<Row>,
   rows: readonly Omit<Row, 'id'>[],
 ): Promise<void> {
+  const { driver } = manager.dataSource;
+  const { tableName, columns } = manager.dataSource.getMetadata(table);
+  const written = columns.filter(({ isGenerated }) => !isGenerated);
+  const names = written.map(({ databaseName }) => driver.escape(databaseName)).join();
   for (let at = 0; at < rows.length; at += rowsAtOnce) {
-    const values = rows.slice(at, at + rowsAtOnce) as Row[];
-    await manager.createQueryBuilder().insert().into(table).values(values).updateEntity(false).execute();
+    const parameters: unknown[] = [];
+    const bind = (value: unknown): string => driver.createParameter('', parameters.push(value) - 1);
+    const tuples = (rows.slice(at, at + rowsAtOnce) as Row[]).map(
+      (row) => `(${written.map(({ propertyName }) => bind(row[propertyName])).join()})`,
+    );
+    await manager.query(
+      `INSERT INTO ${driver.escape(tableName)} (${names}) VALUES ${tuples.join()}`,
+      parameters,
+    );
   }
 }
