@@ -72,7 +72,7 @@ describe("a team's pages", () => {
   it('show each release with its own changes, also across several batches of reads', async () => {
     await open({ hasIndex: false });
     for (let at = 1; at <= 35; at += 1) await release(at % 2 === 0 ? pay : shop, `a: ${at}\n`, `${at}`);
-    const entries = (await center.activity.list(root, env, { limit: 35 })).reverse();
+    const entries = (await center.activity.list(root, env, { limit: 35 })).toReversed();
     expect(entries.map(({ releases }) => releases)).toMatchObject(
       Array.from({ length: 35 }, (_, at) => [
         { app: at % 2 === 0 ? 'shop' : 'pay', isInForce: at >= 33, changes: [{ after: at + 1 }] },

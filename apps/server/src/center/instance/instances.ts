@@ -12,13 +12,7 @@ import { Injectable } from '@nestjs/common';
 import { LastResults } from '../store/last-results.js';
 import { type LiveRow, LiveRows, ofKind } from '../store/live-rows.js';
 import { stateOfReport } from './report-states.js';
-import {
-  type InForceByName,
-  isTaker,
-  type Report,
-  type TakenRelease,
-  takenReleases,
-} from './taken-releases.js';
+import { type InForceByName, isTaker, type Report, type TakenRelease } from './taken-releases.js';
 
 /** The maximum number of instances that an answer names as laggards. */
 const laggardsMax = 100;
@@ -69,7 +63,7 @@ export class Instances {
   async taken({ env, app, instance }: InstanceId): Promise<ReadonlyMap<string, TakenRelease> | undefined> {
     const reports = await this.reports(env);
     const report = reports.find(({ id }) => id.app === app && id.instance === instance);
-    return report && takenReleases(report, await this.inForce(env));
+    return report && stateOfReport(report, await this.inForce(env)).taken;
   }
 
   /** @param isNamed the apps whose lagging instances are named. The others only count toward the totals. */
@@ -82,7 +76,7 @@ export class Instances {
         const taken = stateOfReport(report, inForce).taken.get(name);
         return taken === undefined ? [] : [{ id: report.id, taken }];
       });
-    return progressOf(name, inForce.get(name)?.current, takers, isNamed);
+    return progressOf(id, inForce.get(name)?.current, takers, isNamed);
   }
 
   /** The progress for every namespace with a release in force. */
@@ -94,9 +88,12 @@ export class Instances {
     const inForce = await this.inForce(env);
     const reports = await this.reports(env);
     const takers = this.subscribers.of(env, [reports, inForce], () => takersByName(reports, inForce));
-    return [...inForce]
-      .filter(([name]) => isListed(parseRef(name)))
-      .map(([name, { current }]) => progressOf(name, current, takers.get(name) ?? [], isNamed));
+    const progress: Progress[] = [];
+    for (const [name, { current }] of inForce) {
+      const ref = parseRef(name);
+      if (isListed(ref)) progress.push(progressOf(ref, current, takers.get(name) ?? [], isNamed));
+    }
+    return progress;
   }
 
   /** The last report of every running instance. */
@@ -153,27 +150,26 @@ function inForceByEnv(entries: Iterable<{ readonly value: LiveRow }>): ReadonlyM
 }
 
 function progressOf(
-  name: string,
+  ref: NamespaceRef,
   current: CurrentRow | undefined,
   readers: readonly Taker[],
   isNamed: AppFilter,
 ): Progress {
-  const ref = parseRef(name);
   // Any app can ask for any namespace. One that was denied it must not show up in the owner's numbers.
   const takers = readers.filter(({ id, taken }) => id.app === ref.app || taken.state !== 'missing');
-  const count = (...wanted: readonly TakenRelease['state'][]): number =>
-    takers.filter(({ taken }) => wanted.includes(taken.state)).length;
-  const unknown = count('unknown');
+  const counts = { applied: 0, pending: 0, missing: 0, rejected: 0, unknown: 0 };
+  for (const { taken } of takers) counts[taken.state] += 1;
+  const { applied, pending, missing, rejected, unknown } = counts;
   return {
     app: ref.app,
     namespace: ref.namespace,
     release: (current?.release ?? 0n).toString(),
-    applied: count('applied'),
-    pending: count('pending', 'missing'),
-    rejected: count('rejected'),
+    applied,
+    pending: pending + missing,
+    rejected,
     ...(unknown === 0 ? {} : { unknown }),
     laggards: takers
-      .filter(({ id }) => id.app === ref.app || isNamed(id.app))
+      .filter(({ id, taken }) => taken.state !== 'applied' && (id.app === ref.app || isNamed(id.app)))
       .flatMap((taker) => laggardOf(ref, taker))
       .slice(0, laggardsMax),
   };

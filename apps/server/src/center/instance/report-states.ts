@@ -23,11 +23,8 @@ export function stateOfReport(report: Report, inForce: InForceByName): ReportSta
   const before = known.get(report.row);
   if (before?.compared.length === compared.length && compared.every((row, at) => row === before.compared[at]))
     return before;
-  const state = {
-    instance: instanceOf(report, inForce),
-    taken: takenReleases(report, inForce),
-    compared,
-  };
+  const instance = instanceOf(report, inForce);
+  const state = { instance, taken: takenReleases(instance.namespaces), compared };
   known.set(report.row, state);
   return state;
 }

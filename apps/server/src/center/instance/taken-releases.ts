@@ -52,8 +52,10 @@ function runningNamespace(
   const { state, release, gray, error, source, overridden } = applied;
   const expected = expectedFor(inForce.get(name), report);
   const below = extendedNamespaces(report, name, applied, inForce);
+  const { app, namespace } = parseRef(name);
   return {
-    ...parseRef(name),
+    app,
+    namespace,
     state: state === 'missing' || isOfExpected(applied, expected) ? state : 'pending',
     release: release.toString(),
     ...(applied.running === undefined ? {} : { keptRelease: applied.running.release.toString() }),
@@ -164,7 +166,7 @@ export interface TakenRelease {
 const worstFirst: readonly TakenRelease['state'][] = ['rejected', 'pending', 'missing', 'unknown', 'applied'];
 
 /** All namespaces that an instance uses, directly or because another one extends them, by `app/namespace`. */
-export function takenReleases(report: Report, inForce: InForceByName): ReadonlyMap<string, TakenRelease> {
+export function takenReleases(namespaces: readonly InstanceNamespace[]): ReadonlyMap<string, TakenRelease> {
   const taken = new Map<string, TakenRelease>();
   const take = (name: string, release: TakenRelease): void => {
     const known = taken.get(name);
@@ -172,7 +174,7 @@ export function takenReleases(report: Report, inForce: InForceByName): ReadonlyM
       taken.set(name, release);
     }
   };
-  for (const running of runningNamespaces(report, inForce)) {
+  for (const running of namespaces) {
     const why = running.error === undefined ? {} : { error: running.error };
     for (const { app, namespace, trial } of [running, ...(running.extends ?? [])]) {
       const ref = { app, namespace };
