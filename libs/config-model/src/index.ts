@@ -98,6 +98,7 @@ export {
   etcdElectionName,
   etcdLockName,
   parseScopedKey,
+  parseScopedName,
   type Scope,
   type ScopedKey,
   type ScopedName,
@@ -230,3 +231,4 @@ export {
   type VariableOptions,
 } from './output/variables.js';
 export { mergeNamespaces } from './output/merge-namespaces.js';
+export { type ParseCache, setParseCache } from './formats/parse-cache.js';

@@ -9,15 +9,10 @@ import {
   parseRef,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
+import { LastResults } from '../store/last-results.js';
 import { type LiveRow, LiveRows, ofKind } from '../store/live-rows.js';
 import { stateOfReport } from './report-states.js';
-import {
-  type InForceByName,
-  isTaker,
-  type Report,
-  type TakenRelease,
-  takenReleases,
-} from './taken-releases.js';
+import { type InForceByName, isTaker, type Report, type TakenRelease } from './taken-releases.js';
 
 /** The maximum number of instances that an answer names as laggards. */
 const laggardsMax = 100;
@@ -38,27 +33,18 @@ const everyApp: AppFilter = () => true;
 export class Instances {
   /** Grouping the current rows is most of the cost of a small request, so it is done once for each view. */
   private readonly inForceByView = new WeakMap<object, ReadonlyMap<string, InForceByName>>();
+  private readonly reported = new LastResults<readonly Report[]>();
+  private readonly listed = new LastResults<readonly Instance[]>();
+  private readonly subscribers = new LastResults<ReadonlyMap<string, readonly Taker[]>>();
 
   constructor(private readonly rows: LiveRows) {}
 
   async list(env: string, isListed = everyApp): Promise<readonly Instance[]> {
     const reports = await this.reports(env);
     const inForce = await this.inForce(env);
-    return reports
-      .filter(({ id }) => isListed(id.app))
-      .map((report) => {
-        const { sdk, labels, address, startedAt, capabilities, build } = report.row;
-        return {
-          ...report.id,
-          sdk,
-          labels,
-          ...(address === undefined ? {} : { address }),
-          ...(startedAt === undefined ? {} : { startedAt }),
-          ...(capabilities === undefined ? {} : { capabilities }),
-          ...(build === undefined ? {} : { build }),
-          namespaces: stateOfReport(report, inForce).namespaces,
-        };
-      });
+    return this.listed
+      .of(env, [reports, inForce], () => reports.map((report) => stateOfReport(report, inForce).instance))
+      .filter(({ app }) => isListed(app));
   }
 
   /** The instances that use one of these namespaces, directly or because another one extends it. */
@@ -77,7 +63,7 @@ export class Instances {
   async taken({ env, app, instance }: InstanceId): Promise<ReadonlyMap<string, TakenRelease> | undefined> {
     const reports = await this.reports(env);
     const report = reports.find(({ id }) => id.app === app && id.instance === instance);
-    return report && takenReleases(report, await this.inForce(env));
+    return report && stateOfReport(report, await this.inForce(env)).taken;
   }
 
   /** @param isNamed the apps whose lagging instances are named. The others only count toward the totals. */
@@ -90,7 +76,7 @@ export class Instances {
         const taken = stateOfReport(report, inForce).taken.get(name);
         return taken === undefined ? [] : [{ id: report.id, taken }];
       });
-    return progressOf(name, inForce.get(name)?.current, takers, isNamed);
+    return progressOf(id, inForce.get(name)?.current, takers, isNamed);
   }
 
   /** The progress for every namespace with a release in force. */
@@ -100,23 +86,24 @@ export class Instances {
     isNamed: AppFilter,
   ): Promise<readonly Progress[]> {
     const inForce = await this.inForce(env);
-    const takers = new Map<string, Taker[]>();
-    for (const report of await this.reports(env)) {
-      for (const [name, taken] of stateOfReport(report, inForce).taken) {
-        const known = takers.get(name) ?? [];
-        takers.set(name, known);
-        known.push({ id: report.id, taken });
-      }
+    const reports = await this.reports(env);
+    const takers = this.subscribers.of(env, [reports, inForce], () => takersByName(reports, inForce));
+    const progress: Progress[] = [];
+    for (const [name, { current }] of inForce) {
+      const ref = parseRef(name);
+      if (isListed(ref)) progress.push(progressOf(ref, current, takers.get(name) ?? [], isNamed));
     }
-    return [...inForce]
-      .filter(([name]) => isListed(parseRef(name)))
-      .map(([name, { current }]) => progressOf(name, current, takers.get(name) ?? [], isNamed));
+    return progress;
   }
 
   /** The last report of every running instance. */
   async reports(env: string): Promise<readonly Report[]> {
-    const rows = ofKind(await this.rows.read('instances'), 'instance');
-    return rows.filter(({ key }) => key.id.env === env).map(({ key, row }) => ({ id: key.id, row }));
+    const rows = await this.rows.read('instances');
+    return this.reported.of(env, [rows], () =>
+      ofKind(rows, 'instance')
+        .filter(({ key }) => key.id.env === env)
+        .map(({ key, row }) => ({ id: key.id, row })),
+    );
   }
 
   private async inForce(env: string): Promise<InForceByName> {
@@ -125,6 +112,21 @@ export class Instances {
     this.inForceByView.set(entries, byEnv);
     return byEnv.get(env) ?? new Map();
   }
+}
+
+function takersByName(
+  reports: readonly Report[],
+  inForce: InForceByName,
+): ReadonlyMap<string, readonly Taker[]> {
+  const takers = new Map<string, Taker[]>();
+  for (const report of reports) {
+    for (const [name, taken] of stateOfReport(report, inForce).taken) {
+      const known = takers.get(name) ?? [];
+      takers.set(name, known);
+      known.push({ id: report.id, taken });
+    }
+  }
+  return takers;
 }
 
 function inForceByEnv(entries: Iterable<{ readonly value: LiveRow }>): ReadonlyMap<string, InForceByName> {
@@ -148,26 +150,26 @@ function inForceByEnv(entries: Iterable<{ readonly value: LiveRow }>): ReadonlyM
 }
 
 function progressOf(
-  name: string,
+  ref: NamespaceRef,
   current: CurrentRow | undefined,
   readers: readonly Taker[],
   isNamed: AppFilter,
 ): Progress {
-  const ref = parseRef(name);
   // Any app can ask for any namespace. One that was denied it must not show up in the owner's numbers.
   const takers = readers.filter(({ id, taken }) => id.app === ref.app || taken.state !== 'missing');
-  const count = (...wanted: readonly TakenRelease['state'][]): number =>
-    takers.filter(({ taken }) => wanted.includes(taken.state)).length;
-  const unknown = count('unknown');
+  const counts = { applied: 0, pending: 0, missing: 0, rejected: 0, unknown: 0 };
+  for (const { taken } of takers) counts[taken.state] += 1;
+  const { applied, pending, missing, rejected, unknown } = counts;
   return {
-    ...ref,
+    app: ref.app,
+    namespace: ref.namespace,
     release: (current?.release ?? 0n).toString(),
-    applied: count('applied'),
-    pending: count('pending', 'missing'),
-    rejected: count('rejected'),
+    applied,
+    pending: pending + missing,
+    rejected,
     ...(unknown === 0 ? {} : { unknown }),
     laggards: takers
-      .filter(({ id }) => id.app === ref.app || isNamed(id.app))
+      .filter(({ id, taken }) => taken.state !== 'applied' && (id.app === ref.app || isNamed(id.app)))
       .flatMap((taker) => laggardOf(ref, taker))
       .slice(0, laggardsMax),
   };

@@ -52,8 +52,10 @@ function runningNamespace(
   const { state, release, gray, error, source, overridden } = applied;
   const expected = expectedFor(inForce.get(name), report);
   const below = extendedNamespaces(report, name, applied, inForce);
+  const { app, namespace } = parseRef(name);
   return {
-    ...parseRef(name),
+    app,
+    namespace,
     state: state === 'missing' || isOfExpected(applied, expected) ? state : 'pending',
     release: release.toString(),
     ...(applied.running === undefined ? {} : { keptRelease: applied.running.release.toString() }),
@@ -84,11 +86,14 @@ function namedBelow(report: Report, name: string, inForce: InForceByName): reado
 export function isTaker(report: Report, name: string, inForce: InForceByName): boolean {
   const { namespaces, startedAt } = report.row;
   if (namespaces.has(name)) return true;
-  return [...namespaces].some(([asked, running]) =>
-    startedAt === undefined
-      ? namedBelow(report, asked, inForce).some((ref) => formatRef(ref) === name)
-      : running.extends?.has(name) === true,
-  );
+  for (const [asked, running] of namespaces) {
+    const isBase =
+      startedAt === undefined
+        ? namedBelow(report, asked, inForce).some((ref) => formatRef(ref) === name)
+        : running.extends?.has(name) === true;
+    if (isBase) return true;
+  }
+  return false;
 }
 
 function extendedNamespaces(
@@ -161,7 +166,7 @@ export interface TakenRelease {
 const worstFirst: readonly TakenRelease['state'][] = ['rejected', 'pending', 'missing', 'unknown', 'applied'];
 
 /** All namespaces that an instance uses, directly or because another one extends them, by `app/namespace`. */
-export function takenReleases(report: Report, inForce: InForceByName): ReadonlyMap<string, TakenRelease> {
+export function takenReleases(namespaces: readonly InstanceNamespace[]): ReadonlyMap<string, TakenRelease> {
   const taken = new Map<string, TakenRelease>();
   const take = (name: string, release: TakenRelease): void => {
     const known = taken.get(name);
@@ -169,7 +174,7 @@ export function takenReleases(report: Report, inForce: InForceByName): ReadonlyM
       taken.set(name, release);
     }
   };
-  for (const running of runningNamespaces(report, inForce)) {
+  for (const running of namespaces) {
     const why = running.error === undefined ? {} : { error: running.error };
     for (const { app, namespace, trial } of [running, ...(running.extends ?? [])]) {
       const ref = { app, namespace };
