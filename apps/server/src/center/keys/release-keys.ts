@@ -16,7 +16,7 @@ import { Instances } from '../instance/instances.js';
 import { includesRef } from '../namespace/dependents.js';
 import { readNamespace } from '../namespace/stored-namespace.js';
 import { type Candidate, type Proposal } from '../publishing/candidate.js';
-import { type DocumentToRelease, ReleaseConflictError } from '../publishing/release-request.js';
+import { type DocumentToRelease, StaleCheckError } from '../publishing/release-request.js';
 import { StoreClient } from '../runtime/runtime.js';
 import { LiveRows, ofKind } from '../store/live-rows.js';
 import { currentText, DocumentSecrets } from './document-secrets.js';
@@ -123,7 +123,7 @@ export class ReleaseKeys {
   /** The commit fails if a reader is removed or a key is retired before it. */
   private async pin(candidate: Candidate, { id, document }: Source, stored: StoredKeys): Promise<void> {
     const entry = await candidate.reads.get(keysRowKey(id));
-    if ((entry?.modRevision ?? 0n) !== stored.revision) throw new ReleaseConflictError([]);
+    if ((entry?.modRevision ?? 0n) !== stored.revision) throw new StaleCheckError();
     if (id === document.id) await this.secrets.checkPlaced(id, stored, secretsOf(document));
   }
 

@@ -3,7 +3,13 @@ import { type NamespaceRef } from '@conclave/config-model';
 import { Candidate, type Proposal, type ReleaseCheck, type Releaser } from './candidate.js';
 import { extendsChecks } from './extends-checks.js';
 import { checkNamespaceList, Publisher, type PublisherOptions } from './publisher.js';
-import { type Admission, type Clearance, type Released, type ReleaseRequest } from './release-request.js';
+import {
+  type Admission,
+  type Clearance,
+  type Released,
+  type ReleaseRequest,
+  StaleCheckError,
+} from './release-request.js';
 
 export interface PipelineOptions extends PublisherOptions {
   /** Runs between validation and the preparations, but not for a dry run. */
@@ -21,6 +27,7 @@ const standardChecks: readonly ReleaseCheck[] = [...extendsChecks];
 const comparisonsMax = 128;
 /** A commit compares up to three rows per document by itself. */
 const comparisonsPerDocument = 3;
+const validationsMax = 10;
 
 /** The path of every release, rollback and trial: authorize, resolve, validate, approve, prepare, commit. */
 export class ReleasePipeline {
@@ -54,9 +61,15 @@ export class ReleasePipeline {
       env,
       documents.map(({ id }) => id),
     );
-    const candidate = await Candidate.resolve(this.client, proposal);
-    for (const check of [...standardChecks, ...(this.options.checks ?? [])]) await check(candidate);
-    return candidate;
+    for (let attempt = 1; ; attempt += 1) {
+      const candidate = await Candidate.resolve(this.client, proposal);
+      try {
+        for (const check of [...standardChecks, ...(this.options.checks ?? [])]) await check(candidate);
+        return candidate;
+      } catch (error) {
+        if (!(error instanceof StaleCheckError) || attempt === validationsMax) throw error;
+      }
+    }
   }
 
   /**

@@ -96,3 +96,10 @@ export class ReleaseConflictError extends Error {
 export class ReleaseRefusedError extends Error {
   override readonly name = 'ReleaseRefusedError';
 }
+
+/** A row that no author reviews has changed during a check. The pipeline validates the proposal again. */
+export class StaleCheckError extends ReleaseConflictError {
+  constructor() {
+    super([]);
+  }
+}

@@ -2,6 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileCache } from '@conclave/client';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { KeyReaders } from '../keys/key-readers.js';
 import { KeyStore } from '../keys/key-store.js';
 import { PurgeSteps } from '../lifecycle/purge-steps.js';
 import { DeletionService } from '../lifecycle/deletion.service.js';
@@ -22,6 +23,27 @@ afterEach(() => world.close());
 
 const keyring = (): KeyringService => world.center.app.get(KeyringService);
 const dataKeyIds = async (id = billing) => (await world.dataKeys.list(root, id)).keys.map((key) => key.id);
+
+it.each(['rollback', 'trial'])('a key rotation during the checks of a %s is not a conflict', async (kind) => {
+  const pod = await world.instance('shop', 'billing', {
+    instanceId: 'pod',
+    appKey: await world.keyOf('shop'),
+  });
+  await world.set(billing, 'p', 'second');
+  if (kind === 'rollback') await world.release(billing);
+  const readers = world.center.app.get(KeyReaders);
+  vi.spyOn(readers, 'distribute').mockImplementationOnce(async (...request) => {
+    const distributed = await readers.distribute(...request);
+    await world.dataKeys.rotate(root, billing);
+    return distributed;
+  });
+  const { rollbacks, trials } = world.center;
+  if (kind === 'rollback') await rollbacks.rollback(root, billing);
+  else await trials.start(root, { ...shop, instance: 'pod', documents: [billing] });
+  await world.conclave.advance('2s');
+  expect(await dataKeyIds()).toHaveLength(2);
+  expect(pod.value('p')).toBe(kind === 'rollback' ? 'private' : 'second');
+});
 
 describe('the master keyring', () => {
   it('is rotated without a restart, also after an interrupted rewrap', async () => {
