@@ -1,5 +1,6 @@
 import { type Actor } from '@conclave/config-model';
 import { type Int64 } from './namespace.js';
+import { type Preflight } from './preflight.js';
 import { type CreateRelease } from './release.js';
 
 /** How a rollout advances. */
@@ -103,6 +104,8 @@ export interface Rollout {
   readonly state: 'running' | 'paused' | 'waiting' | 'promoted' | 'aborted';
   readonly reason?: RolloutReason;
   readonly hold?: RolloutHold;
+  /** The result of the check by running instances. Only the response to the start has it. */
+  readonly preflight?: Preflight;
   /** The index of the current step in `plan.steps`. */
   readonly step: number;
   readonly bakedMs: number;

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { CenterClient } from '@conclave/center-api';
+import { CenterClient, type Rollout } from '@conclave/center-api';
 import { type ConclaveClient, createClient } from '@conclave/client';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { MemberCluster } from '../../members/member-cluster.js';
@@ -65,13 +65,29 @@ describe.each(quickTargets)('rollout commands on %s', (kind) => {
     expect(output).toMatch(
       /step 2 \(100%\): 3 instances, adds pod-2, pod-3\npromoted\nreleased .* as release 2/,
     );
+    expect(output).toContain('preflight: passed');
 
     await center.editDraft(billing, { set: { 'retry.max': 5 } });
     expect(await run('release shop/billing --gray 100% --label zone=b')).toContain('rollout promote');
     await expect.poll(values, patience).toEqual([4, 4, 5]);
+    const canaries = (await run('instances'))
+      .split('\n')
+      .filter((line) => line.includes('canary of rollout'));
+    expect(canaries).toEqual([expect.stringMatching(/^pod-3 /)]);
+    expect(await run('rollout status shop/billing --wait --timeout 100ms', 1)).toContain('has not ended');
     expect(await run('rollout abort shop/billing')).toContain('requested by Ann');
     expect(await run('rollout status shop/billing --wait', 5)).toContain('in the draft again');
     await expect.poll(values, patience).toEqual([4, 4, 4]);
+
+    const { stdout } = await fixture.config(...'release shop/billing --gray 1 --json --env prod'.split(' '));
+    const started = JSON.parse(stdout.toString()) as Rollout;
+    expect(started.preflight?.state).toBe('passed');
+    await center.editDraft(billing, { set: { 'retry.max': 6 } });
+    const warning = `warning: rollout ${started.id} of shop/billing is in progress`;
+    expect(await run('rollback shop/billing --dry-run')).toContain(warning);
+    expect(await run('release shop/billing')).toContain(warning);
+    await expect.poll(() => center.rollouts.get(started), patience).toMatchObject({ state: 'aborted' });
+    expect(await run('rollback shop/billing')).not.toContain('warning: rollout');
   });
 });
 

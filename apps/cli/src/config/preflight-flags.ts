@@ -90,7 +90,7 @@ function groupLines({ app, build, instances, state, reason, violations }: Prefli
 /** Prints the result to standard error. Without flags it prints only rejections, so existing output stays the same. */
 export function reportPreflight(
   terminal: Pick<Terminal, 'tell'>,
-  { preflight }: ReleaseOutcome,
+  { preflight }: Pick<ReleaseOutcome, 'preflight'>,
   options: PreflightOptions | undefined,
 ): void {
   if (preflight === undefined || (options === undefined && preflight.state !== 'rejected')) return;

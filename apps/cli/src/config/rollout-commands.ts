@@ -102,6 +102,7 @@ export async function startRollout(
     ...changes,
     ...previewLines(preview),
   ]);
+  reportPreflight(session.terminal, rollout, release.preflight);
   if (options.wait !== undefined) return follow(session, rollout, timeoutMs);
   session.show(rollout, () => nextLines(rollout));
   return exitCodes.done;
@@ -183,6 +184,7 @@ async function find({ center, env }: ConfigSession, name: string): Promise<Rollo
 async function follow(session: ConfigSession, first: Rollout, timeoutMs = Infinity): Promise<number> {
   const { center, terminal } = session;
   const deadline = terminal.now() + timeoutMs;
+  const checked = first.preflight === undefined ? {} : { preflight: first.preflight };
   let rollout = first;
   let respondedAt = terminal.now();
   let line = stateLine(rollout);
@@ -201,7 +203,7 @@ async function follow(session: ConfigSession, first: Rollout, timeoutMs = Infini
   }
   const isOpen = rollout.state === 'running' || rollout.state === 'paused';
   const note = isOpen ? ['stopped waiting; the rollout has not ended'] : [];
-  session.show(rollout, () => [stateLine(rollout), ...note, ...nextLines(rollout)]);
+  session.show({ ...rollout, ...checked }, () => [stateLine(rollout), ...note, ...nextLines(rollout)]);
   // An open rollout can still be promoted, and `blocked` promises that nothing was released.
   if (isOpen) return exitCodes.failed;
   return rollout.state === 'aborted' ? exitCodes.blocked : exitCodes.done;

@@ -1,4 +1,5 @@
-import { CenterError, type StoreRestore } from '@conclave/center-api';
+import { CenterError, type InstanceNamespace, type StoreRestore } from '@conclave/center-api';
+import { refText, rolloutOfRule } from '@conclave/config-model';
 import { tableLines } from '../table.js';
 import { UsageError } from '../exit-codes.js';
 import { requireEnv } from './known-names.js';
@@ -82,15 +83,27 @@ export async function instances(session: ConfigSession, app: string | undefined)
         instance,
         of,
         address,
-        namespaces
-          .map(
-            ({ namespace, release: number, state }) =>
-              `${namespace} ${number}${state === 'applied' ? '' : ` (${state})`}`,
-          )
-          .join(', '),
+        namespaces.map(runningText).join(', '),
       ]),
     ),
   );
+}
+
+function runningText({ namespace, release, state, trial, extends: bases = [] }: InstanceNamespace): string {
+  const notes = [
+    ...(state === 'applied' ? [] : [state]),
+    ...(trial === undefined ? [] : [selectionText(trial)]),
+    ...bases.flatMap((base) =>
+      base.trial === undefined ? [] : `${refText(base)}: ${selectionText(base.trial)}`,
+    ),
+  ];
+  return `${namespace} ${release}${notes.length === 0 ? '' : ` (${notes.join('; ')})`}`;
+}
+
+/** A rollout selects its canaries with a rule that is named like a trial. */
+function selectionText(trial: string): string {
+  const rollout = rolloutOfRule(`trial:${trial}`);
+  return rollout === undefined ? 'trial' : `canary of rollout ${rollout}`;
 }
 
 /**

@@ -11,6 +11,7 @@ import { refText } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../access/principal.js';
 import { Instances } from '../instance/instances.js';
+import { requestPreflight } from '../publishing/preflight-request.js';
 import { checkNamespaceList } from '../publishing/publisher.js';
 import { ReleasePipeline } from '../publishing/release-pipeline.js';
 import { ReleaseConflictError } from '../publishing/release-request.js';
@@ -91,7 +92,9 @@ export class RolloutService {
     const { env, allowMissingKeys } = create;
     this.pipeline.authorize(principal, env, create.documents);
     const plan = completePlan(create.plan);
-    const preflight = { ...create.preflight, block: true };
+    const { request: preflight, response: checked } = requestPreflight({
+      preflight: { ...create.preflight, block: true },
+    });
     for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
       await this.starts.checkNoRollout(
         create.documents.map(({ app, namespace }) => ({ env, app, namespace })),
@@ -112,7 +115,7 @@ export class RolloutService {
       const row = await this.starts
         .start(request, () => this.pipeline.admit(proposal))
         .catch(retryOnConflict);
-      if (row !== undefined) return this.shown(principal, row);
+      if (row !== undefined) return { ...(await this.shown(principal, row)), ...checked };
     }
     throw busy();
   }
