@@ -21,6 +21,7 @@ import { type NamespaceState, ReleaseGate } from './release-gate.js';
 import { StateCache } from './state-cache.js';
 import { type ClassIdentity, type ClassRejection, TrackedNamespace } from './tracked-namespace.js';
 import { type Update } from './whole-release.js';
+import { withheldBases } from './withheld-bases.js';
 
 export interface ReaderDependencies extends Omit<FeedDependencies, 'traits' | 'dataKeys'> {
   readonly store: KvStore;
@@ -70,7 +71,7 @@ export class ConfigReader {
   constructor(
     private readonly context: ReaderDependencies,
     readonly settings: ConfigSettings,
-    application: Pick<AdmissionContext, 'validators' | 'classRejection'>,
+    private readonly application: Pick<AdmissionContext, 'validators' | 'classRejection'>,
   ) {
     const { clock } = context;
     const { app, env, cache, traits, warn } = settings;
@@ -366,11 +367,10 @@ export class ConfigReader {
   /** Caches what the application has accepted. Every config class has validated the views by now. */
   private keepAccepted(): void {
     if (!this.isPrepared) return;
-    // A base that a dependent rejects is not cached either: the cache could not start that dependent.
-    const suspects = new Set(
-      this.asked.flatMap((one) => (one.isRejected || one.isValidating ? one.bases : [])),
-    );
-    for (const tracked of this.tracked.values()) if (!suspects.has(tracked.name)) tracked.keepRows();
+    if (this.cache !== undefined) {
+      const withheld = withheldBases(this, this.cache, this.application);
+      for (const tracked of this.tracked.values()) if (!withheld.has(tracked.name)) tracked.keepRows();
+    }
     for (const tracked of this.asked) tracked.keepDocuments();
     this.cache?.saveSoon();
   }

@@ -72,6 +72,44 @@ it('a base release that a config class rejects does not replace the cached one',
   expect((await cached).value).toEqual({ a: 1, top: 1 });
 });
 
+describe('while a dependent rejects its own release, the cached copy of a shared base', () => {
+  const classOf = (namespace: string) =>
+    configClass<Record<string, unknown>>({
+      name: namespace,
+      namespace,
+      validate: (value) =>
+        value['top'] === 'bad' || (value['top'] === 1 && value['a'] === 'new only')
+          ? { violations: ['unsupported'] }
+          : { value },
+    });
+  const badTop = { top: { content: 'top: bad', extends: ['shop/a'] } };
+
+  it.each<[string, Record<string, Draft>[], number]>([
+    ['follows its releases', [badTop, { a: { content: 'a: 2' } }], 2],
+    ['stays if the cached dependent rejects the new one', [badTop, { a: { content: 'a: new only' } }], 1],
+    ['stays if both were released together', [{ ...badTop, a: { content: 'a: 2' } }], 1],
+  ])('%s', async (_, releases, a) => {
+    const center = centerWith({ top: ['a'], other: ['a'], a: [] });
+    const start = () => {
+      const { config } = center.client();
+      return Promise.all(['top', 'other'].map((name) => config.ref(classOf(name))));
+    };
+    void start();
+    await center.clock.advance(2_000);
+    for (const release of releases) {
+      center.publish(release);
+      await center.clock.advance(2_000);
+    }
+    center.store.partition();
+    const cached = start();
+    await center.clock.advance(6_000);
+    expect((await cached).map(({ value }) => value)).toEqual([
+      { a, top: 1 },
+      { a, other: 1 },
+    ]);
+  });
+});
+
 describe('the report names inherited values that are', () => {
   async function reportOf(center: FakeCenter) {
     await center.clock.advance(2_000);

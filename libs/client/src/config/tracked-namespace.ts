@@ -60,6 +60,8 @@ export class TrackedNamespace {
   readonly refusals = new Map<ClassIdentity, ClassRejection>();
   /** The newest rows that no config class refused. */
   goodRows: StoredRows | undefined;
+  /** The release that `goodRows` select. Meaningless while they are undefined. */
+  goodRelease: LoadedRelease | undefined;
   timer: Timer | undefined;
 
   constructor(readonly name: string) {}
@@ -152,6 +154,7 @@ export class TrackedNamespace {
     // A trial ends with its lease. A start without the store could not notice that, so the rows of a trial
     // are not cached.
     if (live.release?.isTrial === true) return;
+    this.goodRelease = live.release;
     const content = live.release?.contentRow;
     this.goodRows = content === undefined ? live.rows : new Map([...live.rows, [content.key, content]]);
   }
