@@ -16,6 +16,8 @@ class Fleet {
   isFirstSick = false;
   /** When the last canary returned to the current release. */
   restoredAt = 0;
+  /** When the first one did, which is just after the abort was committed. */
+  firstRestoredAt: number | undefined;
 
   async add(endpoints: readonly string[]): Promise<void> {
     const number = this.clients.length;
@@ -27,7 +29,10 @@ class Fleet {
     client.config.addHealthCheck(() => !(number === 0 && this.isFirstSick && this.canaries.has(0)));
     client.config.document$(document.namespace).subscribe(({ tree }) => {
       if (tree['isCanary'] === true) this.canaries.add(number);
-      else if (this.canaries.delete(number)) this.restoredAt = performance.now();
+      else if (this.canaries.delete(number)) {
+        this.restoredAt = performance.now();
+        this.firstRestoredAt ??= this.restoredAt;
+      }
     });
     await client.ready();
   }
@@ -47,15 +52,16 @@ export async function measureRollback(instances: number, rounds: number): Promis
     await center.release({ env, documents: [document] });
     await center.editDraft(fleetNamespace, { set: { isCanary: true } });
     while (fleet.clients.length < instances) await fleet.add(cluster.addresses.split(','));
-    const times: number[] = [];
-    for (let round = 0; round < rounds; round += 1) times.push(await rollBackOnce(center, fleet));
-    times.sort((a, b) => a - b);
+    const results: RollbackTimes[] = [];
+    for (let round = 0; round < rounds; round += 1) results.push(await rollBackOnce(center, fleet));
+    const times = results.map(({ lastMs }) => lastMs).sort((a, b) => a - b);
+    const firstTimes = results.map(({ firstMs }) => firstMs).sort((a, b) => a - b);
     return {
       name: `failure report to rollback in all ${instances.toLocaleString('en-US')} canaries, slowest of ${rounds}`,
       unit: 'ms',
       value: times.at(-1)!,
       atMost: 1_000,
-      note: `median ${times[rounds >> 1]!.toFixed(0)} ms; three members; the instances share one process`,
+      note: `median ${times[rounds >> 1]!.toFixed(0)} ms, and ${firstTimes[rounds >> 1]!.toFixed(0)} ms to the first canary; three members; the instances share one process`,
     };
   } finally {
     await Promise.all(fleet.clients.map((client) => client.close()));
@@ -63,7 +69,12 @@ export async function measureRollback(instances: number, rounds: number): Promis
   }
 }
 
-async function rollBackOnce(center: CenterClient, fleet: Fleet): Promise<number> {
+interface RollbackTimes {
+  readonly firstMs: number;
+  readonly lastMs: number;
+}
+
+async function rollBackOnce(center: CenterClient, fleet: Fleet): Promise<RollbackTimes> {
   const size = fleet.clients.length;
   const request = { env, documents: [document], plan: { steps: ['100%'], manual: true } };
   await until(async () => (await center.rollouts.preview(request)).eligible === size);
@@ -79,12 +90,13 @@ async function rollBackOnce(center: CenterClient, fleet: Fleet): Promise<number>
   }).subscribe(({ entries }) => {
     if (entries.get(key)?.value.health?.state === 'unhealthy') reportedAt ??= performance.now();
   });
+  fleet.firstRestoredAt = undefined;
   fleet.isFirstSick = true;
   await until(() => fleet.canaries.size === 0);
   fleet.isFirstSick = false;
   watching.unsubscribe();
   if (reportedAt === undefined) throw new Error('the rollout ended without a failure report');
-  return fleet.restoredAt - reportedAt;
+  return { firstMs: fleet.firstRestoredAt! - reportedAt, lastMs: fleet.restoredAt - reportedAt };
 }
 
 async function until(condition: () => boolean | Promise<boolean>): Promise<void> {

@@ -18,6 +18,7 @@ import { type AdmissionContext, ReleaseAdmission } from './release-admission.js'
 import { type StoredRows } from './release-choice.js';
 import { type LoadedRelease } from './release-content.js';
 import { type NamespaceState, ReleaseGate } from './release-gate.js';
+import { ReportPacing } from './report-pacing.js';
 import { StateCache } from './state-cache.js';
 import { type ClassIdentity, type ClassRejection, TrackedNamespace } from './tracked-namespace.js';
 import { type Update } from './whole-release.js';
@@ -54,6 +55,7 @@ export class ConfigReader {
   private readonly cache: StateCache | undefined;
   private readonly files: LocalFiles;
   readonly dataKeys: DataKeys;
+  readonly pacing: ReportPacing;
   private readonly changes = new Subject<ViewChange>();
   private readonly news = new Subject<void>();
   /** Hot. The new views are in place before it emits. */
@@ -97,6 +99,7 @@ export class ConfigReader {
     this.cache = cache && new StateCache({ store: cache, id, clock, traits, warn, collect });
     this.files = new LocalFiles(settings, id, clock, () => this.refresh('change'));
     this.dataKeys = new DataKeys(context, settings, () => this.onNewKeys());
+    this.pacing = new ReportPacing(clock, () => [...this.tracked.values()].map(({ live }) => live?.release));
     const error = new UnavailableError('the store has not been reached yet');
     this.unknown = { kind: 'stale', since: clock.wall(), error };
     this.layers = new LayerSources(settings, this.files, this.cache, this.tracked, this.unknown);
@@ -171,16 +174,6 @@ export class ConfigReader {
       (one) => [shownName(this.settings, one.name), one.status(this.unknown)] as const,
     );
     return new Map(all);
-  }
-
-  /**
-   * The time over which instances spread their reports of the newest release; undefined when the release does
-   * not say.
-   */
-  get spreadMs(): number | undefined {
-    const releases = [...this.tracked.values()].map(({ live }) => live?.release);
-    return releases.reduce((a, b) => ((b?.modRevision ?? 0n) > (a?.modRevision ?? 0n) ? b : a), undefined)
-      ?.head.spreadMs;
   }
 
   /**
@@ -351,6 +344,8 @@ export class ConfigReader {
       const tracked = this.tracked.get(state.name);
       if (tracked === undefined) continue;
       const before = tracked.live?.rejected;
+      if (state.cause === 'change' && state.release !== tracked.live?.release)
+        this.pacing.changed(tracked.live?.release, state.release);
       tracked.live = state;
       if (state.rejected !== undefined && state.rejected !== before) {
         const { message, release } = state.rejected;

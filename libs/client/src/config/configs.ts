@@ -268,7 +268,7 @@ export class Configs {
       build: () => build.current(),
       respondsToChecks: () => this.responder?.isWatching === true,
       collect: () => this.running.collect(),
-      spreadMs: () => reader.spreadMs,
+      delayMs: () => reader.pacing.delayMs(context.random),
       health: () => this.healthChecks.health,
       isInRollout: () => this.rollouts().isActive,
     });

@@ -1,4 +1,4 @@
-import { decodeInstance, type InstanceRow, instanceKey } from '@conclave/config-model';
+import { decodeInstance, type InstanceRow, grayKey, instanceKey } from '@conclave/config-model';
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { configClass } from './config-class.js';
@@ -21,6 +21,21 @@ const Retries = configClass<Retries>({
 async function reported(center: FakeCenter): Promise<InstanceRow | undefined> {
   const entry = await center.world.client().kv.get(key);
   return entry === null ? undefined : decodeInstance(entry.text);
+}
+
+const canaryKey = grayKey({ env: 'dev', app: 'shop', namespace: 'billing' }, 'trial:rollout:x');
+
+/** An instance that ran release 1, and is now one of the canaries of release 2. */
+async function withCanary(canaries: number): Promise<FakeCenter> {
+  const center = new FakeCenter();
+  center.publish({ billing: { content: 'a: 1', spreadMs: 0, byReference: true } });
+  center.client({ report: true }).config.document$('billing').subscribe();
+  await center.clock.advance(60);
+  const instances = Array.from({ length: canaries }, (_, at) => `pod-${at}`);
+  const gray = { rule: 'trial:rollout:x', trial: 'rollout:x', match: { instances } };
+  center.publish({ billing: { content: 'a: 2', spreadMs: 0, gray } });
+  await center.clock.advance(60);
+  return center;
 }
 
 describe('the report of an instance', () => {
@@ -96,6 +111,28 @@ describe('the report of an instance', () => {
     center.publish({ billing: { content: 'a: 1', spreadMs: 0 } });
     center.client({ report: true }).config.document$('billing').subscribe();
     await center.clock.advance(60);
+    expect((await reported(center))?.namespaces.get('shop/billing')?.release).toBe(1n);
+  });
+
+  it.each([
+    ['a release', 2, 3n],
+    ['an abort', 1_000, 1n],
+  ])('waits while %s is delivered to a large fleet', async (change, canaries, release) => {
+    const center = await withCanary(canaries);
+    if (change === 'a release') center.publish({ billing: { content: 'a: 3', spreadMs: 500 } });
+    center.remove(canaryKey);
+    await center.clock.advance(499);
+    expect((await reported(center))?.namespaces.get('shop/billing')?.release).toBe(2n);
+    await center.clock.advance(502);
+    expect((await reported(center))?.namespaces.get('shop/billing')?.release).toBe(release);
+  });
+
+  it('follows an abort without another read of the current document', async () => {
+    const center = await withCanary(2);
+    const reads = center.store.calls.filter((method) => method === 'range').length;
+    center.remove(canaryKey);
+    await center.clock.advance(2_000);
+    expect(center.store.calls.filter((method) => method === 'range')).toHaveLength(reads);
     expect((await reported(center))?.namespaces.get('shop/billing')?.release).toBe(1n);
   });
 

@@ -20,7 +20,6 @@ import { sdkVersion } from '../base/sdk-version.js';
 export interface ReportDependencies extends PlacementDependencies {
   readonly leases: Leases;
   readonly clock: Clock;
-  readonly random: () => number;
   readonly newBackoff: () => Backoff;
   /** Returns the scope, lock leases and declared names, if the instance has any. */
   readonly coordination: () => Coordination | undefined;
@@ -30,11 +29,8 @@ export interface ReportDependencies extends PlacementDependencies {
   readonly declarations: Declarations;
   /** Returns the releases that are applied now, keyed by `app/namespace`. */
   readonly collect: () => ReadonlyMap<string, AppliedRelease>;
-  /**
-   * The time over which the instances of a release spread their reports; undefined when the release does not
-   * say.
-   */
-  readonly spreadMs: () => number | undefined;
+  /** How long a report waits, so that the instances of a fleet do not all write at once. */
+  readonly delayMs: () => number;
   readonly health: () => InstanceHealth | undefined;
   /** True while a namespace of this instance is in a rollout, whether or not the instance is a canary. */
   readonly isInRollout: () => boolean;
@@ -42,12 +38,6 @@ export interface ReportDependencies extends PlacementDependencies {
 
 /** Changes within this time are reported in one write. */
 const gatherMs = 50;
-/**
- * The default spread, so that the instances do not all write at once when the publisher does not know their
- * number.
- */
-const spreadDefaultMs = 1_000;
-const spreadMaxMs = 60_000;
 /** A rollout's driver notices an outage of this length, and then excuses a stop that was not reported. */
 const lastReportMs = 3_000;
 
@@ -111,14 +101,14 @@ export class InstanceReport {
   }
 
   private async run(): Promise<void> {
-    const { clock, random, spreadMs } = this.context;
+    const { clock, delayMs } = this.context;
     const { signal } = this.stopping;
     const backoff = this.context.newBackoff();
     while (this.isDue) {
       await pause(clock, gatherMs, signal);
-      // The spread is read after the first pause, because only then the release that names it has arrived.
-      const spread = Math.min(spreadMs() ?? spreadDefaultMs, spreadMaxMs);
-      if (spread > 0) await pause(clock, random() * spread, signal);
+      // The delay is read after the first pause, because only then the release that determines it has arrived.
+      const delay = delayMs();
+      if (delay > 0) await pause(clock, delay, signal);
       this.isDue = false;
       try {
         await this.write();

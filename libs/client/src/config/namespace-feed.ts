@@ -83,6 +83,8 @@ export class NamespaceFeed {
   private position = 0n;
   private good: LoadedRelease | undefined;
   private goodRows: StoredRows = new Map();
+  /** The last current release that was read. A canary returns to it without fetching or parsing it again. */
+  private current: LoadedRelease | undefined;
   private inbox: Intake[] = [];
   private isBusy = false;
   private isCatchingUp = false;
@@ -174,12 +176,13 @@ export class NamespaceFeed {
   }
 
   private *step(intake: Intake): Steps {
+    if (intake.cause === 'store-replaced') this.current = undefined;
     const needs = this.apply(intake);
     const { chosen, problem } = this.choose();
     if (chosen === undefined) return this.tell(intake, undefined, problem, needs);
-    const { good } = this;
-    if (good !== undefined && intake.cause !== 'store-replaced' && isSameChoice(good, chosen)) {
-      return this.tell(intake, good, undefined, needs);
+    const known = chosen.gray === undefined ? this.current : this.good;
+    if (known !== undefined && intake.cause !== 'store-replaced' && isSameChoice(known, chosen)) {
+      return this.tell(intake, known, undefined, needs);
     }
     if (chosen.head.content !== undefined && !this.context.dataKeys.lacks(chosen.head.content)) {
       const { release, problem: refusal } = yield* this.load(chosen, undefined);
@@ -284,6 +287,7 @@ export class NamespaceFeed {
   ): void {
     if (problem === undefined) {
       this.good = release;
+      if (release?.gray === undefined) this.current = release;
       this.goodRows = this.rows;
     }
     const { name, good, goodRows } = this;

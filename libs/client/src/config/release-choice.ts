@@ -56,7 +56,7 @@ export function chooseRelease(rows: StoredRows, traits: InstanceTraits): Choice 
     if (key?.kind === 'current') current = row;
     if (key?.kind !== 'gray') continue;
     try {
-      rules.set(key.rule, decodeGray(textOf(row.value), key.rule));
+      rules.set(key.rule, grayOf(row, key.rule));
       places.set(key.rule, row.modRevision);
     } catch (error) {
       if (!(error instanceof ConfigModelError)) throw error;
@@ -70,7 +70,7 @@ export function chooseRelease(rows: StoredRows, traits: InstanceTraits): Choice 
     return { chosen: { head: gray.row, gray: gray.rule, isTrial, modRevision }, unreadable };
   }
   if (current === undefined) return { chosen: undefined, unreadable };
-  const head = decodeCurrent(textOf(current.value));
+  const head = currentOf(current);
   const { modRevision } = current;
   return { chosen: { head, gray: undefined, isTrial: false, modRevision }, unreadable };
 }
@@ -80,16 +80,26 @@ export function groupOf(row: StoredRow): readonly string[] {
   try {
     const key = parseKey(row.key);
     const head: CurrentRow | undefined =
-      key?.kind === 'current'
-        ? decodeCurrent(textOf(row.value))
-        : key?.kind === 'gray'
-          ? decodeGray(textOf(row.value), key.rule)
-          : undefined;
+      key?.kind === 'current' ? currentOf(row) : key?.kind === 'gray' ? grayOf(row, key.rule) : undefined;
     return head === undefined ? [] : head.group.map(formatRef);
   } catch (error) {
     if (error instanceof ConfigModelError) return [];
     throw error;
   }
+}
+
+// Every change of a namespace evaluates all its rows, and the rule of a rollout lists thousands of instances.
+const currentRows = new WeakMap<StoredRow, CurrentRow>();
+const grayRows = new WeakMap<StoredRow, GrayRow>();
+
+function currentOf(row: StoredRow): CurrentRow {
+  if (!currentRows.has(row)) currentRows.set(row, decodeCurrent(textOf(row.value)));
+  return currentRows.get(row)!;
+}
+
+function grayOf(row: StoredRow, rule: string): GrayRow {
+  if (!grayRows.has(row)) grayRows.set(row, decodeGray(textOf(row.value), rule));
+  return grayRows.get(row)!;
 }
 
 /** The full name of a namespace in the SDK, `app/namespace`. */

@@ -9,12 +9,16 @@ export function rolloutPresence(
   asked: readonly TrackedNamespace[],
   find: (name: string) => TrackedNamespace | undefined,
 ): RolloutPresence {
-  const states = asked
-    .flatMap((tracked) => [tracked, ...tracked.bases.map(find)])
-    .flatMap((tracked) => tracked?.live ?? []);
-  const received = new Set(states.flatMap(({ release }) => rolloutOfRule(release?.gray) ?? []));
-  return {
-    isActive: states.some(({ rows }) => [...rows.keys()].some((key) => key.includes(rolloutKeyPart))),
-    received: [...received].sort().join(),
+  let isActive = false;
+  const received = new Set<string>();
+  const inspect = (tracked: TrackedNamespace | undefined): void => {
+    for (const key of tracked?.live?.rows.keys() ?? []) isActive ||= key.includes(rolloutKeyPart);
+    const rollout = rolloutOfRule(tracked?.live?.release?.gray);
+    if (rollout !== undefined) received.add(rollout);
   };
+  for (const tracked of asked) {
+    inspect(tracked);
+    for (const base of tracked.bases) inspect(find(base));
+  }
+  return { isActive, received: [...received].sort().join() };
 }
