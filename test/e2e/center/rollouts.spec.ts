@@ -74,12 +74,14 @@ describe.each(quickTargets)('rollout commands on %s', (kind) => {
       .split('\n')
       .filter((line) => line.includes('canary of rollout'));
     expect(canaries).toEqual([expect.stringMatching(/^pod-3 /)]);
-    expect(await run('rollout status shop/billing --wait --timeout 100ms', 1)).toContain('has not ended');
+    expect(await run('rollout status shop/billing --wait --timeout 1s', 1)).toContain('has not ended');
     expect(await run('rollout abort shop/billing')).toContain('requested by Ann');
     expect(await run('rollout status shop/billing --wait', 5)).toContain('in the draft again');
     await expect.poll(values, patience).toEqual([4, 4, 4]);
 
-    const { stdout } = await fixture.config(...'release shop/billing --gray 1 --json --env prod'.split(' '));
+    const { stdout } = await fixture.config(
+      ...'release shop/billing --gray 1 --output json --env prod'.split(' '),
+    );
     const started = JSON.parse(stdout.toString()) as Rollout;
     expect(started.preflight?.state).toBe('passed');
     await center.editDraft(billing, { set: { 'retry.max': 6 } });
