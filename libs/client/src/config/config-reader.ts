@@ -18,9 +18,11 @@ import { type AdmissionContext, ReleaseAdmission } from './release-admission.js'
 import { type StoredRows } from './release-choice.js';
 import { type LoadedRelease } from './release-content.js';
 import { type NamespaceState, ReleaseGate } from './release-gate.js';
+import { ReportPacing } from './report-pacing.js';
 import { StateCache } from './state-cache.js';
 import { type ClassIdentity, type ClassRejection, TrackedNamespace } from './tracked-namespace.js';
 import { type Update } from './whole-release.js';
+import { withheldBases } from './withheld-bases.js';
 
 export interface ReaderDependencies extends Omit<FeedDependencies, 'traits' | 'dataKeys'> {
   readonly store: KvStore;
@@ -53,6 +55,7 @@ export class ConfigReader {
   private readonly cache: StateCache | undefined;
   private readonly files: LocalFiles;
   readonly dataKeys: DataKeys;
+  readonly pacing: ReportPacing;
   private readonly changes = new Subject<ViewChange>();
   private readonly news = new Subject<void>();
   /** Hot. The new views are in place before it emits. */
@@ -70,7 +73,7 @@ export class ConfigReader {
   constructor(
     private readonly context: ReaderDependencies,
     readonly settings: ConfigSettings,
-    application: Pick<AdmissionContext, 'validators' | 'classRejection'>,
+    private readonly application: Pick<AdmissionContext, 'validators' | 'classRejection'>,
   ) {
     const { clock } = context;
     const { app, env, cache, traits, warn } = settings;
@@ -96,6 +99,7 @@ export class ConfigReader {
     this.cache = cache && new StateCache({ store: cache, id, clock, traits, warn, collect });
     this.files = new LocalFiles(settings, id, clock, () => this.refresh('change'));
     this.dataKeys = new DataKeys(context, settings, () => this.onNewKeys());
+    this.pacing = new ReportPacing(clock, () => [...this.tracked.values()].map(({ live }) => live?.release));
     const error = new UnavailableError('the store has not been reached yet');
     this.unknown = { kind: 'stale', since: clock.wall(), error };
     this.layers = new LayerSources(settings, this.files, this.cache, this.tracked, this.unknown);
@@ -170,16 +174,6 @@ export class ConfigReader {
       (one) => [shownName(this.settings, one.name), one.status(this.unknown)] as const,
     );
     return new Map(all);
-  }
-
-  /**
-   * The time over which instances spread their reports of the newest release; undefined when the release does
-   * not say.
-   */
-  get spreadMs(): number | undefined {
-    const releases = [...this.tracked.values()].map(({ live }) => live?.release);
-    return releases.reduce((a, b) => ((b?.modRevision ?? 0n) > (a?.modRevision ?? 0n) ? b : a), undefined)
-      ?.head.spreadMs;
   }
 
   /**
@@ -350,6 +344,8 @@ export class ConfigReader {
       const tracked = this.tracked.get(state.name);
       if (tracked === undefined) continue;
       const before = tracked.live?.rejected;
+      if (state.cause === 'change' && state.release !== tracked.live?.release)
+        this.pacing.changed(tracked.live?.release, state.release);
       tracked.live = state;
       if (state.rejected !== undefined && state.rejected !== before) {
         const { message, release } = state.rejected;
@@ -366,11 +362,10 @@ export class ConfigReader {
   /** Caches what the application has accepted. Every config class has validated the views by now. */
   private keepAccepted(): void {
     if (!this.isPrepared) return;
-    // A base that a dependent rejects is not cached either: the cache could not start that dependent.
-    const suspects = new Set(
-      this.asked.flatMap((one) => (one.isRejected || one.isValidating ? one.bases : [])),
-    );
-    for (const tracked of this.tracked.values()) if (!suspects.has(tracked.name)) tracked.keepRows();
+    if (this.cache !== undefined) {
+      const withheld = withheldBases(this, this.cache, this.application);
+      for (const tracked of this.tracked.values()) if (!withheld.has(tracked.name)) tracked.keepRows();
+    }
     for (const tracked of this.asked) tracked.keepDocuments();
     this.cache?.saveSoon();
   }
