@@ -6,6 +6,8 @@ import { type Found } from '@conclave/center-api';
 import { type ConclaveClient } from '@conclave/client';
 import { type FakeConclave, fakeConclave } from '@conclave/client/testing';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { IndexPosition } from '../../../apps/server/src/center/index/entities/index-position.js';
+import { Projector } from '../../../apps/server/src/center/index/projector.js';
 import { openIndexDatabase } from '../../../apps/server/src/center/index/index-database.js';
 import {
   openTestCenter,
@@ -98,6 +100,25 @@ describe.each(databases)('search and audit on %s', (kind) => {
     expect(await found('sooner')).toMatchObject([{ kind: 'release', release: '1', text: 'Pay sooner' }]);
     await release('billing', 'retry:\n  max: 5\n');
     expect(await found('payments')).toEqual([]);
+  });
+
+  it('writes its position only once per 1,000 instance reports', async () => {
+    const database = await openIndexDatabase(place());
+    const projector = new Projector(client, database);
+    const stop = new AbortController();
+    const following = projector.run(stop.signal);
+    const storedAfter = async (reports: number): Promise<bigint> => {
+      for (let at = 0; at < reports; at++) await client.kv.put('/conclave/instances/prod/shop/a', `${at}`);
+      const { revision } = await client.kv.range('any');
+      await expect.poll(() => projector.position$.value, within).toBe(revision);
+      return BigInt((await database.writing.manager.findOneByOrFail(IndexPosition, { id: 1 })).revision);
+    };
+    const first = await storedAfter(0);
+    expect(await storedAfter(999)).toBe(first);
+    expect(await storedAfter(1)).toBe(first + 1_000n);
+    stop.abort();
+    await following;
+    await database.close();
   });
 
   it('takes what people type for what it says, and never for a pattern', async () => {

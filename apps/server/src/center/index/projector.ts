@@ -12,7 +12,14 @@ const everything = '/conclave/';
 /** The prefixes of the keys that are indexed. */
 const indexed = ['/conclave/config/', '/conclave/releases/', '/conclave/audit/'] as const;
 
+/** Instance reports change nothing in the index. They move its position only this often, ahead of compaction. */
+const unwrittenRevisionsMax = 1_000n;
+
 type Position = Pick<IndexPosition, 'clusterId' | 'revision'>;
+
+function isIndexed({ key }: { readonly key: string }): boolean {
+  return indexed.some((prefix) => key.startsWith(prefix));
+}
 
 /** Another center has written to the same database in the meantime. */
 class OvertakenError extends Error {}
@@ -92,13 +99,17 @@ export class Projector {
     for await (const batch of this.client.watch.iterate(everything, options)) {
       if (batch.cause === 'store-replaced') return;
       const next = { ...at, revision: encodeNumber(batch.revision) };
-      await this.move(at, next, (manager) => this.apply(manager, batch));
-      at = this.told(next);
+      const isDue = batch.revision - BigInt(at.revision) >= unwrittenRevisionsMax;
+      if (isDue || batch.complete || batch.changes.some(isIndexed)) {
+        await this.move(at, next, (manager) => this.apply(manager, batch));
+        at = next;
+      }
+      this.told(next);
     }
   }
 
   private async apply(manager: EntityManager, { changes, complete }: IteratedBatch): Promise<void> {
-    const concerned = changes.filter(({ key }) => indexed.some((prefix) => key.startsWith(prefix)));
+    const concerned = changes.filter(isIndexed);
     if (complete) await clearIndex(manager);
     else
       await forget(
