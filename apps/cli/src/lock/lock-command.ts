@@ -3,6 +3,7 @@ import { exitCodes, lockExitCodes, UsageError } from '../exit-codes.js';
 import { type DefineCommand } from '../operator/define-command.js';
 import { exitCodeOf } from '../operator/failures.js';
 import { type OperatorSession } from '../operator/session.js';
+import { wordsAfterSeparator } from '../supervision/invocation.js';
 import { type Launch } from '../supervision/messages.js';
 import { adoptExitStatus, exitSignals, onSignals } from '../supervision/signals.js';
 import { canSupervise, Supervisor } from '../supervision/supervisor.js';
@@ -41,10 +42,9 @@ export function addLockCommand(program: Command, define: DefineCommand): void {
 function checkInvocation(program: Command, lock: Command): void {
   if (!canSupervise)
     throw new UsageError('conclave lock needs POSIX process groups; on Windows, use WSL or the SDK');
-  const { rawArgs } = program as Command & { readonly rawArgs: readonly string[] };
   const [name, ...command] = lock.args;
   // Without the separator, conclave would consume the command's flags, such as --user.
-  if (!rawArgs.includes('--') || rawArgs.length - rawArgs.indexOf('--') - 1 !== command.length)
+  if (wordsAfterSeparator(program)?.length !== command.length)
     throw new UsageError('put -- between the lock name and the command: conclave lock NAME -- COMMAND');
   if (name === '') throw new UsageError('the lock name is empty; pass a name');
   if (command[0] === '') throw new UsageError('the command is empty; pass a command after --');

@@ -1,5 +1,6 @@
 import { type LockHandle, type LossReason } from '@conclave/client';
 import { lockExitCodes } from '../exit-codes.js';
+import { reportNotExecuted } from '../supervision/invocation.js';
 import { type Launch, type Outcome } from '../supervision/messages.js';
 import { adoptExitStatus, forwardedSignals, onSignals } from '../supervision/signals.js';
 import { monotonicNow } from '../supervision/stop-schedule.js';
@@ -88,7 +89,7 @@ export class LockedCommand {
       case 'too-late':
         return this.lost('the command was not started; retry, or raise --ttl');
       case 'not-executed':
-        return this.notExecuted(outcome.code);
+        return reportNotExecuted(this.terminal, this.command, outcome.code);
       case 'watchdog-died':
         return this.fail(
           lockExitCodes.failed,
@@ -105,19 +106,6 @@ export class LockedCommand {
   private lost(consequence: string): number {
     const cause = lossCauses[this.loss ?? 'lease-expired-local'];
     return this.fail(lockExitCodes.lost, `lock '${this.name}' was lost: ${cause}; ${consequence}`);
-  }
-
-  private notExecuted(code: string): number {
-    const [file] = this.command;
-    if (code === 'ENOENT')
-      return this.fail(
-        lockExitCodes.notFound,
-        `cannot run '${file}': command or its interpreter not found; check PATH, and use sh -c '…' for shell syntax`,
-      );
-    return this.fail(
-      lockExitCodes.notExecutable,
-      `cannot run '${file}' (${code}); check that it is an executable file`,
-    );
   }
 
   private fail(exitCode: number, message: string): number {

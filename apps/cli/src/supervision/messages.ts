@@ -4,8 +4,10 @@ export interface Launch {
   readonly environment: Readonly<Record<string, string | undefined>>;
   /** The time between SIGTERM and SIGKILL. */
   readonly graceMs: number;
-  /** The time, on `monotonicNow()`, by which the process group must have received SIGKILL. */
-  readonly deadline: number;
+  /** The time, on `monotonicNow()`, by which the process group must have received SIGKILL. Default: none. */
+  readonly deadline?: number;
+  /** Stops the rest of the group as soon as the command exits, and keeps the command's status. */
+  readonly stopsLeftovers?: boolean;
 }
 
 export type ExitStatus = { readonly code: number } | { readonly signal: NodeJS.Signals };
@@ -24,10 +26,12 @@ export type Outcome =
   /** The watchdog died before it reported a process ID. The command may be running. */
   | { readonly kind: 'unknown' };
 
+export type SignalTarget = 'group' | 'leader';
+
 export type WatchdogRequest =
   | { readonly kind: 'launch'; readonly launch: Launch }
   | { readonly kind: 'extend'; readonly deadline: number }
-  | { readonly kind: 'signal'; readonly signal: NodeJS.Signals }
+  | { readonly kind: 'signal'; readonly signal: NodeJS.Signals; readonly target: SignalTarget }
   | { readonly kind: 'stop' };
 
 export type WatchdogReport =

@@ -1,7 +1,16 @@
 import { type ChildProcess, fork } from 'node:child_process';
-import { type Launch, type Outcome, type WatchdogReport, type WatchdogRequest } from './messages.js';
+import {
+  type Launch,
+  type Outcome,
+  type SignalTarget,
+  type WatchdogReport,
+  type WatchdogRequest,
+} from './messages.js';
 import { ProcessGroup } from './process-group.js';
 import { msUntilStop } from './stop-schedule.js';
+
+/** How long captured output may still arrive after the watchdog has exited. */
+const drainMs = 500;
 
 /** Windows has neither process groups nor signals. */
 export const canSupervise = process.platform !== 'win32';
@@ -11,7 +20,7 @@ export const canSupervise = process.platform !== 'win32';
  * deadline, even if this process is paused, and as soon as this process dies.
  */
 export class Supervisor {
-  private deadline = 0;
+  private deadline = Infinity;
   private graceMs = 0;
   private wakeTimer: NodeJS.Timeout | undefined;
 
@@ -21,16 +30,21 @@ export class Supervisor {
     private readonly closed: Promise<void>,
   ) {}
 
-  /** Resolves when the watchdog is ready. Call `run` or `cancel` next. */
-  static async start(): Promise<Supervisor> {
+  /**
+   * Resolves when the watchdog is ready. Call `run` or `cancel` next.
+   *
+   * @param onOutput receives stdout and stderr of a command that must not use this process's streams.
+   */
+  static async start(onOutput?: (text: string) => void): Promise<Supervisor> {
     const watchdog = fork(new URL('./watchdog.js', import.meta.url), {
       // Its own session keeps it out of reach of the signals for this process's group and terminal.
       detached: true,
-      stdio: ['inherit', 'inherit', 'inherit', 'ipc'],
+      stdio: onOutput ? ['ignore', 'pipe', 'pipe', 'ipc'] : ['inherit', 'inherit', 'inherit', 'ipc'],
       // Options such as --inspect and --require are meant for the command.
       env: { ...process.env, NODE_OPTIONS: undefined },
       execArgv: [],
     });
+    if (onOutput) capture(watchdog, onOutput);
     const closed = new Promise<void>((resolve) => watchdog.once('close', () => resolve()));
     await new Promise((resolve, reject) => {
       const fail = (cause: string): void => reject(new Error(`cannot start the watchdog process: ${cause}`));
@@ -53,7 +67,7 @@ export class Supervisor {
     });
     this.graceMs = launch.graceMs;
     this.send({ kind: 'launch', launch });
-    this.extend(launch.deadline);
+    if (launch.deadline !== undefined) this.extend(launch.deadline);
     await this.closed;
     clearTimeout(this.wakeTimer);
     const last = reports.at(-1);
@@ -73,9 +87,8 @@ export class Supervisor {
     this.wakeTimer = setTimeout(() => this.wake(), msUntilStop(deadline, this.graceMs)).unref();
   }
 
-  /** Sends a signal to the group. */
-  signal(signal: NodeJS.Signals): void {
-    this.send({ kind: 'signal', signal });
+  signal(signal: NodeJS.Signals, target: SignalTarget = 'group'): void {
+    this.send({ kind: 'signal', signal, target });
   }
 
   /** Sends SIGTERM to the group now, and SIGKILL after the grace period. */
@@ -97,5 +110,13 @@ export class Supervisor {
   private send(request: WatchdogRequest): void {
     // A failure means that the watchdog has exited, which `run` handles.
     this.watchdog.send(request, () => undefined);
+  }
+}
+
+function capture(watchdog: ChildProcess, onOutput: (text: string) => void): void {
+  for (const stream of [watchdog.stdout, watchdog.stderr]) {
+    stream?.setEncoding('utf8').on('data', onOutput);
+    // A process that has left the group can keep the pipe open forever.
+    watchdog.once('exit', () => setTimeout(() => stream?.destroy(), drainMs).unref());
   }
 }

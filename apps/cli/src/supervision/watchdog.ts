@@ -1,7 +1,13 @@
 // The entry point of the watchdog process. It is the command's parent, so no command runs without a deadline.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { type Launch, type Outcome, type WatchdogReport, type WatchdogRequest } from './messages.js';
+import {
+  type Launch,
+  type Outcome,
+  type SignalTarget,
+  type WatchdogReport,
+  type WatchdogRequest,
+} from './messages.js';
 import { ProcessGroup } from './process-group.js';
 import { forwardedSignals, onSignals } from './signals.js';
 import { msUntilStop } from './stop-schedule.js';
@@ -11,22 +17,25 @@ const lingerMs = 1_000;
 
 class RunningCommand {
   private stopTimer: NodeJS.Timeout | undefined;
-  private deadline = 0;
+  private deadline = Infinity;
   private hasLeaderExited = false;
 
   constructor(
     private readonly leader: ChildProcess,
     private readonly group: ProcessGroup,
     private readonly graceMs: number,
+    private readonly stopsLeftovers: boolean,
   ) {}
 
   extend(deadline: number): void {
     this.deadline = deadline;
     clearTimeout(this.stopTimer);
+    if (deadline === Infinity) return;
     this.stopTimer = setTimeout(() => this.stop(), msUntilStop(deadline, this.graceMs));
   }
 
-  signal(signal: NodeJS.Signals): void {
+  signal(signal: NodeJS.Signals, target: SignalTarget): void {
+    if (target === 'leader') return void this.leader.kill(signal);
     // A shell's background jobs ignore SIGINT, so Ctrl+C alone could not end the wait for them.
     this.group.signal(signal === 'SIGINT' && this.hasLeaderExited ? 'SIGTERM' : signal);
   }
@@ -38,13 +47,20 @@ class RunningCommand {
   async outcome(): Promise<Outcome> {
     const [code, signal] = (await once(this.leader, 'exit')) as [number, null] | [null, NodeJS.Signals];
     this.hasLeaderExited = true;
+    const status = signal === null ? { code } : { signal };
+    if (this.stopsLeftovers && !this.group.isStopping) {
+      report({ kind: 'lingering', groupId: this.group.id });
+      this.stop();
+      await this.group.exited();
+      return { kind: 'exited', status };
+    }
     const notice = setTimeout(() => {
       if (!this.group.isStopping) report({ kind: 'lingering', groupId: this.group.id });
     }, lingerMs);
     await this.group.exited();
     clearTimeout(notice);
     if (this.group.isStopping) return { kind: 'stopped' };
-    return { kind: 'exited', status: signal === null ? { code } : { signal } };
+    return { kind: 'exited', status };
   }
 }
 
@@ -55,7 +71,9 @@ function report(message: WatchdogReport, sent: () => void = () => undefined): vo
   process.send?.(message, sent);
 }
 
-async function run({ command: [file, ...words], environment, graceMs, deadline }: Launch): Promise<Outcome> {
+async function run(launch: Launch): Promise<Outcome> {
+  const { command, environment, graceMs, deadline = Infinity, stopsLeftovers = false } = launch;
+  const [file, ...words] = command;
   if (msUntilStop(deadline, graceMs) === 0) return { kind: 'too-late' };
   let leader: ChildProcess;
   try {
@@ -66,7 +84,7 @@ async function run({ command: [file, ...words], environment, graceMs, deadline }
     return { kind: 'not-executed', code: (error as NodeJS.ErrnoException).code ?? String(error) };
   }
   report({ kind: 'started', groupId: leader.pid });
-  running = new RunningCommand(leader, new ProcessGroup(leader.pid), graceMs);
+  running = new RunningCommand(leader, new ProcessGroup(leader.pid), graceMs, stopsLeftovers);
   running.extend(deadline);
   return running.outcome();
 }
@@ -79,7 +97,7 @@ function handle(request: WatchdogRequest): void {
     case 'extend':
       return running?.extend(request.deadline);
     case 'signal':
-      return running?.signal(request.signal);
+      return running?.signal(request.signal, request.target);
     case 'stop':
       return running?.stop();
   }
