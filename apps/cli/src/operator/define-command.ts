@@ -12,5 +12,5 @@ export type DefineCommand = <Arguments extends readonly unknown[]>(
   usage: string,
   description: string,
   run: (session: OperatorSession, ...given: Arguments) => Promise<number | void>,
-  clientOptions?: (terminal: Terminal) => Partial<ClientOptions>,
+  clientOptions?: (terminal: Terminal) => Partial<ClientOptions> | Promise<Partial<ClientOptions>>,
 ) => Command;

@@ -37,10 +37,12 @@ export class OperatorSession {
     readonly endpoints: readonly string[],
     private readonly flags: OperatorFlags,
     private readonly tls: TlsMaterial | undefined,
+    isInstance: boolean,
   ) {
     this.isJson = wantsJson(flags);
     this.timeoutMs = flags.commandTimeout ?? requestTimeoutMs;
     // An application keeps connecting until the first administrator exists. A command fails at once.
+    if (isInstance) return;
     client.connection$.subscribe((state) => {
       const error = state.kind === 'connecting' ? state.lastError : undefined;
       if (error === undefined || !('code' in error) || error.code !== grpcUnauthenticated) return;
@@ -71,9 +73,9 @@ export class OperatorSession {
       ...(tls === undefined ? {} : { tls }),
       // The SDK's own User-Agent has a random ID, which would add a row to the client list for every command.
       transport: (endpoint, options) => grpcTransport(endpoint, { ...options, userAgent: 'conclave-cli' }),
-      onWarning: (warning) => reportWarning(terminal, warning),
+      onWarning: options.onWarning ?? ((warning) => reportWarning(terminal, warning)),
     });
-    return new OperatorSession(terminal, client, endpoints, flags, tls);
+    return new OperatorSession(terminal, client, endpoints, flags, tls, options.config?.report === true);
   }
 
   /** Options for a request whose duration grows with the size of the store. */
