@@ -1,0 +1,82 @@
+import { randomBytes } from 'node:crypto';
+import { lstatSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { UsageError } from '../exit-codes.js';
+
+const temporaryName = /^\.conclave-(\d+)-[\da-f]{8}-(.*)$/s;
+
+/** The file that the command reads. It and its temporary copies have mode 0600 from their creation. */
+export class ConfigFile {
+  private readonly temporaries = new Set<string>();
+
+  private constructor(readonly path: string) {}
+
+  /** Creates the folder, and deletes the copies that a killed process has left. @throws UsageError */
+  static open(path: string): ConfigFile {
+    const file = new ConfigFile(path);
+    try {
+      mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+      // Renaming would replace a link or a device such as /dev/stdout instead of writing to it.
+      if (lstatSync(path, { throwIfNoEntry: false })?.isFile() === false)
+        throw new Error('it is a folder, link or device');
+      file.discard(file.writeCandidate(''));
+      file.deleteLeftovers();
+    } catch (error) {
+      throw new UsageError(
+        `cannot use --file ${path}: ${(error as Error).message}; pass a regular file in a folder that this user can write to`,
+      );
+    }
+    return file;
+  }
+
+  /** A reader sees the old or the new content, never a part. */
+  replace(content: string): void {
+    const candidate = this.writeCandidate(content);
+    try {
+      renameSync(candidate, this.path);
+    } finally {
+      this.discard(candidate);
+    }
+  }
+
+  /** The copy is in the same folder and has the same extension, so relative includes and format detection work. */
+  writeCandidate(content: string): string {
+    const name = `.conclave-${process.pid}-${randomBytes(4).toString('hex')}-${basename(this.path)}`;
+    const candidate = join(dirname(this.path), name);
+    this.temporaries.add(candidate);
+    try {
+      writeFileSync(candidate, content, { mode: 0o600, flag: 'wx', flush: true });
+    } catch (error) {
+      this.discard(candidate);
+      throw error;
+    }
+    return candidate;
+  }
+
+  discard(candidate: string): void {
+    this.temporaries.delete(candidate);
+    rmSync(candidate, { force: true });
+  }
+
+  /** Deletes the candidates of checks that are still running. */
+  close(): void {
+    for (const candidate of this.temporaries) this.discard(candidate);
+  }
+
+  private deleteLeftovers(): void {
+    const folder = dirname(this.path);
+    for (const name of readdirSync(folder)) {
+      const [, pid, target] = temporaryName.exec(name) ?? [];
+      if (target === basename(this.path) && !isOtherProcess(Number(pid))) this.discard(join(folder, name));
+    }
+  }
+}
+
+/** In a container, the killed process had the same ID as this one. */
+function isOtherProcess(pid: number): boolean {
+  try {
+    return pid !== process.pid && process.kill(pid, 0);
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'EPERM';
+  }
+}

@@ -1,0 +1,179 @@
+import {
+  type ClientOptions,
+  type ClientWarning,
+  type ConclaveClient,
+  type DocumentView,
+  fileCache,
+} from '@conclave/client';
+import { formatRef, parseRef } from '@conclave/config-model';
+import { createHash } from 'node:crypto';
+import { basename } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { lockExitCodes } from '../exit-codes.js';
+import { reportNotExecuted } from '../supervision/invocation.js';
+import { type Launch } from '../supervision/messages.js';
+import { adoptExitStatus, forwardedSignals, onSignals } from '../supervision/signals.js';
+import { type Terminal } from '../terminal.js';
+import { Checks } from './checks.js';
+import { hasSucceeded } from './child.js';
+import { ConfigFile } from './config-file.js';
+import { Diagnostics } from './diagnostics.js';
+import { Installation } from './installation.js';
+import { ReleaseFollower } from './release-follower.js';
+import { render, type Rendering } from './rendering.js';
+import { RestartTurns } from './restart-turns.js';
+import { type RunFlags } from './run-flags.js';
+import { planOf, type RunPlan } from './run-plan.js';
+
+type Documents = ReadonlyMap<string, DocumentView>;
+
+/** The longest timer. Checks and restarts have their own limits, and a pending release has none. */
+const validatorTimeoutMs = 2 ** 31 - 1;
+
+/** Connects the SDK, this process's signals and the command. */
+export class ConfiguredRun {
+  private readonly plan: RunPlan;
+  private readonly file: ConfigFile | undefined;
+  private readonly checks: Checks;
+  private readonly diagnostics: Diagnostics;
+  private isInRollout = false;
+
+  /** @throws UsageError */
+  constructor(
+    private readonly terminal: Terminal,
+    namespaces: readonly string[],
+    command: Launch['command'],
+    private readonly flags: RunFlags,
+  ) {
+    this.plan = planOf(namespaces, command, flags, terminal.environment);
+    this.file = this.plan.file === undefined ? undefined : ConfigFile.open(this.plan.file);
+    this.checks = new Checks(this.plan, this.file, terminal);
+    this.diagnostics = new Diagnostics(terminal);
+  }
+
+  clientOptions(): Partial<ClientOptions> {
+    const { app, env, command, variables, format, check } = this.plan;
+    const { instanceId, label: labels = {}, cacheDir: directory, startTimeout: timeout = '5s' } = this.flags;
+    const onWarning = (warning: ClientWarning): void => this.diagnostics.warn(warning);
+    const cache = fileCache({ onWarning, ...(directory === undefined ? {} : { directory }) });
+    // Preflight asks two instances per build, so instances that validate differently need different builds.
+    const setup = createHash('sha256').update(
+      JSON.stringify([basename(command[0]), variables, format, check]),
+    );
+    const build = `run-${setup.digest('hex').slice(0, 8)}`;
+    const identity = { app, env, labels, build, ...(instanceId === undefined ? {} : { instanceId }) };
+    const { environment } = this.terminal;
+    return {
+      scope: 'app',
+      onWarning,
+      config: { ...identity, cache, environment, start: { timeout }, report: true },
+    };
+  }
+
+  /** Returns the exit code. */
+  async run(client: ConclaveClient): Promise<number> {
+    const { plan, checks, terminal, diagnostics } = this;
+    const installation = new Installation(plan, this.file, () => follower.reconcileSoon());
+    const follower = new ReleaseFollower({ plan, installation, checks, terminal, turns: this.turns(client) });
+    installation.stopping.addEventListener('abort', () => {
+      client.config.announceStop();
+      follower.reconcileSoon();
+    });
+    const stopForwarding = onSignals(forwardedSignals, (signal) => installation.forward(signal));
+    // Ctrl+Z would pause this process, but not the command.
+    const allowSuspending = onSignals(['SIGTSTP'], () =>
+      diagnostics.log('cannot suspend; press Ctrl+C to stop'),
+    );
+    try {
+      this.follow(client, installation, follower);
+      await follower.finished;
+      return await this.conclude(installation);
+    } catch (error) {
+      diagnostics.log(`${(error as Error).message}; the command is not running`);
+      return lockExitCodes.failed;
+    } finally {
+      this.closeChecks();
+      stopForwarding();
+      allowSuspending();
+    }
+  }
+
+  private follow(client: ConclaveClient, installation: Installation, follower: ReleaseFollower): void {
+    const { config } = client;
+    const { namespaces, health } = this.plan;
+    this.diagnostics.observe(client);
+    config.addValidator(
+      (documents, { purpose, signal }) => {
+        const candidate = this.render(documents);
+        if (purpose === 'release') return follower.propose(candidate, signal);
+        return this.checks.validate(candidate, installation.current, signal);
+      },
+      { timeout: validatorTimeoutMs },
+    );
+    for (const namespace of namespaces) config.document$(namespace).subscribe();
+    config.snapshot$().subscribe((documents) => {
+      try {
+        const accepted = this.render(documents);
+        this.isInRollout = accepted.isInRollout;
+        follower.accept(accepted);
+      } catch {
+        // The validator or the status has the reason.
+        follower.accept('none');
+      }
+    });
+    if (health === undefined) return;
+    config.addHealthCheck(() => {
+      const { current, isChanging } = installation;
+      return current === undefined || isChanging || this.checks.health(health, current);
+    });
+  }
+
+  private render(documents: Documents): Rendering {
+    const { app, namespaces } = this.plan;
+    const views = namespaces.map((name) => {
+      const ref = parseRef(name);
+      // The SDK omits the instance's own app from names.
+      const view = documents.get(ref.app === app ? ref.namespace : formatRef(ref));
+      if (view === undefined) throw new Error(`the command also needs ${name}, which is unavailable`);
+      return view;
+    });
+    return render(this.plan, views);
+  }
+
+  private turns(client: ConclaveClient): RestartTurns {
+    const { command, staggerMs } = this.plan;
+    return new RestartTurns({
+      mutex: client.locks.mutex(`conclave-run/${basename(command[0])}`),
+      staggerMs,
+      random: Math.random,
+      now: () => this.terminal.now(),
+      wait: (ms, signal) => delay(ms, undefined, { signal }),
+    });
+  }
+
+  private async conclude({ child, stopping, failure }: Installation): Promise<number> {
+    const outcome = await child?.outcome;
+    if (outcome?.kind === 'not-executed')
+      return reportNotExecuted(this.terminal, this.plan.command, outcome.code);
+    if (outcome?.kind === 'exited') {
+      const exitCode = adoptExitStatus(outcome.status);
+      const isCrash = !stopping.aborted && !hasSucceeded(outcome) && (await failure) === undefined;
+      if (!isCrash || !this.isInRollout) return exitCode;
+      // Closing the client would report a clean stop, and the rollout would just select another canary.
+      this.closeChecks();
+      process.exit(exitCode);
+    }
+    if (stopping.aborted) return adoptExitStatus({ signal: stopping.reason as NodeJS.Signals });
+    this.diagnostics.log(
+      outcome === undefined
+        ? `the command was not started: ${this.diagnostics.explainMissingStart()}`
+        : 'the watchdog process died; check that the command has stopped before you start it again',
+    );
+    return lockExitCodes.failed;
+  }
+
+  private closeChecks(): void {
+    this.checks.close();
+    this.file?.close();
+  }
+}

@@ -1,0 +1,170 @@
+import { setImmediate } from 'node:timers/promises';
+import { type Terminal } from '../terminal.js';
+import { type Checks } from './checks.js';
+import { type Installation } from './installation.js';
+import { isSame, type Rendering } from './rendering.js';
+import { type RestartTurns } from './restart-turns.js';
+import { type RunPlan } from './run-plan.js';
+
+export interface FollowerContext {
+  readonly plan: RunPlan;
+  readonly installation: Installation;
+  readonly checks: Checks;
+  readonly turns: RestartTurns;
+  readonly terminal: Terminal;
+}
+
+/** Empty accepts a release. `pending` neither accepts nor rejects it. */
+type Verdict = readonly string[] | 'pending';
+
+/**
+ * Applies releases to the command. It is the SDK's validator, so the SDK reports and caches a release only after
+ * the command has survived it.
+ *
+ * Invariants: one task runs at a time, and a change settles before the next begins. While no candidate is
+ * queued, the command has the configuration that the SDK has accepted, or is on its way back to it.
+ */
+export class ReleaseFollower {
+  private finish: () => void = () => undefined;
+  private fail: (error: unknown) => void = () => undefined;
+  /** Resolves when no command is running and none will be started. */
+  readonly finished = new Promise<void>((resolve, reject) => {
+    [this.finish, this.fail] = [resolve, reject];
+  });
+  private isFinished = false;
+  private queue: Promise<unknown> = Promise.resolve();
+  private candidates = 0;
+  /** The SDK's current configuration; `none` if it has nothing usable, and undefined before it has decided. */
+  private accepted: Rendering | 'none' | undefined;
+  private failedCheck: Rendering | undefined;
+
+  constructor(private readonly context: FollowerContext) {}
+
+  /** Resolves to the violations. For a pending release it never settles; the SDK drops it for the next one. */
+  async propose(candidate: Rendering, signal: AbortSignal): Promise<readonly string[]> {
+    this.candidates++;
+    try {
+      const verdict = await this.enqueue(() => this.apply(candidate, signal));
+      if (verdict !== 'pending') return verdict;
+    } finally {
+      this.candidates--;
+      this.reconcileSoon();
+    }
+    return new Promise(() => undefined);
+  }
+
+  /** At the start, this can be the cached configuration, which the SDK uses without proposing it. */
+  accept(rendering: Rendering | 'none'): void {
+    this.accepted = rendering;
+    this.reconcileSoon();
+  }
+
+  reconcileSoon(): void {
+    this.enqueue(() => this.reconcile()).catch((error: unknown) => this.onError(error));
+  }
+
+  private enqueue<T>(task: () => Promise<T>): Promise<T> {
+    const result = this.queue.then(task);
+    // The SDK processes a verdict before the next task begins.
+    this.queue = result.catch(() => undefined).then(() => setImmediate());
+    return result;
+  }
+
+  private async apply(candidate: Rendering, superseded: AbortSignal): Promise<Verdict> {
+    const { installation } = this.context;
+    if (await this.isOver()) return 'pending';
+    if (isSame(candidate, installation.current)) {
+      this.context.turns.reset();
+      return this.verdictOn(candidate);
+    }
+    const exited = installation.isRunning && installation.child ? [installation.child.exited] : [];
+    const signal = AbortSignal.any([superseded, installation.stopping, ...exited]);
+    try {
+      return await this.change(candidate, signal);
+    } catch (error) {
+      if (signal.aborted) return 'pending';
+      throw error;
+    }
+  }
+
+  private async change(candidate: Rendering, signal: AbortSignal): Promise<Verdict> {
+    const { installation, checks, turns } = this.context;
+    signal.throwIfAborted();
+    const violations = await checks.validate(candidate, installation.current, signal);
+    signal.throwIfAborted();
+    const step = installation.stepTo(candidate);
+    if (violations.length > 0) {
+      this.failedCheck = candidate;
+      // After rejecting its first release the SDK reports the cached one, which this command could not be given.
+      return step === 'unavailable' && this.accepted === undefined ? 'pending' : violations;
+    }
+    if (step === 'unavailable') {
+      this.log(`${candidate.label} takes effect at the next start; pass --restart to apply releases at once`);
+      return 'pending';
+    }
+    if (step === 'restart') this.log(`restarting for ${candidate.label} when it is this instance's turn`);
+    const endTurn = step === 'restart' ? await turns.take(signal) : undefined;
+    try {
+      signal.throwIfAborted();
+      const isFirst = installation.child === undefined;
+      await installation.install(candidate, step);
+      const verdict = await this.verdictOn(candidate);
+      if (!isFirst && verdict.length === 0) this.log(`applied ${candidate.label}`);
+      return verdict;
+    } finally {
+      endTurn?.();
+    }
+  }
+
+  private async verdictOn(candidate: Rendering): Promise<Verdict> {
+    const { installation, plan } = this.context;
+    const failure = await installation.failure;
+    if (installation.stopping.aborted || !isSame(candidate, installation.current)) return 'pending';
+    if (failure === undefined) return [];
+    // A job has its own reasons to fail, and nothing else could be started in its place.
+    return plan.isService || this.accepted !== undefined ? [failure] : 'pending';
+  }
+
+  /** True after an exit that no other configuration may follow. Waits for the last change to settle. */
+  private async isOver(): Promise<boolean> {
+    const { installation, plan } = this.context;
+    const failure = await installation.failure;
+    if (this.isFinished || installation.stopping.aborted) return true;
+    if (installation.child === undefined || installation.isRunning) return false;
+    return failure === undefined || !plan.isService;
+  }
+
+  private async reconcile(): Promise<void> {
+    const { installation, turns } = this.context;
+    if (await this.isOver()) return installation.isRunning ? undefined : this.end();
+    const { accepted } = this;
+    if (this.candidates > 0 || accepted === undefined) return;
+    turns.reset();
+    const isUnchecked = installation.child === undefined && accepted !== 'none';
+    if (accepted === 'none' || isSame(accepted, isUnchecked ? this.failedCheck : installation.current))
+      return installation.isRunning ? undefined : this.end();
+    const step = installation.stepTo(accepted);
+    if (step === 'unavailable') return;
+    this.log(`returning to the last good configuration: ${accepted.label}`);
+    await installation.install(accepted, step);
+  }
+
+  private end(): void {
+    if (this.isFinished) return;
+    this.isFinished = true;
+    const { accepted } = this;
+    const { installation } = this.context;
+    if (typeof accepted === 'object' && installation.current && !isSame(accepted, installation.current))
+      installation.writeFile(accepted);
+    this.finish();
+  }
+
+  private onError(error: unknown): void {
+    if (!this.context.installation.isRunning) return this.fail(error);
+    this.log(`cannot return to the last good configuration: ${(error as Error).message}`);
+  }
+
+  private log(message: string): void {
+    this.context.terminal.tell(`conclave run: ${message}`);
+  }
+}

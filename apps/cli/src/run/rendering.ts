@@ -1,0 +1,88 @@
+import { type DocumentView } from '@conclave/client';
+import {
+  type ConfigTree,
+  type ConfigValue,
+  mergeTrees,
+  renderOutput,
+  renderVariables,
+  rolloutOfRule,
+} from '@conclave/config-model';
+import { isDeepStrictEqual } from 'node:util';
+import { type RunPlan } from './run-plan.js';
+
+/** The configuration in the form that the command receives. */
+export interface Rendering {
+  readonly variables: Readonly<Record<string, string>>;
+  /** Undefined without `--file`. */
+  readonly content: string | undefined;
+  /** The decrypted values. */
+  readonly secrets: readonly string[];
+  readonly isInRollout: boolean;
+  /** Names the releases, for messages. */
+  readonly label: string;
+}
+
+/** Linux does not execute a command with a longer `NAME=value`. */
+const variableMaxBytes = 128 * 1024 - 1;
+
+/**
+ * @param views those of `plan.namespaces`, in that order.
+ * @throws an error with the reason for rejecting the release.
+ */
+export function render(plan: RunPlan, views: readonly DocumentView[]): Rendering {
+  const missing = plan.namespaces.find((_, at) => views[at]?.exists === false);
+  if (missing !== undefined) throw new Error(`nothing is released for ${missing} in '${plan.env}'`);
+  const text = views.find(({ format }) => format === 'text');
+  if (text !== undefined && (views.length > 1 || plan.variables !== undefined))
+    throw new Error(
+      `'${text.namespace}' is plain text; pass it as the only namespace, with --file and without --prefix or --vars`,
+    );
+  const tree = views.map((view) => view.tree).reduce((below, above) => mergeTrees(below, above));
+  const origins = views.flatMap((view) => [...view.origins.values()]);
+  return {
+    variables: variablesOf(plan, tree),
+    content: plan.file && contentOf(plan, views, tree),
+    secrets: views.flatMap(secretsOf),
+    isInRollout: [...views, ...origins].some(({ gray }) => rolloutOfRule(gray) !== undefined),
+    label: views
+      .map((view, at) => `${plan.namespaces[at]} ${view.gray ?? `release ${view.release}`}`)
+      .join(', '),
+  };
+}
+
+export function sameVariables(a: Rendering, b: Rendering): boolean {
+  return isDeepStrictEqual(a.variables, b.variables);
+}
+
+/** True if the command cannot tell the two apart. */
+export function isSame(a: Rendering, b: Rendering | undefined): boolean {
+  return b !== undefined && a.content === b.content && sameVariables(a, b);
+}
+
+function contentOf(plan: RunPlan, views: readonly DocumentView[], tree: ConfigTree): string {
+  const last = views.at(-1);
+  // `text` would contain the ciphertext of an encrypted namespace.
+  if (last?.format === 'text') return String(last.values.get('') ?? '');
+  return renderOutput(plan.format ?? last?.format ?? 'json', tree, plan.variables);
+}
+
+function variablesOf({ variables: options, environment }: RunPlan, tree: ConfigTree): Rendering['variables'] {
+  if (options === undefined) return {};
+  const variables = renderVariables(tree, options);
+  const unset = options.only?.filter((name) => !variables.has(name) && environment[name] === undefined) ?? [];
+  if (unset.length > 0)
+    throw new Error(`no value for ${unset.join(', ')}; add the key, or set a default in the environment`);
+  for (const [name, value] of variables)
+    if (Buffer.byteLength(`${name}=${value}`) > variableMaxBytes)
+      throw new Error(`${name} exceeds the limit of 128 KiB for a variable; shorten it, or use --file`);
+  return Object.fromEntries(variables);
+}
+
+function secretsOf({ origins, values }: DocumentView): string[] {
+  return [...origins].flatMap(([path, { secret }]) => (secret ? stringsIn(values.get(path)) : []));
+}
+
+function stringsIn(value: ConfigValue | undefined): string[] {
+  if (typeof value === 'string') return value === '' ? [] : [value];
+  return typeof value === 'object' && value !== null ? Object.values(value).flatMap(stringsIn) : [];
+}

@@ -1,0 +1,85 @@
+import { type Command, InvalidArgumentError, Option } from 'commander';
+import { constants } from 'node:os';
+import { parseList, parseTimeout } from '../operator/arguments.js';
+
+export const fileFormats = ['json', 'yaml', 'properties', 'dotenv'] as const;
+
+/** Durations are in milliseconds. */
+export interface RunFlags {
+  readonly env?: string;
+  readonly app?: string;
+  readonly prefix?: string;
+  readonly vars?: readonly string[];
+  readonly file?: string;
+  readonly format?: (typeof fileFormats)[number];
+  readonly signal?: NodeJS.Signals;
+  readonly restart?: boolean;
+  readonly stagger?: number;
+  readonly settle?: number;
+  readonly grace?: number;
+  readonly check?: string;
+  readonly checkTimeout?: number;
+  readonly health?: string;
+  readonly instanceId?: string;
+  readonly label?: Readonly<Record<string, string>>;
+  readonly cacheDir?: string;
+  readonly startTimeout?: number;
+}
+
+export function addRunOptions(command: Command): Command {
+  const format = new Option('--format <format>', "file format (default: by extension, or the namespace's)");
+  return command
+    .option('--env <env>', 'environment, or set CONCLAVE_ENV (default: dev)')
+    .option('--app <app>', "app that this instance belongs to (default: the first namespace's)")
+    .option('--prefix <prefix>', 'pass values as variables; with APP, retry.max becomes APP_RETRY_MAX')
+    .option('--vars <names>', 'pass only these comma-separated variables, such as RETRY_MAX', addNames)
+    .option('--file <path>', 'write the configuration to this file, with mode 0600')
+    .addOption(format.choices(fileFormats))
+    .option('--signal <signal>', 'send this signal, such as HUP, after the file has changed', parseSignal)
+    .option('--restart', 'restart the command after a change')
+    .option(
+      '--stagger <duration>',
+      'longest wait for other instances before a restart; 0 disables it (default: 1m)',
+      parseOptionalWait,
+    )
+    .option('--settle <duration>', 'time that the command must survive a change (default: 5s)', parseTimeout)
+    .option(
+      '--grace <duration>',
+      'time between SIGTERM and SIGKILL at a restart (default: 10s)',
+      parseTimeout,
+    )
+    .option('--check <command>', 'shell command that validates a candidate, also for preflight')
+    .option('--check-timeout <duration>', 'time limit for --check (default: 30s)', parseTimeout)
+    .option('--health <command>', 'shell command that checks the running command, for rollouts')
+    .option('--instance-id <id>', 'name of this instance (default: host name and process ID)')
+    .option('--label <name=value>', 'label for gray rules and rollouts; repeatable', addLabel)
+    .option('--cache-dir <directory>', "folder for the last good configuration (default: the SDK's)")
+    .option(
+      '--start-timeout <duration>',
+      'wait for the store before using the cache (default: 5s)',
+      parseTimeout,
+    );
+}
+
+function addNames(text: string, earlier: readonly string[] = []): readonly string[] {
+  const names = parseList(text);
+  if (names.length === 0) throw new InvalidArgumentError('Expected names, such as RETRY_MAX,DB_URL.');
+  return [...earlier, ...names];
+}
+
+function addLabel(text: string, earlier: RunFlags['label']): RunFlags['label'] {
+  const [name = '', value = ''] = text.split(/=(.*)/s);
+  if (name === '' || value === '') throw new InvalidArgumentError('Expected NAME=VALUE, such as zone=a.');
+  return { ...earlier, [name]: value };
+}
+
+function parseSignal(text: string): NodeJS.Signals {
+  const name = `SIG${text.toUpperCase().replace(/^SIG/, '')}`;
+  if (!Object.hasOwn(constants.signals, name) || /^SIG(KILL|STOP)$/.test(name))
+    throw new InvalidArgumentError('Expected a signal that the command can handle, such as HUP or USR2.');
+  return name as NodeJS.Signals;
+}
+
+function parseOptionalWait(text: string): number {
+  return /^0(ms|s|m|h)?$/.test(text) ? 0 : parseTimeout(text);
+}

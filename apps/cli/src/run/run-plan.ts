@@ -1,0 +1,93 @@
+import { checkVariableOptions, parseRef, type VariableOptions } from '@conclave/config-model';
+import { extname, resolve } from 'node:path';
+import { UsageError } from '../exit-codes.js';
+import { type Launch } from '../supervision/messages.js';
+import { type Terminal } from '../terminal.js';
+import { type RunFlags } from './run-flags.js';
+import { checkVariablePolicy, withoutCredentials } from './variable-policy.js';
+
+/** The checked command line, with its defaults. */
+export interface RunPlan {
+  readonly env: string;
+  readonly app: string;
+  /** As `app/namespace`. Later ones take precedence. */
+  readonly namespaces: readonly string[];
+  readonly command: Launch['command'];
+  /** What the command and the checks inherit. */
+  readonly environment: Launch['environment'];
+  readonly variables: VariableOptions | undefined;
+  readonly file: string | undefined;
+  readonly format: RunFlags['format'];
+  readonly signal: NodeJS.Signals | undefined;
+  readonly restarts: boolean;
+  /** False for a command that may be a job, which must never run twice. */
+  readonly isService: boolean;
+  readonly check: string | undefined;
+  readonly health: string | undefined;
+  readonly staggerMs: number;
+  readonly settleMs: number;
+  readonly graceMs: number;
+  readonly checkTimeoutMs: number;
+}
+
+const formatsByExtension: Readonly<Record<string, RunFlags['format']>> = {
+  '.json': 'json',
+  '.yaml': 'yaml',
+  '.yml': 'yaml',
+  '.properties': 'properties',
+  '.env': 'dotenv',
+};
+
+/** @throws UsageError */
+export function planOf(
+  namespaces: readonly string[],
+  command: Launch['command'],
+  flags: RunFlags,
+  environment: Terminal['environment'],
+): RunPlan {
+  checkFlags(flags);
+  const { prefix, vars: only, signal, check, health, restart: restarts = false } = flags;
+  const variables = (prefix ?? only) === undefined ? undefined : { prefix, only };
+  asUsage(() => checkVariableOptions(variables ?? {}));
+  const [app = ''] = namespaces.map((name) => asUsage(() => parseRef(name).app));
+  const file = flags.file && resolve(flags.file);
+  return {
+    ...{ namespaces, command, variables, file, signal, restarts, check, health },
+    env: flags.env ?? (environment['CONCLAVE_ENV'] || 'dev'),
+    app: flags.app ?? app,
+    environment: { ...withoutCredentials(environment), CONCLAVE_CONFIG_FILE: file },
+    // The letter gives the file `.env` an extension.
+    format: flags.format ?? formatsByExtension[extname((file ?? '').replaceAll('/', '/x')).toLowerCase()],
+    isService: restarts || (signal ?? flags.settle) !== undefined,
+    staggerMs: flags.stagger ?? 60_000,
+    settleMs: flags.settle ?? 5_000,
+    graceMs: flags.grace ?? 10_000,
+    checkTimeoutMs: flags.checkTimeout ?? 30_000,
+  };
+}
+
+function checkFlags(flags: RunFlags): void {
+  const { file, check } = flags;
+  for (const name of ['file', 'check', 'health', 'cacheDir'] as const)
+    if (flags[name]?.trim() === '')
+      throw new UsageError(`--${name.replace('Dir', '-dir')} is empty; pass a value or omit the flag`);
+  if ((file ?? flags.prefix ?? flags.vars) === undefined)
+    throw new UsageError('choose how the command receives its configuration: --prefix, --vars or --file');
+  checkVariablePolicy(flags);
+  if (file === undefined && flags.signal !== undefined)
+    throw new UsageError('--signal needs --file; variables change only with --restart');
+  if (file === undefined && flags.format !== undefined) throw new UsageError('--format needs --file');
+  if (!flags.restart && flags.stagger !== undefined) throw new UsageError('--stagger needs --restart');
+  if (file !== undefined && check?.split(/[\s'"=]/).includes(file) && !check.includes('CONCLAVE_CONFIG_FILE'))
+    throw new UsageError(
+      `--check would validate the current file instead of the candidate; replace the path with "$CONCLAVE_CONFIG_FILE", inside single quotes`,
+    );
+}
+
+function asUsage<T>(parse: () => T): T {
+  try {
+    return parse();
+  } catch (error) {
+    throw new UsageError((error as Error).message);
+  }
+}
