@@ -24,6 +24,7 @@ export const systemTools = {
   prlimit: 'util-linux',
   promtool: 'prometheus',
   psql: 'postgresql-client',
+  python3: 'python3',
   script: 'bsdutils',
   setsid: 'util-linux',
   socat: 'socat',

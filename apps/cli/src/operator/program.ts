@@ -2,6 +2,7 @@ import { Command, CommanderError } from 'commander';
 import { addSharedOptions } from '../connection/options.js';
 import { exitCodes } from '../exit-codes.js';
 import { addLockCommand } from '../lock/lock-command.js';
+import { addRunCommand } from '../run/run-command.js';
 import { type InteractiveTerminal } from '../terminal.js';
 import { addAlarmCommands } from './alarm-commands.js';
 import { parseTimeout } from './arguments.js';
@@ -69,7 +70,7 @@ export function operatorProgram(terminal: InteractiveTerminal, done: (exitCode: 
       .description(description)
       .action(async (...given: unknown[]) => {
         const flags = program.opts<OperatorFlags>();
-        const session = await OperatorSession.open(terminal, flags, clientOptions?.(terminal));
+        const session = await OperatorSession.open(terminal, flags, await clientOptions?.(terminal));
         try {
           done((await run(session, ...(given as never))) ?? exitCodes.done);
         } catch (error) {
@@ -83,6 +84,7 @@ export function operatorProgram(terminal: InteractiveTerminal, done: (exitCode: 
     ...[addKeyCommands, addWatchCommand, addLeaseCommands, addMemberCommands, addEndpointCommands],
     ...[addAlarmCommands, addUserCommands, addRoleCommands, addAuthCommands, addSnapshotSave],
     addLockCommand,
+    addRunCommand,
   ];
   for (const addGroup of groups) addGroup(program, define);
   return program;
