@@ -12,7 +12,7 @@ export const exitCodes = {
   blocked: 5,
 } as const;
 
-/** Codes of `conclave lock`. Commands rarely use them, so a script can distinguish them from the command's own. */
+/** Codes of `conclave lock` and `run`. Commands rarely use them, so a script can tell them from a command's own. */
 export const lockExitCodes = {
   /** The lock has another holder. This is EX_TEMPFAIL of sysexits.h. */
   busy: 75,

@@ -18,12 +18,13 @@ export function isRunning(pid: number): boolean {
 }
 
 export interface LockSetting {
+  readonly subcommand?: 'lock' | 'run';
   readonly environment?: Readonly<Record<string, string>>;
   /** Returns the command line that runs the given one. */
   readonly wrap?: (line: readonly string[]) => readonly string[];
 }
 
-/** `conclave lock` as a real process, which leads its own process group like a shell's job. */
+/** `conclave lock` or `conclave run` as a real process, which leads its own process group like a shell's job. */
 export class LockProcess {
   readonly child: ChildProcessWithoutNullStreams;
   /** The exit code or signal, once all processes have closed the output. */
@@ -34,12 +35,13 @@ export class LockProcess {
   /** @param command a string is a shell script. */
   constructor(
     private readonly context: TestContext,
-    flags: string,
+    flags: string | readonly string[],
     command: string | readonly string[],
-    { environment, wrap = (line) => line }: LockSetting = {},
+    { subcommand = 'lock', environment, wrap = (line) => line }: LockSetting = {},
   ) {
     const words = typeof command === 'string' ? ['sh', '-c', command] : command;
-    const line = [process.execPath, conclaveProgram, 'lock', ...flags.split(' '), '--', ...words];
+    const options = typeof flags === 'string' ? flags.split(' ') : flags;
+    const line = [process.execPath, conclaveProgram, subcommand, ...options, '--', ...words];
     const [file = '', ...rest] = wrap(line);
     this.child = spawn(file, rest, { env: { PATH: process.env['PATH'], ...environment }, detached: true });
     this.child.stdout.setEncoding('utf8').on('data', (text: string) => (this.stdout += text));

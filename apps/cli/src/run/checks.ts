@@ -1,7 +1,6 @@
 import { stripVTControlCharacters } from 'node:util';
 import { type Launch, type Outcome } from '../supervision/messages.js';
 import { Supervisor } from '../supervision/supervisor.js';
-import { type Terminal } from '../terminal.js';
 import { describeOutcome, hasSucceeded } from './child.js';
 import { type ConfigFile } from './config-file.js';
 import { type Rendering } from './rendering.js';
@@ -20,7 +19,7 @@ export class Checks {
   constructor(
     private readonly plan: RunPlan,
     private readonly file: ConfigFile | undefined,
-    private readonly terminal: Terminal,
+    private readonly log: (message: string) => void,
   ) {}
 
   /**
@@ -69,7 +68,7 @@ export class Checks {
     const shown = line.length > shownOutputMax ? `…${line.slice(-shownOutputMax)}` : line;
     if (shown === '') return `--check ${failure}`;
     if (secrets.length === 0) return `--check ${failure}: ${shown}`;
-    this.terminal.tell(`conclave run: --check printed: ${shown}`);
+    this.log(`--check printed: ${shown}`);
     return `--check ${failure}; see the instance's log for its output`;
   }
 

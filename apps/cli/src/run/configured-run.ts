@@ -36,6 +36,7 @@ export class ConfiguredRun {
   private readonly file: ConfigFile | undefined;
   private readonly checks: Checks;
   private readonly diagnostics: Diagnostics;
+  private readonly log = (message: string): void => this.diagnostics.log(message);
   private isInRollout = false;
 
   /** @throws UsageError */
@@ -47,7 +48,7 @@ export class ConfiguredRun {
   ) {
     this.plan = planOf(namespaces, command, flags, terminal.environment);
     this.file = this.plan.file === undefined ? undefined : ConfigFile.open(this.plan.file);
-    this.checks = new Checks(this.plan, this.file, terminal);
+    this.checks = new Checks(this.plan, this.file, this.log);
     this.diagnostics = new Diagnostics(terminal);
   }
 
@@ -72,24 +73,22 @@ export class ConfiguredRun {
 
   /** Returns the exit code. */
   async run(client: ConclaveClient): Promise<number> {
-    const { plan, checks, terminal, diagnostics } = this;
+    const { plan, checks, log } = this;
     const installation = new Installation(plan, this.file, () => follower.reconcileSoon());
-    const follower = new ReleaseFollower({ plan, installation, checks, terminal, turns: this.turns(client) });
+    const follower = new ReleaseFollower({ plan, installation, checks, log, turns: this.turns(client) });
     installation.stopping.addEventListener('abort', () => {
       client.config.announceStop();
       follower.reconcileSoon();
     });
     const stopForwarding = onSignals(forwardedSignals, (signal) => installation.forward(signal));
     // Ctrl+Z would pause this process, but not the command.
-    const allowSuspending = onSignals(['SIGTSTP'], () =>
-      diagnostics.log('cannot suspend; press Ctrl+C to stop'),
-    );
+    const allowSuspending = onSignals(['SIGTSTP'], () => log('cannot suspend; press Ctrl+C to stop'));
     try {
       this.follow(client, installation, follower);
       await follower.finished;
       return await this.conclude(installation);
     } catch (error) {
-      diagnostics.log(`${(error as Error).message}; the command is not running`);
+      log(`${(error as Error).message}; the command is not running`);
       return lockExitCodes.failed;
     } finally {
       this.closeChecks();
@@ -103,10 +102,14 @@ export class ConfiguredRun {
     const { namespaces, health } = this.plan;
     this.diagnostics.observe(client);
     config.addValidator(
-      (documents, { purpose, signal }) => {
-        const candidate = this.render(documents);
-        if (purpose === 'release') return follower.propose(candidate, signal);
-        return this.checks.validate(candidate, installation.current, signal);
+      async (documents, { purpose, signal }) => {
+        if (purpose === 'preflight')
+          return this.checks.validate(this.render(documents), installation.current, signal);
+        try {
+          return this.diagnostics.remember(await follower.propose(this.render(documents), signal));
+        } catch (error) {
+          return this.diagnostics.remember([(error as Error).message]);
+        }
       },
       { timeout: validatorTimeoutMs },
     );
@@ -164,7 +167,7 @@ export class ConfiguredRun {
       process.exit(exitCode);
     }
     if (stopping.aborted) return adoptExitStatus({ signal: stopping.reason as NodeJS.Signals });
-    this.diagnostics.log(
+    this.log(
       outcome === undefined
         ? `the command was not started: ${this.diagnostics.explainMissingStart()}`
         : 'the watchdog process died; check that the command has stopped before you start it again',

@@ -7,6 +7,7 @@ export class Diagnostics {
   private statuses: ReadonlyMap<string, NamespaceStatus> = new Map();
   /** Why the store could not be read, such as invalid credentials. */
   private cause: string | undefined;
+  private violations = '';
   private hasRejected = false;
   private hasWarnedOfCache = false;
 
@@ -23,11 +24,20 @@ export class Diagnostics {
     });
   }
 
+  /** The SDK hides a violation that merely resembles a secret. These contain none, so the log can show them. */
+  remember(violations: readonly string[]): readonly string[] {
+    this.violations = violations.join('; ');
+    return violations;
+  }
+
   warn({ code, message }: ClientWarning): void {
     if (code === 'release-rejected') {
       this.hasRejected = true;
       // The SDK's wording promises a last good release, which a first start does not have.
-      return this.log(message.replace(/ keeps its last good release:/, ' is rejected:'));
+      const text = message.replace(' keeps its last good release:', ' is rejected:');
+      return this.log(
+        text.replace(/the configuration is invalid \(the validator's.*/s, () => this.violations),
+      );
     }
     if (code === 'cache-not-written') {
       if (this.hasWarnedOfCache) return;
@@ -47,11 +57,15 @@ export class Diagnostics {
     const unread = all.filter(([, { state }]) => state === 'loading').map(([name]) => `'${name}'`);
     if (unread.length === 0)
       return 'its configuration is rejected, and the cache has no other; correct the cause above';
-    return `cannot read ${unread.join(', ')} from the store${this.causeSuffix()}, and the cache does not have it; check --endpoints and the credentials`;
+    return `cannot read ${unread.join(', ')} from the store${this.causeSuffix()}, and the cache does not have it; check the endpoints, credentials and permissions`;
   }
 
   log(message: string): void {
-    this.terminal.tell(`conclave run: ${message}`);
+    // The SDK's remedies name options that this command does not have.
+    const text = message
+      .replace('auth.username and auth.password, or', '--user or')
+      .replace(', or set config.report to false', '');
+    this.terminal.tell(`conclave run: ${text}`);
   }
 
   private causeSuffix(): string {

@@ -1,5 +1,4 @@
 import { setImmediate } from 'node:timers/promises';
-import { type Terminal } from '../terminal.js';
 import { type Checks } from './checks.js';
 import { type Installation } from './installation.js';
 import { isSame, type Rendering } from './rendering.js';
@@ -11,7 +10,7 @@ export interface FollowerContext {
   readonly installation: Installation;
   readonly checks: Checks;
   readonly turns: RestartTurns;
-  readonly terminal: Terminal;
+  readonly log: (message: string) => void;
 }
 
 /** Empty accepts a release. `pending` neither accepts nor rejects it. */
@@ -99,17 +98,20 @@ export class ReleaseFollower {
       return step === 'unavailable' && this.accepted === undefined ? 'pending' : violations;
     }
     if (step === 'unavailable') {
-      this.log(`${candidate.label} takes effect at the next start; pass --restart to apply releases at once`);
+      this.context.log(
+        `${candidate.label} takes effect at the next start; pass --restart to apply releases at once`,
+      );
       return 'pending';
     }
-    if (step === 'restart') this.log(`restarting for ${candidate.label} when it is this instance's turn`);
+    if (step === 'restart')
+      this.context.log(`restarting for ${candidate.label} when it is this instance's turn`);
     const endTurn = step === 'restart' ? await turns.take(signal) : undefined;
     try {
       signal.throwIfAborted();
       const isFirst = installation.child === undefined;
       await installation.install(candidate, step);
       const verdict = await this.verdictOn(candidate);
-      if (!isFirst && verdict.length === 0) this.log(`applied ${candidate.label}`);
+      if (!isFirst && verdict.length === 0) this.context.log(`applied ${candidate.label}`);
       return verdict;
     } finally {
       endTurn?.();
@@ -145,7 +147,7 @@ export class ReleaseFollower {
       return installation.isRunning ? undefined : this.end();
     const step = installation.stepTo(accepted);
     if (step === 'unavailable') return;
-    this.log(`returning to the last good configuration: ${accepted.label}`);
+    this.context.log(`returning to the last good configuration: ${accepted.label}`);
     await installation.install(accepted, step);
   }
 
@@ -161,10 +163,6 @@ export class ReleaseFollower {
 
   private onError(error: unknown): void {
     if (!this.context.installation.isRunning) return this.fail(error);
-    this.log(`cannot return to the last good configuration: ${(error as Error).message}`);
-  }
-
-  private log(message: string): void {
-    this.context.terminal.tell(`conclave run: ${message}`);
+    this.context.log(`cannot return to the last good configuration: ${(error as Error).message}`);
   }
 }

@@ -1,0 +1,54 @@
+import { describe, expect, it } from 'vitest';
+import { UsageError } from '../exit-codes.js';
+import { type RunFlags } from './run-flags.js';
+import { planOf } from './run-plan.js';
+
+const plan = (flags: RunFlags, name = 'shop/web') => planOf([name], ['true'], flags, {});
+
+describe('the command line of conclave run', () => {
+  it.for([
+    '',
+    '_',
+    'LD',
+    'LD_',
+    'ld_',
+    'LD_LIBRARY',
+    'NODE',
+    'NODE_EXTRA_',
+    'npm_config',
+    'PYTHON',
+    'JAVA_TOOL',
+    'HTTPS',
+    'CONCLAVE',
+    'A=B',
+    '1A',
+  ])('rejects the prefix %j', (prefix) => expect(() => plan({ prefix })).toThrow(UsageError));
+
+  it.for<RunFlags>([
+    { prefix: 'LDAP' },
+    { prefix: 'NOTES_' },
+    { vars: ['NODE_ENV', 'HTTP_PORT'] },
+    { prefix: 'NODE', vars: ['NODE_ENV'] },
+  ])('accepts %j', (flags) => expect(plan(flags).variables).toBeDefined());
+
+  it.for<[RunFlags, string]>([
+    [{}, '--prefix, --vars or --file'],
+    [{ vars: ['A', 'PATH'] }, 'must not set PATH'],
+    [{ prefix: 'LD', vars: ['LD_PRELOAD'] }, 'must not set LD_PRELOAD'],
+    [{ vars: ['NODE_OPTIONS'] }, 'must not set NODE_OPTIONS'],
+    [{ prefix: 'APP', vars: ['PORT'] }, 'use APP_PORT'],
+    [{ prefix: 'APP', signal: 'SIGHUP' }, '--signal needs --file'],
+    [{ prefix: 'APP', stagger: 1 }, '--stagger needs --restart'],
+    [{ file: 'a', check: ' ' }, '--check is empty'],
+    [{ file: '/etc/a.conf', check: 'nginx -t -c /etc/a.conf' }, 'instead of the candidate'],
+  ])('rejects %j', ([flags, message]) => expect(() => plan(flags)).toThrow(message));
+
+  it('rejects a namespace without an app', () => {
+    expect(() => plan({ prefix: 'APP' }, 'web')).toThrow(UsageError);
+  });
+
+  it('takes the format from the file name', () => {
+    const names = ['.env', 'a.YML', 'a.json/conf', 'a.properties'];
+    expect(names.map((file) => plan({ file }).format)).toEqual(['dotenv', 'yaml', undefined, 'properties']);
+  });
+});

@@ -1,0 +1,249 @@
+import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { spawnSync } from 'node:child_process';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { freePorts, hasProgram } from '../../members/member-process.js';
+import { isRunning, printPids } from './lock-process.js';
+import { RunFixture } from './run-fixture.js';
+
+let fixture: RunFixture;
+beforeAll(async () => void (fixture = await RunFixture.start()));
+afterAll(() => fixture.end());
+
+/** Crashes at its start for the mode `bad`, and otherwise runs until stdin closes. */
+const service = 'echo "start $APP_MODE"; [ "$APP_MODE" != bad ] || exit 9; read x; exit 6';
+const restarting = '--prefix APP --restart --settle 1s';
+const canUnshare =
+  hasProgram('unshare') && spawnSync('unshare', ['-pf', '--mount-proc', 'true']).status === 0;
+
+describe.concurrent('variables', () => {
+  it('passes values, arguments, stdin and the status, but no credentials', async (test) => {
+    await fixture.namespace('base', 'retry: { max: 3, on: [a, 1] }\nname: base');
+    await fixture.namespace('top', 'name: "it\'s $HOME\\n北"\npath: /evil');
+    const script =
+      'env | grep -E "^(APP_[RP]|CONCLAVE_)" | sort; printf "[%s]" "$APP_NAME" "$@"; cat; exit 7';
+    const command = ['sh', '-c', script, 'sh', '--user', '--', ''];
+    const run = fixture.run(test, 'shop/base shop/top --prefix=APP', command);
+    run.child.stdin.end('input');
+    expect(await run.result()).toEqual({
+      status: 7,
+      stdout: expect.stringMatching(
+        /^APP_PATH=\/evil\nAPP_RETRY_MAX=3\nAPP_RETRY_ON=\["a",1]\nCONCLAVE_ENDPOINTS=\S+\n\[it's \$HOME\n北]\[--user]\[--]\[]input$/,
+      ),
+      stderr: '',
+    });
+  });
+
+  it('keeps a change pending without --restart, and rejects a name collision', async (test) => {
+    const namespace = await fixture.namespace('fixed', 'mode: one');
+    const run = fixture.run(test, 'shop/fixed --prefix APP --settle 50ms', service);
+    await namespace.reports({ applied: 1 });
+    await namespace.release('mode: two');
+    await run.prints('takes effect at the next start');
+    await namespace.reports({ applied: 0, pending: 1 });
+    await namespace.release('mode: one\na.b: 1\na_b: 2');
+    await namespace.reports({ rejected: 1 });
+    await run.prints('have the same name "APP_A_B"');
+    await namespace.release('mode: one # the same variables');
+    await namespace.reports({ applied: 1 });
+    run.child.kill('SIGTERM');
+    expect(await run.result()).toMatchObject({ status: 'SIGTERM', stdout: 'start one\n' });
+  });
+
+  it.for([
+    ['shop/none', {}, /nothing is released for shop\/none in 'dev'/],
+    ['bank/private --app shop', {}, /cannot read 'bank\/private'.*permission denied/],
+    ['shop/none', { CONCLAVE_TOKEN: 'shop:wrong' }, /invalid user ID or password; check --user or/],
+  ] as const)('does not start for %s %j', async ([flags, environment, message], test) => {
+    const run = fixture.run(test, `${flags} --prefix APP`, 'echo started', {
+      environment,
+    });
+    expect(await run.result()).toEqual({ status: 125, stdout: '', stderr: expect.stringMatching(message) });
+  });
+});
+
+describe.concurrent('restarts', () => {
+  it('returns to the last good configuration, also after its own restart and without the store', async (test) => {
+    const namespace = await fixture.namespace('crash', 'mode: one');
+    const first = fixture.run(test, `shop/crash ${restarting}`, service);
+    await namespace.reports({ applied: 1 });
+    await namespace.release('mode: two');
+    await namespace.reports({ applied: 1 });
+    await namespace.release('mode: bad');
+    await namespace.reports({ rejected: 1 });
+    await first.prints('start one\nstart two\nstart bad\nstart two\n');
+    first.child.stdin.end();
+    expect(await first.status).toBe(6);
+
+    const second = fixture.run(test, `shop/crash ${restarting}`, service);
+    await namespace.reports({ rejected: 1 });
+    await second.prints('start bad\nstart two\n');
+    second.child.stdin.end();
+    expect(await second.status).toBe(6);
+
+    const offline = fixture.run(test, ['shop/crash', '--prefix=APP', ...(await fixture.outage())], service);
+    offline.child.stdin.end();
+    expect(await offline.result()).toMatchObject({ status: 6, stdout: 'start two\n' });
+
+    const job = fixture.run(test, 'shop/crash --prefix APP', service);
+    expect(await job.result()).toEqual({ status: 9, stdout: 'start bad\n', stderr: '' });
+  });
+
+  it('restarts one instance at a time with a default app token', async (test) => {
+    const namespace = await fixture.namespace('fleet', 'mode: one');
+    const log = join(fixture.folder, 'fleet.log');
+    const script = `trap 'echo down >> ${log}; sleep 0.1; exit' TERM; echo "$APP_MODE" >> ${log}; sleep 170 & wait`;
+    const runs = [1, 2].map(() => fixture.run(test, `shop/fleet ${restarting}`, script));
+    await namespace.reports({ applied: 2 });
+    await namespace.release('mode: two');
+    await namespace.reports({ applied: 2 });
+    expect(readFileSync(log, 'utf8')).toBe('one\none\ndown\ntwo\ndown\ntwo\n');
+    for (const run of runs) run.child.kill('SIGTERM');
+  });
+
+  it('aborts a rollout whose canary crashes', async (test) => {
+    const namespace = await fixture.namespace('canary', 'mode: one');
+    const run = fixture.run(test, `shop/canary ${restarting} --health true`, service);
+    await namespace.reports({ applied: 1 });
+    await namespace.draft('mode: bad');
+    const rollout = await fixture.center.rollouts.start({ ...namespace.selection, plan: { steps: ['1'] } });
+    await test.expect
+      .poll(() => fixture.center.rollouts.get(rollout))
+      .toMatchObject({ state: 'aborted', reason: { detail: expect.stringContaining('exited with 9') } });
+    await run.prints('start one\nstart bad\nstart one\n');
+    await namespace.reports({ applied: 1 });
+  });
+});
+
+describe.concurrent('a file', () => {
+  it('is restored when the command dies of the signal for a release', async (test) => {
+    const namespace = await fixture.namespace('reload', 'mode: one');
+    const folder = join(fixture.folder, 'reload');
+    mkdirSync(folder);
+    writeFileSync(join(folder, '.conclave-99999999-0123abcd-.env'), 'left by a killed process');
+    const load = '. "$CONCLAVE_CONFIG_FILE"; echo "load $MODE"; [ $MODE != bad ] || exit 9';
+    const script = `trap '${load}' USR1; ${load}; sleep 170 & ${printPids}; until wait; do :; done`;
+    const run = fixture.run(test, `shop/reload --file ${folder}/.env --signal usr1 --settle 1s`, script);
+    const { group } = await run.pids();
+    await namespace.reports({ applied: 1 });
+    await namespace.release('mode: two');
+    await namespace.reports({ applied: 1 });
+    expect(group.filter(isRunning)).toEqual(group);
+    await namespace.release('mode: bad');
+    await namespace.reports({ rejected: 1 });
+    await run.prints(/^load one\npids .*\nload two\nload bad\nload two\n/);
+    expect(group.filter(isRunning)).toEqual([]);
+    expect(readdirSync(folder)).toEqual(['.env']);
+  });
+
+  it('never keeps a release that was superseded by a rejected one before it had settled', async (test) => {
+    const namespace = await fixture.namespace('overtaken', 'one', 'text');
+    const file = join(fixture.folder, 'overtaken.txt');
+    const check = '! grep bad "$CONCLAVE_CONFIG_FILE"';
+    fixture.run(test, ['shop/overtaken', `--file=${file}`, '--settle=1s', '--check', check], 'read x');
+    await namespace.reports({ applied: 1 });
+    await namespace.release('two');
+    await test.expect.poll(() => readFileSync(file, 'utf8')).toBe('two');
+    await namespace.release('bad');
+    await namespace.reports({ rejected: 1 });
+    // On a slow machine, the second release settles in time.
+    const rows = (await fixture.center.instances('dev')).flatMap(({ namespaces }) => namespaces);
+    const kept = rows.find((row) => row.namespace === 'overtaken')?.keptRelease;
+    await test.expect.poll(() => readFileSync(file, 'utf8')).toBe(kept === '1' ? 'one' : 'two');
+  });
+
+  it('keeps secrets out of the preflight result, however the check encodes them', async (test) => {
+    const namespace = await fixture.namespace('hidden', 'mode: one');
+    const folder = join(fixture.folder, 'hidden');
+    const check = `f=$CONCLAVE_CONFIG_FILE; grep -q zq "$f" || exit 0; stat -c %a "$f"; cat "$f"; rev "$f"; env; exit 3`;
+    const flags = ['shop/hidden', `--file=${folder}/app.json`, '--settle=50ms', '--check', check];
+    const run = fixture.run(test, flags, 'read x');
+    await namespace.reports({ applied: 1 });
+    await fixture.center.secrets.set(namespace.name, [{ path: 'password', value: 'zq-77-xv' }]);
+    await test.expect
+      .poll(() => namespace.preflight())
+      .toContain("--check exited with 3; see the instance's log");
+    expect(await namespace.preflight()).not.toMatch(/zq-77|77-qz/);
+    await run.prints('printed: 600 { "mode": "one", "password": "[secret]" }');
+    expect(run.stderr).not.toMatch(/zq-77|CONCLAVE_TOKEN|CONCLAVE_SECRET_KEY/);
+    await test.expect.poll(() => readdirSync(folder)).toEqual(['app.json']);
+  });
+});
+
+it.skipIf(!canUnshare)('passes SIGTERM and the status as PID 1, and runs without a cache', async (test) => {
+  await fixture.namespace('init', 'mode: one');
+  const run = fixture.run(
+    test,
+    'shop/init --vars MODE --settle 50ms --cache-dir /dev/null/cache',
+    `${printPids}; read x`,
+    {
+      wrap: (line) => ['unshare', '-pf', '--mount-proc', '--kill-child', ...line],
+    },
+  );
+  await run.prints('pass --cache-dir with a folder that this user can write to');
+  const { pid } = run.child;
+  process.kill(Number(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8')), 'SIGTERM');
+  expect(await run.status).toBe(143);
+});
+
+// This test stops the store, so it comes last.
+it.skipIf(!hasProgram('nginx') || !hasProgram('python3'))(
+  'runs nginx and a Python script, also while the store is down',
+  async (test) => {
+    const [port] = await freePorts(1);
+    const folder = join(fixture.folder, 'nginx');
+    const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
+      (name) => `${name}_temp_path ${name};`,
+    );
+    const configuration = (directive: string): string =>
+      `daemon off; pid nginx.pid; error_log stderr; events {}\nhttp { access_log off; ${temporary.join(' ')}\n` +
+      `server { listen 127.0.0.1:${port}; ${directive}; } }\n`;
+    const page = async (): Promise<string> =>
+      (await fetch(`http://127.0.0.1:${port}/`, { headers: { connection: 'close' } })).text();
+    const file = join(folder, 'nginx.conf');
+    const check = `nginx -t -e stderr -p ${folder} -c "$CONCLAVE_CONFIG_FILE"`;
+    const flags = ['shop/nginx', '--file', file, '--signal', 'HUP', '--settle', '300ms', '--check', check];
+    const nginx = ['nginx', '-e', 'stderr', '-p', folder, '-c', file];
+    const python = ['python3', '-c', 'import os; print(os.environ["DB_PASSWORD"])'];
+
+    const namespace = await fixture.namespace('nginx', configuration('return 200 "one $uri"'), 'text');
+    const online = fixture.run(test, flags, nginx);
+    await namespace.reports({ applied: 1 });
+    await expect.poll(page).toBe('one /');
+    await namespace.release(configuration('return 200 two'));
+    await expect.poll(page).toBe('two');
+    await namespace.reports({ applied: 1 });
+    await namespace.draft(configuration('retrun 200 three'));
+    await expect.poll(() => namespace.preflight()).toContain(`unknown directive \\"retrun\\" in ${file}:3`);
+    await namespace.release();
+    await namespace.reports({ rejected: 1 });
+    expect(await page()).toBe('two');
+    expect([readFileSync(file, 'utf8'), statSync(file).mode & 0o777]).toEqual([
+      configuration('return 200 two'),
+      0o600,
+    ]);
+    online.child.kill('SIGQUIT');
+    expect(await online.status).toBe(0);
+
+    const job = await fixture.namespace('job', 'db: { host: db }');
+    await fixture.center.secrets.set(job.name, [{ path: 'db.password', value: 'pä$$ "word"' }]);
+    await job.release();
+    const printed = { status: 0, stdout: 'pä$$ "word"\n' };
+    expect(await fixture.run(test, 'shop/job --vars DB_PASSWORD', python).result()).toEqual({
+      ...printed,
+      stderr: '',
+    });
+
+    await fixture.stopStore();
+    const offline = fixture.run(test, [...flags, '--start-timeout=50ms'], nginx);
+    expect(
+      await fixture.run(test, 'shop/job --vars DB_PASSWORD --start-timeout=50ms', python).result(),
+    ).toEqual({
+      ...printed,
+      stderr: expect.stringContaining('the store did not respond'),
+    });
+    await expect.poll(page).toBe('two');
+    offline.child.kill('SIGTERM');
+    expect(await offline.status).toBe(0);
+  },
+);
