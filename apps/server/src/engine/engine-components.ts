@@ -213,6 +213,5 @@ function raftConfig(
     get maxRetainedBytes() {
       return hasPeers() ? 64 << 20 : 0;
     },
-    unreachableDelayTicks: { min: 1, max: 1 },
   };
 }
