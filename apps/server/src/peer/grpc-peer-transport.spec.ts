@@ -158,9 +158,50 @@ describe('connections between members', () => {
     const [a, b] = await pair();
     await arrives(a, b);
     await b.stop();
-    await vi.waitFor(() => expect(a.unreachable).toEqual([2n]), waiting);
+    await vi.waitFor(() => expect(new Set(a.unreachable)).toEqual(new Set([2n])), waiting);
     expect(a.sendFailures).toContain(2n);
     expect(linesOf(a, /is down/)).toHaveLength(1);
+  });
+
+  it('report a member as gone again behind its last messages', async () => {
+    const [a, b] = [await start(1n), await start(2n)];
+    const wire = await line(b);
+    a.transport.setPeers(new Map([[2n, [wire.url]]]));
+    b.transport.setPeers(peersOf(a));
+    await arrives(a, b);
+    await wire.close();
+    await vi.waitFor(() => expect(a.unreachable).toEqual([2n]), waiting);
+    await arrives(b, a);
+    expect(a.unreachable).toEqual([2n]);
+    await b.stop();
+    await vi.waitFor(() => expect(a.unreachable.length).toBeGreaterThan(1), waiting);
+    expect(linesOf(a, /is down/)).toHaveLength(1);
+  });
+
+  it('report without a long pause that a member is gone which has just returned', async () => {
+    const paused: (() => void)[] = [];
+    const after: Runtime['after'] = (ms, callback) => {
+      if (ms <= 100 || ms >= 1_000) return nodeRuntime.after(ms, callback);
+      paused.push(callback);
+      return { cancel: () => undefined };
+    };
+    // The time stands still, so no connection lasts long enough to count as proven.
+    const runtime = { ...nodeRuntime, after, now: () => 0 };
+    const limits = { retryFirstMs: 1, retryLongestMs: 500 };
+    const [a, b] = [await start(1n, { limits, runtime }), await start(2n)];
+    const { port } = b;
+    await b.stop();
+    a.transport.setPeers(new Map([[2n, [`http://127.0.0.1:${port}`]]]));
+    await vi.waitFor(() => expect(paused).toHaveLength(2), waiting);
+    await b.listen(port);
+    await b.open();
+    // The pauses end before the member calls.
+    for (const resume of paused) resume();
+    await arrives(a, b);
+    b.transport.setPeers(peersOf(a));
+    await arrives(b, a);
+    await b.stop();
+    await vi.waitFor(() => expect(a.unreachable).toContain(2n), waiting);
   });
 
   it('do not take silence for the end of a member, but notice it and reconnect', async () => {

@@ -256,6 +256,11 @@ export class GrpcPeerTransport implements PeerTransport, PeerReceiver {
     if (!this.isClosed) this.onMessage?.(message);
   }
 
+  streamEnded(member: MemberId): void {
+    // The last messages of a dead leader can arrive after the report, and make it look alive again.
+    if (this.reach(member)?.isDown === true) this.unreachable(member);
+  }
+
   answerAboutClients(request: Uint8Array): Uint8Array | undefined {
     return this.onAskedForClients?.(request);
   }

@@ -50,8 +50,11 @@ export class MessageLink {
   private url = 0;
   /** Consecutive attempts since the link broke that found no listener at their URL. */
   private refusedInRow = 0;
-  /** True when the link was ready and broke, and the owner does not know yet whether the member is gone. */
-  private isLossOpen = false;
+  /**
+   * `open`: the link was ready and broke, and the owner does not know yet whether the member is gone.
+   * `reported`: the owner knows that it is gone.
+   */
+  private loss: 'none' | 'open' | 'reported' = 'none';
 
   constructor(
     private readonly context: PeerDependencies,
@@ -68,6 +71,11 @@ export class MessageLink {
 
   get isReady(): boolean {
     return this.state === 'ready';
+  }
+
+  /** True when the member was reported as unreachable, and the last attempt found no listener either. */
+  get isDown(): boolean {
+    return this.loss === 'reported' && this.refusedInRow > 0;
   }
 
   /** The channel, while the link is ready. */
@@ -106,11 +114,13 @@ export class MessageLink {
     this.connectLater();
   }
 
-  /** The member has called, so it is back. The link ends the pause before its next attempt. */
+  /**
+   * The member has called, so it is back. The link ends the pause before its next attempt. A link that is
+   * connected already forgets its failures, too: their long pause would delay noticing the next loss.
+   */
   heard(): void {
-    if (this.state !== 'waiting') return;
     this.delay.heard();
-    this.connectLater();
+    if (this.state === 'waiting') this.connectLater();
   }
 
   close(): void {
@@ -181,7 +191,7 @@ export class MessageLink {
     this.state = 'ready';
     this.isBlocked = false;
     this.readyAt = runtime.now();
-    this.isLossOpen = false;
+    this.loss = 'none';
     this.owner.linkReady(this);
     this.flush();
   }
@@ -204,7 +214,7 @@ export class MessageLink {
   private lost(cause: RefusalCause | undefined, reason: string): void {
     const { runtime } = this.context;
     if (cause === undefined && runtime.now() - this.readyAt >= provenAfterMs) this.delay.succeeded();
-    this.isLossOpen = true;
+    this.loss = 'open';
     this.refusedInRow = 0;
     this.owner.linkLost(this, reason);
   }
@@ -213,8 +223,8 @@ export class MessageLink {
     for (const message of this.queue.take(Infinity)) this.owner.messageDropped(message);
     this.refusedInRow = isConnectionRefused(error) ? this.refusedInRow + 1 : 0;
     this.url = (this.url + 1) % Math.max(1, this.urls.length);
-    if (!this.isLossOpen || this.refusedInRow < this.urls.length) return;
-    this.isLossOpen = false;
+    if (this.loss !== 'open' || this.refusedInRow < this.urls.length) return;
+    this.loss = 'reported';
     this.owner.linkUnreachable(this);
   }
 

@@ -41,6 +41,8 @@ export interface PeerReceiver {
    */
   introduced(introduction: Introduction): boolean;
   take(message: WireMessage): void;
+  /** A message stream of this member has ended, and all its messages were taken. */
+  streamEnded(member: MemberId): void;
   openSnapshot(call: StreamCall, introduction: Introduction): StreamHandler;
   /** Answers a member that asks for this one's clients. Undefined while this member is starting. */
   answerAboutClients(request: Uint8Array): Uint8Array | undefined;
@@ -141,7 +143,10 @@ export class PeerService {
       replaced.fail(GrpcStatus.Aborted, 'replaced by a newer stream of the same member');
     }
     call.send(encodeGreeting({ clusterId: this.context.clusterId, memberId: introduction.to }));
-    const forget = (): void => this.incoming.delete(introduction, call);
+    const forget = (): void => {
+      this.incoming.delete(introduction, call);
+      this.host.streamEnded(introduction.from);
+    };
     return {
       message: (batch) => this.receive(call, batch, introduction),
       halfClose: () => {

@@ -43,6 +43,11 @@ export class RemotePeer implements LinkOwner {
     return this.currentUrls;
   }
 
+  /** True from the report that the member is unreachable until there is a sign that it is back. */
+  get isDown(): boolean {
+    return this.urgent.isDown;
+  }
+
   get queuedBytes(): number {
     return this.urgent.queuedBytes + this.bulk.queuedBytes;
   }

@@ -32,11 +32,21 @@ export class Candidate implements Role {
     this.name = this.isPreVote ? 'pre-candidate' : 'candidate';
   }
 
+  get wasRejected(): boolean {
+    return [...this.votes.values()].includes(false);
+  }
+
   start(): void {
+    this.requestVotes();
+    if (this.isPreVote) this.count(this.raft.id, true);
+  }
+
+  /** Sends the request to every voter that has not responded. */
+  requestVotes(): void {
     const { id, term, log, outbox, configuration } = this.raft;
     const { lastIndex, lastTerm } = log;
     for (const to of configuration.members) {
-      if (to === id || !configuration.isVoter(to)) continue;
+      if (to === id || !configuration.isVoter(to) || this.votes.has(to)) continue;
       if (this.isPreVote)
         outbox.send({ kind: 'pre-vote', from: id, to, term: term + 1, lastIndex, lastTerm });
       else {
@@ -44,7 +54,6 @@ export class Candidate implements Role {
         outbox.send({ kind: 'vote', from: id, to, term, lastIndex, lastTerm, transfer });
       }
     }
-    if (this.isPreVote) this.count(id, true);
   }
 
   tick(): void {

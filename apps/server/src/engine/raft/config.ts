@@ -24,8 +24,6 @@ export interface RaftConfig {
    */
   readonly electionTicks: number;
   readonly heartbeatTicks: number;
-  /** Bounds, both inclusive, of the delay between `leaderUnreachable()` and the campaign. */
-  readonly unreachableDelayTicks: { readonly min: number; readonly max: number };
   readonly random: RaftRandom;
   /**
    * The window of unacknowledged appends to one member: the number of messages, and the bytes of their
@@ -79,11 +77,6 @@ export function assertConfig(config: RaftConfig): void {
   assert(config.id > noMember, 'the member id is above 0');
   assert(config.heartbeatTicks >= 1, 'heartbeatTicks is at least 1');
   assert(config.electionTicks > config.heartbeatTicks, 'electionTicks exceeds heartbeatTicks');
-  assert(config.unreachableDelayTicks.min >= 1, 'unreachableDelayTicks.min is at least 1');
-  assert(
-    config.unreachableDelayTicks.max >= config.unreachableDelayTicks.min,
-    'unreachableDelayTicks.max is at least min',
-  );
   assert(config.maxInflightMessages >= 1, 'maxInflightMessages is at least 1');
   assert(config.maxInflightBytes >= 1, 'maxInflightBytes is at least 1');
   assert(config.maxMessageBytes >= 1, 'maxMessageBytes is at least 1');

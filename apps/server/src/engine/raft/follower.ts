@@ -16,10 +16,6 @@ import { type ProposeResult } from './work.js';
 export class Follower implements Role {
   readonly name = 'follower';
   private readonly reads: ReadForward;
-  /**
-   * Ticks until this member campaigns because its leader is unreachable. 0 when no such campaign is planned.
-   */
-  private campaignInTicks = 0;
 
   constructor(private readonly raft: Raft) {
     this.reads = new ReadForward(raft);
@@ -27,10 +23,6 @@ export class Follower implements Role {
 
   tick(): void {
     this.reads.tick();
-    if (this.campaignInTicks > 0) {
-      this.campaignInTicks -= 1;
-      if (this.campaignInTicks === 0) return this.raft.campaign();
-    }
     this.raft.tickElection();
   }
 
@@ -90,12 +82,9 @@ export class Follower implements Role {
   }
 
   leaderUnreachable(): void {
-    const { leader, config } = this.raft;
-    if (leader === noMember) return;
+    if (this.raft.leader === noMember) return;
     this.raft.forgetLeader();
     this.reads.rejectAll();
-    const { min, max } = config.unreachableDelayTicks;
-    this.campaignInTicks = min + config.random.below(max - min + 1);
   }
 
   sendFailed(_member: MemberId): void {
@@ -141,7 +130,6 @@ export class Follower implements Role {
   private heardLeader(message: Message): void {
     this.raft.follow(message.from);
     this.raft.electionElapsed = 0;
-    this.campaignInTicks = 0;
   }
 
   private append(message: Append): void {

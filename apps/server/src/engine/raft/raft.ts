@@ -4,6 +4,7 @@ import { applyChange } from './confchange/apply-change.js';
 import { type ConfChange } from './confchange/conf-change.js';
 import { Configuration } from './confchange/configuration.js';
 import { assertConfig, type RaftConfig, type RecoveredState } from './config.js';
+import { EarlyElection } from './early-election.js';
 import { Follower } from './follower.js';
 import { Leader } from './leader.js';
 import { RaftLog } from './log.js';
@@ -41,6 +42,7 @@ export class Raft {
   readonly log: RaftLog;
   readonly unstable: Unstable;
   readonly outbox = new Outbox();
+  readonly earlyElection: EarlyElection;
   reads: ReadResult[] = [];
   /** Members that need a snapshot, until `takeWork` tells the host. */
   snapshots: SnapshotRequest[] = [];
@@ -90,6 +92,7 @@ export class Raft {
     this.votedFor = isTorn ? noMember : hardState.vote;
     this.unstable = new Unstable(this.log.lastIndex, { ...hardState, commit });
     this.lastReadRequest = config.random.below(readRequestRange);
+    this.earlyElection = new EarlyElection(config.electionTicks);
     this.currentRole = new Follower(this);
     this.restartElectionTimer();
   }
@@ -143,6 +146,7 @@ export class Raft {
   /** The pre-vote was won. Campaigns in the next term. */
   campaignForTerm(): void {
     assert(this.currentRole.name === 'pre-candidate', 'a pre-vote precedes every campaign');
+    this.earlyElection.postpone();
     this.campaignWith(new Candidate(this, 'vote'));
   }
 
@@ -210,7 +214,10 @@ export class Raft {
   /** Follows `leader` (0n when unknown) in `term`, which is not below the current one. */
   becomeFollower(term: number, leader: MemberId): void {
     assert(term >= this.currentTerm, 'the term never decreases');
+    // A new leader that a slower candidate deposes continues its early election, because its followers now
+    // ignore all other candidates. One that steps down by itself leaves the election to the others.
     if (term > this.currentTerm) this.beginTerm(term);
+    else if (this.currentRole.name === 'leader') this.earlyElection.stop();
     this.currentLeader = noMember;
     if (leader !== noMember) this.follow(leader);
     this.enter(new Follower(this));
@@ -222,6 +229,7 @@ export class Raft {
     assert(isConsistent, 'a term has one leader');
     this.leaderOfTerm = leader;
     this.currentLeader = leader;
+    this.earlyElection.stop();
   }
 
   /**
@@ -235,9 +243,25 @@ export class Raft {
     if (!isFollower && this.log.hasCommittedConfig) this.becomeFollower(this.currentTerm, noMember);
   }
 
-  /** The leader's process is gone, so its lease on this member's vote ends. */
+  /** The leader's process is gone, so its lease on this member's vote ends and an early election starts. */
   forgetLeader(): void {
+    const { configuration, currentLeader, id } = this;
+    const isAhead = (member: MemberId): boolean =>
+      member < id && member !== currentLeader && configuration.isVoter(member);
+    this.earlyElection.start(configuration.members.filter(isAhead).length);
     this.currentLeader = noMember;
+  }
+
+  /** Counts a fast tick of an early election. */
+  tickEarlyElection(): void {
+    if (!this.earlyElection.tick()) return;
+    const role = this.currentRole;
+    if (role instanceof Candidate && role.name === 'candidate') {
+      // Without a rejection the vote may only be slow, and a new term would discard it.
+      if (!role.wasRejected) return role.requestVotes();
+      this.earlyElection.backOff();
+    }
+    this.campaign();
   }
 
   /** Counts a tick on a member that does not lead. It campaigns when the election timeout is over. */
@@ -329,9 +353,9 @@ export class Raft {
   private admitHigherTerm(message: Message): boolean {
     switch (message.kind) {
       case 'pre-vote':
-        return !this.isInLease();
+        return !this.isInLease(message.from);
       case 'vote':
-        if (this.isInLease() && !this.isHandedOver(message)) return false;
+        if (this.isInLease(message.from) && !this.isHandedOver(message)) return false;
         this.becomeFollower(message.term, noMember);
         return true;
       case 'pre-vote-reply':
@@ -351,9 +375,10 @@ export class Raft {
   /**
    * True while this member's leader holds a lease on its vote: a member that heard its leader within an
    * election timeout does not help to depose it (thesis 4.2.3). Check-quorum is the leader's half of this
-   * rule.
+   * rule. A leader that campaigns for a later term has given its lease up.
    */
-  private isInLease(): boolean {
+  private isInLease(candidate: MemberId): boolean {
+    if (candidate === this.currentLeader) return false;
     return this.currentLeader !== noMember && this.electionElapsed < this.config.electionTicks;
   }
 
@@ -376,6 +401,7 @@ export class Raft {
       this.votedFor === message.from || isFree || (isPreVote && message.term > this.currentTerm);
     const granted = mayVote && this.log.isUpToDate(message.lastIndex, message.lastTerm);
     if (!granted) this.tellCommit(message.from, message.lastIndex);
+    if (granted || !isPreVote) this.earlyElection.postpone();
     if (isPreVote) {
       const term = granted ? message.term : this.currentTerm;
       this.outbox.send({ kind: 'pre-vote-reply', from: this.id, to: message.from, term, granted });
@@ -384,6 +410,8 @@ export class Raft {
     if (granted) {
       this.votedFor = message.from;
       this.electionElapsed = 0;
+      // If this vote fails, its candidate repeats it.
+      this.earlyElection.stop();
     }
     this.outbox.send({
       kind: 'vote-reply',

@@ -208,7 +208,6 @@ describe('RawNode', () => {
     ['id', { id: 0n }],
     ['electionTicks', { electionTicks: 1 }],
     ['heartbeatTicks', { heartbeatTicks: 0 }],
-    ['unreachableDelayTicks', { unreachableDelayTicks: { min: 3, max: 2 } }],
     ['maxInflightMessages', { maxInflightMessages: 0 }],
   ])('refuses a config with a wrong %s', (_name, config) => {
     expect(() => freshNode({}, config)).toThrow('invariant broken');

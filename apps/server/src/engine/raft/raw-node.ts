@@ -69,11 +69,17 @@ export class RawNode {
 
   /**
    * The leader's process is gone: it closed its connection and refuses a new one. A time-out is no such
-   * evidence. This member forgets the leader, which ends the leader's lease on its vote, and campaigns after
-   * a random delay. That is safe, because no read relies on a leader's lease.
+   * evidence. This member forgets the leader, which ends the leader's lease on its vote, and starts an early
+   * election, which `fastTick` drives. That is safe, because no read relies on a leader's lease.
    */
   leaderUnreachable(): void {
     this.raft.role.leaderUnreachable();
+  }
+
+  /** A fraction of a tick passed (`fastTicksPerTick`). Returns true while an early election needs more. */
+  fastTick(): boolean {
+    this.raft.tickEarlyElection();
+    return this.raft.earlyElection.isActive;
   }
 
   /**

@@ -52,7 +52,10 @@ export interface PeerTransport {
   onMessage: ((message: PeerMessage) => void) | undefined;
   /** Called with each snapshot that arrived completely. The replica sets it. */
   onSnapshot: ((state: ReceivedSnapshot) => void) | undefined;
-  /** Called when a member's connection has closed and a new one is refused. The replica sets it. */
+  /**
+   * Called when a member's connection has closed and a new one is refused, and again after any messages of
+   * that member that arrive later. The replica sets it.
+   */
   onUnreachable: ((member: MemberId) => void) | undefined;
   /** Called when messages to this member may have been lost. The replica sets it. */
   onSendFailed: ((member: MemberId) => void) | undefined;

@@ -8,6 +8,7 @@ import { type ConfState, type MemberId } from '../raft/message.js';
 import { type RaftStatus, type RoleChange, type SnapshotInstall, type Work } from '../raft/raw-node.js';
 import { type LeaderLink } from './leader-link.js';
 import { ApplyDurations } from './apply-durations.js';
+import { FastTicker } from './fast-ticker.js';
 import { FlushDurations } from './flush-durations.js';
 import { type ApplyListener, ApplyQueue } from './apply-queue.js';
 import { IntegrityCheck } from './integrity.js';
@@ -61,6 +62,7 @@ export class Replica {
   private currentLeader: MemberId = 0n;
   private lastLeader: MemberId = 0n;
   private readonly ticker: Ticker;
+  private readonly fastTicker: FastTicker;
 
   constructor(
     private readonly parts: ReplicaDependencies,
@@ -100,6 +102,7 @@ export class Replica {
     );
     this.load = new ReplicaLoad(this.submissions, this.reads, this.queue);
     this.ticker = new Ticker(clock, options.heartbeatMs, () => this.tick());
+    this.fastTicker = new FastTicker(clock, options.heartbeatMs, () => this.fastTick());
     this.stepAside = new StepAside({ raft, logger, electionMs: options.electionMs });
     this.check = new IntegrityCheck({
       ...{ memberId, raft, machine, backend, clock, logger },
@@ -243,6 +246,7 @@ export class Replica {
     this.stopped = true;
     this.refused = error;
     this.ticker.stop();
+    this.fastTicker.stop();
     this.transfer.stop();
     this.submissions.failAll(error);
     this.reads.failAll(error);
@@ -300,8 +304,17 @@ export class Replica {
   private memberUnreachable(member: MemberId): void {
     this.tell(() => {
       this.parts.raft.sendFailed(member);
-      if (member === this.leader) this.parts.raft.leaderUnreachable();
+      // `this.leader` lags by a turn: it misses a last message of the leader that arrived with this report.
+      if (member !== this.status.leader) return;
+      this.parts.raft.leaderUnreachable();
+      this.fastTicker.start();
     });
+  }
+
+  private fastTick(): boolean {
+    let isElecting = false;
+    this.tell(() => (isElecting = this.parts.raft.fastTick()));
+    return isElecting;
   }
 
   private scheduleTurn(): void {

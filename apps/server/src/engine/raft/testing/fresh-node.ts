@@ -7,7 +7,6 @@ const testConfig: RaftConfig = {
   id: 1n,
   electionTicks: 10,
   heartbeatTicks: 1,
-  unreachableDelayTicks: { min: 1, max: 8 },
   random: new SeededRandom(1),
   maxInflightMessages: 16,
   maxInflightBytes: 1_000_000,

@@ -114,6 +114,7 @@ export class SimulatedCluster {
 
   private tick(member: SimulatedMember): void {
     if (member.id !== this.slowClock || this.random.oneIn(4)) member.node.tick();
+    member.node.fastTick();
   }
 
   private fault(member: SimulatedMember): void {
@@ -318,6 +319,7 @@ export class SimulatedCluster {
     for (let round = 0; round < count; round += 1) {
       for (const member of this.members) {
         member.node.tick();
+        member.node.fastTick();
         this.checkMember(member);
       }
       this.exchange();
@@ -372,7 +374,6 @@ function drawConfig(id: MemberId, random: SeededRandom): RaftConfig {
     id,
     electionTicks: 5 + random.below(6),
     heartbeatTicks: 1 + random.below(2),
-    unreachableDelayTicks: { min: 1, max: 4 },
     random,
     maxInflightMessages: 1 + random.below(8),
     maxInflightBytes: random.oneIn(3) ? 50 : 100_000,

@@ -59,6 +59,9 @@ export class Transcript {
         return [];
       case 'tick':
         return this.tick(args[0], Number(args[1] ?? 1));
+      case 'fast-tick':
+        for (let left = Number(args[1]); left > 0; left -= 1) this.member(args[0]).node.fastTick();
+        return [];
       case 'tick-heartbeat':
         return this.tick(args[0], heartbeatTicks);
       case 'tick-election':
@@ -339,7 +342,6 @@ function configOf(id: MemberId, options: readonly string[]): RaftConfig {
     id,
     electionTicks: electionTicks,
     heartbeatTicks: heartbeatTicks,
-    unreachableDelayTicks: { min: 1, max: 8 },
     random: { below: (bound: number) => (Number(id) - 1) % bound },
     maxInflightMessages: number('maxInflightMessages', 16),
     maxInflightBytes: number('maxInflightBytes', 1_000_000),
