@@ -123,6 +123,35 @@ describe('connection', () => {
     expect(batches.settled).toBe(false);
   });
 
+  it.each([
+    {
+      title: 'does not lengthen the pause over failovers that end during an election',
+      usedMs: 1_000,
+      pauses: [25, 25, 25, 25],
+    },
+    {
+      title: 'lengthens the pause while members without a leader fail at once',
+      usedMs: 0,
+      pauses: [25, 50, 100, 200],
+    },
+  ])('$title', async ({ usedMs, pauses }) => {
+    const { clock, network, client, states } = world();
+    await client.ready();
+    for (const member of network.members.values()) member.hasLeader = false;
+    const measured: number[] = [];
+    while (measured.length < pauses.length) {
+      await clock.advance(usedMs);
+      const [endpoint = ''] = network.connections;
+      network.crash(endpoint);
+      await clock.settle();
+      const lostAt = clock.monotonic();
+      while (states.at(-1) === 'suspended') await clock.advance(25);
+      measured.push(clock.monotonic() - lostAt);
+      Object.assign(network.members.get(endpoint) ?? {}, { mode: 'up' });
+    }
+    expect(measured).toEqual(pauses);
+  });
+
   it('P11 does not repeat a write whose connection was lost before the answer', async () => {
     const { clock, network, client } = world();
     await client.ready();

@@ -16,6 +16,9 @@ export interface ClusterConnectionOptions extends DialerOptions {
   readonly backoff: BackoffOptions;
 }
 
+/** A link that stayed in use for this long was a success, even if its member had no leader at first. */
+const provenAfterMs = 1_000;
+
 /**
  * The client's connection to the cluster: at most one link to one member at a time. It dials on first use,
  * and again whenever the link fails. Each round tries every endpoint once, in random order, with a jittered
@@ -36,6 +39,7 @@ export class ClusterConnection {
   private link: Link | undefined;
   /** The id of the connected member; 0n while there is no link, or when the member did not tell its id. */
   private memberId = 0n;
+  private connectedAt = 0;
   private dialing: Promise<Link> | undefined;
   private checking = false;
   private lastError: Error = new UnavailableError('no endpoint was tried yet');
@@ -117,6 +121,8 @@ export class ClusterConnection {
     if (link !== this.link) return;
     this.link = undefined;
     this.lastError = error;
+    // Clients often connect during an election. Otherwise each failover would double the pause of the next.
+    if (this.options.runtime.clock.monotonic() - this.connectedAt >= provenAfterMs) this.backoff.reset();
     this.endpoints.failed(link.endpoint);
     this.states.next({ kind: 'suspended', since: this.options.runtime.clock.wall(), lastError: error });
     link.retire();
@@ -214,6 +220,7 @@ export class ClusterConnection {
     const { link, status, kind } = dialled;
     const clusterId = status?.header?.cluster_id ?? 0n;
     this.link = link;
+    this.connectedAt = this.options.runtime.clock.monotonic();
     this.memberId = status?.header?.member_id ?? 0n;
     this.dialing = undefined;
     // A connection to a member without a leader is not yet a success, so the pauses before the next rounds go
