@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { freePorts } from '../../members/member-process.js';
@@ -93,9 +94,18 @@ describe('the network between members', () => {
 
   it('delays bytes and keeps their order', async () => {
     const { network, caller } = await linked();
-    between(network, ['a'], ['b'], { kind: 'delayed', ms: 20 });
-    for (const text of ['2', '3', '4']) caller.socket.write(text);
+    const ms = 250;
+    between(network, ['a'], ['b'], { kind: 'delayed', ms });
+    const arrival = once(caller.socket, 'data').then(() => performance.now());
+    const sentAt = performance.now();
+    for (const text of ['2', '3', '4']) {
+      caller.socket.write(text);
+      // Separates the chunks, so that they wait in the link together.
+      await passing();
+    }
     await caller.answers('1234');
+    // Both directions are delayed. A busy machine can only add to the time.
+    expect((await arrival) - sentAt).toBeGreaterThanOrEqual(2 * ms);
   });
 
   it('resets connections', async () => {
