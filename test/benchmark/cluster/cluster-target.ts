@@ -1,7 +1,12 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { type ConclaveClient, createClient } from '@conclave/client';
 import { etcdserverpb } from '@conclave/protocol';
+import { TestAuthority } from '../../e2e/grpc-interop/certificates.js';
 import { MemberCluster } from '../../members/member-cluster.js';
 import { type MemberKind, type MemberProcess } from '../../members/member-process.js';
+import { password, secure } from '../secured-user.js';
 import { MemberChannel } from './member-channel.js';
 
 const { StatusRequest, StatusResponse, MoveLeaderRequest } = etcdserverpb;
@@ -17,21 +22,45 @@ export interface Roles {
   readonly term: bigint;
 }
 
+export interface ClusterSecurity {
+  readonly tls: boolean;
+  /** True to send requests as a user who may write below `benchmark/`. */
+  readonly asUser: boolean;
+}
+
+const unsecured: ClusterSecurity = { tls: false, asUser: false };
+
 /** Three members whose performance is measured. */
 export class ClusterTarget {
+  /** The user's token, when authentication is enabled. */
+  token: string | undefined;
   private readonly channels = new Map<MemberProcess, MemberChannel>();
 
   private constructor(
     readonly name: MemberKind,
     private readonly cluster: MemberCluster,
+    /** The certificate folder, when clients use TLS. */
+    private readonly certificates: string | undefined,
   ) {}
 
-  static async start(name: MemberKind, nodeArguments: readonly string[] = []): Promise<ClusterTarget> {
+  static async start(
+    name: MemberKind,
+    nodeArguments: readonly string[] = [],
+    { tls, asUser } = unsecured,
+  ): Promise<ClusterTarget> {
     const flags = ['--quota-backend-bytes=8589934592'];
-    const target = new ClusterTarget(name, await MemberCluster.create(name, size, { flags, nodeArguments }));
+    const certificates = tls ? mkdtempSync(join(tmpdir(), 'bench-cluster-')) : undefined;
+    if (certificates !== undefined) {
+      new TestAuthority(certificates).issue('server');
+      flags.push(`--cert-file=${certificates}/server.pem`, `--key-file=${certificates}/server.key`);
+    }
+    const clientScheme = tls ? 'https' : 'http';
+    const cluster = await MemberCluster.create(name, size, { flags, nodeArguments, clientScheme });
+    const target = new ClusterTarget(name, cluster, certificates);
     try {
       await target.cluster.start();
-      await target.roles();
+      const channel = target.channel((await target.roles()).leader);
+      if (asUser) target.token = await secure((path, message) => channel.call(path, message), 'benchmark');
       return target;
     } catch (error) {
       await target.remove();
@@ -45,7 +74,11 @@ export class ClusterTarget {
 
   channel(member: MemberProcess): MemberChannel {
     let channel = this.channels.get(member);
-    if (channel === undefined) this.channels.set(member, (channel = new MemberChannel(member.address)));
+    if (channel === undefined)
+      this.channels.set(
+        member,
+        (channel = new MemberChannel(member.address, this.certificates !== undefined)),
+      );
     return channel;
   }
 
@@ -53,6 +86,7 @@ export class ClusterTarget {
     const answer = await this.channel(member).call(
       '/etcdserverpb.Maintenance/Status',
       StatusRequest.encode(StatusRequest.create()).finish(),
+      this.token,
     );
     return StatusResponse.decode(answer);
   }
@@ -113,12 +147,18 @@ export class ClusterTarget {
       isPlaced = true;
       return place;
     };
-    return createClient({ endpoints, random });
+    return createClient({
+      endpoints,
+      random,
+      ...(this.token === undefined ? {} : { auth: { username: 'app', password } }),
+      ...(this.certificates === undefined ? {} : { tls: { caFile: join(this.certificates, 'ca.pem') } }),
+    });
   }
 
   async remove(): Promise<void> {
     await Promise.all([...this.channels.values()].map((channel) => channel.close()));
     await this.cluster.remove();
+    if (this.certificates !== undefined) rmSync(this.certificates, { recursive: true, force: true });
   }
 }
 
@@ -141,8 +181,11 @@ export function pause(ms: number): Promise<void> {
 }
 
 /** Runs with a cluster of Conclave members, and removes it afterwards. */
-export async function withCluster<T>(run: (cluster: ClusterTarget) => Promise<T>): Promise<T> {
-  const cluster = await ClusterTarget.start('conclave');
+export async function withCluster<T>(
+  run: (cluster: ClusterTarget) => Promise<T>,
+  security = unsecured,
+): Promise<T> {
+  const cluster = await ClusterTarget.start('conclave', [], security);
   try {
     return await run(cluster);
   } finally {

@@ -1,7 +1,8 @@
 import { type ConclaveClient } from '@conclave/client';
 import { etcdserverpb } from '@conclave/protocol';
 import { median } from '../rounds.js';
-import { type ClusterTarget, pause, withCluster } from './cluster-target.js';
+import { logIn } from '../secured-user.js';
+import { type ClusterSecurity, type ClusterTarget, pause, withCluster } from './cluster-target.js';
 import { type Limit } from './limit.js';
 
 const key = Buffer.from('benchmark/failover');
@@ -10,15 +11,17 @@ const putRequest = etcdserverpb.PutRequest.fromPartial({ key, value });
 const putMessage = etcdserverpb.PutRequest.encode(putRequest).finish();
 /** The pause between two puts of a client, which should notice answers but not load the machine. */
 const betweenPutsMs = 2;
-const steadyMs = 300;
-const electionTimeoutMs = 1_000;
+/** Writes run for this long before a kill, plus a random part of a heartbeat interval. */
+const steadyMs = 50;
+const heartbeatMs = 100;
+const targetMs = 300;
 
 /**
  * Kills the leader with SIGKILL repeatedly. Measures the milliseconds until a put is acknowledged in a later
  * term, for a client of our SDK that was connected to the leader, and for clients that try every member all
  * the time. The killed member has caught up again before the next kill.
  */
-export function measureFailover(kills: number): Promise<Limit[]> {
+export function measureFailover(kills: number, security?: ClusterSecurity): Promise<Limit[]> {
   return withCluster(async (cluster) => {
     const sdk: number[] = [];
     const raw: number[] = [];
@@ -34,7 +37,7 @@ export function measureFailover(kills: number): Promise<Limit[]> {
       ...limitsOf('leader killed, next write of the SDK', sdk),
       ...limitsOf('leader killed, next write through any member', raw),
     ];
-  });
+  }, security);
 }
 
 function limitsOf(name: string, times: readonly number[]): Limit[] {
@@ -42,12 +45,12 @@ function limitsOf(name: string, times: readonly number[]): Limit[] {
   const at = (share: number): string => sorted[Math.floor(sorted.length * share)].toFixed(0);
   const note = `${times.length} kills; fastest ${at(0)}, quartiles ${at(0.25)} and ${at(0.75)}`;
   return [
-    { name: `${name}, median`, unit: 'ms', value: median(times), atMost: 300, note },
+    { name: `${name}, median`, unit: 'ms', value: median(times), atMost: targetMs, note },
     {
       name: `${name}, worst`,
       unit: 'ms',
       value: Math.max(...times),
-      atMost: 2 * electionTimeoutMs,
+      atMost: targetMs,
       note: '',
     },
   ];
@@ -56,18 +59,23 @@ function limitsOf(name: string, times: readonly number[]): Limit[] {
 async function killLeader(cluster: ClusterTarget): Promise<{ sdk: number; raw: number }> {
   const { leader, followers, term } = await cluster.roles();
   const client = cluster.client(leader);
-  await client.ready();
+  await sdkPut(client);
+  // A long run would outlast one token.
+  if (cluster.token !== undefined)
+    cluster.token = await logIn((path, message) => cluster.channel(leader).call(path, message));
   const isOver = { value: false };
   const sdkSeen = putUntilLaterTerm(() => sdkPut(client), term, isOver);
   const rawSeen = followers.map((member) => putUntilLaterTerm(() => rawPut(cluster, member), term, isOver));
-  await pause(steadyMs);
+  await pause(steadyMs + Math.random() * heartbeatMs);
   const killedAt = performance.now();
   const ended = leader.stop('SIGKILL');
   const [sdk, raw] = await Promise.all([sdkSeen, Promise.race(rawSeen)]);
   isOver.value = true;
   await Promise.all([ended, ...rawSeen]);
   await client.close({ drain: 100 });
-  await cluster.restart(leader);
+  // Unlike `cluster.restart`, this does not load the HTTP application, which takes most of a restart.
+  await leader.start();
+  await cluster.caughtUp();
   return { sdk: sdk - killedAt, raw: raw - killedAt };
 }
 
@@ -95,6 +103,6 @@ async function rawPut(
   cluster: ClusterTarget,
   member: Parameters<ClusterTarget['channel']>[0],
 ): Promise<bigint> {
-  const answer = await cluster.channel(member).call('/etcdserverpb.KV/Put', putMessage);
+  const answer = await cluster.channel(member).call('/etcdserverpb.KV/Put', putMessage, cluster.token);
   return etcdserverpb.PutResponse.decode(answer).header!.raft_term;
 }

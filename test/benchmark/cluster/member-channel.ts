@@ -8,12 +8,16 @@ const timeoutMs = 1_000;
 export class MemberChannel {
   private channel: GrpcChannel | undefined;
 
-  constructor(private readonly address: string) {}
+  constructor(
+    private readonly address: string,
+    private readonly tls = false,
+  ) {}
 
-  async call(path: string, message: Uint8Array): Promise<Uint8Array> {
+  async call(path: string, message: Uint8Array, token?: string): Promise<Uint8Array> {
     if (this.channel?.state === 'disconnected') await this.close();
     this.channel ??= this.open();
-    return (await this.channel.unary(path, message, { timeoutMs })).message;
+    const metadata: Record<string, string> = token === undefined ? {} : { token };
+    return (await this.channel.unary(path, message, { timeoutMs, metadata })).message;
   }
 
   async close(): Promise<void> {
@@ -24,6 +28,8 @@ export class MemberChannel {
 
   private open(): GrpcChannel {
     const [host, port] = this.address.split(':');
-    return new GrpcChannel({ target: { host, port: Number(port) } });
+    return new GrpcChannel({
+      target: { host, port: Number(port), ...(this.tls ? { tls: { insecureSkipVerify: true } } : {}) },
+    });
   }
 }
