@@ -1,6 +1,8 @@
 import { GrpcChannel } from '@conclave/grpc';
 
-const timeoutMs = 1_000;
+const requestTimeoutMs = 1_000;
+/** Authentication hashes passwords, which is slow on purpose. */
+const authTimeoutMs = 30_000;
 
 /**
  * Calls one member, which may stop and start again. After a lost connection the next call opens a new one.
@@ -16,6 +18,7 @@ export class MemberChannel {
   async call(path: string, message: Uint8Array, token?: string): Promise<Uint8Array> {
     if (this.channel?.state === 'disconnected') await this.close();
     this.channel ??= this.open();
+    const timeoutMs = path.startsWith('/etcdserverpb.Auth/') ? authTimeoutMs : requestTimeoutMs;
     const metadata: Record<string, string> = token === undefined ? {} : { token };
     return (await this.channel.unary(path, message, { timeoutMs, metadata })).message;
   }
