@@ -401,8 +401,8 @@ export class Raft {
       this.votedFor === message.from || isFree || (isPreVote && message.term > this.currentTerm);
     const granted = mayVote && this.log.isUpToDate(message.lastIndex, message.lastTerm);
     if (!granted) this.tellCommit(message.from, message.lastIndex);
-    if (granted || !isPreVote) this.earlyElection.postpone();
     if (isPreVote) {
+      if (granted) this.earlyElection.postpone();
       const term = granted ? message.term : this.currentTerm;
       this.outbox.send({ kind: 'pre-vote-reply', from: this.id, to: message.from, term, granted });
       return;
@@ -412,6 +412,9 @@ export class Raft {
       this.electionElapsed = 0;
       // If this vote fails, its candidate repeats it.
       this.earlyElection.stop();
+    } else {
+      // The candidate can win without this vote.
+      this.earlyElection.postpone();
     }
     this.outbox.send({
       kind: 'vote-reply',
