@@ -2,7 +2,7 @@ import { type DocumentView } from '@conclave/client';
 import {
   type ConfigTree,
   type ConfigValue,
-  mergeTrees,
+  mergeNamespaces,
   renderOutput,
   renderVariables,
   rolloutOfRule,
@@ -37,7 +37,7 @@ export function render(plan: RunPlan, views: readonly DocumentView[]): Rendering
     throw new Error(
       `'${text.namespace}' is plain text; pass it as the only namespace, with --file and without --prefix or --vars`,
     );
-  const tree = views.map((view) => view.tree).reduce((below, above) => mergeTrees(below, above));
+  const tree = mergeNamespaces(views.map((view) => view.tree));
   const origins = views.flatMap((view) => [...view.origins.values()]);
   return {
     variables: variablesOf(plan, tree),
@@ -60,10 +60,10 @@ export function isSame(a: Rendering, b: Rendering | undefined): boolean {
 }
 
 function contentOf(plan: RunPlan, views: readonly DocumentView[], tree: ConfigTree): string {
-  const last = views.at(-1);
+  const [first] = views;
   // `text` would contain the ciphertext of an encrypted namespace.
-  if (last?.format === 'text') return String(last.values.get('') ?? '');
-  return renderOutput(plan.format ?? last?.format ?? 'json', tree, plan.variables);
+  if (first?.format === 'text') return String(first.values.get('') ?? '');
+  return renderOutput(plan.format ?? first?.format ?? 'json', tree, plan.variables);
 }
 
 function variablesOf({ variables: options, environment }: RunPlan, tree: ConfigTree): Rendering['variables'] {
