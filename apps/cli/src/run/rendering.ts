@@ -2,7 +2,7 @@ import { type DocumentView } from '@conclave/client';
 import {
   type ConfigTree,
   type ConfigValue,
-  mergeTrees,
+  mergeNamespaces,
   renderOutput,
   renderVariables,
   rolloutOfRule,
@@ -37,7 +37,7 @@ export function render(plan: RunPlan, views: readonly DocumentView[]): Rendering
     throw new Error(
       `'${text.namespace}' is plain text; pass it as the only namespace, with --file and without --prefix or --vars`,
     );
-  const tree = views.map((view) => view.tree).reduce((below, above) => mergeTrees(below, above));
+  const tree = mergeNamespaces(views.map((view) => view.tree));
   const origins = views.flatMap((view) => [...view.origins.values()]);
   return {
     variables: variablesOf(plan, tree),
