@@ -23,7 +23,7 @@ describe.concurrent('variables', () => {
     const script =
       'env | grep -E "^(APP_[RP]|CONCLAVE_)" | sort; printf "[%s]" "$APP_NAME" "$@"; cat; exit 7';
     const command = ['sh', '-c', script, 'sh', '--user', '--', ''];
-    const run = fixture.run(test, 'shop/base shop/top --prefix=APP', command);
+    const run = fixture.run(test, 'shop/top shop/base --prefix=APP', command);
     run.child.stdin.end('input');
     expect(await run.result()).toEqual({
       status: 7,

@@ -60,10 +60,10 @@ export function isSame(a: Rendering, b: Rendering | undefined): boolean {
 }
 
 function contentOf(plan: RunPlan, views: readonly DocumentView[], tree: ConfigTree): string {
-  const last = views.at(-1);
+  const [first] = views;
   // `text` would contain the ciphertext of an encrypted namespace.
-  if (last?.format === 'text') return String(last.values.get('') ?? '');
-  return renderOutput(plan.format ?? last?.format ?? 'json', tree, plan.variables);
+  if (first?.format === 'text') return String(first.values.get('') ?? '');
+  return renderOutput(plan.format ?? first?.format ?? 'json', tree, plan.variables);
 }
 
 function variablesOf({ variables: options, environment }: RunPlan, tree: ConfigTree): Rendering['variables'] {

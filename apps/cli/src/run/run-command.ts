@@ -9,7 +9,7 @@ import { type ConfiguredRun } from './configured-run.js';
 import { addRunOptions, type RunFlags } from './run-flags.js';
 
 const details = `
-Pass --prefix, --vars or --file. Later namespaces take precedence. Secrets are
+Pass --prefix, --vars or --file. Earlier namespaces take precedence. Secrets are
 decrypted with CONCLAVE_SECRET_KEY. --check receives the candidate's variables,
 and the path of the candidate file in CONCLAVE_CONFIG_FILE.
 

@@ -10,7 +10,7 @@ import { checkVariablePolicy, withoutCredentials } from './variable-policy.js';
 export interface RunPlan {
   readonly env: string;
   readonly app: string;
-  /** As `app/namespace`. Later ones take precedence. */
+  /** As `app/namespace`. Earlier ones take precedence. */
   readonly namespaces: readonly string[];
   readonly command: Launch['command'];
   /** What the command and the checks inherit. */
