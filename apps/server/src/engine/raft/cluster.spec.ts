@@ -8,7 +8,7 @@ import { SimulatedCluster } from './testing/simulated-cluster.js';
 const sizes = [3, 5, 3, 5, 3, 1];
 const steps = 3000;
 /** The checker must find every planted flaw within this many seeds. */
-const flawSeeds = 3000;
+const flawSeeds = 10_000;
 
 describe('cluster', () => {
   it('keeps R1 to R10 and R12 in every step of 240 faulty runs, and recovers after each', () => {

@@ -51,6 +51,7 @@ export function isAnswer(message: Message): boolean {
     case 'vote':
     case 'append':
     case 'heartbeat':
+    case 'committed':
     case 'read-index':
     case 'timeout-now':
     case 'snapshot':

@@ -71,7 +71,7 @@ export const plantedFlaws: readonly PlantedFlaw[] = [
   },
   {
     name: 'entries of old terms are committed by counting (figure 8)',
-    seed: 1748,
+    seed: 6620,
     plant: () =>
       replace(RaftLog.prototype, 'isCommittable', function (this: RaftLog, index) {
         return index > this.commit;
@@ -79,7 +79,7 @@ export const plantedFlaws: readonly PlantedFlaw[] = [
   },
   {
     name: 'a read is answered before a quorum confirmed the leader',
-    seed: 496,
+    seed: 212,
     plant: () =>
       replace(Tracker.prototype, 'quorumRead', function (this: Tracker) {
         return this.self.readAcknowledged;
@@ -91,7 +91,7 @@ export const plantedFlaws: readonly PlantedFlaw[] = [
   },
   {
     name: 'numbers of forwarded reads begin anew after a restart',
-    seed: 733,
+    seed: 855,
     plant: () => {
       const numbers = new WeakMap<Raft, number>();
       return replace(Raft.prototype, 'nextReadRequest', function (this: Raft) {
@@ -102,7 +102,7 @@ export const plantedFlaws: readonly PlantedFlaw[] = [
   },
   {
     name: 'a late answer to an old round confirms the newest',
-    seed: 55,
+    seed: 212,
     plant: () => {
       const confirm = ReadOnly.prototype.confirm;
       return replace(ReadOnly.prototype, 'confirm', function (this: ReadOnly, sequence) {
@@ -128,7 +128,7 @@ export const plantedFlaws: readonly PlantedFlaw[] = [
   },
   {
     name: 'a vote goes to a log that is behind',
-    seed: 18,
+    seed: 14,
     plant: () => replace(RaftLog.prototype, 'isUpToDate', () => true),
   },
   {
@@ -140,7 +140,7 @@ export const plantedFlaws: readonly PlantedFlaw[] = [
   },
   {
     name: 'replaced entries count as durable with the batch that held the old ones',
-    seed: 182,
+    seed: 8,
     plant: () =>
       replace(
         Unstable.prototype as unknown as { cutOutstanding: (index: number) => void },
@@ -158,7 +158,7 @@ export const plantedFlaws: readonly PlantedFlaw[] = [
   },
   {
     name: 'a joint configuration decides with its incoming half alone',
-    seed: 1466,
+    seed: 325,
     plant: () => decideWith(({ voters }) => ({ incoming: voters, outgoing: [] })),
   },
   {
@@ -201,7 +201,7 @@ export const plantedFlaws: readonly PlantedFlaw[] = [
   },
   {
     name: 'a transfer is never given up',
-    seed: 2272,
+    seed: 591,
     plant: () => replace(Transfer.prototype, 'tick', () => false),
   },
 ];
