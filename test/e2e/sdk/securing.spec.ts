@@ -109,11 +109,12 @@ describe.skipIf(!hasProgram('etcdctl'))('a store that is secured while its apps 
       const texts = (await shops()).flatMap(({ keys }) => keys.map(commandOf));
       return [...new Set(texts)].sort();
     };
+    const checks = '/conclave/config/dev/shop/_center/checks';
     // Held locks and reports of instances appear with the next renewal of their leases.
     await expect
       .poll(rights, { interval: 200, timeout: 15_000 })
       .toEqual([
-        'read /conclave/config/dev/shop/_center/checks/ /conclave/config/dev/shop/_center/checks0',
+        ...fleet.map(({ name }) => `read ${checks}/${name}/ ${checks}/${name}0`),
         'read /conclave/config/dev/shop/billing/ /conclave/config/dev/shop/billing0',
         'read shop/orders/ shop/orders0',
         'readwrite /conclave/instances/dev/shop/ /conclave/instances/dev/shop0',

@@ -44,7 +44,10 @@ async function verdictOn(center: FakeCenter, content: string, row = {}): Promise
   const hash = createHash('sha256').update(text).digest('hex');
   const verdictLease = await leases.grantOnce('60s');
   await kv.put(`${candidatesPrefix(id)}0`, text);
-  await kv.put(checkKey(id), encodeCheck({ targets: ['pod-1'], candidates: 1, hash, verdictLease, ...row }));
+  await kv.put(
+    checkKey(id, 'pod-1'),
+    encodeCheck({ targets: ['pod-1'], candidates: 1, hash, verdictLease, ...row }),
+  );
   await center.clock.advance(2_000);
   const entry = await kv.get(verdictKey(id, 'pod-1'));
   return entry === null ? undefined : decodeVerdict(entry.text);

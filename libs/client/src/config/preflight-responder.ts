@@ -43,7 +43,8 @@ export class PreflightResponder {
   private readonly running = new Map<string, AbortController>();
 
   constructor(private readonly context: ResponderDependencies) {
-    this.prefix = checksPrefix(context.settings.env, context.settings.app);
+    const { env, app, traits } = context.settings;
+    this.prefix = checksPrefix(env, app, traits.instanceId);
     this.parsing = new SlicedWork(context.clock);
     this.subscription = context.watches.open(this.prefix, { prefix: true, initial: true }).subscribe({
       next: (signal) => {

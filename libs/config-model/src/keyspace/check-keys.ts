@@ -12,13 +12,16 @@ function centerPrefix(env: string, app: string): string {
   return `/conclave/config/${encodeSegment(env, 'env')}/${encodeSegment(app, 'app')}/_center/`;
 }
 
-/** The prefix that instances watch for checks. The rest of a key is the id of the check. */
-export function checksPrefix(env: string, app: string): string {
-  return `${centerPrefix(env, app)}checks/`;
+/**
+ * The prefix that one instance watches for checks. The rest of a key is the id of the check. A prefix for the
+ * whole app would wake every instance twice per release, to ask two of them.
+ */
+export function checksPrefix(env: string, app: string, instanceId: string): string {
+  return `${centerPrefix(env, app)}checks/${encodeSegment(instanceId, 'instance')}/`;
 }
 
-export function checkKey({ env, app, check }: CheckId): string {
-  return checksPrefix(env, app) + encodeSegment(check, 'check');
+export function checkKey({ env, app, check }: CheckId, instanceId: string): string {
+  return checksPrefix(env, app, instanceId) + encodeSegment(check, 'check');
 }
 
 /** The prefix of the documents to check. The rest of a key is the document's position. */

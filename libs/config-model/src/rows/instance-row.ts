@@ -1,5 +1,6 @@
 import { ConfigModelError } from '../error.js';
 import { type InstanceTraits } from '../gray/match.js';
+import { isImportableName } from '../keyspace/names.js';
 import { parseRef } from '../keyspace/namespace-ref.js';
 import { type ConfigTree, type ConfigValue, isTree } from '../value.js';
 import { type Coordination, coordinationField, coordinationOf } from './coordination.js';
@@ -163,7 +164,7 @@ function isRef(name: string): boolean {
 }
 
 function sharedIdOf({ instanceId, alias }: ConfigTree): Pick<InstanceRow, 'sharedId'> {
-  return typeof instanceId === 'string' && typeof alias === 'string'
+  return typeof instanceId === 'string' && isImportableName(instanceId) && typeof alias === 'string'
     ? { sharedId: { instanceId, alias } }
     : {};
 }

@@ -18,13 +18,19 @@ export const checkTimeoutMs = 2_000;
 /** Removes the keys of a check whose center has crashed. */
 const leaseTtl = '15s';
 
+export interface CheckTarget {
+  /** The name in the key of its report. It differs from the id while another client has that id too. */
+  readonly name: string;
+  readonly instanceId: string;
+}
+
 /** A check of one app. */
 export interface CheckRequest {
   readonly env: string;
   readonly app: string;
   /** The encoded candidate rows. */
   readonly candidates: readonly string[];
-  readonly targets: readonly string[];
+  readonly targets: readonly CheckTarget[];
 }
 
 /** By instance. An instance that did not respond in time is absent. */
@@ -64,14 +70,18 @@ export class CheckExchange {
     const { kv } = this.client;
     const hash = createHash('sha256').update(candidates.join('')).digest('hex');
     await Promise.all(candidates.map((text, at) => kv.put(`${candidatesPrefix(id)}${at}`, text, { lease })));
-    await kv.put(checkKey(id), encodeCheck({ targets, candidates: candidates.length, hash, verdictLease }), {
-      lease,
-    });
+    await Promise.all(
+      [...new Set(targets.map(({ instanceId }) => instanceId))].map((instanceId) => {
+        const names = targets.filter((target) => target.instanceId === instanceId).map(({ name }) => name);
+        const row = encodeCheck({ targets: names, candidates: candidates.length, hash, verdictLease });
+        return kv.put(checkKey(id, instanceId), row, { lease });
+      }),
+    );
     return hash;
   }
 
-  private collect(id: CheckId, targets: readonly string[], hash: string): Promise<Verdicts> {
-    const expected = new Map(targets.map((instance) => [verdictKey(id, instance), instance]));
+  private collect(id: CheckId, targets: readonly CheckTarget[], hash: string): Promise<Verdicts> {
+    const expected = new Map(targets.map(({ name }) => [verdictKey(id, name), name]));
     const verdicts = new Map<string, VerdictRow>();
     return new Promise((resolve) => {
       const finish = (): void => {

@@ -1,5 +1,6 @@
 import { type InstanceRow, preflightCapability } from '@conclave/config-model';
 import { type Report } from '../instance/taken-releases.js';
+import { type CheckTarget } from './check-exchange.js';
 
 /** A second instance covers for one that has crashed but is still listed. */
 const targetsPerGroup = 2;
@@ -10,7 +11,7 @@ export interface InstanceGroup {
   readonly build: string | undefined;
   readonly instances: number;
   /** The instances to ask; empty when none can respond. */
-  readonly targets: readonly string[];
+  readonly targets: readonly CheckTarget[];
 }
 
 /** Groups instances by app, build, requested namespaces and overridden paths. */
@@ -39,9 +40,9 @@ function responds({ capabilities = [] }: InstanceRow): boolean {
 }
 
 /** During a deployment, the oldest instances are the ones that stop. */
-function newest(members: readonly Report[]): readonly string[] {
+function newest(members: readonly Report[]): readonly CheckTarget[] {
   return [...members]
     .sort((a, b) => (b.row.startedAt ?? 0) - (a.row.startedAt ?? 0))
     .slice(0, targetsPerGroup)
-    .map(({ id }) => id.instance);
+    .map(({ id, row }) => ({ name: id.instance, instanceId: row.sharedId?.instanceId ?? id.instance }));
 }

@@ -7,7 +7,7 @@ import { type Report } from '../instance/taken-releases.js';
 import { type Candidate, type Proposal } from '../publishing/candidate.js';
 import { StoreClient } from '../runtime/runtime.js';
 import { candidatesFor } from './app-candidates.js';
-import { CheckExchange, type Verdicts } from './check-exchange.js';
+import { CheckExchange, type CheckTarget, type Verdicts } from './check-exchange.js';
 import { instanceGroups } from './instance-groups.js';
 import { blockedError, groupResult, openRejections, stateOf } from './preflight-result.js';
 
@@ -90,7 +90,7 @@ export class PreflightCheck {
 
   private async ask(
     candidate: Candidate,
-    { app, reports, targets }: { app: string; reports: readonly Report[]; targets: readonly string[] },
+    { app, reports, targets }: { app: string; reports: readonly Report[]; targets: readonly CheckTarget[] },
     budget: { apps: number; bytes: number } | undefined,
   ): Promise<Verdicts | NotCheckedReason> {
     if (targets.length === 0) return 'unsupported';

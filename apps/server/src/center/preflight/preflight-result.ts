@@ -23,7 +23,9 @@ export function groupResult(
   const { caller, env, documents } = proposal;
   const isViewer = caller.may('viewer', { env, app });
   const byInstance =
-    typeof responses === 'string' ? [] : [...responses].filter(([name]) => targets.includes(name));
+    typeof responses === 'string'
+      ? []
+      : [...responses].filter(([name]) => targets.some((target) => target.name === name));
   const verdicts = byInstance.map(([, verdict]) => verdict);
   const all = verdicts.flatMap(({ violations }) => violations);
   const violations = [...new Map(all.map((one) => [JSON.stringify(one), one])).values()];
@@ -42,7 +44,7 @@ export function groupResult(
 }
 
 function notCheckedReason(
-  targets: readonly string[],
+  targets: InstanceGroup['targets'],
   responses: Verdicts | NotCheckedReason,
   verdicts: readonly { readonly validators: number }[],
 ): NotCheckedReason | undefined {

@@ -153,6 +153,29 @@ describe('preflight', () => {
     ]);
   });
 
+  it('notifies only the instances that it asks', async () => {
+    for (let count = 0; count < 4; count++) await instance();
+    const written: string[] = [];
+    const options = { prefix: true, filter: ['put'] } as const;
+    store.watch
+      .events('/conclave/config/prod/shop/_center/checks/', options)
+      .subscribe(({ changes }) => written.push(...changes.map(({ key }) => key.split('/').at(-2)!)));
+    await conclave.settle();
+    expect(await checked(billing, 'max: 4\n')).toMatchObject({ state: 'passed' });
+    expect(written.sort()).toEqual(['pod-3', 'pod-4']);
+  });
+
+  it('reaches a client that lost its instance id to another one', async () => {
+    await instance({ instanceId: 'twin', build: 'strict' }, upTo(5));
+    await instance({ instanceId: 'twin', build: 'lenient' });
+    await conclave.advance('5s');
+    const { groups } = (await checked(billing, 'max: 7\n'))!;
+    expect(groups.map(({ build, state }) => `${build} ${state}`).sort()).toEqual([
+      'lenient passed',
+      'strict rejected',
+    ]);
+  });
+
   it('does not block for a violation that the current release has too', async () => {
     await instance();
     await released(billing, 'max: 11\n');
