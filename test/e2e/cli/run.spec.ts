@@ -101,6 +101,18 @@ describe.concurrent('restarts', () => {
     for (const run of runs) run.child.kill('SIGTERM');
   });
 
+  it('keeps its turn until the last good configuration has settled', async (test) => {
+    const namespace = await fixture.namespace('turn', 'mode: one');
+    const log = join(fixture.folder, 'turn.log');
+    const script = `trap 'echo down >> ${log}; exit' TERM; [ $APP_MODE != bad ] || exit 9; sleep 0.3; echo up >> ${log}; sleep 170 & wait`;
+    const runs = [1, 2].map(() => fixture.run(test, `shop/turn ${restarting}`, script));
+    await namespace.reports({ applied: 2 });
+    await namespace.release('mode: bad');
+    await test.expect.poll(() => readFileSync(log, 'utf8').split('\n')).toHaveLength(7);
+    expect(readFileSync(log, 'utf8')).toBe('up\nup\ndown\nup\ndown\nup\n');
+    for (const run of runs) run.child.kill('SIGTERM');
+  });
+
   it('aborts a rollout whose canary crashes', async (test) => {
     const namespace = await fixture.namespace('canary', 'mode: one');
     const run = fixture.run(test, `shop/canary ${restarting} --health true`, service);

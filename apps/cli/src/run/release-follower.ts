@@ -36,6 +36,8 @@ export class ReleaseFollower {
   /** The SDK's current configuration; `none` if it has nothing usable, and undefined before it has decided. */
   private accepted: Rendering | 'none' | undefined;
   private failedCheck: Rendering | undefined;
+  /** Set while this instance has the restart turn. */
+  private endTurn: (() => void) | undefined;
 
   constructor(private readonly context: FollowerContext) {}
 
@@ -105,7 +107,7 @@ export class ReleaseFollower {
     }
     if (step === 'restart')
       this.context.log(`restarting for ${candidate.label} when it is this instance's turn`);
-    const endTurn = step === 'restart' ? await turns.take(signal) : undefined;
+    if (step === 'restart') this.endTurn ??= await turns.take(signal);
     try {
       signal.throwIfAborted();
       const isFirst = installation.child === undefined;
@@ -114,8 +116,15 @@ export class ReleaseFollower {
       if (!isFirst && verdict.length === 0) this.context.log(`applied ${candidate.label}`);
       return verdict;
     } finally {
-      endTurn?.();
+      this.endTurnIfRunning();
     }
+  }
+
+  /** After a crash the turn continues, so that no other instance stops before this one has recovered. */
+  private endTurnIfRunning(): void {
+    if (!this.context.installation.isRunning) return;
+    this.endTurn?.();
+    this.endTurn = undefined;
   }
 
   private async verdictOn(candidate: Rendering): Promise<Verdict> {
@@ -149,6 +158,8 @@ export class ReleaseFollower {
     if (step === 'unavailable') return;
     this.context.log(`returning to the last good configuration: ${accepted.label}`);
     await installation.install(accepted, step);
+    await installation.failure;
+    this.endTurnIfRunning();
   }
 
   private end(): void {
