@@ -148,6 +148,7 @@ export function settingsOf(options: ConfigOptions, warn: OnConfigWarning): Confi
     secretKeys: new SecretKeys(
       options.secretKeys ?? {},
       options.appKey ?? environment['CONCLAVE_SECRET_KEY'],
+      options.app,
     ),
     warn,
   };

@@ -28,6 +28,7 @@ import { type BatchCause } from '../watch/revision-batch.js';
 import { type Codec } from '../watch/state.js';
 import { type Watches } from '../watch/watches.js';
 import { BuildId } from './build-id.js';
+import { cacheReason } from './cache-reason.js';
 import { evaluateClass } from './class-values.js';
 import { type ConfigClassDefinition, type ConfigClassRef, definitionOf } from './config-class.js';
 import { type ConfigOptions, type ConfigSettings, settingsOf, shownName } from './config-options.js';
@@ -301,13 +302,13 @@ export class Configs {
    */
   private tellOfCache({ views }: ViewChange): void {
     const { settings } = this;
-    const cached = [...views.values()].find(({ freshness }) => freshness.kind === 'cached');
+    const [name = '', cached] = [...views].find(([, { freshness }]) => freshness.kind === 'cached') ?? [];
     if (this.hasToldOfCache || settings === undefined || cached?.freshness.kind !== 'cached') return;
     this.hasToldOfCache = true;
-    const { app, env, cache, startMs } = settings;
+    const { app, env, cache } = settings;
     const place = cache?.location?.(['config', env, app]) ?? 'the cache';
     const saved = dateAt(cached.freshness.savedAt).toISOString();
-    const message = `the store did not respond within ${startMs} ms: using the configuration of ${saved} from ${place}`;
+    const message = `${cacheReason(settings, this.reader?.find(name))}: using the configuration of ${saved} from ${place}`;
     settings.warn({ code: 'started-from-cache', message });
   }
 

@@ -38,9 +38,14 @@ export class SecretKeys {
 
   /**
    * @param appKeys the value of `CONCLAVE_SECRET_KEY`.
+   * @param app the reading app, for messages.
    * @throws InvalidArgumentError that lists every malformed key.
    */
-  constructor(keys: Readonly<Record<string, Uint8Array>>, appKeys = '') {
+  constructor(
+    keys: Readonly<Record<string, Uint8Array>>,
+    appKeys = '',
+    private readonly app = 'APP',
+  ) {
     const wrong: string[] = [];
     for (const [id, key] of Object.entries(keys)) {
       if (!isKeyId(id)) wrong.push(`'${id}' is not a valid key id (1 to 63 of A-Z, a-z, 0-9, '.', '_', '-')`);
@@ -96,7 +101,7 @@ export class SecretKeys {
   }
 
   private remedy({ env, app, namespace }: NamespaceId): string {
-    const command = `\`conclave config keys show APP --env ${env}\``;
+    const command = `\`conclave config keys show ${this.app} --env ${env}\``;
     if (!this.hasAppKey) return `and CONCLAVE_SECRET_KEY is not set; get its value with ${command}`;
     const ids = this.appKeys.map(({ id }) => id).join(', ');
     return `which CONCLAVE_SECRET_KEY (${ids}) does not unlock; compare it with ${command}, and check that this app is a reader of ${app}/${namespace}`;

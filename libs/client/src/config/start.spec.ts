@@ -117,6 +117,17 @@ describe('a start without the store', () => {
     expect(outcome.value?.value).toEqual({ max: 2 });
   });
 
+  it('reports a timeout as the reason for using the cache', async () => {
+    const center = await centerWithCache();
+    center.store.partition();
+    void center
+      .client()
+      .config.ref(billing)
+      .catch(() => undefined);
+    await center.clock.advance(5_000);
+    expect(center.warnings[0]?.message).toContain('the store did not respond within 5000 ms: using');
+  });
+
   it('warns when an extended namespace cannot be read', async () => {
     const center = new FakeCenter();
     center.publish({

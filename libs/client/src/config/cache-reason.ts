@@ -1,0 +1,15 @@
+import { UnauthorizedError } from '../base/errors.js';
+import { type ConfigSettings, shownName } from './config-options.js';
+import { type TrackedNamespace } from './tracked-namespace.js';
+
+/** Explains why a namespace starts from the cache. */
+export function cacheReason(settings: ConfigSettings, tracked: TrackedNamespace | undefined): string {
+  const timeout = `the store did not respond within ${settings.startMs} ms`;
+  if (tracked === undefined) return timeout;
+  const name = shownName(settings, tracked.name);
+  if (tracked.rejection !== undefined) return `the newest release of '${name}' was rejected`;
+  const { failure, freshness } = tracked;
+  const error = failure ?? (freshness?.kind === 'stale' ? freshness.error : undefined);
+  if (error instanceof UnauthorizedError) return `access to '${name}' was denied (${error.message})`;
+  return failure === undefined ? timeout : `'${name}' cannot be read (${failure.message})`;
+}
