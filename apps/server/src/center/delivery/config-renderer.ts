@@ -5,12 +5,14 @@ import {
   decodeRelease,
   type EffectiveDocument,
   mergeNamespaces,
+  type OutputFormat,
   overlay,
   type ParsedDocument,
   parseStored,
   refText,
   releaseKey,
   renderOutput,
+  renderVariables,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { LRUCache } from 'lru-cache';
@@ -47,9 +49,7 @@ export class ConfigRenderer {
         const format = formatOf(stacks, request);
         const documents = await Promise.all(stacks.map((stack) => this.effective(stack)));
         const body = Buffer.from(
-          format === 'text'
-            ? String(documents[0]!.values.get(''))
-            : renderOutput(format, mergeNamespaces(documents.map(({ tree }) => tree)), request.variables),
+          format === 'text' ? String(documents[0]!.values.get('')) : bodyOf(format, documents, request),
         );
         const rendered = { format, body, hash: sha256(body).slice(0, 32) };
         this.responses.set(key, rendered, { size: key.length + body.length });
@@ -83,6 +83,21 @@ export class ConfigRenderer {
     const message = `the document of release ${head.release} of ${refText(id)} is missing or damaged; retry, or release it again`;
     throw new CenterError({ code: 'unavailable', message });
   }
+}
+
+function bodyOf(
+  format: OutputFormat,
+  documents: readonly EffectiveDocument<undefined>[],
+  { variables }: ConfigRequest,
+): string {
+  const tree = mergeNamespaces(documents.map((document) => document.tree));
+  const body = renderOutput(format, tree, variables);
+  if (variables.only === undefined) return body;
+  const found = renderVariables(tree, variables);
+  const missing = variables.only.filter((name) => !found.has(name));
+  if (missing.length === 0) return body;
+  const message = `no value for ${missing.join(', ')}; correct the name, including any prefix, or release the key`;
+  throw new CenterError({ code: 'invalid', message, field: 'variable' });
 }
 
 function keyOf({ id, head }: Layer): string {
