@@ -55,9 +55,15 @@ function overLimit(limit: string): CenterError {
   return new CenterError({ code: 'invalid', message });
 }
 
+/** A missing value or a non-integer fails all other constraints too, which would only add noise. */
+function messagesOf({ constraints = {} }: ValidationError): string[] {
+  const cause = constraints['isDefined'] ?? constraints['isInt'];
+  return cause === undefined ? Object.values(constraints) : [cause];
+}
+
 function firstError([error]: readonly ValidationError[], prefix = ''): CenterError {
   const field = prefix + (error?.property ?? '');
-  const texts = error === undefined ? ['the request is invalid'] : Object.values(error.constraints ?? {});
+  const texts = error === undefined ? ['the request is invalid'] : messagesOf(error);
   if (texts.length === 0) return firstError(error?.children ?? [], `${field}.`);
   return new CenterError({ code: 'invalid', message: `${texts.join('; ')}; nothing was changed`, field });
 }

@@ -94,7 +94,9 @@ describe('the configuration endpoint', () => {
   });
 
   it.each([
-    ['', 400, 'at least one namespace'],
+    ['', 400, '"name at least one namespace, as in ?namespace=billing; nothing'],
+    ['namespace=main&wait=30s', 400, '"wait must be an integer number; nothing'],
+    ['namespace=main&format=dotenv&variable=RETRY_MS&variable=NOPE', 400, 'no value for NOPE;'],
     ['namespace=', 400, 'namespace'],
     ['namespace=a/b/c', 400, 'app/namespace'],
     ['namespace=extra', 404, 'shop/extra has no release in prod'],
