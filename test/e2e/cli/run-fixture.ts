@@ -62,6 +62,12 @@ export class RunFixture {
     return [`--endpoints=127.0.0.1:${port}`, '--start-timeout=50ms'];
   }
 
+  /** Returns a function that resumes the store. */
+  pauseStore(): () => void {
+    process.kill(this.member.pid, 'SIGSTOP');
+    return () => void process.kill(this.member.pid, 'SIGCONT');
+  }
+
   async stopStore(): Promise<void> {
     await this.member.stop();
   }

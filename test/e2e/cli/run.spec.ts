@@ -1,9 +1,9 @@
-import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { spawnSync } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { freePorts, hasProgram } from '../../members/member-process.js';
-import { isRunning, printPids } from './lock-process.js';
+import { isRunning, type LockProcess, printPids } from './lock-process.js';
 import { RunFixture } from './run-fixture.js';
 
 let fixture: RunFixture;
@@ -51,7 +51,7 @@ describe.concurrent('variables', () => {
   });
 
   it.for([
-    ['shop/none', {}, /nothing is released for shop\/none in 'dev'/],
+    ['shop/none', {}, /run: nothing is released for shop\/none in 'dev'; check the name/],
     ['bank/private --app shop', {}, /cannot read 'bank\/private'.*permission denied/],
     ['shop/none', { CONCLAVE_TOKEN: 'shop:wrong' }, /invalid user ID or password; check --user or/],
   ] as const)('does not start for %s %j', async ([flags, environment, message], test) => {
@@ -59,6 +59,46 @@ describe.concurrent('variables', () => {
       environment,
     });
     expect(await run.result()).toEqual({ status: 125, stdout: '', stderr: expect.stringMatching(message) });
+  });
+
+  it('starts from the cache when access is denied, and reports the denial', async (test) => {
+    await fixture.namespace('denied', 'mode: one');
+    const start = (token?: string): LockProcess =>
+      fixture.run(
+        test,
+        `shop/denied --prefix APP${token === undefined ? '' : ' --start-timeout=3s'}`,
+        'echo $APP_MODE',
+        {
+          environment: token === undefined ? {} : { CONCLAVE_TOKEN: token },
+        },
+      );
+    expect(await start().status).toBe(0);
+    await fixture.center.createEnv({ name: 'prod' });
+    const { token } = await fixture.center.createAppToken({ app: 'shop', env: 'prod', rights: [] });
+    const results = await Promise.all(['shop:wrong', '', token].map((each) => start(each).result()));
+    for (const { stdout, stderr } of results) {
+      expect(stdout).toBe('one\n');
+      expect(stderr).toMatch(/access to 'denied' was denied.*check CONCLAVE_TOKEN/);
+      expect(stderr).not.toMatch(/did not respond|createClient|auth\.username/);
+    }
+    expect(results[2]?.stderr).toMatch(
+      /^conclave run: warning: the token is for the environment 'prod'.*--env prod/,
+    );
+  });
+
+  it('names the app whose secret key is missing', async (test) => {
+    const namespace = await fixture.namespace('keyless', 'mode: one');
+    await fixture.center.secrets.set(namespace.name, [{ path: 'password', value: 'secret' }]);
+    await namespace.release();
+    const run = fixture.run(test, 'shop/keyless --prefix APP', 'true', {
+      environment: { CONCLAVE_SECRET_KEY: '' },
+    });
+    expect((await run.result()).stderr).toMatch(/keys show shop --env dev.*no usable configuration/s);
+  });
+
+  it('suggests -- for an option of the command', async (test) => {
+    const { status, stderr } = await fixture.run(test, 'shop/none --prefix APP python3 -V', []).result();
+    expect([status, stderr]).toEqual([2, expect.stringContaining('put -- before the command')]);
   });
 });
 
@@ -78,6 +118,7 @@ describe.concurrent('restarts', () => {
     const second = fixture.run(test, `shop/crash ${restarting}`, service);
     await namespace.reports({ rejected: 1 });
     await second.prints('start bad\nstart two\n');
+    await second.prints("the newest release of 'crash' was rejected: using the configuration");
     second.child.stdin.end();
     expect(await second.status).toBe(6);
 
@@ -123,6 +164,8 @@ describe.concurrent('restarts', () => {
       .poll(() => fixture.center.rollouts.get(rollout))
       .toMatchObject({ state: 'aborted', reason: { detail: expect.stringContaining('exited with 9') } });
     await run.prints('start one\nstart bad\nstart one\n');
+    expect(run.stderr).toContain(`restarting for shop/canary rollout ${rollout.id}`);
+    expect(run.stderr).not.toContain('trial:');
     await namespace.reports({ applied: 1 });
   });
 });
@@ -146,6 +189,20 @@ describe.concurrent('a file', () => {
     await run.prints(/^load one\npids .*\nload two\nload bad\nload two\n/);
     expect(group.filter(isRunning)).toEqual([]);
     expect(readdirSync(folder)).toEqual(['.env']);
+  });
+
+  it('is written again after a temporary error', async (test) => {
+    const namespace = await fixture.namespace('retry', 'one', 'text');
+    const folder = join(fixture.folder, 'retry');
+    const run = fixture.run(test, `shop/retry --file ${folder}/app.txt --settle 50ms`, 'read x');
+    await namespace.reports({ applied: 1 });
+    // Permissions would not stop root.
+    renameSync(folder, `${folder}-moved`);
+    await namespace.release('two');
+    await run.prints(`cannot write ${folder}/app.txt (ENOENT`);
+    renameSync(`${folder}-moved`, folder);
+    await namespace.reports({ applied: 1 });
+    expect(readFileSync(join(folder, 'app.txt'), 'utf8')).toBe('two');
   });
 
   it('never keeps a release that was superseded by a rejected one before it had settled', async (test) => {
@@ -196,6 +253,18 @@ it.skipIf(!canUnshare)('passes SIGTERM and the status as PID 1, and runs without
   const { pid } = run.child;
   process.kill(Number(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8')), 'SIGTERM');
   expect(await run.status).toBe(143);
+});
+
+it('exits without waiting for a store that does not respond', async (test) => {
+  const namespace = await fixture.namespace('frozen', 'mode: one');
+  const run = fixture.run(test, 'shop/frozen --prefix APP --settle 50ms', 'read x');
+  await namespace.reports({ applied: 1 });
+  test.onTestFinished(fixture.pauseStore());
+  const start = performance.now();
+  run.child.kill('SIGTERM');
+  expect(await run.status).toBe('SIGTERM');
+  // By default, the SDK waits 5 s.
+  expect(performance.now() - start).toBeLessThan(4_500);
 });
 
 // This test stops the store, so it comes last.

@@ -5,6 +5,16 @@ import { UsageError } from '../exit-codes.js';
 
 const temporaryName = /^\.conclave-(\d+)-[\da-f]{8}-(.*)$/s;
 
+/** The cause, such as a full disk, may be temporary. The message names the real file instead of its copy. */
+export class FileWriteError extends Error {
+  constructor(path: string, cause: unknown) {
+    const [reason] = (cause as Error).message.split(', ');
+    super(`cannot write ${path} (${reason}); check the permissions and free space of ${dirname(path)}`, {
+      cause,
+    });
+  }
+}
+
 /** The file that the command reads. It and its temporary copies have mode 0600 from their creation. */
 export class ConfigFile {
   private readonly temporaries = new Set<string>();
@@ -22,6 +32,7 @@ export class ConfigFile {
       file.discard(file.writeCandidate(''));
       file.deleteLeftovers();
     } catch (error) {
+      if (error instanceof FileWriteError) throw new UsageError(`--file: ${error.message}`);
       throw new UsageError(
         `cannot use --file ${path}: ${(error as Error).message}; pass a regular file in a folder that this user can write to`,
       );
@@ -34,6 +45,8 @@ export class ConfigFile {
     const candidate = this.writeCandidate(content);
     try {
       renameSync(candidate, this.path);
+    } catch (error) {
+      throw new FileWriteError(this.path, error);
     } finally {
       this.discard(candidate);
     }
@@ -48,14 +61,18 @@ export class ConfigFile {
       writeFileSync(candidate, content, { mode: 0o600, flag: 'wx', flush: true });
     } catch (error) {
       this.discard(candidate);
-      throw error;
+      throw new FileWriteError(this.path, error);
     }
     return candidate;
   }
 
   discard(candidate: string): void {
     this.temporaries.delete(candidate);
-    rmSync(candidate, { force: true });
+    try {
+      rmSync(candidate, { force: true });
+    } catch {
+      // The folder has become inaccessible. The next start deletes the copy.
+    }
   }
 
   /** Deletes the candidates of checks that are still running. */

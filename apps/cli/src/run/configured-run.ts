@@ -9,6 +9,7 @@ import { formatRef, parseRef } from '@conclave/config-model';
 import { createHash } from 'node:crypto';
 import { basename } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { type SharedFlags } from '../connection/options.js';
 import { lockExitCodes } from '../exit-codes.js';
 import { reportNotExecuted } from '../supervision/invocation.js';
 import { type Launch } from '../supervision/messages.js';
@@ -30,6 +31,9 @@ type Documents = ReadonlyMap<string, DocumentView>;
 /** The longest timer. Checks and restarts have their own limits, and a pending release has none. */
 const validatorTimeoutMs = 2 ** 31 - 1;
 
+/** An unreachable store must not delay the exit. The leases then expire by themselves. */
+const closeMs = 1_000;
+
 /** Connects the SDK, this process's signals and the command. */
 export class ConfiguredRun {
   private readonly plan: RunPlan;
@@ -44,7 +48,7 @@ export class ConfiguredRun {
     private readonly terminal: Terminal,
     namespaces: readonly string[],
     command: Launch['command'],
-    private readonly flags: RunFlags,
+    private readonly flags: RunFlags & Pick<SharedFlags, 'user'>,
   ) {
     this.plan = planOf(namespaces, command, flags, terminal.environment);
     this.file = this.plan.file === undefined ? undefined : ConfigFile.open(this.plan.file);
@@ -94,12 +98,14 @@ export class ConfiguredRun {
       this.closeChecks();
       stopForwarding();
       allowSuspending();
+      await client.close({ drain: closeMs });
     }
   }
 
   private follow(client: ConclaveClient, installation: Installation, follower: ReleaseFollower): void {
     const { config } = client;
     const { namespaces, health } = this.plan;
+    this.diagnostics.checkTokenEnv(this.plan.env, this.flags.user);
     this.diagnostics.observe(client);
     config.addValidator(
       async (documents, { purpose, signal }) => {

@@ -1,5 +1,6 @@
-import { setImmediate } from 'node:timers/promises';
+import { setImmediate, setTimeout as delay } from 'node:timers/promises';
 import { type Checks } from './checks.js';
+import { FileWriteError } from './config-file.js';
 import { type Installation } from './installation.js';
 import { isSame, type Rendering } from './rendering.js';
 import { type RestartTurns } from './restart-turns.js';
@@ -12,6 +13,9 @@ export interface FollowerContext {
   readonly turns: RestartTurns;
   readonly log: (message: string) => void;
 }
+
+const firstRetryMs = 1_000;
+const lastRetryMs = 30_000;
 
 /** Empty accepts a release. `pending` neither accepts nor rejects it. */
 type Verdict = readonly string[] | 'pending';
@@ -81,10 +85,23 @@ export class ReleaseFollower {
     const exited = installation.isRunning && installation.child ? [installation.child.exited] : [];
     const signal = AbortSignal.any([superseded, installation.stopping, ...exited]);
     try {
-      return await this.change(candidate, signal);
+      return await this.changeWithRetries(candidate, signal);
     } catch (error) {
       if (signal.aborted) return 'pending';
       throw error;
+    }
+  }
+
+  /** A write error is not the release's fault, so the release stays pending while the command keeps running. */
+  private async changeWithRetries(candidate: Rendering, signal: AbortSignal): Promise<Verdict> {
+    for (let waitMs = firstRetryMs; ; waitMs = Math.min(2 * waitMs, lastRetryMs)) {
+      try {
+        return await this.change(candidate, signal);
+      } catch (error) {
+        if (!(error instanceof FileWriteError) || !this.context.installation.isRunning) throw error;
+        this.context.log(`${error.message}; retrying ${candidate.label} in ${waitMs / 1_000} s`);
+        await delay(waitMs, undefined, { signal });
+      }
     }
   }
 

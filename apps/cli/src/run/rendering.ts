@@ -31,7 +31,10 @@ const variableMaxBytes = 128 * 1024 - 1;
  */
 export function render(plan: RunPlan, views: readonly DocumentView[]): Rendering {
   const missing = plan.namespaces.find((_, at) => views[at]?.exists === false);
-  if (missing !== undefined) throw new Error(`nothing is released for ${missing} in '${plan.env}'`);
+  if (missing !== undefined)
+    throw new Error(
+      `nothing is released for ${missing} in '${plan.env}'; check the name and --env, or release it`,
+    );
   const text = views.find(({ format }) => format === 'text');
   if (text !== undefined && (views.length > 1 || plan.variables !== undefined))
     throw new Error(
@@ -44,9 +47,7 @@ export function render(plan: RunPlan, views: readonly DocumentView[]): Rendering
     content: plan.file && contentOf(plan, views, tree),
     secrets: views.flatMap(secretsOf),
     isInRollout: [...views, ...origins].some(({ gray }) => rolloutOfRule(gray) !== undefined),
-    label: views
-      .map((view, at) => `${plan.namespaces[at]} ${view.gray ?? `release ${view.release}`}`)
-      .join(', '),
+    label: views.map((view, at) => `${plan.namespaces[at]} ${releaseName(view)}`).join(', '),
   };
 }
 
@@ -57,6 +58,13 @@ export function sameVariables(a: Rendering, b: Rendering): boolean {
 /** True if the command cannot tell the two apart. */
 export function isSame(a: Rendering, b: Rendering | undefined): boolean {
   return b !== undefined && a.content === b.content && sameVariables(a, b);
+}
+
+function releaseName({ gray, release }: DocumentView): string {
+  if (gray === undefined) return `release ${release}`;
+  const rollout = rolloutOfRule(gray);
+  if (rollout !== undefined) return `rollout ${rollout}`;
+  return gray.startsWith('trial:') ? 'trial' : `gray release ${gray}`;
 }
 
 function contentOf(plan: RunPlan, views: readonly DocumentView[], tree: ConfigTree): string {

@@ -30,7 +30,7 @@ export function addRunCommand(program: Command, define: DefineCommand): void {
       throw new UsageError('pass namespaces, then -- and the command: conclave run APP/NAMESPACE -- COMMAND');
     // Help and the other commands do not wait for the SDK and the parsers to load.
     const { ConfiguredRun } = await import('./configured-run.js');
-    configured = new ConfiguredRun(terminal, namespaces, [file, ...words], run.opts<RunFlags>());
+    configured = new ConfiguredRun(terminal, namespaces, [file, ...words], run.optsWithGlobals<RunFlags>());
     return configured.clientOptions();
   };
   const run: Command = define(
@@ -40,5 +40,8 @@ export function addRunCommand(program: Command, define: DefineCommand): void {
     (session) => configured.run(session.client),
     prepare,
   );
-  addRunOptions(run).usage('[options] <app/namespace...> -- <command...>').addHelpText('after', details);
+  addRunOptions(run)
+    .usage('[options] <app/namespace...> -- <command...>')
+    .addHelpText('after', details)
+    .showHelpAfterError('(put -- before the command and its options; add --help for usage)');
 }
