@@ -21,14 +21,13 @@ import {
   InvalidArgumentError,
 } from '../base/errors.js';
 import { heldUntil, heldWhileSubscribed, type Holder } from '../base/process-hold.js';
-import { dateAt } from '../base/runtime.js';
 import { type Telemetry } from '../base/telemetry.js';
 import { type Leases } from '../lease/leases.js';
 import { type BatchCause } from '../watch/revision-batch.js';
 import { type Codec } from '../watch/state.js';
 import { type Watches } from '../watch/watches.js';
 import { BuildId } from './build-id.js';
-import { cacheReason } from './cache-reason.js';
+import { cacheWarning } from './cache-warning.js';
 import { evaluateClass } from './class-values.js';
 import { type ConfigClassDefinition, type ConfigClassRef, definitionOf } from './config-class.js';
 import { type ConfigOptions, type ConfigSettings, settingsOf, shownName } from './config-options.js';
@@ -305,10 +304,7 @@ export class Configs {
     const [name = '', cached] = [...views].find(([, { freshness }]) => freshness.kind === 'cached') ?? [];
     if (this.hasToldOfCache || settings === undefined || cached?.freshness.kind !== 'cached') return;
     this.hasToldOfCache = true;
-    const { app, env, cache } = settings;
-    const place = cache?.location?.(['config', env, app]) ?? 'the cache';
-    const saved = dateAt(cached.freshness.savedAt).toISOString();
-    const message = `${cacheReason(settings, this.reader?.find(name))}: using the configuration of ${saved} from ${place}`;
+    const message = cacheWarning(settings, this.reader?.find(name), cached.freshness.savedAt);
     settings.warn({ code: 'started-from-cache', message });
   }
 

@@ -1,9 +1,20 @@
 import { UnauthorizedError } from '../base/errors.js';
+import { dateAt } from '../base/runtime.js';
 import { type ConfigSettings, shownName } from './config-options.js';
 import { type TrackedNamespace } from './tracked-namespace.js';
 
 /** Explains why a namespace starts from the cache. */
-export function cacheReason(settings: ConfigSettings, tracked: TrackedNamespace | undefined): string {
+export function cacheWarning(
+  settings: ConfigSettings,
+  tracked: TrackedNamespace | undefined,
+  savedAt: number,
+): string {
+  const { app, env, cache } = settings;
+  const place = cache?.location?.(['config', env, app]) ?? 'the cache';
+  return `${reasonOf(settings, tracked)}: using the configuration of ${dateAt(savedAt).toISOString()} from ${place}`;
+}
+
+function reasonOf(settings: ConfigSettings, tracked: TrackedNamespace | undefined): string {
   const timeout = `the store did not respond within ${settings.startMs} ms`;
   if (tracked === undefined) return timeout;
   const name = shownName(settings, tracked.name);
