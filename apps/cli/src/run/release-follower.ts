@@ -1,5 +1,6 @@
-import { setImmediate } from 'node:timers/promises';
+import { setImmediate, setTimeout as delay } from 'node:timers/promises';
 import { type Checks } from './checks.js';
+import { FileWriteError } from './config-file.js';
 import { type Installation } from './installation.js';
 import { isSame, type Rendering } from './rendering.js';
 import { type RestartTurns } from './restart-turns.js';
@@ -12,6 +13,9 @@ export interface FollowerContext {
   readonly turns: RestartTurns;
   readonly log: (message: string) => void;
 }
+
+const firstRetryMs = 1_000;
+const lastRetryMs = 30_000;
 
 /** Empty accepts a release. `pending` neither accepts nor rejects it. */
 type Verdict = readonly string[] | 'pending';
@@ -36,6 +40,8 @@ export class ReleaseFollower {
   /** The SDK's current configuration; `none` if it has nothing usable, and undefined before it has decided. */
   private accepted: Rendering | 'none' | undefined;
   private failedCheck: Rendering | undefined;
+  /** Set while this instance has the restart turn. */
+  private endTurn: (() => void) | undefined;
 
   constructor(private readonly context: FollowerContext) {}
 
@@ -79,10 +85,23 @@ export class ReleaseFollower {
     const exited = installation.isRunning && installation.child ? [installation.child.exited] : [];
     const signal = AbortSignal.any([superseded, installation.stopping, ...exited]);
     try {
-      return await this.change(candidate, signal);
+      return await this.changeWithRetries(candidate, signal);
     } catch (error) {
       if (signal.aborted) return 'pending';
       throw error;
+    }
+  }
+
+  /** A write error is not the release's fault, so the release stays pending while the command keeps running. */
+  private async changeWithRetries(candidate: Rendering, signal: AbortSignal): Promise<Verdict> {
+    for (let waitMs = firstRetryMs; ; waitMs = Math.min(2 * waitMs, lastRetryMs)) {
+      try {
+        return await this.change(candidate, signal);
+      } catch (error) {
+        if (!(error instanceof FileWriteError) || !this.context.installation.isRunning) throw error;
+        this.context.log(`${error.message}; retrying ${candidate.label} in ${waitMs / 1_000} s`);
+        await delay(waitMs, undefined, { signal });
+      }
     }
   }
 
@@ -105,7 +124,7 @@ export class ReleaseFollower {
     }
     if (step === 'restart')
       this.context.log(`restarting for ${candidate.label} when it is this instance's turn`);
-    const endTurn = step === 'restart' ? await turns.take(signal) : undefined;
+    if (step === 'restart') this.endTurn ??= await turns.take(signal);
     try {
       signal.throwIfAborted();
       const isFirst = installation.child === undefined;
@@ -114,8 +133,15 @@ export class ReleaseFollower {
       if (!isFirst && verdict.length === 0) this.context.log(`applied ${candidate.label}`);
       return verdict;
     } finally {
-      endTurn?.();
+      this.endTurnIfRunning();
     }
+  }
+
+  /** After a crash the turn continues, so that no other instance stops before this one has recovered. */
+  private endTurnIfRunning(): void {
+    if (!this.context.installation.isRunning) return;
+    this.endTurn?.();
+    this.endTurn = undefined;
   }
 
   private async verdictOn(candidate: Rendering): Promise<Verdict> {
@@ -149,6 +175,8 @@ export class ReleaseFollower {
     if (step === 'unavailable') return;
     this.context.log(`returning to the last good configuration: ${accepted.label}`);
     await installation.install(accepted, step);
+    await installation.failure;
+    this.endTurnIfRunning();
   }
 
   private end(): void {

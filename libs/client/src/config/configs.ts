@@ -21,13 +21,13 @@ import {
   InvalidArgumentError,
 } from '../base/errors.js';
 import { heldUntil, heldWhileSubscribed, type Holder } from '../base/process-hold.js';
-import { dateAt } from '../base/runtime.js';
 import { type Telemetry } from '../base/telemetry.js';
 import { type Leases } from '../lease/leases.js';
 import { type BatchCause } from '../watch/revision-batch.js';
 import { type Codec } from '../watch/state.js';
 import { type Watches } from '../watch/watches.js';
 import { BuildId } from './build-id.js';
+import { cacheWarning } from './cache-warning.js';
 import { evaluateClass } from './class-values.js';
 import { type ConfigClassDefinition, type ConfigClassRef, definitionOf } from './config-class.js';
 import { type ConfigOptions, type ConfigSettings, settingsOf, shownName } from './config-options.js';
@@ -301,13 +301,10 @@ export class Configs {
    */
   private tellOfCache({ views }: ViewChange): void {
     const { settings } = this;
-    const cached = [...views.values()].find(({ freshness }) => freshness.kind === 'cached');
+    const [name = '', cached] = [...views].find(([, { freshness }]) => freshness.kind === 'cached') ?? [];
     if (this.hasToldOfCache || settings === undefined || cached?.freshness.kind !== 'cached') return;
     this.hasToldOfCache = true;
-    const { app, env, cache, startMs } = settings;
-    const place = cache?.location?.(['config', env, app]) ?? 'the cache';
-    const saved = dateAt(cached.freshness.savedAt).toISOString();
-    const message = `the store did not respond within ${startMs} ms: using the configuration of ${saved} from ${place}`;
+    const message = cacheWarning(settings, this.reader?.find(name), cached.freshness.savedAt);
     settings.warn({ code: 'started-from-cache', message });
   }
 
