@@ -129,8 +129,6 @@ async function latencyFigures(): Promise<RatioRow[]> {
   const unknown = shapes.filter((shape) => !known.includes(shape));
   if (unknown.length > 0)
     throw new Error(`--shape: no row "${unknown[0]}"; the rows are ${known.join(', ')}`);
-  if (shapes.includes('failover') && (values.tls || values.user))
-    throw new Error('--shape=failover supports neither --tls nor --user; run it without them');
   const effort = effortOf({ rounds: 7, seconds: 1 });
   const rows = await measureLatency(shapes, setting, { ...effort, instances: values.quick ? 20 : 1_000 });
   if (shapes.includes('failover')) await clusterFigures(['failover'], effort);
@@ -138,7 +136,11 @@ async function latencyFigures(): Promise<RatioRow[]> {
 }
 
 async function clusterFigures(parts: readonly string[], effort: ClusterEffort): Promise<ClusterFigures> {
-  const figures = await measureCluster(effort, (part) => parts.includes('cluster') || parts.includes(part));
+  const figures = await measureCluster(
+    effort,
+    (part) => parts.includes('cluster') || parts.includes(part),
+    setting,
+  );
   if (figures.comparisons.length > 0) process.stdout.write(`${comparisonTable(figures.comparisons)}\n\n`);
   if (figures.limits.length > 0) process.stdout.write(`${limitTable(figures.limits)}\n\n`);
   return figures;

@@ -2,6 +2,7 @@ import { type Effort } from '../requests.js';
 import { type Comparison } from '../rounds.js';
 import { measureCatchUp } from './catch-up.js';
 import { compareClusterRequests } from './cluster-requests.js';
+import { type ClusterSecurity } from './cluster-target.js';
 import { measureFailover } from './failover.js';
 import { type Limit } from './limit.js';
 import { measurePlannedTransfer } from './planned-transfer.js';
@@ -24,10 +25,11 @@ export interface ClusterFigures {
 export async function measureCluster(
   effort: ClusterEffort,
   wants: (part: (typeof clusterParts)[number]) => boolean,
+  failoverSecurity?: ClusterSecurity,
 ): Promise<ClusterFigures> {
   const comparisons = wants('cluster-requests') ? await compareClusterRequests(effort) : [];
   const limits: Limit[] = [];
-  if (wants('failover')) limits.push(...(await measureFailover(effort.kills)));
+  if (wants('failover')) limits.push(...(await measureFailover(effort.kills, failoverSecurity)));
   if (wants('transfer')) limits.push(...(await measurePlannedTransfer(effort.transfers)));
   if (wants('catch-up')) limits.push(...(await measureCatchUp(effort.entriesBehind, effort)));
   return { comparisons, limits };

@@ -168,6 +168,18 @@ describe.concurrent('restarts', () => {
     expect(run.stderr).not.toContain('trial:');
     await namespace.reports({ applied: 1 });
   });
+
+  it('does not bake a canary on a health result from before the release', async (test) => {
+    const namespace = await fixture.namespace('sick', 'mode: one');
+    const health = join(fixture.folder, 'health.sh');
+    writeFileSync(health, '#!/bin/sh\n[ "$APP_MODE" != sick ] || { sleep 3; exit 1; }\n', { mode: 0o755 });
+    fixture.run(test, `shop/sick ${restarting} --health ${health}`, service);
+    await namespace.reports({ applied: 1 });
+    await namespace.draft('mode: sick');
+    const plan = { steps: ['1'], bakeMs: 1_000 };
+    const rollout = await fixture.center.rollouts.start({ ...namespace.selection, plan });
+    await test.expect.poll(() => fixture.center.rollouts.get(rollout)).toMatchObject({ state: 'aborted' });
+  });
 });
 
 describe.concurrent('a file', () => {
@@ -178,7 +190,8 @@ describe.concurrent('a file', () => {
     writeFileSync(join(folder, '.conclave-99999999-0123abcd-.env'), 'left by a killed process');
     const load = '. "$CONCLAVE_CONFIG_FILE"; echo "load $MODE"; [ $MODE != bad ] || exit 9';
     const script = `trap '${load}' USR1; ${load}; sleep 170 & ${printPids}; until wait; do :; done`;
-    const run = fixture.run(test, `shop/reload --file ${folder}/.env --signal usr1 --settle 1s`, script);
+    const flags = `--file ${folder}/.env --vars MODE --signal usr1 --settle 1s`;
+    const run = fixture.run(test, `shop/reload ${flags}`, script);
     const { group } = await run.pids();
     await namespace.reports({ applied: 1 });
     await namespace.release('mode: two');

@@ -104,7 +104,7 @@ export class ConfiguredRun {
 
   private follow(client: ConclaveClient, installation: Installation, follower: ReleaseFollower): void {
     const { config } = client;
-    const { namespaces, health } = this.plan;
+    const { namespaces } = this.plan;
     this.diagnostics.checkTokenEnv(this.plan.env, this.flags.user);
     this.diagnostics.observe(client);
     config.addValidator(
@@ -120,7 +120,11 @@ export class ConfiguredRun {
       { timeout: validatorTimeoutMs },
     );
     for (const namespace of namespaces) config.document$(namespace).subscribe();
+    let removeHealthCheck = this.addHealthCheck(client, installation);
     config.snapshot$().subscribe((documents) => {
+      // A new check has no result yet, so an applied release is not reported with the health of its predecessor.
+      removeHealthCheck();
+      removeHealthCheck = this.addHealthCheck(client, installation);
       try {
         const accepted = this.render(documents);
         this.isInRollout = accepted.isInRollout;
@@ -130,8 +134,12 @@ export class ConfiguredRun {
         follower.accept('none');
       }
     });
-    if (health === undefined) return;
-    config.addHealthCheck(() => {
+  }
+
+  private addHealthCheck({ config }: ConclaveClient, installation: Installation): () => void {
+    const { health } = this.plan;
+    if (health === undefined) return () => undefined;
+    return config.addHealthCheck(() => {
       const { current, isChanging } = installation;
       return current === undefined || isChanging || this.checks.health(health, current);
     });

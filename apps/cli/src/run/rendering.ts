@@ -74,12 +74,16 @@ function contentOf(plan: RunPlan, views: readonly DocumentView[], tree: ConfigTr
   return renderOutput(plan.format ?? first?.format ?? 'json', tree, plan.variables);
 }
 
-function variablesOf({ variables: options, environment }: RunPlan, tree: ConfigTree): Rendering['variables'] {
+function variablesOf(
+  { variables: options, environment, format }: RunPlan,
+  tree: ConfigTree,
+): Rendering['variables'] {
   if (options === undefined) return {};
   const variables = renderVariables(tree, options);
   const unset = options.only?.filter((name) => !variables.has(name) && environment[name] === undefined) ?? [];
   if (unset.length > 0)
     throw new Error(`no value for ${unset.join(', ')}; add the key, or set a default in the environment`);
+  if (format === 'dotenv') return {};
   for (const [name, value] of variables)
     if (Buffer.byteLength(`${name}=${value}`) > variableMaxBytes)
       throw new Error(`${name} exceeds the limit of 128 KiB for a variable; shorten it, or use --file`);

@@ -39,6 +39,7 @@ describe('the command line of conclave run', () => {
     [{ prefix: 'APP', vars: ['PORT'] }, 'use APP_PORT'],
     [{ prefix: 'APP', signal: 'SIGHUP' }, '--signal needs --file'],
     [{ prefix: 'APP', stagger: 1 }, '--stagger needs --restart'],
+    [{ file: 'app.env' }, 'a dotenv file needs --prefix or --vars'],
     [{ file: 'a', check: ' ' }, '--check is empty'],
     [{ file: '/etc/a.conf', check: 'nginx -t -c /etc/a.conf' }, 'instead of the candidate'],
   ])('rejects %j', ([flags, message]) => expect(() => plan(flags)).toThrow(message));
@@ -49,6 +50,11 @@ describe('the command line of conclave run', () => {
 
   it('takes the format from the file name', () => {
     const names = ['.env', 'a.YML', 'a.json/conf', 'a.properties'];
-    expect(names.map((file) => plan({ file }).format)).toEqual(['dotenv', 'yaml', undefined, 'properties']);
+    expect(names.map((file) => plan({ file, prefix: 'APP' }).format)).toEqual([
+      'dotenv',
+      'yaml',
+      undefined,
+      'properties',
+    ]);
   });
 });

@@ -15,6 +15,7 @@ export interface RunPlan {
   readonly command: Launch['command'];
   /** What the command and the checks inherit. */
   readonly environment: Launch['environment'];
+  /** They go into a dotenv file if there is one, and otherwise into the environment. */
   readonly variables: VariableOptions | undefined;
   readonly file: string | undefined;
   readonly format: RunFlags['format'];
@@ -51,13 +52,19 @@ export function planOf(
   asUsage(() => checkVariableOptions(variables ?? {}));
   const [app = ''] = namespaces.map((name) => asUsage(() => parseRef(name).app));
   const file = flags.file && resolve(flags.file);
+  // The letter gives the file `.env` an extension.
+  const format =
+    flags.format ?? formatsByExtension[extname((file ?? '').replaceAll('/', '/x')).toLowerCase()];
+  if (format === 'dotenv' && variables === undefined)
+    throw new UsageError(
+      'a dotenv file needs --prefix or --vars, so that a release cannot set variables such as PATH',
+    );
   return {
     ...{ namespaces, command, variables, file, signal, restarts, check, health },
     env: flags.env ?? (environment['CONCLAVE_ENV'] || 'dev'),
     app: flags.app ?? app,
     environment: { ...withoutCredentials(environment), CONCLAVE_CONFIG_FILE: file },
-    // The letter gives the file `.env` an extension.
-    format: flags.format ?? formatsByExtension[extname((file ?? '').replaceAll('/', '/x')).toLowerCase()],
+    format,
     isService: restarts || (signal ?? flags.settle) !== undefined,
     staggerMs: flags.stagger ?? 60_000,
     settleMs: flags.settle ?? 5_000,
