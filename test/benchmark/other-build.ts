@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import * as currentSdk from '@conclave/client';
+import type * as currentSdk from '@conclave/client';
 import { measureMillionKeys } from './million-keys.js';
 import { comparedRow, ratioRowTable } from './ratio-row.js';
 import { millionKeyTable } from './report.js';
