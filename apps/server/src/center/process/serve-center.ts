@@ -35,7 +35,7 @@ const clock: CenterClock = {
 /** Runs a config center. @throws the system's error when it cannot listen at the address. */
 export async function serveCenter(serving: CenterServing): Promise<RunningCenter> {
   // Parsing documents makes much garbage, and by default the heap grows to four times its live size before a collection.
-  setFlagsFromString('--heap-growing-percent=50');
+  setFlagsFromString('--heap-growing-percent=30');
   const { client, listen, onDefect, member, ...options } = serving;
   const runtime = { client, clock, defects: { report: onDefect }, member: member ?? noMember };
   const { app } = await createCenterApplication(runtime, options);

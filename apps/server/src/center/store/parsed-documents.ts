@@ -3,8 +3,8 @@ import { Injectable, type OnApplicationShutdown, type OnModuleInit } from '@nest
 import { LRUCache } from 'lru-cache';
 
 /** One page compares up to four documents, and a release also reads its bases and dependents. */
-const documentsMax = 12;
-const bytesMax = 32 * 1024 * 1024;
+const documentsMax = 6;
+const bytesMax = 16 * 1024 * 1024;
 
 /**
  * Keeps recently parsed documents. Parsing is most of the cost of showing, saving or releasing one, and each of these
