@@ -101,9 +101,9 @@ function remember(
   request: etcdserverpb.TxnRequest,
   response: etcdserverpb.TxnResponse,
 ): void {
-  const [first] = request.success;
-  if (!response.succeeded || first?.request?.$case !== 'request_put') return;
-  const { key, value, lease } = first.request.value;
+  const put = request.success.find((op) => op.request?.$case === 'request_put')?.request;
+  if (!response.succeeded || put?.$case !== 'request_put') return;
+  const { key, value, lease } = put.value;
   const revision = response.header!.revision;
   const entry = { key, value, lease, create_revision: revision, mod_revision: revision, version: 1n };
   remembered.set(key.toString('latin1'), mvccpb.KeyValue.fromPartial(entry));
