@@ -31,7 +31,7 @@ describe('mutants', () => {
     expect(readTable().map(({ name }) => name)).toEqual(mutants.map(({ name }) => name));
   });
 
-  const quick = readTable().filter(({ cpuSeconds }) => cpuSeconds <= 5);
+  const quick = readTable().filter(({ cpuSeconds }) => cpuSeconds <= 7);
   it.each(quick)('$name is found', ({ name }) => {
     const mutant = mutants.find((each) => each.name === name)!;
     const { found } = search(mutant, '1..40', 30);
