@@ -116,7 +116,7 @@ function checkReleasable(id: NamespaceId, draft: EffectiveDraft): void {
   if (problem !== undefined) throw failed('invalid', id, `cannot be released: ${problem}`);
   const paths = draft.conflicts.map(({ path }) => path || 'the text');
   if (paths.length === 0) return;
-  const message = `conflicts with a newer release at ${paths.join(', ')}; save the draft with the values that you want`;
+  const message = `conflicts with a newer release at ${paths.join(', ')}; set all of these paths in one edit, or save the whole text`;
   throw failed('conflict', id, message);
 }
 
