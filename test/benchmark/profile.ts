@@ -1,6 +1,7 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { profiledLoads } from './latency/profiled-loads.js';
 import { prepare } from './mix/mix.js';
 import { mixRows } from './mix/mix-row.js';
 import { type MixSetting, MixTarget } from './mix/mix-target.js';
@@ -53,7 +54,10 @@ export async function profileMix(
   const target = await MixTarget.start('conclave', setting, ['--cpu-prof', `--cpu-prof-dir=${folder}`]);
   const now = (): number => Number(process.hrtime.bigint() / 1_000n);
   try {
-    const rows = mixRows(await prepare(target.call), nameContains);
+    const rows = [
+      ...profiledLoads.filter(({ name }) => name.includes(nameContains)),
+      ...mixRows(await prepare(target.call), nameContains),
+    ];
     if (setting.asUser) await target.logIn();
     const runs: Run[] = [];
     for (const row of rows) {

@@ -1,5 +1,3 @@
-import { fork } from 'node:child_process';
-import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,6 +8,7 @@ import { type Effort, putLoad, rangeLoad } from '../requests.js';
 import { median } from '../rounds.js';
 import { type Target, type TargetName } from '../target.js';
 import { BareDisk } from './bare-disk.js';
+import { StorelessCluster } from './storeless-cluster.js';
 
 type Targets = Readonly<Record<TargetName, Target>>;
 type Requests = Omit<Load, 'url'>;
@@ -20,14 +19,13 @@ const largeValue = Buffer.alloc(100_000, 0x62);
 
 /** Compares both servers with programs that do only what no store can leave out. They show which aims a machine allows. */
 export async function ceilingTable(targets: Targets, effort: Effort): Promise<string> {
+  const storeless = await StorelessCluster.start(1);
   const folder = mkdtempSync(join(tmpdir(), 'bench-ceiling-'));
-  const storeless = fork(new URL('./storeless-server.js', import.meta.url), [join(folder, 'puts')]);
   try {
-    const [port] = (await once(storeless, 'message', { signal: AbortSignal.timeout(30_000) })) as [number];
-    const rows = await measure(targets, `http://127.0.0.1:${port}`, new BareDisk(folder), effort);
+    const rows = await measure(targets, storeless.url, new BareDisk(folder), effort);
     return table(['requests/s', 'ceiling', 'conclave', 'etcd', 'ceiling to etcd', 'conclave to etcd'], rows);
   } finally {
-    storeless.kill();
+    await storeless.remove();
     rmSync(folder, { recursive: true, force: true });
   }
 }

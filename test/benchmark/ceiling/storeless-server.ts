@@ -1,20 +1,24 @@
-// A gRPC server without a store. It answers each Range with the same bytes, and each Put after one write and one sync in
-// its own thread. Its argument is a file for these writes, and it sends its port to its parent.
-import { fdatasyncSync, openSync, writeSync } from 'node:fs';
+// A gRPC server without a store. It responds to each Range with the same key, and to each Put when it is durable.
+// Arguments: the file for its writes and, for a follower, the leader's peer port. It sends its ports to its parent.
 import { GrpcServer, nodeRuntime, openPort } from '@conclave/grpc';
 import { etcdserverpb as pb } from '@conclave/protocol';
+import { BareFollower, BareLeader, BareLog } from './bare-replication.js';
+
+export interface StorelessPorts {
+  readonly client: number;
+  readonly peer: number;
+}
 
 const header = { cluster_id: 2n ** 63n, member_id: 2n ** 63n, revision: 123_456n, raft_term: 7n };
 const kvs = [{ key: Buffer.alloc(32), value: Buffer.alloc(256) }];
 const found = pb.RangeResponse.encode(pb.RangeResponse.fromPartial({ header, kvs, count: 1n })).finish();
 const written = pb.PutResponse.encode(pb.PutResponse.fromPartial({ header })).finish();
 
-// The file has its blocks already, like a segment of the log.
-const fileBytes = 4 * 2 ** 20;
-const file = openSync(process.argv[2], 'w');
-for (let filled = 0; filled < fileBytes;) filled += writeSync(file, Buffer.alloc(65_536));
-fdatasyncSync(file);
-let offset = 0;
+const [file, leaderPort] = process.argv.slice(2) as [string, string?];
+const log = new BareLog(file);
+const replica =
+  leaderPort === undefined ? await BareLeader.listen(log) : await BareFollower.join(log, Number(leaderPort));
+let puts = 0;
 
 const server = new GrpcServer({
   onDefect: (error, where) => process.stderr.write(`${where}: ${String(error)}\n`),
@@ -22,11 +26,18 @@ const server = new GrpcServer({
 server.register('/etcdserverpb.KV/Range', { kind: 'unary', handle: (_request, call) => call.respond(found) });
 server.register('/etcdserverpb.KV/Put', {
   kind: 'unary',
-  handle: (request, call) => {
-    if (offset + request.length > fileBytes) offset = 0;
-    offset += writeSync(file, request, 0, request.length, offset);
-    fdatasyncSync(file);
-    call.respond(written);
+  handle: (request, call) =>
+    replica.propose(request, () => {
+      puts++;
+      call.respond(written);
+    }),
+});
+// The revision counts the completed puts, as a store's does.
+server.register('/etcdserverpb.Maintenance/Status', {
+  kind: 'unary',
+  handle: (_request, call) => {
+    const status = pb.StatusResponse.fromPartial({ header: { ...header, revision: BigInt(puts) } });
+    call.respond(pb.StatusResponse.encode(status).finish());
   },
 });
 
@@ -35,5 +46,6 @@ const { local } = await openPort(
   { port: 0 },
   { http2: (pipe, head) => server.serve(pipe, head) },
 );
-process.send?.(local.port);
+const ports: StorelessPorts = { client: local.port, peer: replica instanceof BareLeader ? replica.port : 0 };
+process.send?.(ports);
 process.once('disconnect', () => process.exit(0));

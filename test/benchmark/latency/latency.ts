@@ -1,18 +1,21 @@
 import { type Effort } from '../requests.js';
 import { alternate } from '../rounds.js';
-import { type Acquire, contendedRates, lockRate, sdkLock, twoPutsRate } from './lock-loads.js';
-import { putRate, steadyPutP99, steadyRate } from './put-loads.js';
+import { type Acquire, competitors, contendedRates, lockRate, relayRate, sdkLock, twoPutsRate } from './lock-loads.js';
+import { putRate, type PutTarget, steadyPutP99, steadyRate } from './put-loads.js';
 import { releaseDelays } from './release-delays.js';
 import { type RatioRow, ratioRowTable, type Series } from '../ratio-row.js';
 import { previousRelease, type Role, type Security, Stage } from './stage.js';
 
 /** Runs one side of a row for some seconds, and returns its figure. */
 type Side = (seconds: number) => Promise<number>;
+/** A side with the cluster that it writes to. Its CPU time is profiled. */
+type ProfiledSide = readonly [PutTarget, Side];
+type Sides = Record<string, Side | ProfiledSide>;
 type LatencyEffort = Effort & { readonly instances: number };
 type Measurement = (stage: Stage, effort: LatencyEffort) => Promise<RatioRow[]>;
 
 const firstRelease = '452b565';
-const competitors = 10;
+const storelessCeiling = 'Its ceiling: servers without a store, TLS or authentication';
 /** V8 optimizes by the number of calls, so a warm-up by time alone would leave the slower side colder. */
 const callsPerWarmUpSecond = 1_500;
 
@@ -53,25 +56,31 @@ export async function measureLatency(
   } finally {
     await stage.remove();
   }
-  if (rows.length > 0) process.stdout.write(`${ratioRowTable(rows)}\n\n`);
+  if (rows.length > 0) process.stdout.write(`${ratioRowTable(rows)}\n\n${stage.costs.table()}`);
   return rows;
 }
 
 /** Warms up every side by the same rule, and then measures them in alternating rounds. */
 async function measure(
+  { costs }: Stage,
   title: string,
-  sides: Readonly<Record<string, Side>>,
+  sides: Readonly<Sides>,
   { rounds, seconds, warmUpSeconds }: Effort,
   callsOf = (figure: number): number => figure,
 ): Promise<Record<string, Series>> {
   process.stderr.write(`  ${title}: warm-up\n`);
   for (const side of Object.values(sides)) {
+    const load = typeof side === 'function' ? side : side[1];
     let calls = 0;
     for (let second = 0; second < 3 * warmUpSeconds && calls < callsPerWarmUpSecond * warmUpSeconds; second++)
-      calls += callsOf(await side(1));
+      calls += callsOf(await load(1));
   }
   const names = Object.keys(sides);
-  const figures = await alternate(title, names, rounds, (name) => sides[name](seconds));
+  const figures = await alternate(title, names, rounds, (name) => {
+    const side = sides[name];
+    if (typeof side === 'function') return side(seconds);
+    return costs.record(`${title}: ${name}`, side[0], () => side[1](seconds));
+  });
   return Object.fromEntries(names.map((name) => [name, { name, figures: figures[name] }]));
 }
 
@@ -80,19 +89,19 @@ function rateRow(name: string, dividend: Series, divisor: Series, atLeast?: numb
 }
 
 async function uncontendedLock(stage: Stage, effort: Effort): Promise<RatioRow[]> {
-  const ours = stage.client(await stage.cluster('conclave', 'leader'));
-  const theirs = stage.client(await stage.cluster('etcd', 'leader'));
-  const sides: Record<string, Side> = {
-    Conclave: (seconds) => lockRate(sdkLock(ours), seconds),
-    etcd: (seconds) => lockRate(sdkLock(theirs), seconds),
-    'two puts': (seconds) => twoPutsRate(ours, seconds),
+  const [conclave, etcd] = [await stage.cluster('conclave', 'leader'), await stage.cluster('etcd', 'leader')];
+  const [ours, theirs] = [stage.client(conclave), stage.client(etcd)];
+  const sides: Sides = {
+    Conclave: [conclave, (seconds) => lockRate(sdkLock(ours), seconds)],
+    etcd: [etcd, (seconds) => lockRate(sdkLock(theirs), seconds)],
+    'two puts': [conclave, (seconds) => twoPutsRate(ours, seconds)],
   };
   const redis = await stage.redis();
   for (const [name, servers] of redis) {
     const acquire = servers.client();
     sides[name] = (seconds) => lockRate(acquire, seconds);
   }
-  const series = await measure('lock', sides, effort);
+  const series = await measure(stage, 'lock', sides, effort);
   return [
     rateRow('Uncontended lock and release, over etcd', series['Conclave'], series['etcd'], 1.3),
     rateRow(
@@ -117,16 +126,19 @@ async function handOffs(stage: Stage, effort: Effort): Promise<RatioRow[]> {
       return rates.handOffs;
     };
   };
-  const sides: Record<string, Side> = {
-    puts: (seconds) => putRate(target, 1, seconds),
-    Conclave: competing('Conclave', () => sdkLock(stage.client(target))),
+  const ring = Array.from({ length: competitors }, () => stage.client(target));
+  const sides: Sides = {
+    puts: [target, (seconds) => putRate(target, 1, seconds)],
+    Conclave: [target, competing('Conclave', () => sdkLock(stage.client(target)))],
+    ring: [target, (seconds) => relayRate(ring, seconds)],
   };
   for (const [name, servers] of redis) sides[name] = competing(name, () => servers.client());
   const acquired = (name: string): Series => ({ name, figures: acquisitions[name].slice(-effort.rounds) });
-  const series = await measure('hand-off', sides, effort);
+  const series = await measure(stage, 'hand-off', sides, effort);
   const ours = series['Conclave'];
   return [
     rateRow('Hand-offs of one lock among ten clients, over sequential puts', ours, series['puts'], 0.45),
+    rateRow('Its ceiling: a fixed ring of clients with open watches', series['ring'], series['puts']),
     ...redis.flatMap(([name]) => [
       redlockRow('Hand-offs', ours, series[name]),
       redlockRow('Acquisitions by any of the ten', acquired('Conclave'), acquired(name)),
@@ -138,40 +150,62 @@ function redlockRow(what: string, ours: Series, redlock: Series): RatioRow {
   return rateRow(`${what}, over ${redlock.name}`, ours, { ...redlock, name: 'Redlock' });
 }
 
-async function steadyPuts(stage: Stage, effort: Effort): Promise<RatioRow[]> {
-  const [ours, theirs] = [await stage.cluster('conclave', 'leader'), await stage.cluster('etcd', 'leader')];
-  const sides: Record<string, Side> = {
-    Conclave: (seconds) => steadyPutP99(ours, seconds),
-    etcd: (seconds) => steadyPutP99(theirs, seconds),
+/** The same load on each cluster. */
+function putSides(
+  targets: Readonly<Record<string, PutTarget>>,
+  load: (target: PutTarget, seconds: number) => Promise<number>,
+): Sides {
+  return Object.fromEntries(
+    Object.entries(targets).map(([name, target]) => [name, [target, (seconds) => load(target, seconds)]]),
+  );
+}
+
+async function clusters(stage: Stage, role: Role): Promise<Record<string, PutTarget>> {
+  return {
+    Conclave: await stage.cluster('conclave', role),
+    etcd: await stage.cluster('etcd', role),
+    storeless: await stage.storeless(3, role),
   };
+}
+
+async function steadyPuts(stage: Stage, effort: Effort): Promise<RatioRow[]> {
+  const sides = putSides(await clusters(stage, 'leader'), steadyPutP99);
   // A percentile needs more samples than a rate.
-  const series = await measure('p99', sides, { ...effort, seconds: 2 * effort.seconds }, () => steadyRate);
+  const longer = { ...effort, seconds: 2 * effort.seconds };
+  const series = await measure(stage, 'p99', sides, longer, () => steadyRate);
+  const row = { unit: ' ms', dividend: series['etcd'] };
   const name = "Put p99 at a steady 1,000 a second, etcd's over ours";
-  return [{ name, unit: ' ms', dividend: series['etcd'], divisor: series['Conclave'], atLeast: 2 }];
+  return [
+    { ...row, name, divisor: series['Conclave'], atLeast: 2 },
+    { ...row, name: storelessCeiling, divisor: series['storeless'] },
+  ];
 }
 
 async function putThroughput(stage: Stage, effort: Effort, role: Role): Promise<RatioRow[]> {
-  const [ours, theirs] = [await stage.cluster('conclave', role), await stage.cluster('etcd', role)];
-  const sides: Record<string, Side> = {
-    Conclave: (seconds) => putRate(ours, 100, seconds),
-    etcd: (seconds) => putRate(theirs, 100, seconds),
-  };
-  const series = await measure(role, sides, effort);
+  const sides = putSides(await clusters(stage, role), (target, seconds) => putRate(target, 100, seconds));
+  const series = await measure(stage, role, sides, effort);
   const name = `Puts at 100 connections through ${role === 'leader' ? 'the leader' : 'a follower'}, over etcd`;
-  return [rateRow(name, series['Conclave'], series['etcd'], 2.2)];
+  return [
+    rateRow(name, series['Conclave'], series['etcd'], 2.2),
+    rateRow(storelessCeiling, series['storeless'], series['etcd']),
+  ];
 }
 
 async function singleConnection(stage: Stage, effort: Effort): Promise<RatioRow[]> {
   // The first release has no authentication.
   const release = stage.security.asUser || stage.security.tls ? previousRelease : firstRelease;
-  const [ours, earlier] = [await stage.temporary(1), await stage.temporary(1, release)];
-  const sides: Record<string, Side> = {
-    Conclave: (seconds) => putRate(ours, 1, seconds),
-    [release]: (seconds) => putRate(earlier, 1, seconds),
+  const targets = {
+    Conclave: await stage.temporary(1),
+    [release]: await stage.temporary(1, release),
+    storeless: await stage.storeless(1, 'leader'),
   };
-  const series = await measure('single', sides, effort);
+  const sides = putSides(targets, (target, seconds) => putRate(target, 1, seconds));
+  const series = await measure(stage, 'single', sides, effort);
   const name = `Puts on one connection and one member, over ${release}`;
-  return [rateRow(name, series['Conclave'], series[release], 1)];
+  return [
+    rateRow(name, series['Conclave'], series[release], 1),
+    rateRow(storelessCeiling, series['storeless'], series[release]),
+  ];
 }
 
 async function releases(stage: Stage, { rounds, instances }: LatencyEffort): Promise<RatioRow[]> {

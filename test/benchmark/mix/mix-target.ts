@@ -97,8 +97,10 @@ export class MixTarget {
     return this.member.pid;
   }
 
+  /** The member that receives the requests comes first. */
   get pids(): number[] {
-    return this.cluster.members.map(({ pid }) => pid);
+    const others = this.cluster.members.filter((member) => member !== this.member);
+    return [this.member, ...others].map(({ pid }) => pid);
   }
 
   /** Calls a method over one of a few connections. */

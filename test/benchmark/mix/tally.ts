@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { cpuTimeOf } from '../cpu-time.js';
 import { type MixTarget } from './mix-target.js';
 
 /** Requests as the leader counts them, and CPU time in microseconds. h2load takes a gRPC error for a success. */
@@ -10,19 +10,17 @@ export interface Tally {
   readonly clientCpu: number;
 }
 
-const microsecondsPerTick = 10_000;
-
 /** Runs a load, and returns its rate with what it added to the tally. */
 export async function tallied(
   target: MixTarget,
   load: () => Promise<number>,
 ): Promise<Tally & { rate: number }> {
   const before = await requestsOf(target);
-  const membersBefore = cpuOf(target.pids);
-  const clientBefore = cpuOf([process.pid]);
+  const membersBefore = cpuTimeOf(target.pids).total;
+  const clientBefore = cpuTimeOf([process.pid]).total;
   const rate = await load();
-  const membersCpu = cpuOf(target.pids) - membersBefore;
-  const clientCpu = cpuOf([process.pid]) - clientBefore;
+  const membersCpu = cpuTimeOf(target.pids).total - membersBefore;
+  const clientCpu = cpuTimeOf([process.pid]).total - clientBefore;
   const { served, refused } = await requestsOf(target);
   return { rate, served: served - before.served, refused: refused - before.refused, membersCpu, clientCpu };
 }
@@ -38,13 +36,4 @@ async function requestsOf(target: MixTarget): Promise<Pick<Tally, 'served' | 're
     else if (code !== 'Canceled' && code !== 'Unknown') counts.refused += Number(count);
   }
   return counts;
-}
-
-/** The time of processes and of their children that have ended (proc(5), fields 14 to 17). Only Linux tells it. */
-function cpuOf(pids: readonly number[]): number {
-  if (process.platform !== 'linux') return Number.NaN;
-  const fields = pids.flatMap((pid) =>
-    readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1].split(' ').slice(11, 15),
-  );
-  return fields.reduce((sum, ticks) => sum + Number(ticks), 0) * microsecondsPerTick;
 }
