@@ -2,6 +2,7 @@ import { serverVersion } from '../engine/requests/version.js';
 import { MetricRegistry } from '../metrics/registry.js';
 import { type Environment } from '../options/environment.js';
 import { type ParsedOptions, type ServerOptions } from '../options/server-options.js';
+import { optimizeEarly } from './early-optimization.js';
 import { boundHeapGrowth } from './heap-growth.js';
 import { openLogger, type OpenLogger } from './open-logger.js';
 import { ProcessLifecycle } from './process-lifecycle.js';
@@ -42,6 +43,8 @@ export async function runMember(
   try {
     const server = await startServer(options, { logger, registry, threads });
     lifecycle.watch(server);
+    // Not before, because code that runs only during the start is not worth compiling.
+    optimizeEarly();
     void server.ready.then(() => manager.ready()).catch(() => undefined);
   } catch (error) {
     lifecycle.fail('the member cannot start', error);

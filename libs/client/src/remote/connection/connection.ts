@@ -5,6 +5,7 @@ import { type ConnectionState } from '../../base/connection-state.js';
 import { type Failure } from '../../base/error-mapping.js';
 import { ClosedError, UnavailableError } from '../../base/errors.js';
 import { type Runtime } from '../../base/runtime.js';
+import { type StopSignal } from '../../base/stop.js';
 import { type Dialled, Dialer, type DialerOptions, isBetter } from './dialer.js';
 import { type DiscoveredMembers, Endpoints } from './endpoints.js';
 import { type Link } from './link.js';
@@ -67,7 +68,7 @@ export class ClusterConnection {
   }
 
   /** Returns the link in use, or waits for the next one. @throws ClosedError, CancelledError (rejects). */
-  acquire(signal?: AbortSignal): Promise<Link> {
+  acquire(signal?: StopSignal): Promise<Link> {
     if (this.stop.signal.aborted) return Promise.reject(new ClosedError());
     if (this.link !== undefined) return Promise.resolve(this.link);
     if (this.dialing === undefined) {

@@ -6,6 +6,7 @@ import { type ConclaveError, StoreReplacedError, UnavailableError } from '../../
 import { type RequestStream, type StreamObserver } from '../../base/kv-store.js';
 import { type Clock } from '../../base/runtime.js';
 import { SlicedWork, type Steps } from '../../base/sliced-work.js';
+import { Stop } from '../../base/stop.js';
 import { type Metadata, TransportError, type TransportStream } from '../../base/transport.js';
 import { type Authorization, type Tokens } from '../auth/tokens.js';
 import { type MessageCodec } from './caller.js';
@@ -26,7 +27,7 @@ const largeBytes = 8 * 1024;
  */
 export class RemoteStream<Q, S extends Headed> implements RequestStream<Q> {
   private readonly waiting: Uint8Array[] = [];
-  private readonly stop = new AbortController();
+  private readonly stop = new Stop();
   private readonly decoding: SlicedWork;
   private link: Link | undefined;
   private stream: TransportStream | undefined;
@@ -51,14 +52,14 @@ export class RemoteStream<Q, S extends Headed> implements RequestStream<Q> {
   }
 
   send(message: Q): void {
-    if (this.stop.signal.aborted) return;
+    if (this.stop.aborted) return;
     const bytes = this.codec.encode(message);
     if (this.stream === undefined) this.waiting.push(bytes);
     else this.stream.send(bytes);
   }
 
   cancel(why: 'done' | 'stalled' = 'done'): void {
-    if (this.stop.signal.aborted) return;
+    if (this.stop.aborted) return;
     this.stop.abort();
     this.decoding.stop();
     this.stream?.cancel();
@@ -71,17 +72,16 @@ export class RemoteStream<Q, S extends Headed> implements RequestStream<Q> {
   }
 
   private async begin(): Promise<void> {
-    const { signal } = this.stop;
     try {
-      const link = await this.connection.acquire(signal);
-      this.open(link, this.tokens.now() ?? (await abortable(this.tokens.on(link), signal)));
+      const link = await this.connection.acquire(this.stop);
+      this.open(link, this.tokens.now() ?? (await abortable(this.tokens.on(link), this.stop)));
     } catch (error) {
       this.finish(asConclaveError(error));
     }
   }
 
   private open(link: Link, authorization: Authorization): void {
-    if (this.stop.signal.aborted) return;
+    if (this.stop.aborted) return;
     this.link = link;
     this.used = authorization;
     const stream = link.stream(
@@ -93,13 +93,13 @@ export class RemoteStream<Q, S extends Headed> implements RequestStream<Q> {
       },
     );
     // The transport may have failed at once; then `finish` has run already.
-    if (this.stop.signal.aborted) return stream.cancel();
+    if (this.stop.aborted) return stream.cancel();
     this.stream = stream;
     for (const bytes of this.waiting.splice(0)) stream.send(bytes);
   }
 
   private onMessage(bytes: Uint8Array, link: Link): void {
-    if (this.stop.signal.aborted) return;
+    if (this.stop.aborted) return;
     // The revision in the header of a stream is that of the member itself. It may lag behind what other calls
     // have seen.
     const mark = { ...this.connection.identity.mark(), revision: 0n };
@@ -147,7 +147,7 @@ export class RemoteStream<Q, S extends Headed> implements RequestStream<Q> {
   private onEnd(error: TransportError | undefined, link: Link): void {
     // The messages must be judged before another link may reach another cluster.
     this.decoding.flush();
-    if (this.stop.signal.aborted) return;
+    if (this.stop.aborted) return;
     if (error === undefined) {
       return this.finish(new UnavailableError(`${this.codec.path} was closed by ${link.endpoint}`));
     }
@@ -164,7 +164,7 @@ export class RemoteStream<Q, S extends Headed> implements RequestStream<Q> {
   }
 
   private finish(error: ConclaveError): void {
-    if (this.stop.signal.aborted) return;
+    if (this.stop.aborted) return;
     this.stop.abort();
     this.decoding.stop();
     this.observer.error(error);

@@ -1,0 +1,33 @@
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+import { describe, expect, it } from 'vitest';
+import { optimizationFlag } from './early-optimization.js';
+
+/** Calls a small function 1,000 times, and returns whether V8 has selected it for its optimizing compiler. */
+async function isOptimized(flag: string | undefined) {
+  const program = `
+    ${flag === undefined ? '' : `require('v8').setFlagsFromString('${flag}');`}
+    function handler(n) { return n % 7 + n % 5 + n % 3 + n % 11; }
+    Array.from({ length: 1000 }).forEach((_, n) => handler(n));`;
+  const flags = ['--trace-opt', '--no-concurrent-recompilation', '--no-maglev', '--no-turbo-inlining'];
+  const { stdout, stderr } = await promisify(execFile)(process.execPath, [...flags, '-e', program]);
+  expect(stderr).toBe('');
+  return /JSFunction handler.*TURBOFAN/.test(stdout);
+}
+
+describe('early optimization', () => {
+  it.each([
+    ['11.3.244.8-node.33', '--interrupt-budget=8000'],
+    ['12.4.254.21-node.33', '--invocation-count-for-turbofan=375'],
+    ['13.6.233.10-node.28', '--invocation-count-for-turbofan=375'],
+    ['11.8.172.17-node.20', undefined],
+    ['14.1.146.11-node.14', undefined],
+  ])('selects only a flag that V8 %s is known to have', (release, expected) => {
+    expect(optimizationFlag(release)).toBe(expected);
+  });
+
+  it.skipIf(optimizationFlag() === undefined)('optimizes a function that V8 would still interpret', async () => {
+    expect(await isOptimized(undefined)).toBe(false);
+    expect(await isOptimized(optimizationFlag())).toBe(true);
+  });
+});
