@@ -25,6 +25,8 @@ export interface LoadFigures {
 export class KeyLoad {
   private readonly channels: GrpcChannel[];
   private next = 0;
+  /** Seeds each run differently. Otherwise it would find the keys of the previous run in the caches. */
+  private runs = 0;
 
   constructor(target: { readonly address: string }, connections: number) {
     const [host, port] = target.address.split(':');
@@ -64,7 +66,7 @@ export class KeyLoad {
 
   /** Sends requests for random keys below `keys` for some seconds, `inFlight` at a time. */
   async run(kind: 'put' | 'get', keys: number, seconds: number, inFlight: number): Promise<LoadFigures> {
-    const chance = new Chance(keys + seconds);
+    const chance = new Chance(keys + ++this.runs);
     const started = performance.now();
     const end = started + seconds * 1000;
     const latencies: number[] = [];

@@ -100,6 +100,11 @@ export class BareLeader extends BareReplica {
     return (this.listener.address() as AddressInfo).port;
   }
 
+  close(): void {
+    this.listener.close();
+    for (const follower of this.followers) follower.destroy();
+  }
+
   protected submit(frame: Frame): void {
     for (const follower of this.followers) send(follower, frame);
     this.log.append(frame.bytes);

@@ -29,7 +29,10 @@ export class StorelessCluster {
     const ports: StorelessPorts[] = [];
     try {
       while (servers.length < members) {
-        const words = [join(folder, `log-${servers.length}`), ...ports.slice(0, 1).map(({ peer }) => `${peer}`)];
+        const words = [
+          join(folder, `log-${servers.length}`),
+          ...ports.slice(0, 1).map(({ peer }) => `${peer}`),
+        ];
         const server = fork(new URL('./storeless-server.js', import.meta.url), words);
         servers.push(server);
         const signal = AbortSignal.timeout(30_000);

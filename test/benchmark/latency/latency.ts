@@ -1,6 +1,14 @@
 import { type Effort } from '../requests.js';
 import { alternate } from '../rounds.js';
-import { type Acquire, competitors, contendedRates, lockRate, relayRate, sdkLock, twoPutsRate } from './lock-loads.js';
+import {
+  type Acquire,
+  competitors,
+  contendedRates,
+  lockRate,
+  relayRate,
+  sdkLock,
+  twoPutsRate,
+} from './lock-loads.js';
 import { putRate, type PutTarget, steadyPutP99, steadyRate } from './put-loads.js';
 import { releaseDelays } from './release-delays.js';
 import { type RatioRow, ratioRowTable, type Series } from '../ratio-row.js';

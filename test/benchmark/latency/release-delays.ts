@@ -15,42 +15,67 @@ import { type RatioRow, type Series } from '../ratio-row.js';
 import { previousRelease, type Stage } from './stage.js';
 
 const releasesPerRound = 2;
+const unit = ' ms';
+const withoutPreflight = 'without preflight';
 
-/** Releases in turns to two fleets: this build's server and SDK, and the previous release's. */
+/**
+ * Releases in turns to three fleets: this build's server and SDK, the previous release's, and this build's server
+ * with the previous SDK, which takes no part in preflight.
+ */
 export async function releaseDelays(stage: Stage, rounds: number, instances: number): Promise<RatioRow[]> {
   const task = { warmUps, releases: warmUps + rounds * releasesPerRound, releasesPerRound };
+  const earlierTask = { ...task, sdk: releasedSdk(previousRelease) };
   const fleets = {
     Conclave: await start(stage, await stage.temporary(3), instances, task),
-    [previousRelease]: await start(stage, await stage.temporary(3, previousRelease), instances, {
-      ...task,
-      sdk: releasedSdk(previousRelease),
-    }),
+    [previousRelease]: await start(stage, await stage.temporary(3, previousRelease), instances, earlierTask),
+    [withoutPreflight]: await start(stage, await stage.temporary(3), instances, earlierTask),
   };
-  const names = ['Conclave', previousRelease] as const;
-  await alternate('release (ms until saved and released)', names, task.releases, (name) =>
+  const names = ['Conclave', previousRelease, withoutPreflight] as const;
+  const responseMs = await alternate('release (ms until saved and released)', names, task.releases, (name) =>
     fleets[name].release(),
   );
-  const [ours, earlier] = [await fleets.Conclave.figures(), await fleets[previousRelease].figures()];
-  const byRound = (name: string, figures: Figures, figure: string): Series => ({
+  const response = (name: (typeof names)[number]): Series => ({
     name,
-    figures: Array.from({ length: rounds }, (_, round) => figures[`${figure}${round}`]),
+    figures: responseMs[name].slice(warmUps),
   });
+  const earlier = await fleets[previousRelease].figures();
+  return [
+    ...delayRows(instances, rounds, await fleets.Conclave.figures(), earlier),
+    {
+      name: 'Its ceiling: instances that take no part in preflight',
+      unit,
+      dividend: byRound(withoutPreflight, rounds, await fleets[withoutPreflight].figures(), 'medianMs'),
+      divisor: byRound(previousRelease, rounds, earlier, 'medianMs'),
+    },
+    {
+      name: `Its profile: saving and releasing until the center responds, over ${previousRelease}`,
+      unit,
+      dividend: response('Conclave'),
+      divisor: response(previousRelease),
+    },
+  ];
+}
+
+function byRound(name: string, rounds: number, figures: Figures, figure: string): Series {
+  return { name, figures: Array.from({ length: rounds }, (_, round) => figures[`${figure}${round}`]) };
+}
+
+function delayRows(instances: number, rounds: number, ours: Figures, earlier: Figures): RatioRow[] {
   const pooled = (name: string, figure: string): Series => ({ name, figures: [ours[figure]] });
   const name = `Release to callback in ${thousands(instances)} instances, p99 over median`;
-  const unit = ' ms';
   return [
     { name, unit, dividend: pooled('p99', 'p99Ms'), divisor: pooled('median', 'medianMs'), atMost: 2 },
     {
       name: 'The same within each round',
       unit,
-      dividend: byRound('p99', ours, 'p99Ms'),
-      divisor: byRound('median', ours, 'medianMs'),
+      dividend: byRound('p99', rounds, ours, 'p99Ms'),
+      divisor: byRound('median', rounds, ours, 'medianMs'),
     },
     {
       name: `Its median, over ${previousRelease}`,
       unit,
-      dividend: byRound('Conclave', ours, 'medianMs'),
-      divisor: byRound(previousRelease, earlier, 'medianMs'),
+      dividend: byRound('Conclave', rounds, ours, 'medianMs'),
+      divisor: byRound(previousRelease, rounds, earlier, 'medianMs'),
       atMost: 1,
     },
   ];

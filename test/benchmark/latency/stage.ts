@@ -112,6 +112,7 @@ export class Stage {
 
   /** Concurrent puts give V8 the thousands of requests that it needs, within seconds. etcd gets the same load. */
   private async prepare(target: MixTarget): Promise<void> {
+    await target.finishStart();
     if (this.security.asUser) await target.logIn();
     await putRate(target, 20, 2);
   }

@@ -38,7 +38,14 @@ export class WriteCosts {
 
   /** Medians of the rounds. */
   table(): string {
-    const head = ['CPU µs per write', 'Receiving member', 'Each other member', 'Client', 'Kernel', 'Idle cores'];
+    const head = [
+      'CPU µs per write',
+      'Receiving member',
+      'Each other member',
+      'Client',
+      'Kernel',
+      'Idle cores',
+    ];
     const rows = [...this.rounds].map(([name, costs]) => {
       const medianOf = (part: keyof WriteCost): number => median(costs.map((cost) => cost[part]));
       const times = (['member', 'otherMember', 'client'] as const).map(medianOf);

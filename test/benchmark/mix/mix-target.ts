@@ -118,7 +118,11 @@ export class MixTarget {
     await this.stop();
     await this.cluster.start();
     await this.findLeader();
-    // Our members load their HTTP application now, and not in the middle of a round.
+    await this.finishStart();
+  }
+
+  /** Makes our members load their HTTP application now, and not in the middle of a round. */
+  async finishStart(): Promise<void> {
     for (const member of this.cluster.members) await this.metrics(member);
   }
 

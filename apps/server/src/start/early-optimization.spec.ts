@@ -26,8 +26,11 @@ describe('early optimization', () => {
     expect(optimizationFlag(release)).toBe(expected);
   });
 
-  it.skipIf(optimizationFlag() === undefined)('optimizes a function that V8 would still interpret', async () => {
-    expect(await isOptimized(undefined)).toBe(false);
-    expect(await isOptimized(optimizationFlag())).toBe(true);
-  });
+  it.skipIf(optimizationFlag() === undefined)(
+    'optimizes a function that V8 would still interpret',
+    async () => {
+      expect(await isOptimized(undefined)).toBe(false);
+      expect(await isOptimized(optimizationFlag())).toBe(true);
+    },
+  );
 });
