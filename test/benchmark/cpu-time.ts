@@ -8,7 +8,7 @@ export interface CpuTime {
 
 const microsecondsPerTick = 10_000;
 
-/** The time of processes and of their children that have ended (proc(5), fields 14 to 17). NaN except on Linux. */
+/** The time of processes and of their children that have exited (proc(5), fields 14 to 17). NaN except on Linux. */
 export function cpuTimeOf(pids: readonly number[]): CpuTime {
   if (process.platform !== 'linux') return { total: Number.NaN, kernel: Number.NaN };
   let [total, kernel] = [0, 0];
@@ -19,4 +19,12 @@ export function cpuTimeOf(pids: readonly number[]): CpuTime {
     kernel += (system + childSystem) * microsecondsPerTick;
   }
   return { total, kernel };
+}
+
+/** The time of all cores since boot. Idle time includes waiting for the disk. NaN except on Linux. */
+export function coreTicks(): { idleTicks: number; allTicks: number } {
+  if (process.platform !== 'linux') return { idleTicks: Number.NaN, allTicks: Number.NaN };
+  // user, nice, system, idle, iowait, irq, softirq and steal
+  const ticks = readFileSync('/proc/stat', 'utf8').split(/\s+/).slice(1, 9).map(Number);
+  return { idleTicks: ticks[3] + ticks[4], allTicks: ticks.reduce((sum, each) => sum + each) };
 }

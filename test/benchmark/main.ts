@@ -223,9 +223,7 @@ async function main(): Promise<void> {
   if (parts.includes('watch'))
     comparisons.push(await withTargets((targets) => compareWatch(targets, effort)));
   if (comparisons.length > 0) process.stdout.write(`${comparisonTable(comparisons)}\n\n`);
-  const millionKeys = parts.includes('keys')
-    ? await withTargets((targets) => measureMillionKeys(targets, keys, effort.seconds))
-    : undefined;
+  const millionKeys = parts.includes('keys') ? await measureMillionKeys(keys, effort.rounds) : undefined;
   if (millionKeys !== undefined) process.stdout.write(`${millionKeyTable(millionKeys)}\n\n`);
   const cluster = await clusterFigures(parts, effort);
   const sdk = parts.includes('sdk') ? await sdkFigures(effort) : undefined;

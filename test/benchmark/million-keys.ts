@@ -1,6 +1,6 @@
 import { KeyLoad, percentile } from './key-load.js';
 import { alternate, median } from './rounds.js';
-import { type Target, type TargetName } from './target.js';
+import { type Target, type TargetName, withTargets } from './target.js';
 
 export interface MillionKeyFigures {
   readonly keys: number;
@@ -25,37 +25,31 @@ export interface MillionKeyFigures {
 const fewKeys = 10_000;
 const inFlight = 50;
 const names = ['conclave', 'etcd'] as const;
+/** Longer than two flush intervals, so that each side pays for its own flushes. */
+const putBlockSeconds = 5;
 
 type Each<T> = Record<TargetName, T>;
+type Memory = ReturnType<Target['memory']>;
+type Speed = Record<'puts' | 'gets' | 'putP99s', Each<number[]>>;
 
 /**
- * Measures memory, restart and speed with many keys of 32 bytes and values of 256 bytes. Rates are medians of
- * alternating rounds of one second, at least ten of them.
+ * Measures memory, restart and speed with many keys of 32 bytes and values of 256 bytes.
+ *
+ * @param peer the executable of a Conclave build that replaces etcd.
  */
 export async function measureMillionKeys(
-  targets: Readonly<Each<Target>>,
   keys: number,
-  seconds: number,
+  rounds: number,
+  peer?: string,
 ): Promise<Each<MillionKeyFigures>> {
-  const loads = await inTurn((name) => new KeyLoad(targets[name], 4));
-  const fill = (from: number, to: number): Promise<Each<ReturnType<Target['memory']>>> =>
-    inTurn(async (name) => {
-      await loads[name].fill(from, to, (done) => {
-        if (done % 100_000 === 0) process.stderr.write(`  ${targets[name].name}: ${done} keys\n`);
-      });
-      return targets[name].memory();
-    });
-  const rounds = Math.max(10, seconds * 2);
-  await fill(0, fewKeys);
-  const few = await measureSpeed(loads, fewKeys, rounds);
-  const filled = await fill(fewKeys, keys);
-  const all = await measureSpeed(loads, keys, rounds);
-  return inTurn(async (name) => {
-    await loads[name].close();
-    return {
+  // These stores are separate, because the faster side would enter the memory comparison with a longer history.
+  const few = await withTargets((targets) => measureFilled(targets, fewKeys, rounds), peer);
+  return withTargets(async (targets) => {
+    const all = await measureFilled(targets, keys, rounds);
+    return inTurn(async (name) => ({
       keys,
-      residentMegabytes: filled[name].resident / 1e6,
-      anonymousMegabytes: filled[name].anonymous / 1e6,
+      residentMegabytes: all.memory[name].resident / 1e6,
+      anonymousMegabytes: all.memory[name].anonymous / 1e6,
       ...(await measureRestart(targets[name])),
       putsFew: median(few.puts[name]),
       putsAll: median(all.puts[name]),
@@ -63,27 +57,51 @@ export async function measureMillionKeys(
       getsAll: median(all.gets[name]),
       putP99Ms: median(all.putP99s[name]),
       putP99WorstSecondMs: Math.max(...all.putP99s[name]),
-    };
-  });
+    }));
+  }, peer);
 }
 
-async function inTurn<T>(make: (name: TargetName) => T | Promise<T>): Promise<Each<T>> {
-  return { conclave: await make('conclave'), etcd: await make('etcd') };
+async function inTurn<T>(run: (name: TargetName) => T | Promise<T>): Promise<Each<T>> {
+  return { conclave: await run('conclave'), etcd: await run('etcd') };
 }
 
-async function measureSpeed(
-  loads: Each<KeyLoad>,
+async function measureFilled(
+  targets: Readonly<Each<Target>>,
   keys: number,
   rounds: number,
-): Promise<Record<'puts' | 'gets' | 'putP99s', Each<number[]>>> {
-  const putP99s: Each<number[]> = { conclave: [], etcd: [] };
-  const rates = (kind: 'put' | 'get'): Promise<Each<number[]>> =>
-    alternate(`random ${kind}s at ${keys} keys`, names, rounds, async (name) => {
-      const { latencies, perSecond } = await loads[name].run(kind, keys, 1, inFlight);
-      if (kind === 'put') putP99s[name].push(percentile(latencies, 0.99));
-      return perSecond;
+): Promise<Speed & { memory: Each<Memory> }> {
+  const loads = await inTurn((name) => new KeyLoad(targets[name], 4));
+  try {
+    const memory = await inTurn(async (name) => {
+      // A member loads its HTTP application on first use or after 30 seconds. Both sides must include it.
+      await (await fetch(`${targets[name].url}/metrics`)).text();
+      await loads[name].fill(0, keys, (done) => {
+        if (done % 100_000 === 0) process.stderr.write(`  ${name}: ${done} keys\n`);
+      });
+      return targets[name].memory();
     });
-  return { puts: await rates('put'), gets: await rates('get'), putP99s };
+    return { memory, ...(await measureSpeed(loads, keys, rounds)) };
+  } finally {
+    await inTurn((name) => loads[name].close());
+  }
+}
+
+/** Returns a figure for each second. A round has two seconds of gets, or a block of puts. */
+async function measureSpeed(loads: Each<KeyLoad>, keys: number, rounds: number): Promise<Speed> {
+  const puts: Each<number[]> = { conclave: [], etcd: [] };
+  const putP99s: Each<number[]> = { conclave: [], etcd: [] };
+  await alternate(`random puts at ${keys} keys`, names, rounds, async (name) => {
+    for (let second = 0; second < putBlockSeconds; second++) {
+      const { latencies, perSecond } = await loads[name].run('put', keys, 1, inFlight);
+      puts[name].push(perSecond);
+      putP99s[name].push(percentile(latencies, 0.99));
+    }
+    return median(puts[name].slice(-putBlockSeconds));
+  });
+  const gets = await alternate(`random gets at ${keys} keys`, names, 2 * rounds, async (name) => {
+    return (await loads[name].run('get', keys, 1, inFlight)).perSecond;
+  });
+  return { puts, gets, putP99s };
 }
 
 async function measureRestart(

@@ -42,7 +42,7 @@ export async function compareBuilds(
   const rows = rates.map((rate) => ({ ...comparedRow(rate, peer), atLeast: floor }));
   if (rows.length > 0) process.stdout.write(`${ratioRowTable(rows)}\n\n`);
   if (!'keys'.includes(shape)) return;
-  const filled = await withTargets((targets) => measureMillionKeys(targets, keys, effort.seconds), program);
+  const filled = await measureMillionKeys(keys, effort.rounds, program);
   process.stdout.write(`${millionKeyTable(filled, peer)}\n\n`);
 }
 

@@ -58,6 +58,7 @@ export async function profileMix(
       ...profiledLoads.filter(({ name }) => name.includes(nameContains)),
       ...mixRows(await prepare(target.call), nameContains),
     ];
+    await target.finishStart();
     if (setting.asUser) await target.logIn();
     const runs: Run[] = [];
     for (const row of rows) {

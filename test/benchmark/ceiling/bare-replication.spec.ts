@@ -9,10 +9,12 @@ it.each(['leader', 'follower'] as const)(
   async (role) => {
     const folder = mkdtempSync(join(tmpdir(), 'bare-replication-'));
     const files = [join(folder, 'leader'), join(folder, 'follower')];
-    const leader = await BareLeader.listen(new BareLog(files[0]));
-    const follower = await BareFollower.join(new BareLog(files[1]), leader.port);
+    const logs = files.map((file) => new BareLog(file));
+    const leader = await BareLeader.listen(logs[0]);
+    const follower = await BareFollower.join(logs[1], leader.port);
     onTestFinished(() => {
       leader.close();
+      for (const log of logs) log.close();
       rmSync(folder, { recursive: true });
     });
     const logsWith = (text: string) =>

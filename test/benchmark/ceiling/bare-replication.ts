@@ -1,8 +1,8 @@
 import { once } from 'node:events';
-import { fdatasyncSync, openSync, writeSync } from 'node:fs';
+import { closeSync, fdatasyncSync, openSync, writeSync } from 'node:fs';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 
-// Only what a replicated write cannot omit: plain TCP, and one sync per batch on each main thread.
+// Minimal replication: plain TCP, and one sync per batch on each main thread.
 
 const fileBytes = 4 * 2 ** 20;
 const headerBytes = 8;
@@ -23,6 +23,10 @@ export class BareLog {
     if (this.offset + bytes.length > fileBytes) this.offset = 0;
     this.offset += writeSync(this.file, bytes, 0, bytes.length, this.offset);
     fdatasyncSync(this.file);
+  }
+
+  close(): void {
+    closeSync(this.file);
   }
 }
 
@@ -62,6 +66,7 @@ abstract class BareReplica {
   private readonly pending: { batch: number; done: () => void }[] = [];
   private lastBatch = 0;
 
+  /** @param bytes must not be empty, because an empty frame is an acknowledgement. */
   propose(bytes: Uint8Array, done: () => void): void {
     if (this.collected.length === 0) setImmediate(() => this.flush());
     this.collected.push(Buffer.from(bytes));
@@ -119,7 +124,7 @@ export class BareLeader extends BareReplica {
         else this.propose(bytes, () => send(socket, { batch, bytes: noBytes }));
       }
     });
-    // Tells the follower that it has joined.
+    // Notifies the follower that it has joined.
     send(socket, { batch: 0, bytes: noBytes });
   }
 }

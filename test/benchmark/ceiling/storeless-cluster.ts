@@ -29,11 +29,11 @@ export class StorelessCluster {
     const ports: StorelessPorts[] = [];
     try {
       while (servers.length < members) {
-        const words = [
+        const args = [
           join(folder, `log-${servers.length}`),
           ...ports.slice(0, 1).map(({ peer }) => `${peer}`),
         ];
-        const server = fork(new URL('./storeless-server.js', import.meta.url), words);
+        const server = fork(new URL('./storeless-server.js', import.meta.url), args);
         servers.push(server);
         const signal = AbortSignal.timeout(30_000);
         ports.push(...((await once(server, 'message', { signal })).slice(0, 1) as StorelessPorts[]));

@@ -56,6 +56,7 @@ export async function measureLatency(
         rows.push(...measured);
       } catch (error) {
         process.stdout.write(`Row "${shape}" failed and is left out: ${String(error)}\n\n`);
+        stage.costs.discard(shape);
         process.exitCode = 1;
       } finally {
         await stage.endRow();

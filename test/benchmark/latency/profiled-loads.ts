@@ -4,16 +4,16 @@ import { type MixTarget } from '../mix/mix-target.js';
 import { type Acquire, competitors, contendedRates, lockRate, sdkLock } from './lock-loads.js';
 import { steadyPutP99, steadyRate } from './put-loads.js';
 
-/** The latency loads that the mix lacks, for `--only=profile`. The profile omits the first half, which warms up. */
+/** The latency loads that the mix lacks, for `--only=profile`. */
 export const profiledLoads: readonly Pick<MixRow, 'name' | 'run'>[] = [
   {
     name: 'SDK lock, uncontended',
-    run: (target, { seconds }) => withLocks(target, 1, ([acquire]) => lockRate(acquire, 2 * seconds)),
+    run: (target, { seconds }) => withLocks(target, 1, ([acquire]) => lockRate(acquire, seconds)),
   },
   {
     name: 'SDK lock, hand-offs',
     run: (target, { seconds }) =>
-      withLocks(target, competitors, async (locks) => (await contendedRates(locks, 2 * seconds)).handOffs),
+      withLocks(target, competitors, async (locks) => (await contendedRates(locks, seconds)).handOffs),
   },
   {
     name: 'put at a steady rate',
@@ -21,6 +21,7 @@ export const profiledLoads: readonly Pick<MixRow, 'name' | 'run'>[] = [
   },
 ];
 
+/** Runs the load twice, because the profile covers only the second half of a run. */
 async function withLocks(
   target: MixTarget,
   count: number,
@@ -28,6 +29,7 @@ async function withLocks(
 ): Promise<number> {
   const clients = Array.from({ length: count }, () => createClient(target.clientOptions));
   try {
+    await load(clients.map(sdkLock));
     return await load(clients.map(sdkLock));
   } finally {
     await Promise.all(clients.map((client) => client.close()));

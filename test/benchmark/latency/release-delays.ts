@@ -16,44 +16,68 @@ import { previousRelease, type Stage } from './stage.js';
 
 const releasesPerRound = 2;
 const unit = ' ms';
-const withoutPreflight = 'without preflight';
+
+/** The figures of a fleet's instances, and the time until the center responded to each measured release. */
+interface FleetResult {
+  readonly delays: Figures;
+  readonly responseMs: readonly number[];
+}
 
 /**
- * Releases in turns to three fleets: this build's server and SDK, the previous release's, and this build's server
- * with the previous SDK, which takes no part in preflight.
+ * Compares this build with the previous release. For the ceiling it does so again with the previous SDK on this
+ * build's server, because that SDK does not participate in preflight.
  */
 export async function releaseDelays(stage: Stage, rounds: number, instances: number): Promise<RatioRow[]> {
-  const task = { warmUps, releases: warmUps + rounds * releasesPerRound, releasesPerRound };
-  const earlierTask = { ...task, sdk: releasedSdk(previousRelease) };
-  const fleets = {
-    Conclave: await start(stage, await stage.temporary(3), instances, task),
-    [previousRelease]: await start(stage, await stage.temporary(3, previousRelease), instances, earlierTask),
-    [withoutPreflight]: await start(stage, await stage.temporary(3), instances, earlierTask),
-  };
-  const names = ['Conclave', previousRelease, withoutPreflight] as const;
-  const responseMs = await alternate('release (ms until saved and released)', names, task.releases, (name) =>
-    fleets[name].release(),
-  );
-  const response = (name: (typeof names)[number]): Series => ({
-    name,
-    figures: responseMs[name].slice(warmUps),
-  });
-  const earlier = await fleets[previousRelease].figures();
+  const [ours, earlier] = await releaseInTurns(stage, rounds, instances, {});
+  const [unchecked, itsPeer] = await releaseInTurns(stage, rounds, instances, earlierSdk());
   return [
-    ...delayRows(instances, rounds, await fleets.Conclave.figures(), earlier),
+    ...delayRows(instances, rounds, ours.delays, earlier.delays),
     {
-      name: 'Its ceiling: instances that take no part in preflight',
+      name: `Its ceiling: this server with the SDK of ${previousRelease}, so without preflight`,
       unit,
-      dividend: byRound(withoutPreflight, rounds, await fleets[withoutPreflight].figures(), 'medianMs'),
-      divisor: byRound(previousRelease, rounds, earlier, 'medianMs'),
+      dividend: byRound('Conclave', rounds, unchecked.delays, 'medianMs'),
+      divisor: byRound(previousRelease, rounds, itsPeer.delays, 'medianMs'),
     },
     {
-      name: `Its profile: saving and releasing until the center responds, over ${previousRelease}`,
+      name: `Response time of saving and releasing, over ${previousRelease}`,
       unit,
-      dividend: response('Conclave'),
-      divisor: response(previousRelease),
+      dividend: { name: 'Conclave', figures: ours.responseMs },
+      divisor: { name: previousRelease, figures: earlier.responseMs },
     },
   ];
+}
+
+function earlierSdk(): Pick<FleetTask, 'sdk'> {
+  return { sdk: releasedSdk(previousRelease) };
+}
+
+/** Releases in turns to a fleet on this build's server and to one with the previous release's server and SDK. */
+async function releaseInTurns(
+  stage: Stage,
+  rounds: number,
+  instances: number,
+  sdk: Pick<FleetTask, 'sdk'>,
+): Promise<FleetResult[]> {
+  const task = { warmUps, releases: warmUps + rounds * releasesPerRound, releasesPerRound };
+  const fleets = {
+    Conclave: await start(stage, await stage.temporary(3), instances, { ...task, ...sdk }),
+    [previousRelease]: await start(stage, await stage.temporary(3, previousRelease), instances, {
+      ...task,
+      ...earlierSdk(),
+    }),
+  };
+  const names = ['Conclave', previousRelease] as const;
+  const times = await alternate('release (ms until saved and released)', names, task.releases, (name) =>
+    fleets[name].release(),
+  );
+  const results = await Promise.all(
+    names.map(async (name) => ({
+      delays: await fleets[name].figures(),
+      responseMs: times[name].slice(warmUps),
+    })),
+  );
+  await stage.endRow();
+  return results;
 }
 
 function byRound(name: string, rounds: number, figures: Figures, figure: string): Series {

@@ -1,5 +1,4 @@
-import { cpus } from 'node:os';
-import { cpuTimeOf } from '../cpu-time.js';
+import { coreTicks, cpuTimeOf } from '../cpu-time.js';
 import { table, thousands } from '../report.js';
 import { median } from '../rounds.js';
 import { type PutTarget } from './put-loads.js';
@@ -9,9 +8,9 @@ interface WriteCost {
   readonly member: number;
   readonly otherMember: number;
   readonly client: number;
-  /** The share of the members' time that is spent in the kernel. */
+  /** The fraction of the members' time that is spent in the kernel. */
   readonly kernel: number;
-  /** The share of the machine's cores that had no work. */
+  /** The fraction of the cores' time in which they were idle or waited for the disk. */
   readonly idle: number;
 }
 
@@ -24,16 +23,21 @@ export class WriteCosts {
     const before = await countersOf(target);
     const figure = await load();
     const after = await countersOf(target);
-    const added = (counter: keyof typeof after): number => after[counter] - before[counter];
+    const added = (counter: Counter): number => after[counter] - before[counter];
     const cost = {
       member: added('member') / added('writes'),
       otherMember: added('otherMembers') / (target.pids.length - 1) / added('writes'),
       client: added('client') / added('writes'),
       kernel: added('kernel') / (added('member') + added('otherMembers')),
-      idle: added('idleMs') / added('coreMs'),
+      idle: added('idleTicks') / added('allTicks'),
     };
     this.rounds.set(name, [...(this.rounds.get(name) ?? []), cost]);
     return figure;
+  }
+
+  /** Removes the rounds of a row that has failed. */
+  discard(title: string): void {
+    for (const name of this.rounds.keys()) if (name.startsWith(`${title}:`)) this.rounds.delete(name);
   }
 
   /** Medians of the rounds. */
@@ -49,18 +53,20 @@ export class WriteCosts {
     const rows = [...this.rounds].map(([name, costs]) => {
       const medianOf = (part: keyof WriteCost): number => median(costs.map((cost) => cost[part]));
       const times = (['member', 'otherMember', 'client'] as const).map(medianOf);
-      const shares = (['kernel', 'idle'] as const).map(medianOf);
+      const fractions = (['kernel', 'idle'] as const).map(medianOf);
       return [
         name,
         ...times.map((time) => (Number.isNaN(time) ? '' : thousands(time))),
-        ...shares.map((share) => (Number.isNaN(share) ? '' : `${(share * 100).toFixed(0)}%`)),
+        ...fractions.map((part) => (Number.isNaN(part) ? '' : `${(part * 100).toFixed(0)}%`)),
       ];
     });
     return rows.length === 0 ? '' : `${table(head, rows)}\n\n`;
   }
 }
 
-async function countersOf(target: PutTarget) {
+type Counter = 'writes' | 'member' | 'otherMembers' | 'kernel' | 'client' | 'idleTicks' | 'allTicks';
+
+async function countersOf(target: PutTarget): Promise<Record<Counter, number>> {
   const { pids } = target;
   const [member, others] = [cpuTimeOf(pids.slice(0, 1)), cpuTimeOf(pids.slice(1))];
   return {
@@ -69,7 +75,6 @@ async function countersOf(target: PutTarget) {
     otherMembers: others.total,
     kernel: member.kernel + others.kernel,
     client: cpuTimeOf([process.pid]).total,
-    idleMs: cpus().reduce((sum, { times }) => sum + times.idle, 0),
-    coreMs: cpus().reduce((sum, { times }) => sum + times.idle + times.user + times.sys + times.irq, 0),
+    ...coreTicks(),
   };
 }

@@ -1,15 +1,15 @@
 import { setFlagsFromString } from 'node:v8';
 
 /**
- * The flag that makes V8 optimize a function after about an eighth of the usual number of calls. V8 prints an error
- * for an unknown flag, so releases other than those of Node 20 (11.3), 22 (12) and 24 (13) keep their default.
+ * The flag that makes V8's TurboFan compile a function after about an eighth of the usual number of calls. V8 prints an error
+ * for an unknown flag, so releases other than those of Node 20 (11.3) and 22 to 24 (12 and 13) keep their default.
  */
 export function optimizationFlag(release: string = process.versions.v8): string | undefined {
   if (release.startsWith('11.3.')) return '--interrupt-budget=8000';
   return /^1[23]\./.test(release) ? '--invocation-count-for-turbofan=375' : undefined;
 }
 
-/** Most functions run once per request, so by default a member serves thousands of requests with unoptimized code. */
+/** Most functions run once per request, so by default a member serves thousands of requests with slower code. */
 export function optimizeEarly(): void {
   const flag = optimizationFlag();
   if (flag !== undefined) setFlagsFromString(flag);

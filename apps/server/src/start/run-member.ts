@@ -43,7 +43,7 @@ export async function runMember(
   try {
     const server = await startServer(options, { logger, registry, threads });
     lifecycle.watch(server);
-    // Not before, because code that runs only during the start is not worth compiling.
+    // Not earlier, because code that only opens the store is not worth optimizing.
     optimizeEarly();
     void server.ready.then(() => manager.ready()).catch(() => undefined);
   } catch (error) {
