@@ -11,6 +11,7 @@ import { type ClientWarning, type Host, nodeHost } from './base/host.js';
 import { type KvStore } from './base/kv-store.js';
 import { CountedHold, heldUntil, heldWhileSubscribed } from './base/process-hold.js';
 import { type Clock, nodeRuntime, type Runtime } from './base/runtime.js';
+import { Stop } from './base/stop.js';
 import { StoreOutage } from './base/store-outage.js';
 import { type TelemetryOptions } from './base/telemetry-options.js';
 import { telemetryOf } from './base/telemetry.js';
@@ -173,6 +174,8 @@ export class StoreClient implements ConclaveClient {
   readonly store: KvStore;
   private readonly closing = manyListenersController();
   private readonly acquiring = manyListenersController();
+  /** Aborts at the end of `close`, whereas `closing` aborts at its beginning. */
+  private readonly disconnected = new Stop();
   private readonly context: ConcurrencyContext;
   /**
    * Access to the store for background work that no caller waits for, such as keeping configuration up to
@@ -202,9 +205,9 @@ export class StoreClient implements ConclaveClient {
     this.holds = new CountedHold(() => hold?.() ?? (() => undefined));
     this.host = hold === undefined ? unheld : { ...unheld, hold: () => this.holds.hold() };
     this.store = hold === undefined ? store : new HeldStore(store, this.host);
-    this.background = new StoreAccess(store, runtime, backoff, keyPrefix, unheld);
+    this.background = new StoreAccess(store, runtime, backoff, keyPrefix, unheld, this.disconnected);
     const calls = hold === undefined ? store : new HeldCalls(store, this.host);
-    const access = new StoreAccess(calls, runtime, backoff, keyPrefix, this.host);
+    const access = new StoreAccess(calls, runtime, backoff, keyPrefix, this.host, this.disconnected);
     this.kv = access.kv;
     this.watch = access.watches;
     this.leases = access.leases;
@@ -315,6 +318,7 @@ export class StoreClient implements ConclaveClient {
     this.acquiring.abort(new ClosedError());
     await heldUntil(this.host, () => settledWithin(this.runtime.clock, drainMs, this.giveBack()));
     this.network.close();
+    this.disconnected.abort();
     this.holds.end();
   }
 

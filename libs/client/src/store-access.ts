@@ -3,6 +3,7 @@ import { type Host } from './base/host.js';
 import { KeyNamespace } from './base/key-range.js';
 import { type KvStore } from './base/kv-store.js';
 import { type Runtime } from './base/runtime.js';
+import { type Stop } from './base/stop.js';
 import { Kv } from './kv/kv.js';
 import { Leases } from './lease/leases.js';
 import { Watches } from './watch/watches.js';
@@ -19,15 +20,22 @@ export class StoreAccess {
   /** These names are the full names of the keys in the store. */
   readonly absolute: { readonly kv: Kv; readonly watches: Watches };
 
-  constructor(store: KvStore, runtime: Runtime, backoff: BackoffOptions, keyPrefix: string, host: Host) {
+  constructor(
+    store: KvStore,
+    runtime: Runtime,
+    backoff: BackoffOptions,
+    keyPrefix: string,
+    host: Host,
+    closed: Stop,
+  ) {
     const names = new KeyNamespace(keyPrefix);
     const absolute = new KeyNamespace('');
     this.kv = new Kv(store, names);
-    this.watches = new Watches(store, names, runtime, backoff, host);
+    this.watches = new Watches(store, names, runtime, backoff, host, closed);
     this.leases = new Leases(store, names, runtime.clock, host);
     this.absolute = {
       kv: new Kv(store, absolute),
-      watches: new Watches(store, absolute, runtime, backoff, host),
+      watches: new Watches(store, absolute, runtime, backoff, host, closed),
     };
   }
 }

@@ -10,6 +10,7 @@ import { type CacheStore } from '../cache/cache-store.js';
 import { type Runtime } from '../base/runtime.js';
 import { heldWhileSubscribed, type Holder } from '../base/process-hold.js';
 import { observedMonitor } from './observed-watch.js';
+import { Stop } from '../base/stop.js';
 import { type Telemetry } from '../base/telemetry.js';
 import { type IteratedBatch, iterateBatches } from './iterate.js';
 import { keptStateOf } from './kept-state.js';
@@ -102,6 +103,8 @@ export class Watches {
     private readonly runtime: Runtime,
     private readonly backoff: BackoffOptions,
     private readonly surroundings: WatchSurroundings = nodeHost,
+    /** Completes all watches. They would otherwise notice at their next retry, whose timer lets the process exit. */
+    private readonly closed = new Stop(),
   ) {
     this.states = new SharedStates(runtime.clock);
     const { telemetry } = surroundings;
@@ -206,6 +209,6 @@ export class Watches {
     const noteCluster = (signal: WatchSignal): void => {
       if (signal.kind === 'batch') this.clusterIdSeen = signal.clusterId;
     };
-    return signals$.pipe(tap(noteCluster));
+    return signals$.pipe(tap(noteCluster), takeUntil(aborted$(this.closed)));
   }
 }

@@ -90,3 +90,23 @@ describe('a stream that is broken on the way', () => {
     },
   );
 });
+
+describe('closing a client', () => {
+  it.each(['open', 'waiting to reopen'])('completes a watch that is %s, without a timer', async (state) => {
+    const { clock, network, client } = world();
+    const watch = watching(client);
+    const loop = outcomeOf(
+      client.watch.iterate('k', { fromRevision: 5n, trackKeys: false })[Symbol.asyncIterator]().next(),
+    );
+    await clock.settle();
+    if (state !== 'open') {
+      for (const { observer } of network.streams)
+        observer.end(new TransportError(GrpcStatus.Internal, 'reset', true));
+      await clock.settle();
+    }
+    await client.close();
+    await clock.settle();
+    expect(watch.value).toBe('completed');
+    expect(loop.value).toMatchObject({ done: true });
+  });
+});
