@@ -24,16 +24,16 @@ interface FleetResult {
 }
 
 /**
- * Compares this build with the previous release. For the ceiling it does so again with the previous SDK on this
- * build's server, because that SDK does not participate in preflight.
+ * Compares this build with the previous release. For the ceiling it does so again with this build's SDK on the
+ * previous release's server, which has no preflight or other checks of a release.
  */
 export async function releaseDelays(stage: Stage, rounds: number, instances: number): Promise<RatioRow[]> {
-  const [ours, earlier] = await releaseInTurns(stage, rounds, instances, {});
-  const [unchecked, itsPeer] = await releaseInTurns(stage, rounds, instances, earlierSdk());
+  const [ours, earlier] = await releaseInTurns(stage, rounds, instances);
+  const [unchecked, itsPeer] = await releaseInTurns(stage, rounds, instances, previousRelease);
   return [
     ...delayRows(instances, rounds, ours.delays, earlier.delays),
     {
-      name: `Its ceiling: this server with the SDK of ${previousRelease}, so without preflight`,
+      name: `Its ceiling: this SDK with the server of ${previousRelease}, which has no preflight`,
       unit,
       dividend: byRound('Conclave', rounds, unchecked.delays, 'medianMs'),
       divisor: byRound(previousRelease, rounds, itsPeer.delays, 'medianMs'),
@@ -47,23 +47,19 @@ export async function releaseDelays(stage: Stage, rounds: number, instances: num
   ];
 }
 
-function earlierSdk(): Pick<FleetTask, 'sdk'> {
-  return { sdk: releasedSdk(previousRelease) };
-}
-
-/** Releases in turns to a fleet on this build's server and to one with the previous release's server and SDK. */
+/** Releases in turns to a fleet with this build's SDK and to one with the previous release's server and SDK. */
 async function releaseInTurns(
   stage: Stage,
   rounds: number,
   instances: number,
-  sdk: Pick<FleetTask, 'sdk'>,
+  serverRelease?: string,
 ): Promise<FleetResult[]> {
   const task = { warmUps, releases: warmUps + rounds * releasesPerRound, releasesPerRound };
   const fleets = {
-    Conclave: await start(stage, await stage.temporary(3), instances, { ...task, ...sdk }),
+    Conclave: await start(stage, await stage.temporary(3, serverRelease), instances, task),
     [previousRelease]: await start(stage, await stage.temporary(3, previousRelease), instances, {
       ...task,
-      ...earlierSdk(),
+      sdk: releasedSdk(previousRelease),
     }),
   };
   const names = ['Conclave', previousRelease] as const;
