@@ -47,7 +47,6 @@ async function measure(
   const large = { ...put, connections: 100, message, seconds: 1 };
   return [
     await row('get, 100 connections', rangeLoad(100, 1, short)),
-    await row('put, 1 connection', put),
     await row('put, value of 100 KB', large, async () => (await disk.write(1)) / largeValue.length),
   ];
 }
