@@ -39,6 +39,12 @@ export async function releaseDelays(stage: Stage, rounds: number, instances: num
       divisor: byRound(previousRelease, rounds, itsPeer.delays, 'medianMs'),
     },
     {
+      name: `Ceiling of p99 over median: this SDK with the server of ${previousRelease}`,
+      unit,
+      dividend: { name: 'p99', figures: [unchecked.delays['p99Ms']] },
+      divisor: { name: 'median', figures: [unchecked.delays['medianMs']] },
+    },
+    {
       name: `Response time of saving and releasing, over ${previousRelease}`,
       unit,
       dividend: { name: 'Conclave', figures: ours.responseMs },
