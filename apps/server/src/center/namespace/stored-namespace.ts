@@ -79,3 +79,10 @@ export async function readRelease(
   // A release whose row has a lease was never in force.
   return entry === null || entry.lease !== 0n ? undefined : decodeRelease(entry.text);
 }
+
+const numberDigits = 20;
+
+/** The prefix of a namespace's release rows. */
+export function releasesPrefix(id: NamespaceId): string {
+  return releaseKey(id, 0n).slice(0, -numberDigits);
+}

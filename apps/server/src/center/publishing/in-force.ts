@@ -7,9 +7,9 @@ import {
   grayKey,
   type NamespaceId,
   parseKey,
-  releaseKey,
   rolloutOfRule,
 } from '@conclave/config-model';
+import { releasesPrefix } from '../namespace/stored-namespace.js';
 
 /** The state of a namespace before a release. */
 export interface InForce {
@@ -25,13 +25,6 @@ export interface InForce {
   /** The keys of all gray releases of this namespace's rollout, if it spans several namespaces. */
   readonly rolloutKeys: readonly string[];
 }
-
-/** The prefix of a namespace's release rows. */
-export function releasesPrefix(id: NamespaceId): string {
-  return releaseKey(id, 0n).slice(0, -numberDigits);
-}
-
-const numberDigits = 20;
 
 /** The prefix of the gray releases that belong to trials. Users cannot give a rule such a name. */
 export function trialsPrefix(id: NamespaceId): string {

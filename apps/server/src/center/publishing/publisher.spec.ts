@@ -17,7 +17,8 @@ import {
   releaseKey,
 } from '@conclave/config-model';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { readInForce, releasesPrefix } from './in-force.js';
+import { releasesPrefix } from '../namespace/stored-namespace.js';
+import { readInForce } from './in-force.js';
 import { Publisher } from './publisher.js';
 import { type DocumentToRelease, ReleaseConflictError, ReleaseRefusedError } from './release-request.js';
 

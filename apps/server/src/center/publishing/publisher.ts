@@ -23,7 +23,8 @@ import {
   type Row,
 } from '@conclave/config-model';
 import { auditEntry } from '../audit-log/audit-entry.js';
-import { type InForce, readInForce, releasesPrefix, trialsPrefix } from './in-force.js';
+import { releasesPrefix } from '../namespace/stored-namespace.js';
+import { type InForce, readInForce, trialsPrefix } from './in-force.js';
 import { auditSince, defaultHistory, firstKeptRelease, type KeptHistory } from './kept-history.js';
 import { changesOf } from './release-changes.js';
 import {

@@ -17,8 +17,8 @@ import { type Principal } from '../access/principal.js';
 import { AuditWriter } from '../audit-log/audit-writer.js';
 import { currentText } from '../keys/document-secrets.js';
 import { cleartextAt } from '../keys/namespace-cipher.js';
-import { readNamespace, type StoredNamespace } from '../namespace/stored-namespace.js';
-import { readInForce, releasesPrefix } from '../publishing/in-force.js';
+import { readNamespace, type StoredNamespace, releasesPrefix } from '../namespace/stored-namespace.js';
+import { readInForce } from '../publishing/in-force.js';
 import { StoreClient } from '../runtime/runtime.js';
 import { entriesUnder } from './entries-under.js';
 

@@ -25,8 +25,7 @@ import { KeyCopies } from '../keys/key-copies.js';
 import { KeyReaders } from '../keys/key-readers.js';
 import { KeyStore, retried, type StoredKeys } from '../keys/key-store.js';
 import { isSharedWith } from '../namespace/sharing.js';
-import { readNamespace } from '../namespace/stored-namespace.js';
-import { releasesPrefix } from '../publishing/in-force.js';
+import { readNamespace, releasesPrefix } from '../namespace/stored-namespace.js';
 import { StoreClient } from '../runtime/runtime.js';
 import { entriesUnder } from './entries-under.js';
 

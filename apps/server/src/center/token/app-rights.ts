@@ -13,7 +13,7 @@ import { StoreClients } from '../member/store-clients.js';
 import { includesRef } from '../namespace/dependents.js';
 import { LinkGraph } from '../namespace/link-graph.js';
 import { isPublic, isSharedWith } from '../namespace/sharing.js';
-import { releasesPrefix } from '../publishing/in-force.js';
+import { releasesPrefix } from '../namespace/stored-namespace.js';
 import { StoreClient } from '../runtime/runtime.js';
 import { LiveRows, ofKind } from '../store/live-rows.js';
 import { GrantRecords } from './grant-records.js';
