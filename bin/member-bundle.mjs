@@ -2,7 +2,14 @@
 import { statSync } from 'node:fs';
 
 const repository = new URL('../', import.meta.url);
-const projects = ['apps/server', 'libs/grpc', 'libs/protocol', 'libs/center-api', 'libs/config-model'];
+const projects = [
+  'apps/server',
+  'apps/center',
+  'libs/grpc',
+  'libs/protocol',
+  'libs/center-api',
+  'libs/config-model',
+];
 /** One of these files is written whenever a module of the bundle changes. */
 const inputs = [...projects.map((project) => `${project}/dist/.tsbuildinfo`), 'package-lock.json'];
 

@@ -48,7 +48,7 @@ function resolveName(from, name) {
 
 function ofPackage(name) {
   const [, folder, ...rest] = name.split('/');
-  const home = folder === 'server' ? 'apps/server/src' : `libs/${folder}/src`;
+  const home = `${['server', 'center'].includes(folder) ? 'apps' : 'libs'}/${folder}/src`;
   const entry = [home, ...rest].join('/');
   return files.has(`${entry}.ts`) ? `${entry}.ts` : `${entry}/index.ts`;
 }

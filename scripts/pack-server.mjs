@@ -15,7 +15,7 @@ const cliSources = 'apps/cli/src';
 const executable = 'bin/conclave';
 const embedded = `${source}/src/embed.ts`;
 /** How the executable names the modules that it loads here. */
-const builtModule = /'(?:\.\.\/)+apps\/(server|cli)\/dist\/([\w./-]+)\.js'/g;
+const builtModule = /'(?:\.\.\/)+apps\/(server|center|cli)\/dist\/([\w./-]+)\.js'/g;
 /** How it names packages. */
 const importedPackage = /import\('([a-z][\w-]*)'\)/g;
 /** How it finds the member in a checkout. */

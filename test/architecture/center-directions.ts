@@ -1,136 +1,37 @@
 import { type Direction } from './directions.js';
 
-export const center = 'apps/server/src/center';
+export const center = 'apps/center/src';
 
-/** The folders that every feature can import, each with its own imports. */
-const foundation: Readonly<Record<string, readonly string[]>> = {
-  runtime: [],
-  dto: [],
-  store: ['runtime'],
-  background: ['runtime', 'store'],
-  member: ['runtime', 'store'],
-  access: ['runtime', 'member'],
-  'audit-log': ['runtime', 'access/principal.ts', 'store/tombstones.ts'],
+/** The areas, lowest first, with the packages that only they can use. An area imports only from lower ones. */
+const areas: Readonly<Record<string, readonly string[]>> = {
+  platform: ['@conclave/grpc', '@conclave/protocol'],
+  catalogue: [],
+  fleet: ['@conclave/protocol', 'ws'],
+  identity: [],
+  pipeline: [],
+  activity: ['libsql', 'pg', 'reflect-metadata', 'typeorm'],
+  editing: [],
+  release: [],
+  application: ['@fastify/static', 'reflect-metadata'],
 };
 
-/** The other features that each feature can import. */
-const features: Readonly<Record<string, readonly string[]>> = {
-  activity: ['declared', 'history', 'index'],
-
-  approval: ['catalogue', 'cluster', 'declared', 'namespace', 'protection', 'publishing', 'release'],
-
-  audit: ['activity', 'index'],
-
-  catalogue: ['namespace'],
-
-  cluster: [],
-
-  coordination: [],
-
-  declared: ['index', 'instance', 'namespace'],
-
-  delivery: ['lifecycle', 'namespace', 'token'],
-
-  draft: ['catalogue', 'declared', 'history', 'keys', 'namespace'],
-
-  history: ['declared', 'namespace', 'protection', 'publishing'],
-
-  index: ['namespace'],
-
-  info: ['namespace', 'publishing'],
-
-  instance: ['namespace'],
-
-  keys: ['protection', 'instance', 'namespace', 'publishing'],
-
-  lifecycle: ['catalogue', 'declared', 'draft', 'keys', 'namespace', 'token'],
-
-  live: [],
-
-  preflight: ['instance', 'namespace', 'publishing'],
-
-  protection: ['namespace', 'publishing'],
-
-  release: [
-    'catalogue',
-    'declared',
-    'draft',
-    'instance',
-    'keys',
-    'namespace',
-    'preflight',
-    'protection',
-    'publishing',
-    'sharing',
-  ],
-
-  rollout: ['draft', 'instance', 'namespace', 'publishing', 'release'],
-
-  search: ['declared', 'catalogue', 'index', 'instance'],
-
-  secret: ['catalogue', 'draft', 'keys', 'namespace', 'publishing'],
-
-  securing: [],
-
-  sharing: ['namespace', 'publishing', 'token'],
-
-  token: ['namespace', 'publishing'],
-
-  trial: ['instance', 'publishing', 'release', 'sharing'],
-
-  users: ['token'],
-
-  webhook: ['catalogue'],
-};
-
-const libraries = [
+const packages = [
   '@conclave/center-api',
   '@conclave/client',
   '@conclave/config-model',
+  '@nestjs/',
+  'class-transformer',
+  'class-validator',
+  'fastify',
   'lru-cache',
   'node:',
   'rxjs',
 ];
-const nest = [...libraries, '@nestjs/', 'class-transformer', 'class-validator', 'fastify'];
 
-/** The packages that only some folders can use. */
-const ownPackages: Readonly<Record<string, readonly string[]>> = {
-  application: ['@fastify/static', 'reflect-metadata'],
-  cluster: ['@conclave/protocol'],
-  index: ['libsql', 'pg', 'reflect-metadata', 'typeorm'],
-  live: ['ws'],
-  member: ['@conclave/grpc', '@conclave/protocol'],
-};
+const folders = Object.keys(areas).map((area) => `${center}/${area}`);
 
-function direction(name: string, imports: readonly string[], packages = nest): Direction {
-  return {
-    folder: `${center}/${name}`,
-    mayImport: imports.map((other) => `${center}/${other}`),
-    packages: [...packages, ...(ownPackages[name] ?? [])],
-  };
-}
-
-const shared = Object.keys(foundation);
-const all = [...shared, ...Object.keys(features), 'namespace', 'publishing'];
-const process = direction('process', [...all, 'application'], [...libraries, '@conclave/grpc']);
-
-export const centerDirections: readonly Direction[] = [
-  ...Object.entries(foundation).map(([name, imports]) => direction(name, imports)),
-  ...Object.entries(features).map(([name, imports]) => direction(name, [...shared, ...imports])),
-  // `conclave dev` runs these two in the member's process, which must not load Nest for them.
-  direction('namespace', [], libraries),
-  direction(
-    'publishing',
-    ['namespace', 'audit-log/audit-entry.ts', 'audit-log/audit-events.ts', 'audit-log/changed-paths.ts'],
-    libraries,
-  ),
-  direction('application', all),
-  {
-    ...process,
-    mayImport: [
-      ...process.mayImport,
-      'apps/server/src/start/product-version.ts',
-      'apps/server/src/engine/platform/directory-lock.ts',
-    ],
-  },
-];
+export const centerDirections: readonly Direction[] = Object.values(areas).map((own, level) => ({
+  folder: folders[level],
+  mayImport: folders.slice(0, level),
+  packages: [...packages, ...own],
+}));

@@ -27,7 +27,19 @@ describe('the config center', () => {
   it('has import rules for every folder', () => {
     const ruled = centerDirections.map(({ folder }) => `${folder}/`);
     const unruled = files.filter(({ path }) => !ruled.some((folder) => path.startsWith(folder)));
-    expect(unruled.map(({ path }) => path)).toEqual([]);
+    const entryPoints = ['index', 'member', 'pipeline'].map((name) => `${center}/${name}.ts`);
+    expect(unruled.map(({ path }) => path)).toEqual(entryPoints);
+  });
+
+  it('loads no Nest for the member or for conclave dev', () => {
+    const loadsNest = (entry: string): boolean => {
+      const reached = new Set([`${center}/${entry}.ts`]);
+      for (const path of reached) {
+        for (const next of files.find((file) => file.path === path)?.imports ?? []) reached.add(next);
+      }
+      return [...reached].some((name) => name.startsWith('@nestjs/'));
+    };
+    expect(['index', 'member', 'pipeline'].filter(loadsNest)).toEqual(['index']);
   });
 
   it('passes the principal to every service method', () => {
@@ -59,6 +71,6 @@ describe('the config center', () => {
 
   it('encodes audit entries in one place', () => {
     const encoding = files.filter(({ text }) => text.includes('encodeAudit('));
-    expect(encoding.map(({ path }) => path)).toEqual([`${center}/audit-log/audit-entry.ts`]);
+    expect(encoding.map(({ path }) => path)).toEqual([`${center}/platform/audit-log/audit-entry.ts`]);
   });
 });

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { readSources, repositoryRoot } from './source-tree.js';
 
-const server = readSources().filter((file) => !file.isSpec && file.path.startsWith('apps/server/'));
+const server = readSources().filter((file) => !file.isSpec && /^apps\/(server|center)\//.test(file.path));
 
 /** The files of the server whose text has one of these words. */
 function filesWith(word: RegExp): string[] {
@@ -23,13 +23,13 @@ it('test/security/README.md names tests that exist', () => {
 describe('the server', () => {
   it('opens ports for others in one place, with all checks', () => {
     expect(filesWith(/\bopenPort\(/)).toEqual([
-      // The sockets of a config center lie in a folder of the member's user.
-      'apps/server/src/center/process/center-supervisor.ts',
       'apps/server/src/start/tls-context.ts',
+      // The sockets of a config center lie in a folder of the member's user.
+      'apps/server/src/supervisor/center-supervisor.ts',
     ]);
     expect(filesWith(/from 'node:(tls|https|http2)'/)).toEqual([
       // Only outgoing requests to webhook receivers.
-      'apps/server/src/center/webhook/webhook-sender.ts',
+      'apps/center/src/activity/webhook/webhook-sender.ts',
       'apps/server/src/health-check/health-check.ts',
       'apps/server/src/start/certificate-error.ts',
     ]);

@@ -49,7 +49,7 @@ it('documents the HTTP status of each config center error', () => {
 it('documents exactly the exit codes of the CLI and the server', () => {
   const cli = readPage('apps/cli/src/exit-codes.ts').match(/(?<=^ {2}\w+: )\d+/gm) ?? [];
   const server = readTexts()
-    .filter(({ path }) => path.startsWith('apps/server/'))
+    .filter(({ path }) => /^apps\/(server|center)\//.test(path))
     .flatMap(({ text }) => text.match(/(?<=^const exit[A-Z]\w* = )\d+(?=;)/gm) ?? []);
   const sigkill = '137';
   expect(documentedCodes('Exit codes')).toEqual([...new Set([...cli, ...server, sigkill])].sort());

@@ -9,7 +9,7 @@ import { readPage } from './markdown.js';
 import { programOf, responseSchemasModule } from './response-schemas.js';
 
 it("the OpenAPI response schemas match the controllers' return types", () => {
-  const path = 'apps/server/src/center/application/generated/response-schemas.ts';
+  const path = 'apps/center/src/application/generated/response-schemas.ts';
   const expected = responseSchemasModule();
   if (process.env['UPDATE_DOCS'] === '1') writeFileSync(join(repositoryRoot, path), expected);
   expect(readPage(path), 'the schemas are stale; run `npm run docs`').toBe(expected);

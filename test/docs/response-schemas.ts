@@ -4,7 +4,7 @@ import ts from 'typescript';
 import { repositoryRoot } from '../members/member-process.js';
 import { JsonSchemas } from './json-schemas.js';
 
-const center = join(repositoryRoot, 'apps/server/src/center');
+const center = join(repositoryRoot, 'apps/center/src');
 const api = join(repositoryRoot, 'libs/center-api/src/index.ts');
 /** The types that clients receive although no controller returns them. */
 const otherTypes = ['Failure', 'LiveEvent'];

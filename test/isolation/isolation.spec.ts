@@ -1,8 +1,8 @@
 import { type LiveEvent } from '@conclave/center-api';
 import { type SchemaObject } from '@nestjs/swagger';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { LiveService } from '../../apps/server/src/center/live/live.service.js';
-import { person } from '../../apps/server/src/center/testing/test-center.js';
+import { LiveService } from '../../apps/center/src/fleet/live/live.service.js';
+import { person } from '../../apps/center/src/testing/test-center.js';
 import { Contract } from './contract.js';
 import { type Example, example, requestOf } from './example.js';
 import { examples, story } from './examples.js';

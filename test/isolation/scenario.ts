@@ -1,7 +1,7 @@
 import { type LiveEvent } from '@conclave/center-api';
 import { centerPrefixes, decodeAudit } from '@conclave/config-model';
 import fc from 'fast-check';
-import { type Member } from '../../apps/server/src/center/runtime/runtime.js';
+import { type Member } from '../../apps/center/src/platform/runtime/runtime.js';
 import { type Contract } from './contract.js';
 import { type Activity, type Example, requestOf } from './example.js';
 import { examples, story } from './examples.js';

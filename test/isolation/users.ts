@@ -1,11 +1,11 @@
 import { createClient, grpcTransportOver } from '@conclave/client';
 import { GrpcChannel, GrpcError, nodeRuntime } from '@conclave/grpc';
 import { etcdserverpb as pb } from '@conclave/protocol';
-import { clusterSourcePaths } from '../../apps/server/src/center/cluster/cluster-source.js';
-import { EndpointSource } from '../../apps/server/src/center/cluster/endpoint-source.js';
-import { RefusedCallError } from '../../apps/server/src/center/member/member-calls.js';
-import { StoreUsers } from '../../apps/server/src/center/member/store-users.js';
-import { type Member } from '../../apps/server/src/center/runtime/runtime.js';
+import { clusterSourcePaths } from '../../apps/center/src/fleet/cluster/cluster-source.js';
+import { EndpointSource } from '../../apps/center/src/fleet/cluster/endpoint-source.js';
+import { RefusedCallError } from '../../apps/center/src/platform/member/member-calls.js';
+import { StoreUsers } from '../../apps/center/src/platform/member/store-users.js';
+import { type Member } from '../../apps/center/src/platform/runtime/runtime.js';
 import { startEmbedded } from '../../apps/server/src/embed.js';
 import { rolesOf, teamNames } from './team.js';
 

@@ -6,14 +6,14 @@ import { authorHeader, type LiveEvent } from '@conclave/center-api';
 import { type ConclaveClient } from '@conclave/client';
 import { type FakeClientOptions, type FakeConclave, fakeConclave } from '@conclave/client/testing';
 import { WebSocket } from 'ws';
-import { Principal } from '../../apps/server/src/center/access/principal.js';
-import { Sessions } from '../../apps/server/src/center/access/sessions.js';
-import { ProtectionService } from '../../apps/server/src/center/approval/protection.service.js';
-import { createKeyringFile } from '../../apps/server/src/center/keys/keyring-file.js';
-import { MemberAccounts } from '../../apps/server/src/center/member/accounts.js';
-import { type Member } from '../../apps/server/src/center/runtime/runtime.js';
-import { openTestCenter, person, type TestCenter } from '../../apps/server/src/center/testing/test-center.js';
-import { WebhookReceiver } from '../../apps/server/src/center/testing/webhook-receiver.js';
+import { Principal } from '../../apps/center/src/platform/access/principal.js';
+import { Sessions } from '../../apps/center/src/platform/access/sessions.js';
+import { ProtectionService } from '../../apps/center/src/release/approval/protection.service.js';
+import { createKeyringFile } from '../../apps/center/src/pipeline/keys/keyring-file.js';
+import { MemberAccounts } from '../../apps/center/src/platform/member/accounts.js';
+import { type Member } from '../../apps/center/src/platform/runtime/runtime.js';
+import { openTestCenter, person, type TestCenter } from '../../apps/center/src/testing/test-center.js';
+import { WebhookReceiver } from '../../apps/center/src/testing/webhook-receiver.js';
 import { type Example, type Request } from './example.js';
 
 export interface Response {

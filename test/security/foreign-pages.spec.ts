@@ -3,7 +3,7 @@ import { type AddressInfo, createServer, type Server } from 'node:net';
 import { authorHeader } from '@conclave/center-api';
 import { type ExecutionContext } from '@nestjs/common';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { OwnPagesGuard } from '../../apps/server/src/center/access/own-pages.guard.js';
+import { OwnPagesGuard } from '../../apps/center/src/platform/access/own-pages.guard.js';
 import { AccessPolicy } from '../../apps/server/src/http-api/access-policy.js';
 import { HttpFront } from '../../apps/server/src/http-api/http-front.js';
 

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { expect, it } from 'vitest';
-import { CenterSupervisor } from '../../apps/server/src/center/process/center-supervisor.js';
+import { CenterSupervisor } from '../../apps/server/src/supervisor/center-supervisor.js';
 import { shownCommandLine } from '../../apps/server/src/http-api/shown-command-line.js';
 
 const secret = 'canary-of-a-password';

@@ -5,10 +5,10 @@ import { type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { Access } from '../../apps/server/src/center/access/access.js';
-import { type Accounts } from '../../apps/server/src/center/member/accounts.js';
-import { type Sessions } from '../../apps/server/src/center/access/sessions.js';
-import { CenterProxy } from '../../apps/server/src/center/process/center-proxy.js';
+import { Access } from '../../apps/center/src/platform/access/access.js';
+import { type Accounts } from '../../apps/center/src/platform/member/accounts.js';
+import { type Sessions } from '../../apps/center/src/platform/access/sessions.js';
+import { CenterProxy } from '../../apps/server/src/supervisor/center-proxy.js';
 import { TestAuthority } from '../e2e/grpc-interop/certificates.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'conclave-cookie-'));

@@ -1,11 +1,7 @@
 import { type NamespaceName } from '@conclave/center-api';
 import { type ConclaveClient, createClient, type DocumentView } from '@conclave/client';
 import { afterEach, expect, it } from 'vitest';
-import {
-  openTestCenter,
-  person,
-  type TestCenter,
-} from '../../../apps/server/src/center/testing/test-center.js';
+import { openTestCenter, person, type TestCenter } from '../../../apps/center/src/testing/test-center.js';
 import { MemberCluster } from '../../members/member-cluster.js';
 import { etcdctl } from '../client/etcdctl.js';
 import { hasEtcdctl } from '../client/targets.js';

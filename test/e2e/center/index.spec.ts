@@ -6,14 +6,10 @@ import { type Found } from '@conclave/center-api';
 import { type ConclaveClient } from '@conclave/client';
 import { type FakeConclave, fakeConclave } from '@conclave/client/testing';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { IndexPosition } from '../../../apps/server/src/center/index/entities/index-position.js';
-import { Projector } from '../../../apps/server/src/center/index/projector.js';
-import { openIndexDatabase } from '../../../apps/server/src/center/index/index-database.js';
-import {
-  openTestCenter,
-  person,
-  type TestCenter,
-} from '../../../apps/server/src/center/testing/test-center.js';
+import { IndexPosition } from '../../../apps/center/src/activity/index/entities/index-position.js';
+import { Projector } from '../../../apps/center/src/activity/index/projector.js';
+import { openIndexDatabase } from '../../../apps/center/src/activity/index/index-database.js';
+import { openTestCenter, person, type TestCenter } from '../../../apps/center/src/testing/test-center.js';
 import { PostgresServer, postgresPrograms } from '../sdk/postgres-server.js';
 import { indexedRowsIn } from './indexed-rows-in.js';
 

@@ -1,4 +1,4 @@
-import { openIndexDatabase } from '../../../apps/server/src/center/index/index-database.js';
+import { openIndexDatabase } from '../../../apps/center/src/activity/index/index-database.js';
 
 /** Reads all rows of an index as sorted lines, without their row numbers. */
 export async function indexedRowsIn(place: string): Promise<readonly string[]> {

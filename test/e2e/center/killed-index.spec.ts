@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { CenterClient } from '@conclave/center-api';
 import { afterAll, expect, it } from 'vitest';
-import { openTestCenter, person } from '../../../apps/server/src/center/testing/test-center.js';
+import { openTestCenter, person } from '../../../apps/center/src/testing/test-center.js';
 import { Fixture } from '../client/fixture.js';
 import { targets } from '../client/targets.js';
 import { CenterProcess } from './center-process.js';

@@ -12,6 +12,7 @@ function copyCheckout(folder: string): void {
   const filter = (path: string): boolean => path !== join(repositoryRoot, 'apps/server/dist');
   for (const path of [
     'apps/server',
+    'apps/center',
     'apps/console/dist/site',
     'libs',
     'bin',

@@ -1,3 +1,13 @@
+import {
+  documentsPerRelease,
+  type DocumentToRelease,
+  readInForce,
+  readRelease,
+  ReleaseConflictError,
+  type Released,
+  ReleasePipeline,
+  type Releaser,
+} from '@conclave/center/pipeline';
 import { CenterError } from '@conclave/center-api';
 import { compare, type ConclaveClient, op, type Revision } from '@conclave/client';
 import {
@@ -11,16 +21,6 @@ import {
   type ValueChange,
   valuesOf,
 } from '@conclave/config-model';
-import { readRelease } from '../center/namespace/stored-namespace.js';
-import { type Releaser } from '../center/publishing/candidate.js';
-import { readInForce } from '../center/publishing/in-force.js';
-import { documentsPerRelease } from '../center/publishing/publisher.js';
-import { ReleasePipeline } from '../center/publishing/release-pipeline.js';
-import {
-  type DocumentToRelease,
-  ReleaseConflictError,
-  type Released,
-} from '../center/publishing/release-request.js';
 import { type FolderAgreement, isSame } from './folder-agreement.js';
 import { type FolderDocument, type FolderMistake, type FolderScan, nameOf } from './folder-scan.js';
 import { type ReleaseInForce } from './releases-in-force.js';

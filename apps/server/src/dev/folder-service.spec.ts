@@ -9,12 +9,11 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { Publisher, readInForce } from '@conclave/center/pipeline';
 import { type ConclaveClient } from '@conclave/client';
 import { type FakeConclave, fakeConclave } from '@conclave/client/testing';
 import { currentKey, decodeCurrent, grayKey, releaseKey } from '@conclave/config-model';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { readInForce } from '../center/publishing/in-force.js';
-import { Publisher } from '../center/publishing/publisher.js';
 import { FolderService } from './folder-service.js';
 
 const billing = { env: 'dev', app: 'shop', namespace: 'billing' };

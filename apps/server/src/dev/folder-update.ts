@@ -1,8 +1,8 @@
 import { mkdir, readFile, realpath, rename, stat, unlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { readRelease } from '@conclave/center/pipeline';
 import { type ConclaveClient } from '@conclave/client';
 import { decodeText, fileOf, type NamespaceId } from '@conclave/config-model';
-import { readRelease } from '../center/namespace/stored-namespace.js';
 import { type FolderAgreement } from './folder-agreement.js';
 import { type FolderDocument, type FolderScan, nameOf } from './folder-scan.js';
 import { type ReleaseInForce } from './releases-in-force.js';

@@ -1,13 +1,13 @@
-import { type ClusterMetrics, type MemberBackup, type MemberReport } from '@conclave/center-api';
-import { GrpcError, type GrpcServer } from '@conclave/grpc';
-import { type etcdserverpb, GrpcStatus } from '@conclave/protocol';
 import {
   type ClusterSource,
   clusterSourcePaths,
   memberTimeoutMs,
   type ObservedCluster,
   type ObservedMember,
-} from '../center/cluster/cluster-source.js';
+} from '@conclave/center/member';
+import { type ClusterMetrics, type MemberBackup, type MemberReport } from '@conclave/center-api';
+import { GrpcError, type GrpcServer } from '@conclave/grpc';
+import { type etcdserverpb, GrpcStatus } from '@conclave/protocol';
 import { type Clock, type Timer } from '../engine/platform/clock.js';
 import { type MetricRegistry } from '../metrics/registry.js';
 import { databaseBytes, MetricsHistory, sampleIntervalMs } from './metrics-history.js';

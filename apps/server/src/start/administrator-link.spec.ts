@@ -1,8 +1,8 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { readLink } from '@conclave/center/member';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { readLink } from '../center/securing/link-file.js';
 import { ManualClock } from '../engine/platform/manual-clock.js';
 import { AdministratorLinkFile, administratorLinkOf } from './administrator-link.js';
 

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { writeLink } from '../center/securing/link-file.js';
+import { writeLink } from '@conclave/center/member';
 import { type Clock, type Timer } from '../engine/platform/clock.js';
 import { type Logger } from '../engine/platform/logger.js';
 

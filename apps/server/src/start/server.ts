@@ -9,9 +9,9 @@ import {
   type ServerStats,
 } from '@conclave/grpc';
 import { type ScheduledBackups, startScheduledBackups } from '../backup/scheduled-backups.js';
-import { CenterSupervisor } from '../center/process/center-supervisor.js';
-import { CenterProxy } from '../center/process/center-proxy.js';
-import { wakeCenterForWork } from '../center/process/center-wake-up.js';
+import { CenterSupervisor } from '../supervisor/center-supervisor.js';
+import { CenterProxy } from '../supervisor/center-proxy.js';
+import { wakeCenterForWork } from '../supervisor/center-wake-up.js';
 import { createEngine, type Engine } from '../engine/engine.js';
 import { NoPeers, type PeerTransport } from '../engine/replica/peer-transport.js';
 import { serverVersion } from '../engine/requests/version.js';

@@ -1,0 +1,185 @@
+import { type ActivityEntry, type ActivityRelease, CenterError, maskedChanges } from '@conclave/center-api';
+import { type Entry, op, type Revision } from '@conclave/client';
+import {
+  type AuditRow,
+  centerPrefixes,
+  ConfigModelError,
+  currentKey,
+  decodeAudit,
+  parseRef,
+  type SecretPaths,
+} from '@conclave/config-model';
+import { Injectable } from '@nestjs/common';
+import { type Principal } from '../../platform/access/principal.js';
+import { DeclaredSecrets } from '../../fleet/declared/declared-secrets.js';
+import { canRead, couldView } from '../../platform/audit-log/audit-readers.js';
+import { ReleaseDigests, type ReleaseId } from '../history/release-digests.js';
+import { CenterIndex } from '../index/center-index.js';
+import { StoreClient } from '../../platform/runtime/runtime.js';
+import { type Deletions, Tombstones } from '../../platform/store/tombstones.js';
+
+const pageDefault = 20;
+const pageMax = 100;
+
+interface StoredEntry {
+  readonly id: string;
+  readonly row: AuditRow;
+}
+
+/** Lists the actions of users, newest first, with the changes that they made. */
+@Injectable()
+export class ActivityService {
+  constructor(
+    private readonly client: StoreClient,
+    private readonly digests: ReleaseDigests,
+    private readonly index: CenterIndex,
+    private readonly tombstones: Tombstones,
+    private readonly declaredSecrets: DeclaredSecrets,
+  ) {}
+
+  /**
+   * Reads the newest entries from the store, so that a change shows at once. The index finds older ones, however
+   * many entries of other teams lie between them. Without an index, the scan continues.
+   *
+   * @param before only entries with smaller ids.
+   */
+  async list(
+    principal: Principal,
+    env: string,
+    { before = '~', limit = pageDefault }: { readonly before?: string; readonly limit?: number } = {},
+  ): Promise<readonly ActivityEntry[]> {
+    principal.checkAnyRole();
+    const wanted = Math.min(limit, pageMax);
+    const deletions = await this.tombstones.read();
+    const found: StoredEntry[] = [];
+    for (let page = 0; found.length < wanted; page += 1) {
+      const { entries, more } = await this.client.kv.range(centerPrefixes.audit, {
+        rangeEnd: centerPrefixes.audit + before,
+        limit: page === 0 ? wanted : pageMax,
+        sort: { by: 'key', order: 'descend' },
+      });
+      found.push(
+        ...entries
+          .flatMap(entryOf)
+          .filter(({ row }) => (row.env ?? env) === env && canRead(principal, row, deletions)),
+      );
+      const last = entries.at(-1);
+      if (!more || last === undefined || found.length >= wanted) break;
+      before = last.key.slice(centerPrefixes.audit.length);
+      const older =
+        page === 1
+          ? await this.indexed(principal, { env, before, limit: wanted }, last.modRevision)
+          : undefined;
+      if (older === undefined) continue;
+      found.push(...older);
+      break;
+    }
+    return this.shown(principal, found.slice(0, wanted));
+  }
+
+  /** Reads entries by their keys, in this order. Entries that are no longer kept are left out. */
+  async read(principal: Principal, keys: readonly string[]): Promise<readonly ActivityEntry[]> {
+    return this.shown(principal, await this.stored(principal, keys));
+  }
+
+  /** Undefined while the index is unavailable or lacks this revision. */
+  private async indexed(
+    principal: Principal,
+    { limit, ...query }: { readonly env: string; readonly before: string; readonly limit: number },
+    revision: Revision,
+  ): Promise<readonly StoredEntry[] | undefined> {
+    try {
+      const queries = await this.index.queries();
+      if (!(await this.index.has(revision))) return undefined;
+      return await this.stored(
+        principal,
+        await queries.auditKeys(principal, await this.tombstones.read(), query, limit),
+      );
+    } catch (error) {
+      if (error instanceof CenterError) return undefined;
+      throw error;
+    }
+  }
+
+  private async stored(principal: Principal, keys: readonly string[]): Promise<readonly StoredEntry[]> {
+    if (keys.length === 0) return [];
+    const { results } = await this.client.kv
+      .txn()
+      .do(...keys.map((key) => op.get(key)))
+      .commit();
+    const entries = results.flatMap((result) => (result.kind === 'range' ? result.entries : []));
+    const deletions = await this.tombstones.read();
+    return entries.flatMap(entryOf).filter(({ row }) => canRead(principal, row, deletions));
+  }
+
+  private async shown(
+    principal: Principal,
+    entries: readonly StoredEntry[],
+  ): Promise<readonly ActivityEntry[]> {
+    const deletions = await this.tombstones.read();
+    const scoped = entries.map((entry) => scopedEntry(principal, entry, deletions));
+    const previews = await this.previews(scoped.flatMap(({ kept }) => kept));
+    return scoped.map(({ entry, kept }) =>
+      entry.namespaces === undefined
+        ? entry
+        : { ...entry, releases: kept.flatMap((each) => previews.get(each) ?? []) },
+    );
+  }
+
+  /** Leaves out the releases that are no longer kept. Each namespace's secret flags are read once per request. */
+  private async previews(releases: readonly ReleaseId[]): Promise<ReadonlyMap<ReleaseId, ActivityRelease>> {
+    const found = new Map<ReleaseId, ActivityRelease>();
+    const secrets = new Map<string, SecretPaths>();
+    for (const [at, preview] of (await this.digests.previews(releases)).entries()) {
+      if (preview === undefined) continue;
+      const { id, number } = releases[at]!;
+      const key = currentKey(id);
+      const paths = secrets.get(key) ?? (await this.declaredSecrets.of(id));
+      secrets.set(key, paths);
+      const changes = maskedChanges(preview.changes, paths);
+      found.set(releases[at]!, {
+        app: id.app,
+        namespace: id.namespace,
+        release: number.toString(),
+        ...preview,
+        changes,
+      });
+    }
+    return found;
+  }
+}
+
+/** The part of an entry that the caller can view, and the releases whose changes it shows. */
+function scopedEntry(
+  principal: Principal,
+  { id, row }: StoredEntry,
+  deletions: Deletions,
+): { readonly entry: ActivityEntry; readonly kept: readonly ReleaseId[] } {
+  const { releases, drafts, paths: _, comment = '', ...fields } = row;
+  const { env = '' } = row;
+  const canView = (name: string): boolean =>
+    couldView(principal, { env, ...parseRef(name) }, row.at, deletions);
+  const visible = [...(releases ?? [])].filter(([name]) => canView(name));
+  const entry = {
+    id,
+    comment,
+    ...fields,
+    ...(drafts === undefined ? {} : { drafts: drafts.filter(canView) }),
+    ...(releases === undefined ? {} : { namespaces: visible.map(([name]) => parseRef(name)) }),
+  };
+  const kept = visible
+    .map(([name, number]) => ({ id: { env, ...parseRef(name) }, number }))
+    // A purged name reuses its release numbers.
+    .filter((release) => !deletions.hides(release.id) && row.at > deletions.lastPurge(release.id));
+  return { entry, kept };
+}
+
+/** Skips a row that this program cannot read. */
+function entryOf({ key, text }: Entry): readonly StoredEntry[] {
+  try {
+    return [{ id: key.slice(centerPrefixes.audit.length), row: decodeAudit(text) }];
+  } catch (error) {
+    if (error instanceof ConfigModelError) return [];
+    throw error;
+  }
+}

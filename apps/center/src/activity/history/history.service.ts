@@ -1,0 +1,125 @@
+import { CenterError, type ReleaseDetail, type ReleaseSummary } from '@conclave/center-api';
+import { type Revision } from '@conclave/client';
+import { type ChangeNotes, type NamespaceId, releaseKey, type ReleaseRow } from '@conclave/config-model';
+import { Injectable } from '@nestjs/common';
+import { type Principal } from '../../platform/access/principal.js';
+import { DeclaredSecrets } from '../../fleet/declared/declared-secrets.js';
+import { changedValues } from '../../platform/namespace/changed-values.js';
+import { settingChanges } from '../../platform/namespace/inheritance.js';
+import { readNamespace, readRelease, releasesPrefix } from '../../platform/namespace/stored-namespace.js';
+import { isUnapproved, Protections } from '../../pipeline/protection/protections.js';
+import { StoreClient } from '../../platform/runtime/runtime.js';
+import { authorOf, ReleaseDigests, type ReleaseHead } from './release-digests.js';
+import { readRestores } from './restores.js';
+
+const pageDefault = 20;
+const pageMax = 100;
+
+export interface ReleasesPage {
+  /** Only releases with smaller numbers than this. */
+  readonly before?: bigint;
+  readonly limit?: number;
+  /** Only releases that changed a path which contains this text. */
+  readonly changed?: string;
+}
+
+/** The earlier releases of a namespace, as far as they are kept. */
+@Injectable()
+export class HistoryService {
+  constructor(
+    private readonly client: StoreClient,
+    private readonly digests: ReleaseDigests,
+    private readonly declaredSecrets: DeclaredSecrets,
+    private readonly protections: Protections,
+  ) {}
+
+  /** The releases, newest first. */
+  async releases(
+    principal: Principal,
+    id: NamespaceId,
+    { before, changed, limit = pageDefault }: ReleasesPage = {},
+  ): Promise<readonly ReleaseSummary[]> {
+    principal.check('viewer', [id]);
+    const { current } = await readNamespace(this.client, id);
+    const rangeEnd = releaseKey(id, before ?? 2n ** 64n - 1n);
+    const { entries } = await this.client.kv.range(releasesPrefix(id), {
+      rangeEnd,
+      limit: changed === undefined ? Math.min(limit, pageMax) : pageMax,
+      keysOnly: true,
+      sort: { by: 'key', order: 'descend' },
+    });
+    const found: { readonly release: ReleaseHead; readonly from: Revision }[] = [];
+    for (const entry of entries.filter(({ lease }) => lease === 0n)) {
+      if (changed !== undefined && !hasChanged(await this.digests.notes(id, entry), changed)) continue;
+      const release = await this.digests.head(entry);
+      if (release !== undefined) found.push({ release, from: entry.createRevision });
+    }
+    const restores = await readRestores(this.client);
+    const since = await this.protections.since(id.env);
+    // The previous page has shown the restores after its last release.
+    let until = before === undefined ? undefined : (await this.client.kv.get(rangeEnd))?.createRevision;
+    return found.slice(0, limit).map(({ release, from }) => {
+      const storeRestores = restores
+        .filter(({ revision }) => revision > from && (until === undefined || revision < until))
+        .map(({ restore }) => restore);
+      until = from;
+      const summary: ReleaseSummary = {
+        ...summaryOf(id, release, current?.row.release),
+        ...(isUnapproved({ createRevision: from }, release, since) ? { isUnapproved: true } : {}),
+      };
+      return storeRestores.length === 0 ? summary : { ...summary, storeRestores };
+    });
+  }
+
+  /**
+   * @param against the release to compare with; default: the previous one.
+   * @throws CenterError `not-found` (rejects).
+   */
+  async release(
+    principal: Principal,
+    id: NamespaceId,
+    number: bigint,
+    against?: bigint,
+  ): Promise<ReleaseDetail> {
+    principal.check('viewer', [id]);
+    const [release, { current }] = await Promise.all([this.kept(id, number), readNamespace(this.client, id)]);
+    const former = await (against === undefined
+      ? readRelease(this.client, id, release.basedOn)
+      : this.kept(id, against));
+    return this.declaredSecrets.masked(id, {
+      ...summaryOf(id, release, current?.row.release),
+      format: release.format,
+      content: release.content,
+      changes: changedValues(former, release, release.changes),
+      ...settingChanges(former, release),
+    });
+  }
+
+  private async kept(id: NamespaceId, number: bigint): Promise<ReleaseRow> {
+    const release = await readRelease(this.client, id, number);
+    if (release !== undefined) return release;
+    const message = `release ${number} of ${id.app}/${id.namespace} in ${id.env} does not exist, or is no longer retained`;
+    throw new CenterError({ code: 'not-found', message });
+  }
+}
+
+function hasChanged(notes: ChangeNotes | undefined, text: string): boolean {
+  const wanted = text.toLowerCase();
+  return [...(notes?.keys() ?? [])].some((path) => path.toLowerCase().includes(wanted));
+}
+
+function summaryOf(id: NamespaceId, release: ReleaseHead, inForce: bigint | undefined): ReleaseSummary {
+  const { number, createdAt, comment, restores, group, approval } = release;
+  const numbers = [...(group ?? [])].map(([name, each]) => [name, each.toString()]);
+  return {
+    ...id,
+    release: number.toString(),
+    releasedAt: createdAt,
+    releasedBy: authorOf(release),
+    comment,
+    isInForce: number === inForce,
+    ...(approval?.by === undefined ? {} : { approvedBy: approval.by }),
+    ...(restores === undefined ? {} : { restores: restores.toString() }),
+    ...(numbers.length === 0 ? {} : { group: Object.fromEntries(numbers) as Record<string, string> }),
+  };
+}

@@ -1,0 +1,146 @@
+import { type AuditQuery, CenterError, type Grant } from '@conclave/center-api';
+import { centerPrefixes, encodeNumber, type Place } from '@conclave/config-model';
+import { type DataSource, type SelectQueryBuilder } from 'typeorm';
+import { type Principal } from '../../platform/access/principal.js';
+import { type Deletions } from '../../platform/store/tombstones.js';
+import { IndexedAudit } from './entities/indexed-audit.js';
+import { IndexedChange } from './entities/indexed-change.js';
+import { IndexedText } from './entities/indexed-text.js';
+import { outside, readableAudit, withinPlaces } from './index-scope.js';
+import { storable } from './indexed-rows.js';
+
+export interface TextQuery {
+  readonly kind: IndexedText['kind'];
+  /** The words in lower case. A result must contain all of them. */
+  readonly words: readonly string[];
+  readonly env?: string;
+  /** The namespaces to search. `*` stands for every name. */
+  readonly places: readonly Pick<Grant, 'env' | 'app' | 'namespace'>[];
+  /** The deleted objects, which are not searched. */
+  readonly deleted?: readonly Place[];
+  readonly limit: number;
+  /** Changes or drops a match before the limit applies. */
+  readonly mask?: (row: IndexedText) => Promise<IndexedText | undefined>;
+}
+
+/**
+ * The maximum number of matches that are ranked. Without a limit, a frequent word would make the search slow.
+ */
+const consideredMax = 500;
+
+/**
+ * The queries of the index. User input is passed as parameters, and `%` and `_` in it have no special
+ * meaning.
+ */
+export class IndexQueries {
+  constructor(private readonly database: DataSource) {}
+
+  /**
+   * Searches texts. Rows whose path equals the input come first, then the shortest paths that contain it,
+   * then all other matches.
+   */
+  async texts({
+    kind,
+    words,
+    env,
+    places,
+    deleted = [],
+    limit,
+    mask,
+  }: TextQuery): Promise<readonly IndexedText[]> {
+    const typed = words.join(' ');
+    const asked = (): SelectQueryBuilder<IndexedText> => {
+      const query = this.database
+        .getRepository(IndexedText)
+        .createQueryBuilder('t')
+        .where({ kind })
+        .andWhere(...withinPlaces('t', places))
+        .andWhere(...outside('t', deleted));
+      return env === undefined ? query : query.andWhere({ env: storable(env) });
+    };
+    const named = await orUnavailable(
+      asked()
+        .andWhere({ name: storable(typed) })
+        .take(limit)
+        .getMany(),
+    );
+    const fitting = asked();
+    for (const [at, word] of words.entries()) {
+      fitting.andWhere(`t.folded LIKE :word${at} ESCAPE '!'`, { [`word${at}`]: pattern(word) });
+    }
+    const others = await orUnavailable(fitting.take(consideredMax).getMany());
+    const seen = new Set(named.map(({ id }) => id));
+    const ranked = others
+      .filter(({ id }) => !seen.has(id))
+      .map((row) => ({
+        row,
+        rank: words.every((word) => row.name.includes(word)) ? row.name.length : Infinity,
+      }))
+      .sort((a, b) => (a.rank === b.rank ? a.row.id - b.row.id : a.rank - b.rank));
+    const found: IndexedText[] = [];
+    for (const row of [...named, ...ranked.map((each) => each.row)]) {
+      if (found.length >= limit) break;
+      const shown = mask === undefined ? row : await mask(row);
+      if (shown !== undefined) found.push(shown);
+    }
+    return found;
+  }
+
+  /** The keys of the matching audit entries that the principal can read, newest first. */
+  async auditKeys(
+    principal: Principal,
+    deletions: Deletions,
+    asked: Omit<AuditQuery, 'limit'>,
+    limit: number,
+  ): Promise<readonly string[]> {
+    const { by, changed, since, until, before, env, ...exact } = asked;
+    const query = this.database
+      .getRepository(IndexedAudit)
+      .createQueryBuilder('a')
+      .select('a.source', 'source')
+      .addSelect('a.entry', 'entry')
+      .distinct(true)
+      .where(...readableAudit('a', principal, deletions));
+    for (const [column, value] of Object.entries(exact)) {
+      if (value !== undefined) query.andWhere(`a.${column} = :${column}`, { [column]: storable(value) });
+    }
+    // Entries about apps, users and restores concern every environment.
+    if (env !== undefined) query.andWhere("a.env IN (:env, '')", { env: storable(env) });
+    if (by !== undefined) query.andWhere(`a.actor LIKE :by ESCAPE '!'`, { by: pattern(by.toLowerCase()) });
+    if (since !== undefined) query.andWhere('a.entry >= :since', { since: encodeNumber(BigInt(since)) });
+    if (until !== undefined) query.andWhere('a.entry < :until', { until: encodeNumber(BigInt(until)) });
+    if (before !== undefined) query.andWhere('a.entry < :before', { before });
+    if (changed !== undefined) this.onlyChanging(query, changed);
+    const rows = await orUnavailable(
+      query.orderBy('a.entry', 'DESC').limit(limit).getRawMany<{ source: string }>(),
+    );
+    return rows.map(({ source }) => source);
+  }
+
+  private onlyChanging(query: SelectQueryBuilder<IndexedAudit>, changed: string): void {
+    const paths = query
+      .subQuery()
+      .select('1')
+      .from(IndexedChange, 'c')
+      .where('c.env = a.env AND c.app = a.app AND c.namespace = a.namespace AND c.release = a.release')
+      // A purged name reuses its release numbers, so another entry's paths must not match.
+      .andWhere(`(c.source = a.source OR c.source NOT LIKE '${centerPrefixes.audit}%')`)
+      .andWhere(`c.path LIKE :changed ESCAPE '!'`);
+    query.andWhere(`EXISTS ${paths.getQuery()}`, { changed: pattern(changed.toLowerCase()) });
+  }
+}
+
+/** A database can fail at any time after it was opened. The driver's message may name hosts, so it is not passed on. */
+async function orUnavailable<Result>(query: Promise<Result>): Promise<Result> {
+  try {
+    return await query;
+  } catch (error) {
+    const message =
+      'the search index is unavailable: its database failed a query; everything else works without it';
+    throw new CenterError({ code: 'unavailable', message }, { cause: error });
+  }
+}
+
+function pattern(text: string): string {
+  return `%${storable(text).replace(/[!%_]/g, (sign) => `!${sign}`)}%`;
+}

@@ -1,0 +1,163 @@
+import { randomUUID } from 'node:crypto';
+import {
+  CenterError,
+  type CreatedWebhook,
+  type CreateWebhook,
+  type Webhook,
+  type WebhookAttempt,
+  type WebhookDelivery,
+} from '@conclave/center-api';
+import { compare, type Entry, op } from '@conclave/client';
+import { checkedName } from '@conclave/config-model';
+import { Injectable } from '@nestjs/common';
+import { type Principal } from '../../platform/access/principal.js';
+import { AuditWriter } from '../../platform/audit-log/audit-writer.js';
+import { Catalogue } from '../../catalogue/catalogue.js';
+import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
+import { messageOf } from './payload.js';
+import { newSecret } from './signature.js';
+import {
+  decodeProgress,
+  decodeWebhook,
+  encodeWebhook,
+  progressRoot,
+  webhookRoot,
+  type WebhookRow,
+} from './webhook-rows.js';
+import { WebhookSender } from './webhook-sender.js';
+import { urlProblem } from './webhook-url.js';
+
+const webhooksMax = 200;
+const idle: WebhookDelivery = { state: 'idle', delivered: 0, dropped: 0 };
+
+/** Manages webhooks, for root only. */
+@Injectable()
+export class WebhookService {
+  constructor(
+    private readonly client: StoreClient,
+    private readonly audit: AuditWriter,
+    private readonly sender: WebhookSender,
+    private readonly clock: CenterClock,
+    private readonly catalogue: Catalogue,
+  ) {}
+
+  async list(principal: Principal): Promise<readonly Webhook[]> {
+    principal.checkAdministrator();
+    const { entries, revision } = await this.client.kv.range(webhookRoot, { prefix: true });
+    const progress = await this.client.kv.range(progressRoot, { prefix: true, revision });
+    const byKey = new Map(progress.entries.map((entry) => [entry.key, entry]));
+    return entries.flatMap(({ text }) => {
+      const row = decodeWebhook(text);
+      return row === undefined ? [] : [viewOf(row, deliveryOf(row, byKey.get(progressRoot + row.name)))];
+    });
+  }
+
+  async create(principal: Principal, webhook: CreateWebhook): Promise<CreatedWebhook> {
+    principal.checkAdministrator();
+    const row = await this.newRow(webhook);
+    const { name, url, secret } = row;
+    const { succeeded } = await this.client.kv
+      .txn()
+      .if(compare.createRevision(webhookRoot + name).equals(0n))
+      .do(
+        op.put(webhookRoot + name, encodeWebhook(row)),
+        op.delete(progressRoot + name),
+        // The path and the query can contain a token.
+        this.audit.operation(principal.actor, {
+          action: 'webhook-created',
+          subject: name,
+          detail: new URL(url).origin,
+        }),
+      )
+      .commit();
+    if (succeeded) return { ...viewOf(row, idle), secret };
+    const message = `webhook ${name} already exists; nothing was changed; choose another name or delete it first`;
+    throw new CenterError({ code: 'already-exists', field: 'name', message });
+  }
+
+  async test(principal: Principal, name: string): Promise<WebhookAttempt> {
+    principal.checkAdministrator();
+    const { kv } = this.client;
+    const entry = await kv.get(webhookRoot + name);
+    const row = entry === null ? undefined : decodeWebhook(entry.text);
+    if (entry === null || row === undefined) throw notFound(name);
+    await this.audit.record(principal.actor, { action: 'webhook-tested', subject: name });
+    const timestamp = new Date(this.clock.wall()).toISOString();
+    const data = { namespaces: [], by: principal.actor };
+    const attempt = await this.sender.send(
+      row,
+      messageOf(row, randomUUID(), { type: 'webhook.test', timestamp, data }),
+    );
+    const { state, lastAttempt } = deliveryOf(row, (await kv.get(progressRoot + name)) ?? undefined);
+    if (attempt.delivered && (state === 'retrying' || state === 'failed')) {
+      // A new revision of the row makes the driver retry now, and clears the state `failed`.
+      const isUnchanged = compare.modRevision(entry.key).equals(entry.modRevision);
+      await kv
+        .txn()
+        .if(isUnchanged)
+        .do(op.put(entry.key, encodeWebhook({ ...row, recoveredFrom: lastAttempt?.at })))
+        .commit();
+    }
+    return attempt;
+  }
+
+  async delete(principal: Principal, name: string): Promise<void> {
+    principal.checkAdministrator();
+    const { succeeded } = await this.client.kv
+      .txn()
+      .if(compare.createRevision(webhookRoot + name).greaterThan(0n))
+      .do(
+        op.delete(webhookRoot + name),
+        op.delete(progressRoot + name),
+        this.audit.operation(principal.actor, { action: 'webhook-deleted', subject: name }),
+      )
+      .commit();
+    if (!succeeded) throw notFound(name);
+  }
+
+  private async newRow({ name, url, envs, apps, events }: CreateWebhook): Promise<WebhookRow> {
+    checkedName(name, 'name');
+    const problem = urlProblem(url);
+    if (problem !== undefined) throw invalid('url', problem);
+    const filter = { envs: [...new Set(envs)], apps: [...new Set(apps)], events: [...new Set(events)] };
+    const { kv } = this.client;
+    // A misspelled filter would silently match nothing.
+    const [knownEnvs, knownApps] = await Promise.all([this.catalogue.envs(), this.catalogue.apps()]);
+    for (const env of filter.envs)
+      if (!knownEnvs.some((known) => known.name === env))
+        throw invalid('envs', `environment ${env} does not exist; check its name`);
+    for (const app of filter.apps)
+      if (!knownApps.some((known) => known.name === app))
+        throw invalid('apps', `app ${app} does not exist; check its name`);
+    const { count } = await kv.range(webhookRoot, { prefix: true, countOnly: true });
+    if (count >= webhooksMax)
+      throw invalid('name', `the limit of ${webhooksMax} webhooks is reached; delete one first`);
+    return { name, url: new URL(url).href, ...filter, secret: newSecret(), createdAt: this.clock.wall() };
+  }
+}
+
+function viewOf(
+  { name, url, envs, apps, events, createdAt }: WebhookRow,
+  delivery: WebhookDelivery,
+): Webhook {
+  return { name, url, envs, apps, events, createdAt, delivery };
+}
+
+function deliveryOf({ recoveredFrom }: WebhookRow, stored: Entry | undefined): WebhookDelivery {
+  const progress = stored && decodeProgress(stored.text);
+  if (progress?.lastAttempt === undefined) return idle;
+  const { delivered, dropped, lastAttempt, retry } = progress;
+  const counts = { delivered, dropped, lastAttempt };
+  if (retry !== undefined) return { state: 'retrying', ...counts, nextAttemptAt: retry.at };
+  const hasPassedTest = recoveredFrom === lastAttempt.at;
+  return { state: lastAttempt.delivered || hasPassedTest ? 'ok' : 'failed', ...counts };
+}
+
+function invalid(field: string, problem: string): CenterError {
+  return new CenterError({ code: 'invalid', field, message: `${problem}; nothing was changed` });
+}
+
+function notFound(name: string): CenterError {
+  const message = `webhook ${name} does not exist; nothing was changed; list the names: conclave config webhook list`;
+  return new CenterError({ code: 'not-found', message });
+}

@@ -1,0 +1,113 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { type ClientOptions, createClient } from '@conclave/client';
+import { connectLogin } from './standalone-login.js';
+
+/** The options as text from the command line. */
+export interface CenterCommandOptions {
+  readonly version: string;
+  readonly endpoints: string;
+  /** `host:port` */
+  readonly listen: string;
+  /** `name` or `name:password`. The password may be in CONCLAVE_PASSWORD instead. */
+  readonly user?: string;
+  /** Authenticates callers against the users of the store. */
+  readonly login?: boolean;
+  readonly cacert?: string;
+  readonly cert?: string;
+  readonly key?: string;
+  readonly releases: string;
+  readonly auditDays: string;
+  /** Default: a temporary file that is deleted at the end of the process. */
+  readonly database?: string;
+  /** The master keyring file. Without one, secret operations are disabled. */
+  readonly keyring?: string;
+}
+
+/** Exit codes of the process. */
+const exitFailed = 1;
+const exitUsage = 2;
+
+/**
+ * Runs a config center for an existing store of Conclave or etcd, until a signal ends it: `conclave center`.
+ */
+export async function runCenter(options: CenterCommandOptions, environment = process.env): Promise<void> {
+  const tell = (line: string): void => void process.stderr.write(`${line}\n`);
+  const [, host = '', port = ''] = /^(.+):(\d{1,5})$/.exec(options.listen) ?? [];
+  const numbers = [options.releases, options.auditDays].map(Number);
+  if (host === '' || !numbers.every((number) => Number.isInteger(number) && number > 0)) {
+    tell('--listen must be host:port, and --releases and --audit-days must be positive integers');
+    process.exitCode = exitUsage;
+    return;
+  }
+  try {
+    const clientOptions = clientOptionsOf(options, environment, tell);
+    const client = createClient(clientOptions);
+    const login = options.login === true ? { member: await connectLogin(client, clientOptions) } : undefined;
+    const index = options.database ?? temporaryIndex();
+    const [releases = 1, auditDays = 1] = numbers;
+    // Loading Nest takes a while, so errors in the flags and credentials are reported first.
+    const { serveCenter } = await import('./serve-center.js');
+    const center = await serveCenter({
+      client,
+      ...login,
+      listen: { host: host.replace(/^\[(.*)\]$/, '$1'), port: Number(port) },
+      version: options.version,
+      history: { releases, auditDays },
+      index,
+      ...(options.keyring === undefined ? {} : { keyring: { file: options.keyring } }),
+      onDefect: (error) => tell(error instanceof Error ? (error.stack ?? error.message) : String(error)),
+    });
+    const warning = exposureWarning(host, login !== undefined);
+    if (warning !== undefined) tell(warning);
+    process.stdout.write(`config center  ${center.url}  for ${options.endpoints}\n`);
+    const end = async (): Promise<void> => {
+      await center.close();
+      if (options.database === undefined) rmSync(dirname(index), { recursive: true, force: true });
+    };
+    for (const signal of ['SIGINT', 'SIGTERM'] as const) {
+      process.once(signal, () => void end().finally(() => process.exit(0)));
+    }
+  } catch (error) {
+    tell(error instanceof Error ? error.message : String(error));
+    process.exitCode = exitFailed;
+  }
+}
+
+/** @param host as given in `--listen`. */
+export function exposureWarning(host: string, hasLogin: boolean): string | undefined {
+  if (hasLogin || /^(?:localhost|127(?:\.\d+){3}|\[?::1\]?)$/i.test(host)) return undefined;
+  return (
+    `warning: the config center listens on ${host} without a login, so every client that reaches it can ` +
+    'read and change all configuration; add --login, or listen on 127.0.0.1'
+  );
+}
+
+function temporaryIndex(): string {
+  try {
+    return join(mkdtempSync(join(tmpdir(), 'conclave-center-')), 'index.sqlite');
+  } catch (error) {
+    const message = `cannot create the search index in ${tmpdir()}; set --database to a file in a writable directory`;
+    throw new Error(message, { cause: error });
+  }
+}
+
+function clientOptionsOf(
+  { endpoints, user, cacert, cert, key }: CenterCommandOptions,
+  environment: NodeJS.ProcessEnv,
+  tell: (line: string) => void,
+): ClientOptions {
+  const [username, password = environment['CONCLAVE_PASSWORD'] ?? ''] = user?.split(/:(.*)/s) ?? [];
+  const files = {
+    ...(cacert === undefined ? {} : { caFile: cacert }),
+    ...(cert === undefined ? {} : { certFile: cert }),
+    ...(key === undefined ? {} : { keyFile: key }),
+  };
+  return {
+    endpoints: endpoints.split(',').map((endpoint) => endpoint.trim()),
+    onWarning: ({ message }) => tell(message),
+    ...(username === undefined ? {} : { auth: { username, password } }),
+    ...(Object.keys(files).length === 0 ? {} : { tls: files }),
+  };
+}

@@ -1,0 +1,75 @@
+import { type DynamicModule, Module, type Type } from '@nestjs/common';
+import { APP_FILTER, APP_PIPE } from '@nestjs/core';
+import { AccessModule } from '../platform/access/access.module.js';
+import { ActivityModule } from '../activity/audit/activity.module.js';
+import { ApprovalModule } from '../release/approval/approval.module.js';
+import { AuditModule } from '../activity/audit/audit.module.js';
+import { CatalogueModule } from '../catalogue/catalogue.module.js';
+import { ClusterModule } from '../fleet/cluster/cluster.module.js';
+import { CoordinationModule } from '../fleet/coordination/coordination.module.js';
+import { DeclaredModule } from '../fleet/declared/declared.module.js';
+import { DeliveryModule } from '../release/delivery/delivery.module.js';
+import { DraftModule } from '../editing/draft/draft.module.js';
+import { HistoryModule } from '../activity/history/history.module.js';
+import { InfoModule } from './info.module.js';
+import { InstanceModule } from '../fleet/instance/instance.module.js';
+import { LifecycleModule } from '../editing/lifecycle/lifecycle.module.js';
+import { LiveModule } from '../fleet/live/live.module.js';
+import { ReleaseModule } from '../release/direct/release.module.js';
+import { RolloutModule } from '../release/rollout/rollout.module.js';
+import { type CenterOptions } from '../platform/runtime/center-options.js';
+import { type CenterRuntime } from '../platform/runtime/runtime.js';
+import { RuntimeModule } from '../platform/runtime/runtime.module.js';
+import { SearchModule } from '../activity/search/search.module.js';
+import { SecretModule } from '../editing/secret/secret.module.js';
+import { SecuringModule } from '../identity/users/securing.module.js';
+import { SharingModule } from '../pipeline/sharing/sharing.module.js';
+import { TokenModule } from '../identity/token/token.module.js';
+import { TrialModule } from '../release/trial/trial.module.js';
+import { UsersModule } from '../identity/users/users.module.js';
+import { WebhookModule } from '../activity/webhook/webhook.module.js';
+import { FailureFilter } from './failure.filter.js';
+import { RequestValidationPipe } from './request-validation.pipe.js';
+
+const features: readonly Type[] = [
+  AccessModule,
+  ActivityModule,
+  AuditModule,
+  CatalogueModule,
+  ClusterModule,
+  CoordinationModule,
+  DeclaredModule,
+  DeliveryModule,
+  DraftModule,
+  HistoryModule,
+  InfoModule,
+  InstanceModule,
+  LifecycleModule,
+  LiveModule,
+  ReleaseModule,
+  RolloutModule,
+  ApprovalModule,
+  SearchModule,
+  SecretModule,
+  SecuringModule,
+  SharingModule,
+  TokenModule,
+  TrialModule,
+  UsersModule,
+  WebhookModule,
+];
+
+/** The config center. Each feature is a module, and its imports show what it depends on. */
+@Module({})
+export class CenterModule {
+  static forRoot(runtime: CenterRuntime, options: CenterOptions): DynamicModule {
+    return {
+      module: CenterModule,
+      imports: [RuntimeModule.forRoot(runtime, options), ...features],
+      providers: [
+        { provide: APP_FILTER, useClass: FailureFilter },
+        { provide: APP_PIPE, useClass: RequestValidationPipe },
+      ],
+    };
+  }
+}

@@ -1,0 +1,69 @@
+import { CenterError } from '@conclave/center-api';
+import { type ArgumentMetadata, ValidationPipe } from '@nestjs/common';
+import { type ValidationError } from 'class-validator';
+import { EditDraftDto } from '../editing/draft/draft.dto.js';
+
+/** Far above any DTO. class-transformer recurses by level, and its time is quadratic in the number of fields. */
+const levelsMax = 10;
+const fieldsMax = 100;
+const objectsMax = 5_000;
+
+/** Validates requests against their DTOs, and reports the first error in the format of the API. */
+export class RequestValidationPipe extends ValidationPipe {
+  constructor() {
+    super({ transform: true, whitelist: true, forbidNonWhitelisted: true, exceptionFactory: firstError });
+  }
+
+  override async transform(value: unknown, metadata: ArgumentMetadata): Promise<unknown> {
+    if (metadata.metatype !== EditDraftDto || !isRecord(value) || !isRecord(value['set'])) {
+      return this.transformBounded(value, metadata);
+    }
+    // Configuration values bypass class-transformer, which drops keys such as `constructor` and `toString`. The
+    // config model validates them.
+    const { set, ...rest } = value;
+    return Object.assign((await this.transformBounded(rest, metadata)) as EditDraftDto, { set });
+  }
+
+  private transformBounded(value: unknown, metadata: ArgumentMetadata): Promise<unknown> {
+    if (metadata.type === 'body') checkShape(value);
+    return super.transform(value, metadata);
+  }
+}
+
+function isObject(value: unknown): value is object {
+  return typeof value === 'object' && value !== null;
+}
+
+function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
+  return isObject(value) && !Array.isArray(value);
+}
+
+function checkShape(body: unknown): void {
+  let objects = [body].filter(isObject);
+  for (let level = 1; objects.length > 0; level += 1) {
+    if (level > levelsMax) throw overLimit(`${levelsMax} levels`);
+    if (objects.length > objectsMax) throw overLimit(`${objectsMax} objects on one level`);
+    if (objects.some((each) => isRecord(each) && Object.keys(each).length > fieldsMax)) {
+      throw overLimit(`${fieldsMax} fields in one object`);
+    }
+    objects = objects.flatMap((each) => Object.values(each).filter(isObject));
+  }
+}
+
+function overLimit(limit: string): CenterError {
+  const message = `the request body exceeds the limit of ${limit}; nothing was changed; see /api/docs for its fields`;
+  return new CenterError({ code: 'invalid', message });
+}
+
+/** A missing value or a non-integer fails all other constraints too, which would only add noise. */
+function messagesOf({ constraints = {} }: ValidationError): string[] {
+  const cause = constraints['isDefined'] ?? constraints['isInt'];
+  return cause === undefined ? Object.values(constraints) : [cause];
+}
+
+function firstError([error]: readonly ValidationError[], prefix = ''): CenterError {
+  const field = prefix + (error?.property ?? '');
+  const texts = error === undefined ? ['the request is invalid'] : messagesOf(error);
+  if (texts.length === 0) return firstError(error?.children ?? [], `${field}.`);
+  return new CenterError({ code: 'invalid', message: `${texts.join('; ')}; nothing was changed`, field });
+}

@@ -1,0 +1,66 @@
+import { setFlagsFromString } from 'node:v8';
+import { type IncomingMessage, type Server } from 'node:http';
+import { type ConclaveClient, nodeRuntime } from '@conclave/client';
+import { createCenterApplication } from './center-application.js';
+import { serveConsole } from './console-files.js';
+import { clientAddressHeader } from '../platform/member/client-address.js';
+import { noMember } from '../platform/member/member-calls.js';
+import { type CenterOptions } from '../platform/runtime/center-options.js';
+import { type CenterClock, type Member } from '../platform/runtime/runtime.js';
+
+/** The address of the config center, and its store. */
+export interface CenterServing extends CenterOptions {
+  readonly client: ConclaveClient;
+  readonly listen: { readonly path: string } | { readonly host: string; readonly port: number };
+  /** The source of users and roles. Undefined: the center requires no login. */
+  readonly member?: Member & { close?(): Promise<void> };
+  /** Receives unexpected errors. The center goes on after them. */
+  readonly onDefect: (error: unknown) => void;
+}
+
+export interface RunningCenter {
+  /** The URL of the center; undefined for a Unix socket. */
+  readonly url: string | undefined;
+  close(): Promise<void>;
+}
+
+/** A whole fleet of long polls can connect at once, and a Unix socket with a full backlog rejects the rest. */
+const backlog = 10_000;
+
+const clock: CenterClock = {
+  wall: () => Date.now(),
+  setTimer: (ms, callback) => nodeRuntime.clock.setTimer(ms, callback),
+};
+
+/** Runs a config center. @throws the system's error when it cannot listen at the address. */
+export async function serveCenter(serving: CenterServing): Promise<RunningCenter> {
+  // Parsing documents makes much garbage, and by default the heap grows to four times its live size before a collection.
+  setFlagsFromString('--heap-growing-percent=30');
+  const { client, listen, onDefect, member, ...options } = serving;
+  const runtime = { client, clock, defects: { report: onDefect }, member: member ?? noMember };
+  const { app } = await createCenterApplication(runtime, options);
+  await serveConsole(app.getHttpAdapter().getInstance(), options.version);
+  if (member?.remote !== undefined) setClientAddresses(app.getHttpServer());
+  const close = async (): Promise<void> => {
+    await app.close();
+    await member?.close?.();
+    await client.close();
+  };
+  try {
+    await app.listen({ ...listen, backlog });
+  } catch (error) {
+    // Otherwise the timers and watches keep a process alive that serves nothing.
+    await close();
+    throw error;
+  }
+  return { url: 'path' in listen ? undefined : await app.getUrl(), close };
+}
+
+/** No member forwards these requests. Login throttling needs the address, so a client must not choose its own. */
+function setClientAddresses(server: Server): void {
+  for (const event of ['request', 'upgrade']) {
+    server.prependListener(event, ({ headers, socket }: IncomingMessage) => {
+      headers[clientAddressHeader] = socket.remoteAddress ?? '';
+    });
+  }
+}

@@ -1,0 +1,63 @@
+import { type EditDraft, type Int64, type SaveDraft } from '@conclave/center-api';
+import { type ConfigValue, type DocumentFormat, documentFormats } from '@conclave/config-model';
+import { ApiProperty, ApiPropertyOptional } from '@nestjs/swagger';
+import { IsArray, IsIn, IsObject, IsOptional, IsString } from 'class-validator';
+import { IsInt64, IsOptionalInt64 } from '../../platform/dto/int64.js';
+
+export class SaveDraftDto implements SaveDraft {
+  @ApiProperty({ description: 'The whole document.', example: 'retry:\n  max: 5\n' })
+  @IsString()
+  readonly content!: string;
+
+  @ApiPropertyOptional({ enum: documentFormats })
+  @IsOptional()
+  @IsIn(documentFormats)
+  readonly format?: DocumentFormat;
+
+  @ApiPropertyOptional({
+    description: 'Public namespaces that this one extends, as app/namespace; later ones take precedence.',
+  })
+  @IsOptional()
+  @IsArray()
+  @IsString({ each: true })
+  readonly extends?: readonly string[];
+
+  @IsInt64('The revision of the loaded draft, or "0" if there was none.')
+  readonly seen!: Int64;
+
+  @IsOptionalInt64('The release that was current when the draft was loaded.')
+  readonly basedOn?: Int64;
+
+  @ApiPropertyOptional({ description: "Encrypt the content's secrets from this environment for the draft." })
+  @IsOptional()
+  @IsString()
+  readonly secretsFrom?: string;
+}
+
+export class EditDraftDto implements EditDraft {
+  @ApiPropertyOptional({ type: 'object', additionalProperties: true, example: { 'retry.max': 5 } })
+  @IsOptional()
+  @IsObject()
+  readonly set?: Readonly<Record<string, ConfigValue>>;
+
+  @ApiPropertyOptional({ example: ['retry.jitter'] })
+  @IsOptional()
+  @IsArray()
+  @IsString({ each: true })
+  readonly remove?: readonly string[];
+}
+
+export class EffectiveQuery {
+  @ApiPropertyOptional({
+    enum: ['current', 'draft'],
+    description: 'The document to merge; default: current.',
+  })
+  @IsOptional()
+  @IsIn(['current', 'draft'])
+  readonly of?: 'current' | 'draft';
+}
+
+export class DiscardDraftDto {
+  @IsInt64('The revision of the draft that was read.')
+  readonly seen!: Int64;
+}

@@ -1,0 +1,412 @@
+import {
+  CenterError,
+  type CurrentDocument,
+  type DraftDocument,
+  type EditDraft,
+  type EffectiveConfig,
+  editsOf,
+  type Int64,
+  type NamespaceState,
+  type SaveDraft,
+} from '@conclave/center-api';
+import { compare, op } from '@conclave/client';
+import {
+  type Actor,
+  bytesOf,
+  type ChangeNote,
+  ConfigModelError,
+  currentKey,
+  type DocumentFormat,
+  type DocumentText,
+  draftBytesMax,
+  draftKey,
+  type DraftRow,
+  editDocument,
+  editorsOf,
+  encodeDraft,
+  formatRef,
+  type NamespaceId,
+  notesAfter,
+  parseDocument,
+  parseRef,
+  wholeDocument,
+} from '@conclave/config-model';
+import { Injectable } from '@nestjs/common';
+import { type Principal } from '../../platform/access/principal.js';
+import { DeclaredSecrets } from '../../fleet/declared/declared-secrets.js';
+import { maskedDraft, withInheritedSecrets, withSecretPaths } from '../../fleet/declared/masked-documents.js';
+import { AuditWriter } from '../../platform/audit-log/audit-writer.js';
+import { Catalogue } from '../../catalogue/catalogue.js';
+import { ReleaseDigests } from '../../activity/history/release-digests.js';
+import { DocumentSecrets } from '../../pipeline/keys/document-secrets.js';
+import { changedValues, shownChange } from '../../platform/namespace/changed-values.js';
+import { checkNotDeleted, isDeletedError, notDeleted } from '../../platform/namespace/deleted.js';
+import { includesRef } from '../../platform/namespace/dependents.js';
+import { settingChanges, mergeBases, viewableBases } from '../../platform/namespace/inheritance.js';
+import { canViewReleased, checkShared } from '../../platform/namespace/sharing.js';
+import {
+  type InForceDocument,
+  readNamespace,
+  type StoredNamespace,
+} from '../../platform/namespace/stored-namespace.js';
+import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
+import { checkBaseCount, checkLimits, checkSize } from './draft-limits.js';
+import { effectiveDraft, type EffectiveDraft } from './effective-draft.js';
+import { KeyedQueue } from './keyed-queue.js';
+
+/**
+ * An edit is retried when a release or another center writes first. Each lost attempt means that another write
+ * succeeded, so this is the number of concurrent writes that an edit is certain to outlast.
+ */
+const attemptsMax = 500;
+
+export type TextChange = (before: DocumentText, stored: StoredNamespace) => string | Promise<string>;
+
+interface NextDraft {
+  /** The release that the author saw in force; default: the current one. */
+  readonly basedOn?: bigint;
+  readonly format: DocumentFormat;
+  readonly content: string;
+  readonly extends: DraftRow['extends'];
+}
+
+/**
+ * The drafts of all namespaces. In each environment a namespace has one draft, which becomes its next
+ * release.
+ */
+@Injectable()
+export class DraftService {
+  /** Without the queue, n concurrent edits of a draft would take up to n² attempts. */
+  private readonly editQueue = new KeyedQueue();
+
+  constructor(
+    private readonly client: StoreClient,
+    private readonly catalogue: Catalogue,
+    private readonly clock: CenterClock,
+    private readonly audit: AuditWriter,
+    private readonly digests: ReleaseDigests,
+    private readonly secrets: DocumentSecrets,
+    private readonly declaredSecrets: DeclaredSecrets,
+  ) {}
+
+  /** @throws CenterError `not-found` (rejects). */
+  async read(principal: Principal, id: NamespaceId): Promise<NamespaceState> {
+    const stored = await this.viewable(principal, id);
+    const { declared, current } = stored;
+    const secrets = await this.declaredSecrets.of(id);
+    if (!principal.may('viewer', id)) return withSecretPaths(publicState(stored), secrets);
+    const shown = await this.shown(stored);
+    const state = {
+      ...id,
+      format: shown?.format ?? formatOf(stored),
+      isPublic: declared?.public ?? false,
+      current:
+        current === undefined
+          ? null
+          : shownCurrent(current, await this.digests.lastChanges(id, current.row.release)),
+      draft: shown,
+    };
+    return withSecretPaths(state, secrets);
+  }
+
+  /** The current release or the draft, with the values that it inherits. @throws CenterError `not-found` (rejects). */
+  async effective(principal: Principal, id: NamespaceId, ofDraft = false): Promise<EffectiveConfig> {
+    const stored = await this.viewable(principal, id);
+    const document = (ofDraft ? await effectiveDraft(this.client, stored) : undefined) ?? inForceText(stored);
+    const bases = await viewableBases(this.client, principal, id.env, document.extends);
+    const hiddenBases = document.extends.filter((base) => !bases.includes(base));
+    const merged = await mergeBases(this.client, id.env, document, bases);
+    return withInheritedSecrets(this.declaredSecrets, id.env, { ...merged, hiddenBases });
+  }
+
+  /** Other teams get a public namespace without its draft and the names of its private bases. */
+  private async viewable(principal: Principal, id: NamespaceId): Promise<StoredNamespace> {
+    if (!canViewReleased(principal, id, true)) principal.check('viewer', [id]);
+    const stored = await readNamespace(this.client, id).catch((error: unknown) => {
+      // Only those who can view a namespace learn that it was deleted.
+      if (isDeletedError(error)) principal.check('viewer', [id]);
+      throw error;
+    });
+    const { declared, current, draft } = stored;
+    if (!canViewReleased(principal, id, declared?.public === true)) principal.check('viewer', [id]);
+    if (declared === undefined && current === undefined && draft === undefined) throw noNamespace(id);
+    if (principal.may('viewer', id)) return stored;
+    const bases = await viewableBases(this.client, principal, id.env, current?.row.extends ?? []);
+    const released = current && { ...current, row: { ...current.row, extends: bases } };
+    return { id, declared, current: released, draft: undefined };
+  }
+
+  /**
+   * @throws CenterError `conflict` (rejects) when another user has saved since then; ConfigModelError for
+   * invalid names.
+   */
+  async save(principal: Principal, id: NamespaceId, save: SaveDraft): Promise<DraftDocument> {
+    principal.check('editor', [id]);
+    checkSize(save.content);
+    const stored = await this.writable(principal, id);
+    checkBaseCount(save.extends, stored.current?.row.extends);
+    if ((stored.draft?.revision ?? 0n).toString() !== save.seen) throw draftMoved(id);
+    const before = (await effectiveDraft(this.client, stored)) ?? inForceText(stored);
+    const { format = before.format, secretsFrom: env } = save;
+    checkLimits(format, save.content);
+    const content =
+      env === undefined
+        ? save.content
+        : await this.secrets.copied(principal, { ...id, env }, stored, { format, content: save.content });
+    const below = save.extends?.map(parseRef) ?? before.extends;
+    if (save.extends !== undefined) await checkShared(this.client.kv, id, below, stored.current?.row.extends);
+    await checkNotDeleted(
+      this.client,
+      below.filter((base) => !includesRef(before.extends, base)),
+    );
+    const basedOn = save.basedOn === undefined ? {} : { basedOn: BigInt(save.basedOn) };
+    const written = await this.write(
+      stored,
+      { format, content, extends: below, ...basedOn },
+      principal.actor,
+    );
+    if (written !== undefined) return written;
+    await checkNotDeleted(this.client, [id]);
+    throw draftMoved(id);
+  }
+
+  /**
+   * Sets and removes single values in the current draft. @throws ConfigModelError `invalid-document`
+   * (rejects).
+   */
+  async edit(principal: Principal, id: NamespaceId, edit: EditDraft): Promise<DraftDocument> {
+    principal.check('editor', [id]);
+    const edits = editsOf(edit);
+    const change: TextChange = (before) => editDocument(before.format, before.content, edits);
+    return this.rewrite(principal, id, change, [...edits.keys()]);
+  }
+
+  /**
+   * Replaces the draft's text. `change` runs again if another write comes first. Conflicts with a newer release
+   * remain unless `chosenPaths` has all of them, because an unrelated edit must not decide to undo a hotfix.
+   */
+  async rewrite(
+    principal: Principal,
+    id: NamespaceId,
+    change: TextChange,
+    chosenPaths: readonly string[] = [],
+  ): Promise<DraftDocument> {
+    principal.check('editor', [id]);
+    return this.editQueue.run(draftKey(id), () =>
+      this.applyEdits(id, change, new Set(chosenPaths), principal),
+    );
+  }
+
+  private async applyEdits(
+    id: NamespaceId,
+    change: TextChange,
+    chosenPaths: ReadonlySet<string>,
+    principal: Principal,
+  ): Promise<DraftDocument> {
+    for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
+      const stored = await this.writable(principal, id);
+      const draft = await effectiveDraft(this.client, stored);
+      const before = draft ?? inForceText(stored);
+      const { format, extends: below } = before;
+      const next = { format, extends: below, content: await editedContent(before, stored, change) };
+      const isConflicting = draft?.conflicts.some(({ path }) => !chosenPaths.has(path)) === true;
+      const base = isConflicting ? { basedOn: stored.draft!.row.basedOn } : {};
+      const written = await this.write(stored, { ...next, ...base }, principal.actor);
+      if (written !== undefined) return written;
+    }
+    throw draftMoved(id);
+  }
+
+  /** @param seen the revision of the draft that the user has read. */
+  async discard(principal: Principal, id: NamespaceId, seen: Int64): Promise<void> {
+    principal.check('editor', [id]);
+    const { env, app, namespace } = id;
+    const audit = this.audit.operation(principal.actor, { action: 'draft-discarded', env, app, namespace });
+    const { succeeded } = await this.client.kv
+      .txn()
+      .if(
+        compare.modRevision(draftKey(id)).equals(BigInt(seen)),
+        compare.exists(draftKey(id)),
+        ...notDeleted(id),
+      )
+      .do(op.delete(draftKey(id)), audit)
+      .commit();
+    if (succeeded) return;
+    await checkNotDeleted(this.client, [id]);
+    throw draftMoved(id);
+  }
+
+  private async writable(principal: Principal, id: NamespaceId): Promise<StoredNamespace> {
+    const stored = await readNamespace(this.client, id);
+    if (stored.current === undefined && stored.draft === undefined) {
+      await this.catalogue.require({ kind: 'env', env: id.env }, principal);
+      if (stored.declared === undefined) throw noNamespace(id);
+    }
+    return stored;
+  }
+
+  /** Returns undefined when another user has saved or released since `stored` was read. */
+  private async write(
+    stored: StoredNamespace,
+    next: NextDraft,
+    by: Actor,
+  ): Promise<DraftDocument | undefined> {
+    const { id, current, draft } = stored;
+    checkSize(next.content);
+    const savedAt = this.clock.wall();
+    const inForce = current && { format: current.row.format, content: current.content };
+    const note = { by, at: savedAt };
+    const noted: DraftRow = {
+      format: next.format,
+      extends: next.extends,
+      content: next.content,
+      basedOn: next.basedOn ?? current?.row.release ?? 0n,
+      changes: notesAfter(inForce, draft?.row, next, note),
+      savedAt,
+      savedBy: by,
+      earlierEditors: editorsOf(draft?.row).filter((name) => name !== by.name),
+    };
+    const key = draftKey(id);
+    const { row, value } = fittedRow(key, noted, note);
+    const keysUnchanged = await this.secrets.checkDraft(stored, next);
+    const { succeeded, revision } = await this.client.kv
+      .txn()
+      .if(
+        compare.modRevision(key).equals(draft?.revision ?? 0n),
+        compare.modRevision(currentKey(id)).equals(current?.revision ?? 0n),
+        ...notDeleted(id),
+        ...keysUnchanged,
+      )
+      .do(op.put(key, value))
+      .commit();
+    if (!succeeded) return undefined;
+    const shown = await this.shown({ ...stored, draft: { row, revision } });
+    return shown === null ? undefined : maskedDraft(shown, await this.declaredSecrets.of(id));
+  }
+
+  private async shown(stored: StoredNamespace): Promise<DraftDocument | null> {
+    const draft = await effectiveDraft(this.client, stored);
+    return draft === undefined || stored.draft === undefined
+      ? null
+      : shownDraft(stored, stored.draft.row, draft);
+  }
+}
+
+/** A release comment may describe private namespaces of the same release. */
+function publicState(stored: StoredNamespace): NamespaceState {
+  const current = stored.current && { ...shownCurrent(stored.current, new Map()), comment: '' };
+  return {
+    ...stored.id,
+    format: formatOf(stored),
+    isPublic: true,
+    isReadOnly: true,
+    current: current ?? null,
+    draft: null,
+  };
+}
+
+function shownDraft(
+  { current }: StoredNamespace,
+  { savedAt, savedBy, basedOn }: DraftRow,
+  draft: EffectiveDraft,
+): DraftDocument {
+  const problem = problemOf(draft);
+  const inForce = current && { format: current.row.format, content: current.content };
+  return {
+    revision: draft.revision.toString(),
+    format: draft.format,
+    content: draft.content,
+    extends: draft.extends.map(formatRef),
+    basedOn: basedOn.toString(),
+    savedAt,
+    savedBy,
+    changes: problem === undefined ? changedValues(inForce, draft, draft.changes) : [],
+    ...settingChanges(current?.row, draft),
+    ...(problem === undefined ? {} : { problem }),
+    ...(draft.conflicts.length === 0
+      ? {}
+      : { conflicts: draft.conflicts.map(({ theirs }) => shownChange(theirs)) }),
+  };
+}
+
+function shownCurrent(
+  { row, revision, content, release }: InForceDocument,
+  notes: ReadonlyMap<string, ChangeNote>,
+): CurrentDocument {
+  return {
+    release: row.release.toString(),
+    revision: revision.toString(),
+    format: row.format,
+    content,
+    extends: row.extends.map(formatRef),
+    releasedAt: release?.createdAt ?? 0,
+    releasedBy: release?.by ?? { kind: 'person', name: release?.author ?? '', verified: false },
+    comment: release?.comment ?? '',
+    lastChanges: Object.fromEntries(notes),
+  };
+}
+
+/** The reason why a document cannot be released, with line and column. */
+export function problemOf({
+  format,
+  content,
+}: {
+  readonly format: DocumentFormat;
+  readonly content: string;
+}): string | undefined {
+  try {
+    parseDocument(format, content);
+    return undefined;
+  } catch (error) {
+    if (error instanceof ConfigModelError) return error.message;
+    throw error;
+  }
+}
+
+/** @throws ConfigModelError, or CenterError when the draft was already invalid. */
+async function editedContent(
+  before: NextDraft,
+  stored: StoredNamespace,
+  change: TextChange,
+): Promise<string> {
+  try {
+    return await change(before, stored);
+  } catch (error) {
+    const problem = problemOf(before);
+    if (problem === undefined || (error as Error).message !== problem) throw error;
+    const message = `the draft is invalid (${problem}); nothing was changed; correct its text first`;
+    throw new CenterError({ code: 'invalid', message }, { cause: error });
+  }
+}
+
+function formatOf({ draft, current, declared }: StoredNamespace): DocumentFormat {
+  return draft?.row.format ?? current?.row.format ?? declared?.format ?? 'yaml';
+}
+
+function inForceText(stored: StoredNamespace): NextDraft {
+  return {
+    format: formatOf(stored),
+    content: stored.current?.content ?? '',
+    extends: stored.current?.row.extends ?? [],
+  };
+}
+
+/** Notes per path can be several times larger than the document. One note for the whole draft replaces them then. */
+export function fittedRow(key: string, noted: DraftRow, note: ChangeNote): { row: DraftRow; value: string } {
+  for (const row of [noted, { ...noted, changes: new Map([[wholeDocument, note]]) }]) {
+    const value = encodeDraft(row);
+    if (bytesOf([{ key, value }]) <= draftBytesMax) return { row, value };
+  }
+  const message = `with its control characters escaped, the document exceeds the limit of ${draftBytesMax} stored bytes; nothing was saved; split it into several namespaces`;
+  throw new CenterError({ code: 'invalid', message, field: 'content' });
+}
+
+function noNamespace({ env, app, namespace }: NamespaceId): CenterError {
+  const message = `there is no namespace '${app}/${namespace}' in '${env}'; create it first`;
+  return new CenterError({ code: 'not-found', message, field: 'namespace' });
+}
+
+function draftMoved({ app, namespace }: NamespaceId): CenterError {
+  const message = `the draft of ${app}/${namespace} changed after you loaded it; nothing was saved; reload it`;
+  return new CenterError({ code: 'conflict', message });
+}

@@ -1,0 +1,56 @@
+import { type ConclaveClient, type Revision } from '@conclave/client';
+import {
+  type ChangeNotes,
+  ConfigModelError,
+  type DocumentFormat,
+  formatRef,
+  type MergeConflict,
+  mergeDrafts,
+  type NamespaceRef,
+} from '@conclave/config-model';
+import { readRelease, type StoredNamespace } from '../../platform/namespace/stored-namespace.js';
+
+/** A draft, compared with the document in force. */
+export interface EffectiveDraft {
+  readonly revision: Revision;
+  readonly format: DocumentFormat;
+  readonly extends: readonly NamespaceRef[];
+  readonly content: string;
+  readonly changes: ChangeNotes;
+  /** Paths that were released with other values since the draft began. */
+  readonly conflicts: readonly MergeConflict[];
+}
+
+/**
+ * Merges later releases into a draft. The result depends only on the draft and the document in force. So a
+ * release that names the revisions of both contains exactly what its author saw. A draft that cannot be
+ * merged stays as it is.
+ */
+export async function effectiveDraft(
+  client: Pick<ConclaveClient, 'kv'>,
+  { id, draft, current }: StoredNamespace,
+): Promise<EffectiveDraft | undefined> {
+  if (draft === undefined) return undefined;
+  const { row, revision } = draft;
+  const plain = { revision, ...row, conflicts: [] };
+  if (current === undefined || row.basedOn === current.row.release) return plain;
+  // A draft that began before the first release must not delete that release's values.
+  const empty = { format: row.format, content: row.format === 'json' ? '{}' : '', extends: [] };
+  const base = row.basedOn === 0n ? empty : await readRelease(client, id, row.basedOn);
+  if (base === undefined || base.format !== row.format) return plain;
+  const theirs = { format: current.row.format, content: current.content };
+  const bases = sameExtends(row, base) ? current.row.extends : row.extends;
+  // A rerun pipeline leaves a draft without changes. It must not bring back what a later rollback removes.
+  if (row.content === base.content) return { ...plain, ...theirs, extends: bases };
+  if (row.format !== theirs.format) return plain;
+  try {
+    return { ...plain, ...mergeDrafts(base, row, theirs), extends: bases };
+  } catch (error) {
+    if (error instanceof ConfigModelError) return plain;
+    throw error;
+  }
+}
+
+export function sameExtends(a: Pick<EffectiveDraft, 'extends'>, b: Pick<EffectiveDraft, 'extends'>): boolean {
+  return a.extends.map(formatRef).join() === b.extends.map(formatRef).join();
+}

@@ -1,0 +1,181 @@
+import { CenterError, type DeletedObject, restorableDays } from '@conclave/center-api';
+import { compare, type Comparison, op, type Operation, type Revision } from '@conclave/client';
+import {
+  type CatalogueObject,
+  decodeTombstone,
+  encodeTombstone,
+  objectPlace,
+  objectScope,
+  tombstoneKey,
+  type TombstoneRow,
+  type Usage,
+} from '@conclave/config-model';
+import { Injectable } from '@nestjs/common';
+import { type Principal } from '../../platform/access/principal.js';
+import { AuditWriter } from '../../platform/audit-log/audit-writer.js';
+import { Catalogue } from '../../catalogue/catalogue.js';
+import { checkNotDeleted, deletedError, notDeleted, objectText } from '../../platform/namespace/deleted.js';
+import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
+import { LiveRows } from '../../platform/store/live-rows.js';
+import { Tombstones } from '../../platform/store/tombstones.js';
+import { configRoot, instanceRoot } from './object-keys.js';
+import { checkNoRollout } from './rollout-check.js';
+import { linksOf, readsOfReport, UsageNames, usagesOf, usageText } from './usages.js';
+
+export const dayMs = 86_400_000;
+/** Each lost attempt means that another write succeeded. */
+const attemptsMax = 50;
+const namedMax = 10;
+
+/** Deletes, lists and restores environments, apps and namespaces. */
+@Injectable()
+export class DeletionService {
+  constructor(
+    private readonly client: StoreClient,
+    private readonly rows: LiveRows,
+    private readonly tombstones: Tombstones,
+    private readonly catalogue: Catalogue,
+    private readonly clock: CenterClock,
+    private readonly audit: AuditWriter,
+  ) {}
+
+  async list(principal: Principal): Promise<readonly DeletedObject[]> {
+    principal.checkAnyRole();
+    const names = new UsageNames(this.client, principal);
+    const { all } = await this.tombstones.read();
+    const visible = all.filter(({ object }) => principal.may('viewer', object));
+    return Promise.all(visible.map(({ object, row }) => shown(object, row, names)));
+  }
+
+  /**
+   * Writes the tombstone. Deleting an object whose purge is suspended restarts its waiting period.
+   *
+   * @throws CenterError (rejects) `conflict` that names the dependents and readers; `not-found`.
+   */
+  async delete(principal: Principal, object: CatalogueObject): Promise<DeletedObject> {
+    checkOwner(principal, object);
+    const key = tombstoneKey(object);
+    const names = new UsageNames(this.client, principal);
+    for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
+      const stored = await this.client.kv.get(key);
+      const before = stored === null ? undefined : decodeTombstone(stored.text);
+      if (before === undefined) await this.catalogue.require(object, principal);
+      else if (before.suspended === undefined) return shown(object, before, names);
+      const { unusedAt, noNewLinks } = await this.checkUnused(object, names);
+      const deletedAt = this.clock.wall();
+      const purgeAt = deletedAt + restorableDays * dayMs;
+      const row = { deletedAt, deletedBy: principal.actor, purgeAt, unusedAt, isPurging: false };
+      const isWritten = await this.commit(
+        [compare.modRevision(key).equals(stored?.modRevision ?? 0n), noNewLinks],
+        op.put(key, encodeTombstone(row)),
+        this.audit.operation(principal.actor, { action: `${object.kind}-deleted`, ...objectPlace(object) }),
+      );
+      if (isWritten) return shown(object, row, names);
+    }
+    throw busy(object);
+  }
+
+  /** @throws CenterError `not-found` (rejects) once the purge has begun, or while its app is deleted. */
+  async restore(principal: Principal, object: CatalogueObject): Promise<void> {
+    checkOwner(principal, object);
+    const key = tombstoneKey(object);
+    const parent = object.kind === 'namespace' ? { app: object.app } : {};
+    for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
+      const stored = await this.client.kv.get(key);
+      await checkNotDeleted(this.client, [parent]);
+      if (stored === null) throw notRestorable(object);
+      const row = decodeTombstone(stored.text);
+      if (row.isPurging) throw deletedError(object, row);
+      const isWritten = await this.commit(
+        [compare.modRevision(key).equals(stored.modRevision), ...notDeleted(parent)],
+        op.delete(key),
+        this.audit.operation(principal.actor, { action: `${object.kind}-restored`, ...objectPlace(object) }),
+      );
+      if (isWritten) return;
+    }
+    throw busy(object);
+  }
+
+  /**
+   * Readers come from the store, and the purge checks every report after `unusedAt`. Links come from memory, so
+   * the tombstone is written only if no release is newer than that copy.
+   */
+  private async checkUnused(
+    object: CatalogueObject,
+    names: UsageNames,
+  ): Promise<{ readonly unusedAt: Revision; readonly noNewLinks: Comparison }> {
+    const { entries, revision } = await this.client.kv.range(instanceRoot, { prefix: true });
+    const config = await this.rows.view('config', await this.lastRelease());
+    checkNoRollout(object, config);
+    const links = linksOf(config, await this.tombstones.read());
+    const usages = usagesOf(object, [
+      ...links,
+      ...entries.flatMap(({ key, text }) => readsOfReport(key, text)),
+    ]);
+    if (usages.length > 0) throw await inUse(object, usages, names);
+    const noNewLinks = compare.modRevision(configRoot, { prefix: true }).lessThan(config.revision + 1n);
+    return { unusedAt: revision, noNewLinks };
+  }
+
+  private async lastRelease(): Promise<Revision> {
+    const minModRevision = (await this.rows.view('config')).revision + 1n;
+    const { entries } = await this.client.kv.range(configRoot, {
+      prefix: true,
+      keysOnly: true,
+      minModRevision,
+    });
+    return entries.reduce((last, { modRevision }) => (modRevision > last ? modRevision : last), 0n);
+  }
+
+  private async commit(
+    conditions: readonly Comparison[],
+    ...operations: readonly Operation[]
+  ): Promise<boolean> {
+    const { succeeded, revision } = await this.client.kv
+      .txn()
+      .if(...conditions)
+      .do(...operations)
+      .commit();
+    if (succeeded) this.tombstones.wrote(revision);
+    return succeeded;
+  }
+}
+
+/** The role that creates a namespace also deletes it. */
+function checkOwner(principal: Principal, object: CatalogueObject): void {
+  principal.check('admin', [{ ...objectScope(object), namespace: '*' }]);
+}
+
+async function shown(object: CatalogueObject, row: TombstoneRow, names: UsageNames): Promise<DeletedObject> {
+  const { deletedAt, deletedBy, purgeAt, suspended, isPurging } = row;
+  const deleted = { object, deletedAt, deletedBy };
+  if (suspended === undefined) return { ...deleted, state: isPurging ? 'purging' : 'waiting', purgeAt };
+  return { ...deleted, state: 'suspended', suspension: { ...(await names.of(suspended)), at: suspended.at } };
+}
+
+async function inUse(
+  object: CatalogueObject,
+  usages: readonly Usage[],
+  names: UsageNames,
+): Promise<CenterError> {
+  const texts = new Set<string>();
+  for (const usage of usages) texts.add(usageText(await names.of(usage)));
+  const more = texts.size > namedMax ? ` and ${texts.size - namedMax} more` : '';
+  const hint = texts.has(usageText({}))
+    ? '; to list the apps that extend it, run: conclave config links'
+    : '';
+  const message =
+    `${objectText(object)} is in use by ${[...texts].slice(0, namedMax).join(', ')}${more}; nothing was deleted; ` +
+    `stop the instances that read it, and release the namespaces that extend it without that link${hint}`;
+  return new CenterError({ code: 'conflict', reason: 'in-use', message });
+}
+
+function notRestorable(object: CatalogueObject): CenterError {
+  const message = `${objectText(object)} is not deleted, or has already been purged; nothing was changed; to list what you can restore, run: conclave config deleted`;
+  return new CenterError({ code: 'not-found', message });
+}
+
+function busy(object: CatalogueObject): CenterError {
+  const message = `${objectText(object)} could not be checked because of concurrent changes; nothing was changed; retry`;
+  return new CenterError({ code: 'conflict', message });
+}

@@ -1,0 +1,21 @@
+import { Module } from '@nestjs/common';
+import { AuditLogModule } from '../../platform/audit-log/audit-log.module.js';
+import { CatalogueModule } from '../../catalogue/catalogue.module.js';
+import { KeysModule } from '../../pipeline/keys/keys.module.js';
+import { MemberModule } from '../../platform/member/member.module.js';
+import { StoreModule } from '../../platform/store/store.module.js';
+import { CloneService } from './clone.service.js';
+import { DeletionService } from './deletion.service.js';
+import { LifecycleController } from './lifecycle.controller.js';
+import { PurgeSteps } from './purge-steps.js';
+import { Purger } from './purger.js';
+import { ReaderWatch } from './reader-watch.js';
+import { RowCopier } from './row-copier.js';
+
+@Module({
+  imports: [AuditLogModule, CatalogueModule, KeysModule, MemberModule, StoreModule],
+  controllers: [LifecycleController],
+  providers: [CloneService, DeletionService, Purger, PurgeSteps, ReaderWatch, RowCopier],
+  exports: [PurgeSteps],
+})
+export class LifecycleModule {}

@@ -1,0 +1,194 @@
+import { parseGrant } from '@conclave/center-api';
+import { compare, op, type Operation, type Revision } from '@conclave/client';
+import {
+  type Actor,
+  type CatalogueObject,
+  centerPrefixes,
+  decodeTombstone,
+  encodeSegment,
+  encodeTombstone,
+  isWithin,
+  keysRoot,
+  objectKey,
+  objectPlace,
+  purgedKey,
+  tombstoneKey,
+  type TombstoneRow,
+  type Usage,
+} from '@conclave/config-model';
+import { Injectable } from '@nestjs/common';
+import { AuditWriter } from '../../platform/audit-log/audit-writer.js';
+import { secretFlagsRoot } from '../../fleet/declared/secret-flags.js';
+import { RefusedCallError } from '../../platform/member/member-calls.js';
+import { StoreUsers } from '../../platform/member/store-users.js';
+import { CenterClock, Member, StoreClient } from '../../platform/runtime/runtime.js';
+import { type Tombstone, Tombstones } from '../../platform/store/tombstones.js';
+import { placeOf } from '../../identity/token/token-names.js';
+import {
+  below,
+  configRoot,
+  instanceRoot,
+  type KeyRange,
+  keysIn,
+  namespaceRows,
+  rangesOf,
+  releaseRoot,
+} from './object-keys.js';
+
+const byCenter: Actor = { kind: 'program', name: 'conclave center', verified: true };
+const decisionRoot = '/conclave/sharing/decisions/';
+const keysPerStep = 200;
+
+/**
+ * The writes of a purge. Each one compares the tombstone's revision, so it does nothing after a restore, a
+ * suspension, or the end of the same purge in another center.
+ */
+@Injectable()
+export class PurgeSteps {
+  constructor(
+    private readonly client: StoreClient,
+    private readonly tombstones: Tombstones,
+    private readonly users: StoreUsers,
+    private readonly member: Member,
+    private readonly clock: CenterClock,
+    private readonly audit: AuditWriter,
+  ) {}
+
+  /** @param revision the revision of the use. One from before the deletion is ignored. */
+  async suspend(object: CatalogueObject, usage: Usage, revision: Revision): Promise<void> {
+    const event = { action: `${object.kind}-purge-suspended`, ...objectPlace(object) } as const;
+    await this.update(
+      object,
+      (row) =>
+        revision > row.unusedAt ? { ...row, suspended: { ...usage, at: this.clock.wall() } } : undefined,
+      this.audit.operation(byCenter, event),
+    );
+  }
+
+  async postpone(object: CatalogueObject, purgeAt: number): Promise<void> {
+    await this.update(object, (row) => (row.purgeAt < purgeAt ? { ...row, purgeAt } : undefined));
+  }
+
+  /** Begins or resumes a purge. Once `isPurging` is stored, a restore is rejected. */
+  async purge({ object, row, revision: seen }: Tombstone): Promise<void> {
+    const key = tombstoneKey(object);
+    const revision = row.isPurging
+      ? seen
+      : await this.commit(object, seen, op.put(key, encodeTombstone({ ...row, isPurging: true })));
+    if (revision === undefined) return;
+    for (const range of await this.rowsOf(object))
+      if (!(await this.deleteRows(object, revision, range))) return;
+    for (const step of await this.accountSteps(object)) {
+      // Users and roles cannot be part of a transaction.
+      if ((await this.client.kv.get(key))?.modRevision !== revision) return;
+      await step().catch((error: unknown) => {
+        if (!isAlreadyGone(error)) throw error;
+      });
+    }
+    const event = { action: `${object.kind}-purged`, ...objectPlace(object) } as const;
+    // The audit entry is built first, so that the record's time covers it.
+    const entry = this.audit.operation(byCenter, event);
+    const record = op.put(purgedKey(object), encodeTombstone({ ...row, purgeAt: this.clock.wall() }));
+    const ended = await this.commit(
+      object,
+      revision,
+      op.delete(objectKey(object)),
+      op.delete(key),
+      record,
+      entry,
+    );
+    if (ended !== undefined) this.tombstones.wrote(ended);
+  }
+
+  private async rowsOf(object: CatalogueObject): Promise<readonly KeyRange[]> {
+    const ranges: KeyRange[] = [];
+    for (const root of [configRoot, centerPrefixes.drafts, releaseRoot, decisionRoot, keysRoot]) {
+      ranges.push(...(await rangesOf(this.client, root, object)));
+    }
+    for (const root of [instanceRoot, secretFlagsRoot])
+      ranges.push(...(await rangesOf(this.client, root, object)));
+    if (object.kind !== 'app') return ranges;
+    const deletedNamespaces = below(`${centerPrefixes.deleted}namespace/${encodeSegment(object.app)}`);
+    return [...ranges, namespaceRows(object.app), deletedNamespaces];
+  }
+
+  /** @returns false (resolves) when another center has completed the purge. */
+  private async deleteRows(object: CatalogueObject, revision: Revision, range: KeyRange): Promise<boolean> {
+    for (;;) {
+      const last = (await keysIn(this.client, range, keysPerStep)).at(-1);
+      if (last === undefined) return true;
+      const step = op.delete(range.key, { rangeEnd: `${last}\0` });
+      if ((await this.commit(object, revision, step)) === undefined) return false;
+    }
+  }
+
+  /** Removes the object's tokens, other tokens' access to it, and the roles that name it. */
+  private async accountSteps(object: CatalogueObject): Promise<readonly (() => Promise<void>)[]> {
+    if (!this.member.isPresent) return [];
+    const { users } = this;
+    const steps = (await users.users())
+      .filter((name) => isWithin(object, placeOf(name) ?? {}))
+      .map((name) => () => users.deleteUser(name));
+    for (const role of await users.roles()) {
+      const token = placeOf(role);
+      if (isWithin(object, token ?? parseGrant(role) ?? {})) steps.push(() => users.deleteRole(role));
+      else if (token !== undefined) {
+        const rights = (await users.rights(role)).filter(({ key }) => isKeyOf(object, key));
+        steps.push(...rights.map((right) => () => users.revokeRight(role, right)));
+      }
+    }
+    return steps;
+  }
+
+  /** Changes a tombstone that is neither suspended nor being purged. */
+  private async update(
+    object: CatalogueObject,
+    change: (row: TombstoneRow) => TombstoneRow | undefined,
+    ...more: readonly Operation[]
+  ): Promise<void> {
+    for (;;) {
+      const stored = await this.client.kv.get(tombstoneKey(object));
+      if (stored === null) return;
+      const before = decodeTombstone(stored.text);
+      const row = before.isPurging || before.suspended !== undefined ? undefined : change(before);
+      if (row === undefined) return;
+      const revision = await this.commit(
+        object,
+        stored.modRevision,
+        op.put(stored.key, encodeTombstone(row)),
+        ...more,
+      );
+      if (revision !== undefined) return this.tombstones.wrote(revision);
+    }
+  }
+
+  private async commit(
+    object: CatalogueObject,
+    seen: Revision,
+    ...operations: readonly Operation[]
+  ): Promise<Revision | undefined> {
+    const { succeeded, revision } = await this.client.kv
+      .txn()
+      .if(compare.modRevision(tombstoneKey(object)).equals(seen))
+      .do(...operations)
+      .commit();
+    return succeeded ? revision : undefined;
+  }
+}
+
+/** Another center removed the same user, role or permission first. */
+function isAlreadyGone(error: unknown): boolean {
+  return error instanceof RefusedCallError && /not found|not granted/.test(error.message);
+}
+
+/** True for the key of a permission that lies within an object's configuration or releases. */
+function isKeyOf(object: CatalogueObject, key: string): boolean {
+  const root = [configRoot, releaseRoot].find((each) => key.startsWith(each));
+  // The last part has no slash after it, so it may be the beginning of a longer name.
+  const [env, app, namespace] = root === undefined ? [] : key.slice(root.length).split('/').slice(0, -1);
+  if (object.kind === 'env') return env === encodeSegment(object.env);
+  return (
+    app === encodeSegment(object.app) &&
+    (object.kind === 'app' || namespace === encodeSegment(object.namespace))
+  );
+}

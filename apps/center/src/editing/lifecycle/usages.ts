@@ -1,0 +1,114 @@
+import { type Suspension } from '@conclave/center-api';
+import { type StateView } from '@conclave/client';
+import {
+  type CatalogueObject,
+  ConfigModelError,
+  decodeInstance,
+  decodeNamespace,
+  formatRef,
+  type InstanceId,
+  type InstanceRow,
+  isWithin,
+  namespaceKey,
+  parseKey,
+  parseRef,
+  type Place,
+  type Usage,
+} from '@conclave/config-model';
+import { type Principal } from '../../platform/access/principal.js';
+import { type StoreClient } from '../../platform/runtime/runtime.js';
+import { type LiveRow } from '../../platform/store/live-rows.js';
+import { type Deletions } from '../../platform/store/tombstones.js';
+
+/** A use, with the place that is used. */
+export interface PlacedUsage {
+  readonly usage: Usage;
+  readonly place: Place;
+}
+
+/** Everything that an instance uses: its own app and environment, its namespaces and their bases. */
+export function readsOf(id: InstanceId, { namespaces }: InstanceRow): readonly PlacedUsage[] {
+  const { env, app } = id;
+  const reads: PlacedUsage[] = [{ usage: id, place: { env, app } }];
+  for (const [name, { state, extends: bases }] of namespaces) {
+    for (const uses of [name, ...(bases?.keys() ?? [])]) {
+      const ref = parseRef(uses);
+      // An instance that only asks for another app's namespace, without getting it, does not depend on it.
+      if (state === 'missing' && ref.app !== app) continue;
+      reads.push({ usage: { ...id, uses }, place: { env, ...ref } });
+    }
+  }
+  return reads;
+}
+
+/** Like {@link readsOf}, for a stored report. */
+export function readsOfReport(key: string, text: string): readonly PlacedUsage[] {
+  const reads = readable(() => {
+    const parsed = parseKey(key);
+    return parsed?.kind === 'instance' ? readsOf(parsed.id, decodeInstance(text)) : [];
+  });
+  return reads ?? [];
+}
+
+/** The links of all current and gray releases, except those that will be purged. */
+export function linksOf(config: StateView<LiveRow>, deletions: Deletions): readonly PlacedUsage[] {
+  const awaitsPurge = (id: Place): boolean =>
+    deletions.around(id).some(({ row }) => row.suspended === undefined);
+  return [...config.entries.values()].flatMap(({ value: { key, row } }) => {
+    if ((key.kind !== 'current' && key.kind !== 'gray') || !('extends' in row) || awaitsPurge(key.id))
+      return [];
+    return row.extends.map((base) => ({
+      usage: { ...key.id, uses: formatRef(base) },
+      place: { env: key.id.env, ...base },
+    }));
+  });
+}
+
+/** The uses that block the deletion of an object. Its links to itself are deleted with it. */
+export function usagesOf(object: CatalogueObject, all: readonly PlacedUsage[]): readonly Usage[] {
+  return all
+    .filter(
+      ({ usage, place }) =>
+        isWithin(object, place) && (usage.instance !== undefined || !isWithin(object, usage)),
+    )
+    .map(({ usage }) => usage);
+}
+
+/** Shows each use as far as the caller may know it. Owners of a public namespace may know which apps use it. */
+export class UsageNames {
+  private readonly isPublic = new Map<string, boolean>();
+
+  constructor(
+    private readonly client: StoreClient,
+    private readonly principal: Principal,
+  ) {}
+
+  async of({ uses, ...usage }: Usage): Promise<Omit<Suspension, 'at'>> {
+    const { env, app, namespace } = usage;
+    if (this.principal.may('viewer', { env, app, namespace })) return usage;
+    if (uses === undefined || !this.principal.may('viewer', { env, ...parseRef(uses) })) return {};
+    if (!this.isPublic.has(uses)) {
+      const entry = await this.client.kv.get(namespaceKey(parseRef(uses)));
+      this.isPublic.set(uses, entry !== null && decodeNamespace(entry.text).public);
+    }
+    return this.isPublic.get(uses) === true
+      ? { env, app, ...(namespace === undefined ? {} : { namespace }) }
+      : {};
+  }
+}
+
+export function usageText({ env, app, instance, namespace }: Omit<Suspension, 'at'>): string {
+  if (app === undefined) return 'an app that you cannot view';
+  if (namespace !== undefined) return `namespace ${app}/${namespace} in ${env}`;
+  return `${instance === undefined ? 'an instance' : `instance ${instance}`} of ${app} in ${env}`;
+}
+
+/** Clients write their own reports, so any part of one can be malformed. */
+function readable<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof ConfigModelError) return undefined;
+    throw error;
+  }
+}

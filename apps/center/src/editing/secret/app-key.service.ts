@@ -1,0 +1,98 @@
+import { Buffer } from 'node:buffer';
+import {
+  type AppKeys,
+  CenterError,
+  type RetireAppKeys,
+  type RetiredKeys,
+  type RevealedAppKey,
+} from '@conclave/center-api';
+import { type AppId } from '@conclave/config-model';
+import { Injectable } from '@nestjs/common';
+import { type Principal } from '../../platform/access/principal.js';
+import { AuditWriter } from '../../platform/audit-log/audit-writer.js';
+import { Catalogue } from '../../catalogue/catalogue.js';
+import { KeyCopies } from '../../pipeline/keys/key-copies.js';
+import { KeyStore, retried } from '../../pipeline/keys/key-store.js';
+import { LiveRows, ofKind } from '../../platform/store/live-rows.js';
+
+/** The keys that instances get as `CONCLAVE_SECRET_KEY`. One decrypts all of its app's namespaces. */
+@Injectable()
+export class AppKeyService {
+  constructor(
+    private readonly catalogue: Catalogue,
+    private readonly rows: LiveRows,
+    private readonly keys: KeyStore,
+    private readonly copies: KeyCopies,
+    private readonly audit: AuditWriter,
+  ) {}
+
+  async list(principal: Principal, owner: AppId): Promise<AppKeys> {
+    principal.check('viewer', [owner]);
+    await this.require(principal, owner);
+    const reported = await this.reported(owner);
+    const keys = (await this.keys.read(owner)).keys.map(({ id, createdAt }) => ({
+      id,
+      createdAt,
+      instances: reported.filter((ids) => ids.includes(id)).length,
+    }));
+    return { keys, instances: reported.length };
+  }
+
+  async reveal(principal: Principal, owner: AppId): Promise<RevealedAppKey> {
+    principal.check('revealer', [{ ...owner, namespace: '*' }]);
+    await this.require(principal, owner);
+    const { id, bytes } = (await this.keys.unwrap(await this.keys.ensure(owner))).at(-1)!;
+    // Completes an interrupted rotation, so that the key works as soon as anyone has it.
+    await this.copies.rewrap(owner);
+    await this.audit.record(principal.actor, { action: 'app-key-revealed', ...owner, subject: id });
+    return { id, value: `${id}:${Buffer.from(bytes).toString('base64url')}` };
+  }
+
+  async rotate(principal: Principal, owner: AppId): Promise<RevealedAppKey> {
+    principal.check('admin', [{ ...owner, namespace: '*' }]);
+    await this.require(principal, owner);
+    const operations = [this.audit.operation(principal.actor, { action: 'key-rotated', ...owner })];
+    await retried(async () => this.keys.change(await this.keys.read(owner), { addsKey: true, operations }));
+    return this.reveal(principal, owner);
+  }
+
+  async retire(principal: Principal, owner: AppId, { force }: RetireAppKeys): Promise<RetiredKeys> {
+    principal.check('admin', [{ ...owner, namespace: '*' }]);
+    await this.require(principal, owner);
+    return retried(async () => {
+      const stored = await this.keys.read(owner);
+      const retired = stored.keys.slice(0, -1).map(({ id }) => id);
+      if (retired.length === 0) return { retired };
+      const keys = stored.keys.slice(-1);
+      if (force !== true) await this.checkUnused(owner, retired, keys[0]!.id);
+      // The copies come first: afterwards, only the retired keys could still unwrap some of them.
+      await this.copies.rewrap(owner, retired);
+      const event = { action: 'keys-retired', ...owner, detail: retired.join(', ') } as const;
+      const operations = [this.audit.operation(principal.actor, event)];
+      if ((await this.keys.change(stored, { row: { keys }, operations })) === undefined) return undefined;
+      // A copy that was written in between has the retired keys too.
+      await this.copies.rewrap(owner);
+      return { retired };
+    });
+  }
+
+  private async checkUnused(owner: AppId, retired: readonly string[], newest: string): Promise<void> {
+    const behind = (await this.reported(owner)).filter(
+      (ids) => !ids.includes(newest) && ids.some((id) => retired.includes(id)),
+    );
+    if (behind.length === 0) return;
+    const message = `instances of ${owner.app} still use an earlier key (${behind.length} running); nothing was retired; deploy the key ${newest} first, or add --force`;
+    throw new CenterError({ code: 'conflict', message });
+  }
+
+  private async reported({ env, app }: AppId): Promise<readonly (readonly string[])[]> {
+    return ofKind(await this.rows.read('instances'), 'instance')
+      .filter(({ key }) => key.id.env === env && key.id.app === app)
+      .map(({ row }) => row.keyIds ?? []);
+  }
+
+  private async require(principal: Principal, { env, app }: AppId): Promise<void> {
+    await this.catalogue.require({ kind: 'env', env }, principal);
+    await this.catalogue.require({ kind: 'app', app }, principal);
+  }
+}

@@ -1,0 +1,107 @@
+import { CenterError, type PurgeCleartext, type PurgedCleartext } from '@conclave/center-api';
+import { compare, op, type Operation } from '@conclave/client';
+import {
+  currentKey,
+  decodeRelease,
+  draftKey,
+  encodeRelease,
+  type FoundSecret,
+  type NamespaceId,
+  plainPath,
+  refText,
+  type ReleaseRow,
+  secretsOf,
+} from '@conclave/config-model';
+import { Injectable } from '@nestjs/common';
+import { type Principal } from '../../platform/access/principal.js';
+import { AuditWriter } from '../../platform/audit-log/audit-writer.js';
+import { currentText } from '../../pipeline/keys/document-secrets.js';
+import { cleartextAt } from '../../pipeline/keys/namespace-cipher.js';
+import {
+  readNamespace,
+  type StoredNamespace,
+  releasesPrefix,
+} from '../../platform/namespace/stored-namespace.js';
+import { readInForce } from '../../pipeline/publishing/in-force.js';
+import { StoreClient } from '../../platform/runtime/runtime.js';
+import { entriesUnder } from './entries-under.js';
+
+/** Deletes the releases that have cleartext where the current release has a secret. */
+@Injectable()
+export class CleartextPurgeService {
+  constructor(
+    private readonly client: StoreClient,
+    private readonly audit: AuditWriter,
+  ) {}
+
+  /** Each row is one write, so an interrupted purge continues when it is repeated. */
+  async purge(principal: Principal, id: NamespaceId, { dryRun }: PurgeCleartext): Promise<PurgedCleartext> {
+    principal.check(dryRun === true ? 'viewer' : 'admin', [id]);
+    const stored = await readNamespace(this.client, id);
+    const { paths, releases, steps } = await this.plan(id, secretsOf(currentText(stored)));
+    const outcome = { paths, releases: releases.map(String) };
+    if (dryRun === true || steps.length === 0) return outcome;
+    await this.checkUnused(stored, releases);
+    const { env, app, namespace } = id;
+    const event = {
+      action: 'cleartext-purged',
+      env,
+      app,
+      namespace,
+      detail: outcome.releases.join(', '),
+    } as const;
+    for (const [at, step] of steps.entries()) {
+      const { succeeded } = await this.client.kv
+        .txn()
+        .if(
+          compare.modRevision(currentKey(id)).equals(stored.current?.revision ?? 0n),
+          compare.modRevision(draftKey(id)).equals(stored.draft?.revision ?? 0n),
+        )
+        .do(step, ...(at === 0 ? [this.audit.operation(principal.actor, event)] : []))
+        .commit();
+      if (succeeded) continue;
+      const message = `${refText(id)} changed during the purge, which is incomplete; run it again`;
+      throw new CenterError({ code: 'conflict', message });
+    }
+    return outcome;
+  }
+
+  private async plan(id: NamespaceId, secrets: readonly FoundSecret[]) {
+    const paths = new Set<string>();
+    const releases: bigint[] = [];
+    const steps: Operation[] = [];
+    for await (const { key, text, lease } of entriesUnder(this.client, releasesPrefix(id))) {
+      if (secrets.length === 0) break;
+      const row = decodeRelease(text);
+      const exposed = [...cleartextAt(row, secrets).keys()];
+      const cleaned = withoutPreviews(row, secrets);
+      for (const path of exposed) paths.add(path);
+      if (exposed.length > 0) {
+        releases.push(row.number);
+        steps.push(op.delete(key));
+      } else if (cleaned !== undefined && lease === 0n) steps.push(op.put(key, encodeRelease(cleaned)));
+    }
+    return { paths: [...paths], releases, steps };
+  }
+
+  private async checkUnused({ id, draft }: StoredNamespace, releases: readonly bigint[]): Promise<void> {
+    const [inForce] = await readInForce(this.client, [id]);
+    const isGray = inForce!.needed.some((number) => releases.includes(number));
+    if (!isGray && (draft === undefined || !releases.includes(draft.row.basedOn))) return;
+    const [user, remedy] = isGray ? ['a gray release', 'end it'] : ['the draft', 'release or discard it'];
+    const message = `${user} of ${refText(id)} is based on a release with cleartext; nothing was purged; ${remedy} first`;
+    throw new CenterError({ code: 'conflict', message });
+  }
+}
+
+/** A release that deleted the cleartext still has it in its summary of changes. Undefined when it has none. */
+function withoutPreviews(row: ReleaseRow, secrets: readonly FoundSecret[]): ReleaseRow | undefined {
+  const paths = new Set(secrets.map(({ path }) => plainPath(path)));
+  const isExposed = (change: { readonly path: string }): boolean =>
+    paths.has(plainPath(change.path)) && ('before' in change || 'after' in change);
+  if (row.diff?.first?.some(isExposed) !== true) return undefined;
+  const first = row.diff.first.map((change) =>
+    isExposed(change) ? { ...change, before: undefined, after: undefined, isSecret: true } : change,
+  );
+  return { ...row, diff: { ...row.diff, first } };
+}

@@ -1,0 +1,152 @@
+import { Buffer } from 'node:buffer';
+import {
+  CenterError,
+  type DataKeys,
+  type ExportedDataKeys,
+  type RetiredKeys,
+  type RotatedDataKey,
+} from '@conclave/center-api';
+import { compare } from '@conclave/client';
+import {
+  dataKeyIdsIn,
+  draftKey,
+  type NamespaceId,
+  namespacePrefix,
+  refText,
+  secretsOf,
+} from '@conclave/config-model';
+import { Injectable } from '@nestjs/common';
+import { type Principal } from '../../platform/access/principal.js';
+import { AuditWriter } from '../../platform/audit-log/audit-writer.js';
+import { Catalogue } from '../../catalogue/catalogue.js';
+import { DraftService } from '../draft/draft.service.js';
+import { currentText, DocumentSecrets } from '../../pipeline/keys/document-secrets.js';
+import { KeyCopies } from '../../pipeline/keys/key-copies.js';
+import { KeyReaders } from '../../pipeline/keys/key-readers.js';
+import { KeyStore, retried, type StoredKeys } from '../../pipeline/keys/key-store.js';
+import { isSharedWith } from '../../platform/namespace/sharing.js';
+import { readNamespace, releasesPrefix } from '../../platform/namespace/stored-namespace.js';
+import { StoreClient } from '../../platform/runtime/runtime.js';
+import { entriesUnder } from './entries-under.js';
+
+/** The keys that encrypt a namespace's values, and the apps that receive them. */
+@Injectable()
+export class DataKeyService {
+  constructor(
+    private readonly client: StoreClient,
+    private readonly catalogue: Catalogue,
+    private readonly drafts: DraftService,
+    private readonly keys: KeyStore,
+    private readonly copies: KeyCopies,
+    private readonly readers: KeyReaders,
+    private readonly documents: DocumentSecrets,
+    private readonly audit: AuditWriter,
+  ) {}
+
+  async list(principal: Principal, id: NamespaceId): Promise<DataKeys> {
+    principal.check('viewer', [id]);
+    return summaryOf(await this.existing(principal, id));
+  }
+
+  /** The first key is created here too, so that old SDKs can get it before the first secret exists. */
+  async export(principal: Principal, id: NamespaceId): Promise<ExportedDataKeys> {
+    principal.check('revealer', [id]);
+    await this.existing(principal, id);
+    const keys = await this.keys.unwrap(await this.readers.forEncrypting(id));
+    await this.audit.record(principal.actor, { action: 'data-keys-exported', ...id });
+    return {
+      keys: Object.fromEntries(keys.map((key) => [key.id, Buffer.from(key.bytes).toString('base64')])),
+    };
+  }
+
+  async rotate(principal: Principal, id: NamespaceId): Promise<RotatedDataKey> {
+    principal.check('admin', [id]);
+    const operations = [this.audit.operation(principal.actor, { action: 'key-rotated', ...id })];
+    await retried(async () =>
+      this.keys.change(await this.existing(principal, id), { addsKey: true, operations }),
+    );
+    return this.reencrypt(principal, id);
+  }
+
+  async retire(principal: Principal, id: NamespaceId): Promise<RetiredKeys> {
+    principal.check('admin', [id]);
+    return retried(async () => {
+      const stored = await this.existing(principal, id);
+      const draft = await this.client.kv.get(draftKey(id));
+      const config = await this.client.kv.range(namespacePrefix(id), { prefix: true });
+      const used = new Set([draft, ...config.entries].flatMap((entry) => dataKeyIdsIn(entry?.text ?? '')));
+      for await (const { text } of entriesUnder(this.client, releasesPrefix(id)))
+        for (const keyId of dataKeyIdsIn(text)) used.add(keyId);
+      const keys = stored.keys.filter((key) => used.has(key.id) || key === stored.keys.at(-1));
+      const retired = stored.keys.filter((key) => !keys.includes(key)).map((key) => key.id);
+      if (retired.length === 0) return { retired };
+      const event = { action: 'keys-retired', ...id, detail: retired.join(', ') } as const;
+      const next = await this.keys.change(stored, {
+        row: { keys },
+        conditions: [
+          compare.modRevision(draftKey(id)).equals(draft?.modRevision ?? 0n),
+          compare.modRevision(namespacePrefix(id), { prefix: true }).lessThan(config.revision + 1n),
+        ],
+        operations: [this.audit.operation(principal.actor, event)],
+      });
+      if (next !== undefined) await this.copies.delete(next, [id.app, ...next.readers], retired);
+      return next && { retired };
+    });
+  }
+
+  async addReader(principal: Principal, id: NamespaceId, app: string): Promise<DataKeys> {
+    principal.check('admin', [id]);
+    await this.existing(principal, id);
+    // Other teams' apps are not looked up, because the response would show which of them exist.
+    if (!(await isSharedWith(this.client.kv, id, app))) {
+      const message = `${refText(id)} is not shared with ${app}; nothing was changed; make it public first`;
+      throw new CenterError({ code: 'invalid', message, field: 'reader' });
+    }
+    await this.keys.ensure(id);
+    const stored = await this.readers.distribute(id, { linked: [], direct: [app] });
+    await this.audit.recordApplied(principal.actor, { action: 'key-reader-added', ...id, subject: app });
+    return summaryOf(stored);
+  }
+
+  async removeReader(principal: Principal, id: NamespaceId, app: string): Promise<RotatedDataKey> {
+    principal.check('admin', [id]);
+    await retried(async () => {
+      const stored = await this.existing(principal, id);
+      if (!stored.readers.includes(app)) {
+        const message = `${app} is not a reader of ${refText(id)}; nothing was changed; check the name`;
+        throw new CenterError({ code: 'not-found', message, field: 'reader' });
+      }
+      const { linked, direct, revision } = await this.readers.users(id);
+      if ([...linked, ...direct].includes(app) && (await isSharedWith(this.client.kv, id, app))) {
+        const message = `${app} still uses ${refText(id)} and would get the new key too; nothing was changed; end that use, or stop sharing the namespace`;
+        throw new CenterError({ code: 'conflict', message });
+      }
+      return this.readers.remove(stored, [app], revision);
+    });
+    await this.audit.recordApplied(principal.actor, { action: 'key-reader-removed', ...id, subject: app });
+    return this.reencrypt(principal, id);
+  }
+
+  private async reencrypt(principal: Principal, id: NamespaceId): Promise<RotatedDataKey> {
+    const cipher = await this.documents.forEncrypting(id);
+    const stored = await readNamespace(this.client, id);
+    let reencrypted = 0;
+    if (secretsOf(stored.draft?.row).length + secretsOf(currentText(stored)).length > 0) {
+      await this.drafts.rewrite(principal, id, (before) => {
+        reencrypted = secretsOf(before).length;
+        return cipher.replace(before, (text, path) => cipher.decrypt({ path, text }));
+      });
+    }
+    return { id: (await this.keys.read(id)).keys.at(-1)!.id, reencrypted };
+  }
+
+  private async existing(principal: Principal, id: NamespaceId): Promise<StoredKeys> {
+    await this.catalogue.require({ kind: 'env', env: id.env }, principal);
+    await this.catalogue.require({ kind: 'namespace', app: id.app, namespace: id.namespace }, principal);
+    return this.keys.read(id);
+  }
+}
+
+function summaryOf({ keys, readers }: StoredKeys): DataKeys {
+  return { keys: keys.map(({ id, createdAt }) => ({ id, createdAt })), readers };
+}

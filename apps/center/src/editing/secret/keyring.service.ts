@@ -1,0 +1,96 @@
+import { CenterError, type KeyringStatus, type Rewrap } from '@conclave/center-api';
+import { compare, type Comparison, type Entry, op, type Operation } from '@conclave/client';
+import {
+  decodeKeysRow,
+  encodeKeysRow,
+  encodeMasterRow,
+  keysRoot,
+  masterRowKey,
+  parseSealed,
+} from '@conclave/config-model';
+import { Injectable } from '@nestjs/common';
+import { type Principal } from '../../platform/access/principal.js';
+import { AuditWriter } from '../../platform/audit-log/audit-writer.js';
+import { KeyStore, retried } from '../../pipeline/keys/key-store.js';
+import { isSecretsDisabled, MasterKeyring, type OpenKeyring } from '../../pipeline/keys/master-keyring.js';
+import { StoreClient } from '../../platform/runtime/runtime.js';
+import { entriesUnder } from './entries-under.js';
+
+/** The state of the master keyring, and its rotation. */
+@Injectable()
+export class KeyringService {
+  constructor(
+    private readonly client: StoreClient,
+    private readonly keyring: MasterKeyring,
+    private readonly keys: KeyStore,
+    private readonly audit: AuditWriter,
+  ) {}
+
+  /** It creates nothing. */
+  async status(principal: Principal): Promise<KeyringStatus> {
+    principal.checkAdministrator();
+    const row = (await this.keyring.stored())?.row;
+    const needed = row === undefined ? [] : [row.active, ...row.previous];
+    const { file } = this.keyring;
+    const status = { available: [] as readonly string[], needed, ...(file === undefined ? {} : { file }) };
+    try {
+      if (row === undefined && (await this.keyring.mayGenerate())) return status;
+      const keys = await this.keyring.keys(row);
+      status.available = keys.map(({ id }) => id);
+      for (const id of needed) this.keyring.find(keys, id);
+      return status;
+    } catch (error) {
+      if (!isSecretsDisabled(error)) throw error;
+      return { ...status, problem: error.message };
+    }
+  }
+
+  /** The former key is recorded as needed until the last row is rewrapped, so an interruption loses nothing. */
+  async rewrap(principal: Principal, { to }: Rewrap): Promise<KeyringStatus> {
+    principal.checkAdministrator();
+    await retried(async () => {
+      const keyring = await this.keyring.open();
+      const { active, previous } = keyring.row;
+      const target = to ?? keyring.keys.at(-1)!.id;
+      if (!keyring.keys.some(({ id }) => id === target)) {
+        const message = `the keyring has no key ${target}; nothing was changed; \`conclave config keyring status\` lists its keys`;
+        throw new CenterError({ code: 'invalid', message, field: 'to' });
+      }
+      if (target === active) return previous.length === 0 || (await this.finish(keyring)) || undefined;
+      const row = { active: target, previous: [active, ...previous].filter((id) => id !== target) };
+      const audit = this.audit.operation(principal.actor, { action: 'master-key-changed', subject: target });
+      await this.commit([keyring.isUnchanged], op.put(masterRowKey, encodeMasterRow(row)), audit);
+      return undefined;
+    });
+    return this.status(principal);
+  }
+
+  private async finish(keyring: OpenKeyring): Promise<boolean> {
+    for await (const entry of entriesUnder(this.client, keysRoot)) {
+      if (entry.key !== masterRowKey && !(await this.rewrapRow(entry, keyring))) return false;
+    }
+    const row = encodeMasterRow({ active: keyring.active.id, previous: [] });
+    return this.commit([keyring.isUnchanged], op.put(masterRowKey, row));
+  }
+
+  private async rewrapRow({ key, text, modRevision }: Entry, keyring: OpenKeyring): Promise<boolean> {
+    const row = decodeKeysRow(text);
+    if (row.keys.every(({ wrapped }) => parseSealed(wrapped).keyId === keyring.active.id)) return true;
+    const keys = row.keys.map((stored) => this.keys.rewrapped(key, stored, keyring));
+    const conditions = [keyring.isUnchanged, compare.modRevision(key).equals(modRevision)];
+    return this.commit(conditions, op.put(key, encodeKeysRow({ ...row, keys })));
+  }
+
+  private async commit(
+    conditions: readonly Comparison[],
+    ...operations: readonly Operation[]
+  ): Promise<boolean> {
+    return (
+      await this.client.kv
+        .txn()
+        .if(...conditions)
+        .do(...operations)
+        .commit()
+    ).succeeded;
+  }
+}

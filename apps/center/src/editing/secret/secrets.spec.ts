@@ -1,0 +1,165 @@
+import { compareReleases, planPromotion } from '@conclave/center-api';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { CloneService } from '../lifecycle/clone.service.js';
+import { billing, pay, root, SecretWorld } from '../../testing/secret-world.js';
+import { userWith } from '../../testing/test-center.js';
+import { CleartextPurgeService } from './cleartext-purge.service.js';
+
+const dev = { ...billing, env: 'dev' };
+let world: SecretWorld;
+beforeEach(async () => void (world = await SecretWorld.open()));
+afterEach(() => world.close());
+
+describe('setting a secret', () => {
+  it.each([
+    ['yaml', '# kept\ndb:\n  user: app\n', 'db.password'],
+    ['yaml', 'db.password: old\n', 'db.password'],
+    ['yaml', 'users:\n  - name: a\n    password: old\n', 'users.0.password'],
+    ['json', '{ "db": { "user": "app" } }', 'db.password'],
+    ['properties', 'db.user=app\n', 'db.password'],
+    ['text', 'old', ''],
+  ] as const)('encrypts it for instances and reveal, in %s %j', async (format, content, path) => {
+    const value = 'hunter2 "密码"\n: #';
+    await world.center.drafts.save(root, billing, { format, content, seen: '0' });
+    await world.set(billing, path, value);
+    await world.release(billing);
+    const instance = await world.instance('shop', 'billing', { appKey: await world.keyOf('shop') });
+    expect(JSON.stringify([...instance.views[0]!.values])).toContain(JSON.stringify(value));
+    expect(await world.reveal(billing, path)).toBe(value);
+    expect(await world.stored()).not.toContain('hunter2');
+    expect((await world.content(billing)).startsWith('# kept')).toBe(content.startsWith('# kept'));
+  });
+
+  it('keeps the ciphertext of an unchanged secret, so a repeated pipeline releases nothing', async () => {
+    await world.set(billing, 'p', 'one');
+    await world.release(billing);
+    expect((await world.set(billing, 'p', 'two')).draft.changes).toMatchObject([
+      { path: 'p', isSecret: true },
+    ]);
+    expect((await world.set(billing, 'p', 'one')).draft.changes).toEqual([]);
+    await expect(world.release(billing)).rejects.toMatchObject({ reason: 'nothing-to-release' });
+  });
+
+  it('loses none of several concurrent first secrets from two centers', async () => {
+    const other = (await world.openCenter(world.keyring)).app.get(world.secrets.constructor);
+    const paths = ['a', 'b', 'c', 'd'];
+    await Promise.all(
+      paths.map((path, at) =>
+        (at % 2 === 0 ? world.secrets : (other as typeof world.secrets)).set(root, billing, {
+          secrets: [{ path, value: path }],
+        }),
+      ),
+    );
+    expect(await Promise.all(paths.map((path) => world.reveal(billing, path, 'draft')))).toEqual(paths);
+    expect((await world.dataKeys.list(root, billing)).keys).toHaveLength(1);
+  });
+
+  it('encrypts a present string or number, and rejects anything else', async () => {
+    await world.save(billing, 'pin: 1234\nlist: [1]\n');
+    await world.set(billing, 'pin');
+    expect(await world.reveal(billing, 'pin', 'draft')).toBe('1234');
+    await expect(world.set(billing, 'list')).rejects.toThrow('secrets are strings');
+    await expect(world.set(billing, 'missing')).rejects.toThrow("'missing' has no value");
+  });
+
+  it('rejects ciphertext at another path, namespace or environment', async () => {
+    await world.set(billing, 'p', 'one');
+    await world.set(dev, 'other', 'two');
+    const content = await world.content(billing);
+    const misplaced = /was encrypted for another path, namespace, environment or cluster/;
+    await expect(world.save(billing, content.replace('p:', 'q:'))).rejects.toThrow(misplaced);
+    for (const id of [dev, pay]) await expect(world.save(id, content)).rejects.toThrow(misplaced);
+    await world.save(billing, 'a: 1\n');
+    await world.save(billing, content);
+  });
+});
+
+describe('reveal', () => {
+  it('needs the role revealer or admin, and is audited without the value', async () => {
+    await world.set(billing, 'p', 'hunter2');
+    await world.release(billing);
+    const reveal = (role: string) =>
+      world.secrets.reveal(userWith('li', `config:${role}`), billing, { path: 'p' });
+    for (const role of ['releaser:*/*/*', 'revealer:dev/*/*', 'admin:*/pay/*'])
+      await expect(reveal(role)).rejects.toMatchObject({ code: 'forbidden' });
+    expect(await world.stored('/conclave/audit/')).not.toContain('secret-revealed');
+    for (const role of ['revealer:prod/shop/billing', 'admin:*/shop/*'])
+      expect(await reveal(role)).toEqual({ value: 'hunter2' });
+    expect((await world.stored('/conclave/audit/')).match(/"li".*"secret-revealed".*"p"/g)).toHaveLength(2);
+    const revealer = userWith('li', 'config:revealer:prod/shop/billing');
+    const denied = [
+      () => world.appKeys.reveal(revealer, { env: 'prod', app: 'shop' }),
+      () => world.secrets.set(revealer, billing, { secrets: [{ path: 'p', value: 'x' }] }),
+      () => world.dataKeys.export(userWith('li', 'config:releaser:*/*/*'), billing),
+    ];
+    for (const call of denied) await expect(call()).rejects.toMatchObject({ code: 'forbidden' });
+  });
+});
+
+describe('earlier cleartext', () => {
+  beforeEach(async () => {
+    for (const content of ['p: hunter2\n', 'a: 1\n', 'a: 1\np: hunter3\n']) {
+      await world.save(billing, content);
+      await world.release(billing);
+    }
+    expect(await world.set(billing, 'p')).toMatchObject({ wasReleasedInCleartext: true });
+    await world.release(billing);
+  });
+
+  it('is encrypted by a rollback', async () => {
+    await world.center.rollbacks.rollback(root, { ...billing, to: '1' });
+    expect(await world.stored('/conclave/config/')).not.toContain('hunter');
+    expect(await world.reveal(billing, 'p')).toBe('hunter2');
+  });
+
+  it('is purged from releases and from their summaries of changes', async () => {
+    const purges = world.center.app.get(CleartextPurgeService);
+    const outcome = { paths: ['p'], releases: ['1', '3'] };
+    expect(await purges.purge(root, billing, { dryRun: true })).toEqual(outcome);
+    expect(await world.stored()).toContain('hunter2');
+    await expect(purges.purge(userWith('li', 'config:releaser:*/*/*'), billing, {})).rejects.toThrow('admin');
+    expect(await purges.purge(root, billing, {})).toEqual(outcome);
+    expect(await world.stored()).not.toContain('hunter');
+    expect(JSON.stringify(await world.center.activity.list(root, 'prod'))).not.toContain('hunter');
+    expect(await purges.purge(root, billing, {})).toEqual({ paths: [], releases: [] });
+  });
+});
+
+describe('a copy to another place', () => {
+  beforeEach(async () => {
+    await world.save(dev, 'a: 1\n');
+    await world.set(dev, 'db.password', 'hunter2');
+    await world.release(dev);
+  });
+
+  it('is promoted only on request, and with reveal on the source', async () => {
+    const [source, target] = await Promise.all(
+      [dev, billing].map((id) => world.center.drafts.read(root, id)),
+    );
+    const pair = { source: source!, target: target! };
+    expect(planPromotion(pair).skipped).toEqual(compareReleases(pair).values.slice(1));
+    const save = planPromotion(pair, { secrets: true }).save!;
+    const roles = ['config:viewer:dev/shop/*', 'config:admin:prod/shop/*'];
+    await expect(world.center.drafts.save(userWith('li', ...roles), billing, save)).rejects.toThrow(
+      'revealer',
+    );
+    await world.center.drafts.save(userWith('li', ...roles, 'config:revealer:dev/shop/*'), billing, save);
+    await world.release(billing);
+    expect(await world.reveal(billing, 'db.password')).toBe('hunter2');
+    expect(await world.stored('/conclave/audit/')).toContain('secrets-copied');
+  });
+
+  it('is encrypted again by a clone, and cannot be released if the user could not reveal it', async () => {
+    const clones = world.center.app.get(CloneService);
+    const source = { kind: 'namespace', app: 'shop', namespace: 'billing' } as const;
+    expect((await clones.clone(root, source, { name: 'copy' })).warnings).toEqual([]);
+    expect(await world.reveal({ ...dev, namespace: 'copy' }, 'db.password', 'draft')).toBe('hunter2');
+    const li = userWith('li', 'config:viewer:*/shop/*', 'config:admin:*/pay/*');
+    const { warnings } = await clones.clone(li, source, { app: 'pay', name: 'copy' });
+    expect(warnings).toMatchObject([{ kind: 'encrypted' }]);
+    const copy = { env: 'dev', app: 'pay', namespace: 'copy' };
+    await expect(world.release(copy)).rejects.toThrow('was encrypted for another');
+    await world.set(copy, 'db.password', 'own');
+    await world.release(copy);
+  });
+});

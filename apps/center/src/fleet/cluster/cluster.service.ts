@@ -1,0 +1,30 @@
+import { type ClusterMetrics, type ClusterStatus } from '@conclave/center-api';
+import { Inject, Injectable } from '@nestjs/common';
+import { type Principal } from '../../platform/access/principal.js';
+import { type ClusterSource } from './cluster-source.js';
+import { clusterStatusOf } from './cluster-status.js';
+
+export const clusterSourceToken = Symbol('ClusterSource');
+
+/** The health of the cluster, for the console. */
+@Injectable()
+export class ClusterService {
+  private pending: Promise<ClusterStatus> | undefined;
+
+  constructor(@Inject(clusterSourceToken) private readonly source: ClusterSource) {}
+
+  /** Every open console polls this, so concurrent callers share one round of requests to the members. */
+  async status(principal: Principal): Promise<ClusterStatus> {
+    principal.checkAnyRole();
+    this.pending ??= this.source
+      .observe()
+      .then(clusterStatusOf)
+      .finally(() => (this.pending = undefined));
+    return this.pending;
+  }
+
+  async metrics(principal: Principal): Promise<ClusterMetrics> {
+    principal.checkAnyRole();
+    return this.source.metrics();
+  }
+}

@@ -1,0 +1,111 @@
+import { type Claim, type ClaimInstance, type Queue, type QueueKind } from '@conclave/center-api';
+import { type Entry } from '@conclave/client';
+import { type Scope, type ScopeFolder } from '@conclave/config-model';
+import { Injectable } from '@nestjs/common';
+import { type Principal } from '../../platform/access/principal.js';
+import { StoreClient } from '../../platform/runtime/runtime.js';
+import { LiveRows, ofKind } from '../../platform/store/live-rows.js';
+import { ClaimLeases, type SecondKey } from './claim-leases.js';
+import { type Contender, HolderHistory } from './holder-history.js';
+import { RevisionTimes } from './revision-times.js';
+import { headsOf, inQueueOrder, modeOf, type StoredName, valueText } from './stored-names.js';
+
+const kinds: Readonly<Partial<Record<ScopeFolder, QueueKind>>> = { rwlocks: 'rwlock', elections: 'election' };
+
+/** What the claims of one request share. */
+interface Lookups {
+  readonly leases: ClaimLeases;
+  readonly instances: ReadonlyMap<bigint, readonly ClaimInstance[]>;
+}
+
+/** Adds values, leases, instances and times to the keys of the queues that a response contains. */
+@Injectable()
+export class QueueDetails {
+  constructor(
+    private readonly client: StoreClient,
+    private readonly rows: LiveRows,
+    private readonly times: RevisionTimes,
+    private readonly history: HolderHistory,
+  ) {}
+
+  async describe(
+    principal: Principal,
+    queues: readonly StoredName[],
+    claimsMax: number,
+  ): Promise<readonly Queue[]> {
+    const [instances] = await Promise.all([this.instancesByLease(principal), this.times.sample()]);
+    const lookups = { instances, leases: new ClaimLeases(this.client) };
+    return Promise.all(queues.map((queue) => this.queueOf(queue, claimsMax, lookups)));
+  }
+
+  private async queueOf(queue: StoredName, claimsMax: number, lookups: Lookups): Promise<Queue> {
+    const { prefix, folder, name, scope, entries } = queue;
+    const heads = headsOf(queue).length;
+    const shown = inQueueOrder(entries).slice(0, claimsMax);
+    const claims = await Promise.all(
+      shown.map((entry, at) => this.claimOf(queue, entry, at < heads, lookups)),
+    );
+    const holderCount = heads - claims.slice(0, heads).filter(({ isHolder }) => !isHolder).length;
+    const waiterCount = entries.length - holderCount;
+    return {
+      id: prefix.slice(0, -1),
+      kind: kinds[folder] ?? 'mutex',
+      name,
+      scope,
+      holderCount,
+      waiterCount,
+      claims,
+    };
+  }
+
+  private async claimOf(queue: StoredName, entry: Entry, isHead: boolean, lookups: Lookups): Promise<Claim> {
+    const [stored, lease, second] = await Promise.all([
+      this.client.kv.get(entry.keyBytes, { serializable: true }),
+      lookups.leases.lease(entry),
+      lookups.leases.secondKey(queue, entry),
+    ]);
+    const contender = contenderOf(queue, entry, second);
+    const isHolder = isHead && (second === undefined || !(await this.history.isBlocked(contender)));
+    const mode = modeOf(queue, entry);
+    const instance = instanceIn(queue.scope, lookups.instances.get(entry.lease) ?? []);
+    return {
+      token: entry.createRevision.toString(),
+      key: entry.key,
+      value: stored === null ? '' : valueText(stored.value),
+      ...(mode === undefined ? {} : { mode }),
+      isHolder,
+      since: isHolder ? await this.history.heldSince(contender) : this.times.created(entry.createRevision),
+      ...(lease === undefined ? {} : { lease }),
+      ...(instance === undefined ? {} : { instance }),
+      ...(second === undefined ? {} : { migrationKey: second.key }),
+    };
+  }
+
+  private async instancesByLease(principal: Principal): Promise<Lookups['instances']> {
+    const found = new Map<bigint, ClaimInstance[]>();
+    for (const { key, row } of ofKind(await this.rows.read('instances'), 'instance')) {
+      if (row.coordination === undefined || !principal.may('viewer', key.id)) continue;
+      for (const lease of new Set(row.coordination.leases)) {
+        const known = found.get(lease);
+        if (known === undefined) found.set(lease, [key.id]);
+        else known.push(key.id);
+      }
+    }
+    return found;
+  }
+}
+
+function contenderOf(queue: StoredName, entry: Entry, second: SecondKey | undefined): Contender {
+  const prefixes = second === undefined ? [queue.prefix] : [queue.prefix, second.prefix];
+  const blockers = modeOf(queue, entry) === 'read' ? prefixes.map((prefix) => `${prefix}write/`) : prefixes;
+  return { token: entry.createRevision, blockers };
+}
+
+/** An instance can report any lease. So only instances inside the scope count, and a disputed lease has none. */
+function instanceIn(scope: Scope, reporting: readonly ClaimInstance[]): ClaimInstance | undefined {
+  const inside = reporting.filter(
+    ({ env, app }) =>
+      scope.kind === 'global' || (env === scope.env && (scope.kind === 'env' || app === scope.app)),
+  );
+  return inside.length === 1 ? inside[0] : undefined;
+}

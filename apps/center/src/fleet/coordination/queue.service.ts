@@ -1,0 +1,115 @@
+import { type ElectionDetail, type NamePage, type Queue, type QueueQuery } from '@conclave/center-api';
+import { type ScopeFolder } from '@conclave/config-model';
+import { Injectable } from '@nestjs/common';
+import { LRUCache } from 'lru-cache';
+import { type Principal } from '../../platform/access/principal.js';
+import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
+import { type ScanRange } from './folder-scan.js';
+import { HolderHistory } from './holder-history.js';
+import { canView, viewerScope } from './name-access.js';
+import { NameFinder, pageOf } from './name-finder.js';
+import { QueueDetails } from './queue-details.js';
+import { RevisionTimes } from './revision-times.js';
+import { electionFolders, hasWaiters, headsOf, lockFolders, type StoredName } from './stored-names.js';
+
+const claimsMax = 100;
+const longHeldMs = 300_000;
+const longHeldMax = 20;
+/** Every open Overview polls for long-held locks, so they share one scan for this long. */
+const rescanMs = 30_000;
+
+/** Lists locks and elections with their holders and waiters. */
+@Injectable()
+export class QueueService {
+  private readonly suspects = new LRUCache<string, { at: number; queues: readonly StoredName[] }>({
+    max: 2_000,
+  });
+
+  constructor(
+    private readonly client: StoreClient,
+    private readonly clock: CenterClock,
+    private readonly finder: NameFinder,
+    private readonly details: QueueDetails,
+    private readonly times: RevisionTimes,
+    private readonly history: HolderHistory,
+  ) {}
+
+  locks(principal: Principal, query: QueueQuery): Promise<NamePage<Queue>> {
+    return this.list(principal, query, lockFolders);
+  }
+
+  elections(principal: Principal, query: QueueQuery): Promise<NamePage<Queue>> {
+    return this.list(principal, query, electionFolders);
+  }
+
+  lock(principal: Principal, id: string): Promise<Queue> {
+    return this.read(principal, id, lockFolders);
+  }
+
+  async election(principal: Principal, id: string): Promise<ElectionDetail> {
+    const queue = await this.read(principal, id, electionFolders);
+    const first = queue.claims[0];
+    return {
+      ...queue,
+      formerLeaders: await this.history.formerLeaders(`${id}/`, first && BigInt(first.token)),
+    };
+  }
+
+  /** Locks with waiters whose holder has provably held them for five minutes. */
+  async longHeld(principal: Principal, env: string): Promise<readonly Queue[]> {
+    const ranges = await this.finder.rangesOf(principal, { env }, lockFolders);
+    const deadline = this.clock.wall() - longHeldMs;
+    const old = this.times.samples.findLast(({ firstAt }) => firstAt <= deadline);
+    if (old === undefined) return [];
+    const suspects = await Promise.all(ranges.map((range) => this.suspectsIn(range, old.revision)));
+    const current = await Promise.all(
+      suspects
+        .flat()
+        .filter(({ scope }) => canView(principal, scope))
+        .slice(0, longHeldMax)
+        .map(async (queue) => {
+          const { entries } = await this.client.kv.range(queue.prefix, { prefix: true, keysOnly: true });
+          return { ...queue, entries };
+        }),
+    );
+    const queues = await this.details.describe(principal, current.filter(hasWaiters), 1);
+    return queues.filter(({ claims: [first] }) => first?.isHolder === true && first.since.at <= deadline);
+  }
+
+  /** The queues with waiters and the oldest first keys. Their keys are not kept. */
+  private async suspectsIn(range: ScanRange, revision: bigint): Promise<readonly StoredName[]> {
+    const known = this.suspects.get(range.prefix);
+    const at = this.clock.wall();
+    if (known !== undefined && Math.abs(at - known.at) < rescanMs) return known.queues;
+    const queues = (await this.finder.scan(range)).names
+      .filter(hasWaiters)
+      .map((queue) => ({ queue, token: headsOf(queue)[0]!.createRevision }))
+      .filter(({ token }) => token <= revision)
+      .sort((a, b) => Number(a.token - b.token))
+      .slice(0, longHeldMax)
+      .map(({ queue }) => ({ ...queue, entries: [] }));
+    this.suspects.set(range.prefix, { at, queues });
+    return queues;
+  }
+
+  private async list(
+    principal: Principal,
+    query: QueueQuery,
+    folders: readonly ScopeFolder[],
+  ): Promise<NamePage<Queue>> {
+    const { names, incomplete } = await this.finder.find(principal, query, folders);
+    return pageOf(
+      query.contended === true ? names.filter(hasWaiters) : names,
+      { ...query, incomplete },
+      ({ prefix }) => prefix,
+      (page) => this.details.describe(principal, page, 1),
+    );
+  }
+
+  private async read(principal: Principal, id: string, folders: readonly ScopeFolder[]): Promise<Queue> {
+    const queue = await this.finder.read(id, folders, (scope) =>
+      principal.check('viewer', [viewerScope(scope)]),
+    );
+    return (await this.details.describe(principal, [queue], claimsMax))[0]!;
+  }
+}

@@ -1,0 +1,102 @@
+import { type ChangedValue, maskedChanges } from '@conclave/center-api';
+import { compare, op } from '@conclave/client';
+import {
+  ConfigModelError,
+  currentKey,
+  type NamespaceId,
+  type NamespaceRef,
+  parseRef,
+  SecretPaths,
+} from '@conclave/config-model';
+import { Injectable } from '@nestjs/common';
+import { StoreClient } from '../../platform/runtime/runtime.js';
+import { LiveRows } from '../../platform/store/live-rows.js';
+import { type AppId, type Build, DeclaredBuilds } from './declared-builds.js';
+import { decodeFlags, encodeFlags, secretFlagsKey } from './secret-flags.js';
+
+type Flag = readonly [namespace: string, path: string];
+
+/** Bounds the work for one app, whatever its instances report. */
+const flagsMax = 10_000;
+
+/**
+ * The paths that an app's own classes mark as secret. Reports of other apps never count. It does not authorize.
+ *
+ * Masks are applied when a response is built, because a flag can arrive after a release has stored its diff.
+ */
+@Injectable()
+export class DeclaredSecrets {
+  constructor(
+    private readonly client: StoreClient,
+    private readonly rows: LiveRows,
+    private readonly builds: DeclaredBuilds,
+  ) {}
+
+  async of(id: NamespaceId): Promise<SecretPaths> {
+    const [entry, builds] = await Promise.all([
+      this.client.kv.get(secretFlagsKey(id.env, id.app)),
+      this.builds.newest(id),
+    ]);
+    const flags = await this.flags(id, decodeFlags(entry?.text), builds);
+    return new SecretPaths(flags.filter(([namespace]) => namespace === id.namespace).map(([, path]) => path));
+  }
+
+  async masked<Holder extends { readonly changes: readonly ChangedValue[] }>(
+    id: NamespaceId,
+    holder: Holder,
+  ): Promise<Holder> {
+    if (holder.changes.length === 0) return holder;
+    return { ...holder, changes: maskedChanges(holder.changes, await this.of(id)) };
+  }
+
+  /** Stores the flags of these builds, so that they outlast them. Safe with several centers. */
+  async persist(id: AppId, builds: readonly Build[]): Promise<void> {
+    const key = secretFlagsKey(id.env, id.app);
+    for (;;) {
+      const entry = await this.client.kv.get(key);
+      const flags = await this.flags(id, decodeFlags(entry?.text), builds);
+      const text = encodeFlags(flags);
+      if (flags.length === 0 || text === entry?.text) return;
+      const { succeeded } = await this.client.kv
+        .txn()
+        .if(compare.modRevision(key).equals(entry?.modRevision ?? 0n))
+        .do(op.put(key, text))
+        .commit();
+      if (succeeded) return;
+    }
+  }
+
+  private async flags(
+    id: AppId,
+    stored: readonly Flag[],
+    builds: readonly Build[],
+  ): Promise<readonly Flag[]> {
+    const flags = new Map(stored.map((flag) => [flag.join('\0'), flag]));
+    const add = (flag: Flag): void => void (flags.size < flagsMax && flags.set(flag.join('\0'), flag));
+    const reported = builds.flatMap(({ row }) => [...(row?.namespaces ?? [])]);
+    if (reported.length === 0) return stored;
+    const { entries } = await this.rows.view('config');
+    for (const [name, { keys }] of reported) {
+      const paths = keys.filter(({ secret }) => secret === true).map(({ path }) => path);
+      const ref = paths.length === 0 ? undefined : refOf(name);
+      if (ref?.app !== id.app) continue;
+      // A class also reads the values that its namespace inherits.
+      const current = entries.get(currentKey({ ...ref, env: id.env }))?.value.row;
+      const bases = current !== undefined && 'extends' in current ? current.extends : [];
+      for (const { namespace } of [ref, ...bases.filter(({ app }) => app === id.app)]) {
+        for (const path of paths) add([namespace, path]);
+      }
+    }
+    return [...flags.values()];
+  }
+}
+
+/** Undefined for a malformed name in a report. */
+export function refOf(name: string): NamespaceRef | undefined {
+  try {
+    return parseRef(name);
+  } catch (error) {
+    if (error instanceof ConfigModelError) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,134 @@
+import {
+  type DeclaredKeys,
+  type Preflight,
+  type ReleasedDocument,
+  warningsAfter,
+} from '@conclave/center-api';
+import {
+  currentKey,
+  type DeclaredKey,
+  type DeclaredNamespace,
+  differenceOf,
+  type DocumentText,
+  formatRef,
+  KeyChecker,
+  type KeyWarning,
+  mergeKeys,
+  type NamespaceId,
+  valuesOf,
+} from '@conclave/config-model';
+import { Injectable } from '@nestjs/common';
+import { type Principal } from '../../platform/access/principal.js';
+import { Instances } from '../instance/instances.js';
+import { type Report } from '../instance/taken-releases.js';
+import { type StoredNamespace } from '../../platform/namespace/stored-namespace.js';
+import { LiveRows } from '../../platform/store/live-rows.js';
+import { buildKey } from './build-retention.js';
+import { DeclaredBuilds } from './declared-builds.js';
+import { DeclaredSecrets, refOf } from './declared-secrets.js';
+
+const keysMax = 2_000;
+const otherAppsMax = 10;
+
+/** The keys that applications read from a namespace. */
+@Injectable()
+export class DeclaredService {
+  constructor(
+    private readonly rows: LiveRows,
+    private readonly instances: Instances,
+    private readonly builds: DeclaredBuilds,
+    private readonly secrets: DeclaredSecrets,
+  ) {}
+
+  /** Combines the owning app's retained builds with those of other running readers that the caller can view. */
+  async keys(principal: Principal, id: NamespaceId): Promise<DeclaredKeys> {
+    principal.check('viewer', [id]);
+    const readers = await this.instances.readers(id.env, [id]);
+    const others = [...new Set(readers.map((reader) => reader.id.app))].filter((app) => app !== id.app);
+    const viewable = others.filter((app) => principal.may('viewer', { env: id.env, app, namespace: '*' }));
+    const apps = [id.app, ...viewable.sort().slice(0, otherAppsMax)];
+    const parts = await Promise.all(apps.map((app) => this.readBy(principal, id, app, readers)));
+    const { paths } = await this.secrets.of(id);
+    const keys = mergeKeys(
+      parts.flatMap((part) => part.keys),
+      paths,
+    );
+    const isOpen = apps.length <= others.length || keys.length > keysMax || parts.some((part) => part.isOpen);
+    return { keys: keys.slice(0, keysMax), isOpen };
+  }
+
+  /** The warnings for the values that a release changes. */
+  async warnings(
+    principal: Principal,
+    { id, current }: StoredNamespace,
+    after: DocumentText,
+  ): Promise<readonly KeyWarning[]> {
+    const declared = await this.keys(principal, id);
+    if (declared.keys.length === 0) return [];
+    const before = current && { format: current.row.format, content: current.content };
+    const changes = differenceOf((before && valuesOf(before)) ?? new Map(), valuesOf(after) ?? new Map());
+    return new KeyChecker(declared).warnings(changes.map(({ path, after: value }) => [path, value]));
+  }
+
+  private async readBy(
+    principal: Principal,
+    id: NamespaceId,
+    app: string,
+    readers: readonly Report[],
+  ): Promise<DeclaredNamespace> {
+    const { env } = id;
+    const builds = await this.builds.newest({ env, app });
+    const access = await this.accessTo(principal, id);
+    const running = new Set(
+      readers.filter((one) => one.id.app === app).map(({ row }) => buildKey({ env, app }, row.build)),
+    );
+    const keys = new Map<string, DeclaredKey>();
+    let isOpen = false;
+    let isNewest = true;
+    for (const { key, row } of builds) {
+      const read = [...(row?.namespaces ?? [])].filter(([name]) => access(name) !== 'unrelated');
+      if (read.length === 0) continue;
+      // An opaque reader stops counting when its build is replaced, while keys count until the build expires.
+      const isCurrent = running.delete(key) || isNewest;
+      isNewest = false;
+      isOpen ||= isCurrent && read.some(([name, declared]) => declared.isOpen || access(name) === 'hidden');
+      for (const one of read.flatMap(([name, declared]) =>
+        access(name) === 'hidden' ? [] : declared.keys,
+      )) {
+        if (keys.size <= keysMax && !keys.has(one.path))
+          keys.set(one.path, app === id.app ? one : { ...one, secret: false });
+      }
+    }
+    // The remaining builds run without a report, such as those of older SDKs.
+    return { keys: [...keys.values()], isOpen: isOpen || running.size > 0 };
+  }
+
+  /** Classifies a declared namespace. Its classes read `id` when it is `id` or extends it. */
+  private async accessTo(
+    principal: Principal,
+    id: NamespaceId,
+  ): Promise<(name: string) => 'viewable' | 'hidden' | 'unrelated'> {
+    const { entries } = await this.rows.view('config');
+    const own = formatRef(id);
+    return (name) => {
+      if (name === own) return 'viewable';
+      const ref = refOf(name);
+      const row = ref && entries.get(currentKey({ ...ref, env: id.env }))?.value.row;
+      if (row === undefined || !('extends' in row) || !row.extends.map(formatRef).includes(own))
+        return 'unrelated';
+      return principal.may('viewer', { ...ref, env: id.env }) ? 'viewable' : 'hidden';
+    };
+  }
+}
+
+/** Adds each document's warnings, as far as preflight has not superseded them. */
+export function withWarnings(
+  documents: readonly ReleasedDocument[],
+  found: readonly (readonly KeyWarning[])[],
+  preflight: Preflight | undefined,
+): readonly ReleasedDocument[] {
+  return documents.map((document, at) => {
+    const warnings = warningsAfter(preflight, found[at] ?? []);
+    return warnings.length === 0 ? document : { ...document, warnings };
+  });
+}

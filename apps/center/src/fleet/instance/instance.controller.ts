@@ -1,0 +1,39 @@
+import { type Instance, type Progress } from '@conclave/center-api';
+import { Controller, Get, Param, Query } from '@nestjs/common';
+import { ApiQuery, ApiTags } from '@nestjs/swagger';
+import { Caller } from '../../platform/access/decorators.js';
+import { Principal } from '../../platform/access/principal.js';
+import { NamespaceParams } from '../../platform/dto/namespace-params.js';
+import { InstanceService } from './instance.service.js';
+
+/** The running instances, and the releases that they have applied. */
+@ApiTags('instances')
+@Controller('api/v1')
+export class InstanceController {
+  constructor(private readonly service: InstanceService) {}
+
+  @Get('instances')
+  @ApiQuery({ name: 'app', required: false })
+  instances(
+    @Caller() principal: Principal,
+    @Query('env') env: string,
+    @Query('app') app?: string,
+  ): Promise<readonly Instance[]> {
+    return this.service.list(principal, env, app);
+  }
+
+  @Get('progress')
+  @ApiQuery({ name: 'app', required: false })
+  progress(
+    @Caller() principal: Principal,
+    @Query('env') env: string,
+    @Query('app') app?: string,
+  ): Promise<readonly Progress[]> {
+    return this.service.allProgress(principal, env, app);
+  }
+
+  @Get('envs/:env/apps/:app/namespaces/:namespace/progress')
+  namespaceProgress(@Caller() principal: Principal, @Param() name: NamespaceParams): Promise<Progress> {
+    return this.service.progress(principal, name);
+  }
+}

@@ -1,0 +1,11 @@
+import { Module } from '@nestjs/common';
+import { AccessModule } from '../../platform/access/access.module.js';
+import { StoreModule } from '../../platform/store/store.module.js';
+import { LiveSocket } from './live-socket.js';
+import { LiveService } from './live.service.js';
+
+@Module({
+  imports: [AccessModule, StoreModule],
+  providers: [LiveService, LiveSocket],
+})
+export class LiveModule {}

@@ -1,0 +1,138 @@
+import { randomBytes, randomInt } from 'node:crypto';
+import {
+  type AppRights,
+  type AppToken,
+  CenterError,
+  type CreateAppToken,
+  type KeyRight,
+  type NewAppToken,
+  type TokenUpgrade,
+} from '@conclave/center-api';
+import { encodeSegment } from '@conclave/config-model';
+import { Injectable } from '@nestjs/common';
+import { type Principal } from '../../platform/access/principal.js';
+import { AuditWriter } from '../../platform/audit-log/audit-writer.js';
+import { StoreClients } from '../../platform/member/store-clients.js';
+import { StoreUsers } from '../../platform/member/store-users.js';
+import { checkNotDeleted } from '../../platform/namespace/deleted.js';
+import { StoreClient } from '../../platform/runtime/runtime.js';
+import { type AppPlace, AppRightsFinder, appScopeRight } from './app-rights.js';
+import { placeOf } from './token-names.js';
+import { includesRight, withCededKeys } from './used-rights.js';
+
+/** Without letters and digits that look alike. */
+const letters = 'abcdefghjkmnpqrstuvwxyz23456789';
+const suffixLetters = 6;
+/** More than anybody could guess. */
+const passwordBytes = 32;
+
+/**
+ * The tokens of apps. A token is a user of the store with a role of the same name, so any client of etcd can use it,
+ * and `etcdctl` can change what it may do.
+ */
+@Injectable()
+export class TokenService {
+  constructor(
+    private readonly users: StoreUsers,
+    private readonly rights: AppRightsFinder,
+    private readonly clients: StoreClients,
+    private readonly audit: AuditWriter,
+    private readonly client: StoreClient,
+  ) {}
+
+  async list(principal: Principal): Promise<readonly AppToken[]> {
+    principal.checkAdministrator();
+    const [names, { clients }] = await Promise.all([this.users.users(), this.clients.list()]);
+    const places = names.flatMap((name) => {
+      const place = placeOf(name);
+      return place === undefined ? [] : [{ name, ...place }];
+    });
+    return Promise.all(
+      places.map(async (token) => {
+        const rights = await this.users.rights(token.name);
+        return {
+          ...token,
+          rights,
+          clients: clients.filter(({ client }) => client.isConnected && client.user === token.name).length,
+          ...(coversAppScope(rights, token) ? {} : { needsUpgrade: true }),
+        };
+      }),
+    );
+  }
+
+  /** The rights that a new token of the app should have. Those of its other tokens are in use, too. */
+  async rightsFor(principal: Principal, place: AppPlace): Promise<AppRights> {
+    principal.checkAdministrator();
+    const granted = await Promise.all((await this.namesOf(place)).map((name) => this.users.rights(name)));
+    return this.rights.find(place, granted.flat());
+  }
+
+  async create(principal: Principal, { app, env, rights }: CreateAppToken): Promise<NewAppToken> {
+    principal.checkAdministrator();
+    await checkNotDeleted(this.client, [{ env, app }]);
+    const place = `${encodeSegment(app, 'app')}@${encodeSegment(env, 'env')}`;
+    const suffix = Array.from({ length: suffixLetters }, () => letters[randomInt(letters.length)]).join('');
+    const name = `${place}/${suffix}`;
+    const password = randomBytes(passwordBytes).toString('base64url');
+    const all = withCededKeys([...(await this.rights.always({ app, env })), ...rights]);
+    await this.users.addRole(name);
+    try {
+      for (const right of all) await this.users.grantRight(name, right);
+      await this.users.addUser(name, password);
+      await this.users.grantRole(name, name);
+      // Users cannot be part of a transaction, so a concurrent delete undoes the token.
+      await checkNotDeleted(this.client, [{ env, app }]);
+      await this.rights.recordBases(name, { app, env }, rights);
+      await this.audit.record(principal.actor, { action: 'token-created', env, app, subject: name });
+    } catch (error) {
+      await this.remove(name).catch(() => undefined);
+      throw error;
+    }
+    return { name, app, env, rights: all, clients: 0, token: `${name}:${password}` };
+  }
+
+  /** Grants an older token its app scope. The secret stays valid. @throws CenterError (rejects) `not-found` */
+  async upgrade(principal: Principal, name: string): Promise<TokenUpgrade> {
+    principal.checkAdministrator();
+    const place = await this.existingPlace(name);
+    const right = appScopeRight(place);
+    if (coversAppScope(await this.users.rights(name), place)) return { name, granted: [] };
+    await this.users.grantRight(name, right);
+    await this.audit.recordApplied(principal.actor, { action: 'token-upgraded', ...place, subject: name });
+    return { name, granted: [right] };
+  }
+
+  /** @throws CenterError (rejects) `not-found` */
+  async delete(principal: Principal, name: string): Promise<void> {
+    principal.checkAdministrator();
+    const place = await this.existingPlace(name);
+    await this.remove(name);
+    await this.audit.recordApplied(principal.actor, { action: 'token-deleted', ...place, subject: name });
+  }
+
+  private async existingPlace(name: string): Promise<AppPlace> {
+    const place = placeOf(name);
+    if (place === undefined || !(await this.users.users()).includes(name)) {
+      throw new CenterError({ code: 'not-found', message: `there is no token '${name}'` });
+    }
+    return place;
+  }
+
+  private async namesOf({ app, env }: AppPlace): Promise<readonly string[]> {
+    return (await this.users.users()).filter((name) => {
+      const place = placeOf(name);
+      return place?.app === app && place.env === env;
+    });
+  }
+
+  /** The user goes first, so that nobody can log in without the role. */
+  private async remove(name: string): Promise<void> {
+    if ((await this.users.users()).includes(name)) await this.users.deleteUser(name);
+    await this.users.deleteRole(name);
+  }
+}
+
+function coversAppScope(rights: readonly KeyRight[], place: AppPlace): boolean {
+  const needed = appScopeRight(place);
+  return rights.some((right) => includesRight(right, needed));
+}

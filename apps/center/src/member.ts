@@ -1,0 +1,11 @@
+// What a member and its config center agree on. The member loads this at startup, so it imports no package.
+export {
+  type ClusterSource,
+  clusterSourcePaths,
+  memberTimeoutMs,
+  type ObservedCluster,
+  type ObservedMember,
+} from './fleet/cluster/cluster-source.js';
+export { readLink, writeLink } from './identity/users/link-file.js';
+export { type KeptHistory } from './pipeline/publishing/kept-history.js';
+export { clientAddressHeader, clientEncryptedHeader } from './platform/member/client-address.js';

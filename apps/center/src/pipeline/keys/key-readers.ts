@@ -1,0 +1,148 @@
+import { compare, type Revision } from '@conclave/client';
+import {
+  type AppId,
+  encodeSegment,
+  formatRef,
+  type InstanceRow,
+  type NamespaceId,
+} from '@conclave/config-model';
+import { Injectable } from '@nestjs/common';
+import { dependentsOf } from '../../platform/namespace/dependents.js';
+import { isSharedWith } from '../../platform/namespace/sharing.js';
+import { ReadSet } from '../publishing/read-set.js';
+import { StoreClient } from '../../platform/runtime/runtime.js';
+import { LiveRows, ofKind } from '../../platform/store/live-rows.js';
+import { Tombstones } from '../../platform/store/tombstones.js';
+import { chunksOf, KeyCopies } from './key-copies.js';
+import { KeyStore, retried, type StoredKeys } from './key-store.js';
+
+/** Apps that use a namespace. */
+export interface Users {
+  /** Through `extends` in one of their own namespaces. */
+  readonly linked: readonly string[];
+  /** Through their instances only. They stay readers while no instance runs. */
+  readonly direct: readonly string[];
+}
+
+const nobody: Users = { linked: [], direct: [] };
+
+/**
+ * Decides which apps get a namespace's data keys: its owner, and the apps that use it and that it is shared with.
+ *
+ * Invariant: an app is recorded as a reader before it gets a copy, so a former reader is always noticed.
+ */
+@Injectable()
+export class KeyReaders {
+  constructor(
+    private readonly client: StoreClient,
+    private readonly rows: LiveRows,
+    private readonly tombstones: Tombstones,
+    private readonly keys: KeyStore,
+    private readonly copies: KeyCopies,
+  ) {}
+
+  /** Gives the data keys to all authorized users. @param future users that a release is about to add. */
+  distribute(id: NamespaceId, future = nobody): Promise<StoredKeys> {
+    return retried(async () => {
+      const stored = await this.keys.read(id);
+      if (stored.keys.length === 0) return stored;
+      const wanted = await this.authorized(id, stored, merged(await this.users(id), future));
+      const readers = distinct([...stored.readers, ...wanted.linked, ...wanted.direct]);
+      const directReaders = distinct([...stored.directReaders, ...wanted.direct]);
+      const isSame =
+        readers.length === stored.readers.length && directReaders.length === stored.directReaders.length;
+      const next = isSame ? stored : await this.keys.change(stored, { row: { readers, directReaders } });
+      return next !== undefined && (await this.copies.complete(id, next)) ? next : undefined;
+    });
+  }
+
+  /** The keys for encrypting. If a reader has left, a new data key is added, which that reader never gets. */
+  async forEncrypting(id: NamespaceId): Promise<StoredKeys> {
+    await retried(async () => {
+      const stored = await this.keys.ensure(id);
+      const users = await this.users(id);
+      const { linked, direct } = await this.authorized(id, stored, users);
+      const [gone, more] = chunksOf(
+        stored.readers.filter((app) => !linked.includes(app) && !direct.includes(app)),
+      );
+      if (gone === undefined) return true;
+      return (await this.remove(stored, gone, users.revision)) !== undefined && more === undefined
+        ? true
+        : undefined;
+    });
+    return this.distribute(id);
+  }
+
+  /**
+   * Removes readers and adds a data key. Resolves with undefined after a concurrent change.
+   *
+   * @param seen the revision at which the apps did not use the namespace.
+   */
+  async remove(stored: StoredKeys, apps: readonly string[], seen: Revision): Promise<StoredKeys | undefined> {
+    const { env } = stored.owner;
+    const stays = (app: string): boolean => !apps.includes(app);
+    const next = await this.keys.change(stored, {
+      addsKey: true,
+      row: { readers: stored.readers.filter(stays), directReaders: stored.directReaders.filter(stays) },
+      conditions: apps.map((app) =>
+        compare.modRevision(configPrefix({ env, app }), { prefix: true }).lessThan(seen + 1n),
+      ),
+    });
+    if (next !== undefined)
+      await this.copies.delete(
+        next,
+        apps,
+        stored.keys.map((key) => key.id),
+      );
+    return next;
+  }
+
+  /** The apps that use a namespace now, whether or not it is shared with them. */
+  async users(id: NamespaceId): Promise<Users & { readonly revision: Revision }> {
+    const { entries, revision } = await this.rows.view('config');
+    const config = [...entries.values()].map(({ value }) => value);
+    const dependents = dependentsOf([...ofKind(config, 'current'), ...ofKind(config, 'gray')], id);
+    const direct = ofKind(await this.rows.read('instances'), 'instance')
+      .filter(({ key, row }) => key.id.env === id.env && readsDirectly(key.id.app, row, formatRef(id)))
+      .map(({ key }) => key.id.app);
+    return { linked: distinct(dependents.map((each) => each.id.app)), direct: distinct(direct), revision };
+  }
+
+  /** An instance writes its own report, so using a namespace is never enough. */
+  private async authorized(id: NamespaceId, stored: StoredKeys, users: Users): Promise<Users> {
+    const reads = new ReadSet(this.client);
+    const deletions = await this.tombstones.read();
+    const shared = async (apps: readonly string[]): Promise<readonly string[]> => {
+      const found: string[] = [];
+      for (const app of distinct(apps)) {
+        if (app !== id.app && !deletions.hides({ app }) && (await isSharedWith(reads, id, app)))
+          found.push(app);
+      }
+      return found;
+    };
+    return {
+      linked: await shared(users.linked),
+      direct: await shared([...stored.directReaders, ...users.direct]),
+    };
+  }
+}
+
+/** True when the instance requests the namespace, or another app's namespace that extends it. */
+function readsDirectly(app: string, { namespaces }: InstanceRow, name: string): boolean {
+  const own = `${encodeSegment(app)}/`;
+  return [...namespaces].some(
+    ([asked, applied]) => asked === name || (!asked.startsWith(own) && applied.extends?.has(name) === true),
+  );
+}
+
+function configPrefix({ env, app }: AppId): string {
+  return `/conclave/config/${encodeSegment(env)}/${encodeSegment(app)}/`;
+}
+
+function merged(a: Users, b: Users): Users {
+  return { linked: [...a.linked, ...b.linked], direct: [...a.direct, ...b.direct] };
+}
+
+function distinct(apps: readonly string[]): readonly string[] {
+  return [...new Set(apps)].sort();
+}

@@ -1,0 +1,133 @@
+import { randomBytes } from 'node:crypto';
+import { CenterError } from '@conclave/center-api';
+import {
+  compare,
+  type Comparison,
+  decryptSealed,
+  encryptSealed,
+  type NamedKey,
+  op,
+  type Operation,
+  type Revision,
+} from '@conclave/client';
+import {
+  type AppId,
+  dataKeyPrefix,
+  decodeKeysRow,
+  encodeKeysRow,
+  type KeysRow,
+  keysRowKey,
+  type NamespaceId,
+  parseSealed,
+  type StoredKey,
+  storedKeyPlace,
+} from '@conclave/config-model';
+import { Injectable } from '@nestjs/common';
+import { checkNotDeleted, notDeleted } from '../../platform/namespace/deleted.js';
+import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
+import { keyBytes } from './keyring-file.js';
+import { MasterKeyring, type OpenKeyring } from './master-keyring.js';
+
+/** An app owns app keys, and a namespace owns data keys. */
+export type KeyOwner = AppId | NamespaceId;
+
+export interface StoredKeys extends KeysRow {
+  readonly owner: KeyOwner;
+  /** 0n, with no keys, before the first one is created. */
+  readonly revision: Revision;
+}
+
+export interface KeyChange {
+  readonly row?: Partial<KeysRow>;
+  readonly addsKey?: boolean;
+  readonly conditions?: readonly Comparison[];
+  readonly operations?: readonly Operation[];
+}
+
+const attemptsMax = 50;
+
+/** Repeats an attempt that returns undefined because a concurrent write came first. */
+export async function retried<T>(attempt: () => Promise<T | undefined>): Promise<T> {
+  for (let count = 0; count < attemptsMax; count += 1) {
+    const result = await attempt();
+    if (result !== undefined) return result;
+  }
+  throw new CenterError({ code: 'conflict', message: 'the keys keep changing; try again' });
+}
+
+export function isUnchanged({ owner, revision }: StoredKeys): Comparison {
+  return compare.modRevision(keysRowKey(owner)).equals(revision);
+}
+
+/** App keys and data keys, stored wrapped by the master key. It does not authorize. */
+@Injectable()
+export class KeyStore {
+  constructor(
+    private readonly client: StoreClient,
+    private readonly keyring: MasterKeyring,
+    private readonly clock: CenterClock,
+  ) {}
+
+  async read(owner: KeyOwner): Promise<StoredKeys> {
+    const entry = await this.client.kv.get(keysRowKey(owner));
+    if (entry === null) return { owner, revision: 0n, keys: [], readers: [], directReaders: [] };
+    return { ...decodeKeysRow(entry.text), owner, revision: entry.modRevision };
+  }
+
+  /** Creates the first key if there is none. */
+  ensure(owner: KeyOwner): Promise<StoredKeys> {
+    return retried(async () => {
+      const stored = await this.read(owner);
+      return stored.keys.length > 0 ? stored : this.change(stored, { addsKey: true });
+    });
+  }
+
+  /** Resolves with undefined when the row has changed since it was read, or a condition failed. */
+  async change(stored: StoredKeys, change: KeyChange): Promise<StoredKeys | undefined> {
+    const { owner } = stored;
+    const { keys: kept, readers, directReaders } = { ...stored, ...change.row };
+    const keyring = change.addsKey === true ? await this.keyring.open() : undefined;
+    const keys = keyring === undefined ? kept : [...kept, this.newKey(owner, keyring)];
+    const row = { keys, readers, directReaders };
+    const { succeeded, revision } = await this.client.kv
+      .txn()
+      .if(
+        isUnchanged(stored),
+        ...notDeleted(owner),
+        ...(keyring === undefined ? [] : [keyring.isUnchanged]),
+        ...(change.conditions ?? []),
+      )
+      .do(op.put(keysRowKey(owner), encodeKeysRow(row)), ...(change.operations ?? []))
+      .commit();
+    if (succeeded) return { ...row, owner, revision };
+    await checkNotDeleted(this.client, [owner]);
+    return undefined;
+  }
+
+  /** Oldest first. @throws CenterError `no-master-key` (rejects). */
+  async unwrap({ owner, keys }: StoredKeys): Promise<readonly NamedKey[]> {
+    if (keys.length === 0) return [];
+    const keyring = await this.keyring.open();
+    return keys.map((key) => this.unwrapped(keysRowKey(owner), key, keyring));
+  }
+
+  /** The same key, wrapped by the active master key. */
+  rewrapped(rowKey: string, key: StoredKey, keyring: OpenKeyring): StoredKey {
+    const { id, bytes } = this.unwrapped(rowKey, key, keyring);
+    return { ...key, wrapped: encryptSealed(keyring.active, storedKeyPlace(rowKey, id), bytes) };
+  }
+
+  private unwrapped(rowKey: string, { id, wrapped }: StoredKey, { keys }: OpenKeyring): NamedKey {
+    const master = this.keyring.find(keys, parseSealed(wrapped).keyId);
+    const bytes = decryptSealed(master.bytes, storedKeyPlace(rowKey, id), wrapped);
+    if (bytes !== undefined) return { id, bytes };
+    const message = `the key ${id} in ${rowKey} is damaged; nothing was changed; restore that row from a backup`;
+    throw new CenterError({ code: 'invalid', message });
+  }
+
+  private newKey(owner: KeyOwner, { active }: OpenKeyring): StoredKey {
+    const id = ('namespace' in owner ? dataKeyPrefix : 'ak-') + randomBytes(8).toString('hex');
+    const wrapped = encryptSealed(active, storedKeyPlace(keysRowKey(owner), id), randomBytes(keyBytes));
+    return { id, wrapped, createdAt: this.clock.wall() };
+  }
+}

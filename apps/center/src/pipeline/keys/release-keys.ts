@@ -1,0 +1,174 @@
+import { CenterError } from '@conclave/center-api';
+import {
+  dataKeyIdOf,
+  type DocumentText,
+  formatRef,
+  type InstanceId,
+  type InstanceRow,
+  keysRowKey,
+  type NamespaceId,
+  refText,
+  secretsOf,
+} from '@conclave/config-model';
+import { Injectable } from '@nestjs/common';
+import { AuditWriter } from '../../platform/audit-log/audit-writer.js';
+import { Instances } from '../../fleet/instance/instances.js';
+import { includesRef } from '../../platform/namespace/dependents.js';
+import { readNamespace } from '../../platform/namespace/stored-namespace.js';
+import { type Candidate, type Proposal } from '../publishing/candidate.js';
+import { type DocumentToRelease, StaleCheckError } from '../publishing/release-request.js';
+import { StoreClient } from '../../platform/runtime/runtime.js';
+import { LiveRows, ofKind } from '../../platform/store/live-rows.js';
+import { currentText, DocumentSecrets } from './document-secrets.js';
+import { KeyReaders } from './key-readers.js';
+import { KeyStore, type StoredKeys } from './key-store.js';
+
+type Report = InstanceId & Pick<InstanceRow, 'keyIds' | 'namespaces'>;
+
+/** A document whose secrets the readers of a proposed document receive: that one, or a base that it adds. */
+interface Source {
+  readonly id: NamespaceId;
+  readonly keyIds: readonly string[];
+  readonly document: DocumentToRelease;
+}
+
+const namedMax = 5;
+/** A rollback is urgent, a trial shows a missing key by itself, and a rollout is checked when it starts. */
+const blockedKinds: readonly string[] = ['release', 'rollout'];
+
+/** The release check for secrets: they belong to their location, and every reader can decrypt them. */
+@Injectable()
+export class ReleaseKeys {
+  /** The instances without keys that a proposal has overridden, until that is audited. */
+  private readonly overridden = new WeakMap<Proposal, string | undefined>();
+
+  constructor(
+    private readonly client: StoreClient,
+    private readonly rows: LiveRows,
+    private readonly instances: Instances,
+    private readonly keys: KeyStore,
+    private readonly readers: KeyReaders,
+    private readonly secrets: DocumentSecrets,
+    private readonly audit: AuditWriter,
+  ) {}
+
+  /** It also distributes keys for a dry run, because instances need them to validate the candidate. */
+  async check(candidate: Candidate): Promise<void> {
+    const { proposal } = candidate;
+    const sources = await this.sourcesOf(candidate);
+    if (sources.length === 0) return;
+    const takers = new Map<DocumentToRelease, readonly Report[]>();
+    for (const { document } of sources)
+      takers.set(document, takers.get(document) ?? (await this.takers(document.id)));
+    const distributed = new Map<string, StoredKeys>();
+    for (const { id, document } of sources) {
+      const requesting = takers
+        .get(document)!
+        .filter(({ namespaces }) => namespaces.has(formatRef(document.id)));
+      const direct = requesting.map(({ app }) => app).filter((app) => app !== document.id.app);
+      distributed.set(
+        formatRef(id),
+        await this.readers.distribute(id, { linked: [document.id.app], direct }),
+      );
+    }
+    const lacking = new Set<string>();
+    for (const source of sources) {
+      const stored = distributed.get(formatRef(source.id))!;
+      await this.pin(candidate, source, stored);
+      for (const name of await this.withoutKey(source, stored, takers.get(source.document)!))
+        lacking.add(name);
+    }
+    if (lacking.size === 0 || !blockedKinds.includes(proposal.kind)) return;
+    if ((proposal.allowMissingKeys ?? '').trim() === '') throw missingKeys(proposal, [...lacking]);
+    if (!this.overridden.has(proposal)) this.overridden.set(proposal, String(lacking.size));
+  }
+
+  /** Audits an override once, however often the commit is retried. */
+  async prepare({ proposal }: Candidate): Promise<void> {
+    const detail = this.overridden.get(proposal);
+    if (detail === undefined) return;
+    this.overridden.set(proposal, undefined);
+    const { env, documents, caller, allowMissingKeys: comment = '' } = proposal;
+    const drafts = documents.map(({ id }) => formatRef(id));
+    await this.audit.record(caller.actor, {
+      action: 'missing-keys-overridden',
+      env,
+      drafts,
+      comment,
+      detail,
+    });
+  }
+
+  /** Each with the keys that it needs and the current release does not. */
+  private async sourcesOf(candidate: Candidate): Promise<readonly Source[]> {
+    const { env, documents } = candidate.proposal;
+    const sources: Source[] = [];
+    for (const document of documents) {
+      const used = keyIdsOf(document);
+      if (used.length > 0) {
+        const before = keyIdsOf(await this.released(document.id));
+        sources.push({ id: document.id, keyIds: used.filter((id) => !before.includes(id)), document });
+      }
+      for (const base of document.extends) {
+        const id = { ...base, env };
+        const proposed = documents.find((other) => includesRef([other.id], base));
+        const isLinked = includesRef(candidate.before(document)?.extends, base);
+        if (isLinked || (await this.keys.read(id)).keys.length === 0) continue;
+        sources.push({ id, keyIds: keyIdsOf(proposed ?? (await this.released(id))), document });
+      }
+    }
+    return sources;
+  }
+
+  /** The commit fails if a reader is removed or a key is retired before it. */
+  private async pin(candidate: Candidate, { id, document }: Source, stored: StoredKeys): Promise<void> {
+    const entry = await candidate.reads.get(keysRowKey(id));
+    if ((entry?.modRevision ?? 0n) !== stored.revision) throw new StaleCheckError();
+    if (id === document.id) await this.secrets.checkPlaced(id, stored, secretsOf(document));
+  }
+
+  private async withoutKey(
+    { id, keyIds }: Source,
+    stored: StoredKeys,
+    takers: readonly Report[],
+  ): Promise<readonly string[]> {
+    const appKeys = new Map<string, readonly string[]>();
+    for (const app of new Set(keyIds.length === 0 ? [] : takers.map((taker) => taker.app))) {
+      if (app !== id.app && !stored.readers.includes(app)) continue;
+      appKeys.set(
+        app,
+        (await this.keys.read({ env: id.env, app })).keys.map((key) => key.id),
+      );
+    }
+    const canDecrypt = ({ app, keyIds: has = [] }: Report): boolean =>
+      keyIds.every((keyId) => has.includes(keyId)) ||
+      (appKeys.get(app) ?? []).some((keyId) => has.includes(keyId));
+    return takers.filter((taker) => !canDecrypt(taker)).map(({ app, instance }) => `${app}/${instance}`);
+  }
+
+  private async takers(id: NamespaceId): Promise<readonly Report[]> {
+    const nameOf = ({ env, app, instance }: InstanceId): string => JSON.stringify([env, app, instance]);
+    const names = new Set((await this.instances.takers(id.env, [id])).map(nameOf));
+    return ofKind(await this.rows.read('instances'), 'instance')
+      .filter(({ key }) => names.has(nameOf(key.id)))
+      .map(({ key, row }) => ({ ...row, ...key.id }));
+  }
+
+  private async released(id: NamespaceId): Promise<DocumentText | undefined> {
+    return currentText(await readNamespace(this.client, id));
+  }
+}
+
+function keyIdsOf(document: DocumentText | undefined): readonly string[] {
+  return [...new Set(secretsOf(document).flatMap(({ text }) => dataKeyIdOf(text) ?? []))];
+}
+
+function missingKeys({ env, documents }: Proposal, lacking: readonly string[]): CenterError {
+  const more = lacking.length > namedMax ? ` and ${lacking.length - namedMax} more` : '';
+  const message =
+    `these instances have not reported a key for the secrets of ${documents.map(({ id }) => refText(id)).join(', ')}, ` +
+    `so they would reject the release and could not restart: ${lacking.slice(0, namedMax).join(', ')}${more}; ` +
+    `nothing was released; set their CONCLAVE_SECRET_KEY (\`conclave config keys show APP --env ${env}\`), ` +
+    'or override this check with --allow-missing-keys REASON';
+  return new CenterError({ code: 'invalid', reason: 'missing-keys', message });
+}

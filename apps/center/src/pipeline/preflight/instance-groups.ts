@@ -1,0 +1,48 @@
+import { type InstanceRow, preflightCapability } from '@conclave/config-model';
+import { type Report } from '../../fleet/instance/taken-releases.js';
+import { type CheckTarget } from './check-exchange.js';
+
+/** A second instance covers for one that has crashed but is still listed. */
+const targetsPerGroup = 2;
+
+/** Instances that are assumed to validate alike. */
+export interface InstanceGroup {
+  readonly app: string;
+  readonly build: string | undefined;
+  readonly instances: number;
+  /** The instances to ask; empty when none can respond. */
+  readonly targets: readonly CheckTarget[];
+}
+
+/** Groups instances by app, build, requested namespaces and overridden paths. */
+export function instanceGroups(reports: readonly Report[]): readonly InstanceGroup[] {
+  const groups = new Map<string, { readonly first: Report; readonly members: Report[] }>();
+  for (const report of reports) {
+    const { id, row } = report;
+    const namespaces = [...row.namespaces].map(([name, { overridden = [] }]) =>
+      [name, ...overridden].join('\n'),
+    );
+    const key = JSON.stringify([id.app, ...(responds(row) ? [row.build, namespaces.sort()] : [])]);
+    const group = groups.get(key) ?? { first: report, members: [] };
+    groups.set(key, group);
+    group.members.push(report);
+  }
+  return [...groups.values()].map(({ first: { id, row }, members }) => ({
+    app: id.app,
+    build: responds(row) ? row.build : undefined,
+    instances: members.length,
+    targets: responds(row) ? newest(members) : [],
+  }));
+}
+
+function responds({ capabilities = [] }: InstanceRow): boolean {
+  return capabilities.includes(preflightCapability);
+}
+
+/** During a deployment, the oldest instances are the ones that stop. */
+function newest(members: readonly Report[]): readonly CheckTarget[] {
+  return [...members]
+    .sort((a, b) => (b.row.startedAt ?? 0) - (a.row.startedAt ?? 0))
+    .slice(0, targetsPerGroup)
+    .map(({ id, row }) => ({ name: id.instance, instanceId: row.sharedId?.instanceId ?? id.instance }));
+}

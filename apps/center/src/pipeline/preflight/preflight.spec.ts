@@ -1,0 +1,296 @@
+import { type CreateRelease, type NamespaceName, type PreflightOptions } from '@conclave/center-api';
+import { configClass, type ConclaveClient, type ConfigOptions } from '@conclave/client';
+import { type FakeConclave, fakeConclave } from '@conclave/client/testing';
+import { encodeInstance, formatRef, instanceKey, type NamespaceRef } from '@conclave/config-model';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { type Principal } from '../../platform/access/principal.js';
+import { openTestCenter, person, type TestCenter, userWith } from '../../testing/test-center.js';
+
+const ann = person('Ann');
+const billing: NamespaceName = { env: 'prod', app: 'shop', namespace: 'billing' };
+const shared: NamespaceName = { ...billing, namespace: 'shared' };
+const mail: NamespaceName = { env: 'prod', app: 'mail', namespace: 'main' };
+
+function upTo(limit: number, namespace = 'billing') {
+  return configClass<{ max: number }>({
+    name: 'Retries',
+    namespace,
+    properties: { max: { env: 'MAX', parse: (value) => Number(value) } },
+    validate: ({ max }) =>
+      typeof max === 'number' && max <= limit
+        ? { value: { max } }
+        : { violations: [`max: must not be greater than ${limit}, is ${String(max)}`] },
+  });
+}
+
+let conclave: FakeConclave;
+let store: ConclaveClient;
+let center: TestCenter;
+const clients: ConclaveClient[] = [];
+
+function connect(config?: Partial<ConfigOptions>): ConclaveClient {
+  const identity = {
+    app: 'shop',
+    env: 'prod',
+    instanceId: `pod-${clients.length}`,
+    report: true,
+    environment: {},
+  };
+  const client = conclave.client(config && { config: { ...identity, ...config } });
+  clients.push(client);
+  return client;
+}
+
+async function instance(config: Partial<ConfigOptions> = {}, Class = upTo(10)) {
+  const ref = await connect(config).config.ref(Class);
+  await conclave.advance('2s');
+  return ref;
+}
+
+async function draft(name: NamespaceName, content: string, bases?: readonly NamespaceRef[]): Promise<void> {
+  const seen = (await center.drafts.read(ann, name)).draft?.revision ?? '0';
+  const links = bases && { extends: bases.map(formatRef) };
+  await center.drafts.save(ann, name, { content, seen, ...links });
+}
+
+function release(name: NamespaceName, more: Partial<CreateRelease> = {}, by: Principal = ann) {
+  return center.releases.release(by, { env: 'prod', documents: [name], ...more });
+}
+
+async function checked(name: NamespaceName, content: string, by: Principal = ann) {
+  await draft(name, content);
+  return (await release(name, { dryRun: true, preflight: { block: true } }, by)).preflight;
+}
+
+async function released(name: NamespaceName, content: string, preflight?: PreflightOptions) {
+  await draft(name, content);
+  return release(name, { preflight });
+}
+
+/** The row of an instance that runs no code, such as one that has crashed. */
+async function listed(app: string, capabilities?: readonly string[], reads = 'shop/billing'): Promise<void> {
+  const namespaces = new Map([[reads, { state: 'applied', release: 1n, sha256: '' } as const]]);
+  const row = {
+    sdk: '0.1.0',
+    labels: {},
+    address: undefined,
+    namespaces,
+    startedAt: 1,
+    capabilities,
+    build: 'other',
+  };
+  await store.kv.put(instanceKey({ env: 'prod', app, instance: 'listed' }), encodeInstance(row));
+  await conclave.advance('1s');
+}
+
+const checkKeys = async () =>
+  (await store.kv.range('/conclave/', { prefix: true })).entries
+    .map(({ key }) => key)
+    .filter((key) => key.includes('/_center/c') || key.includes('/_verdicts/'));
+const current = async (name: NamespaceName) => (await center.drafts.read(ann, name)).current?.content;
+const audited = async () =>
+  (await center.activity.list(ann, 'prod')).filter(({ action }) => action.startsWith('preflight'));
+
+beforeEach(async () => {
+  conclave = fakeConclave();
+  store = connect();
+  const { clock } = conclave;
+  center = await openTestCenter(store, { wall: () => clock.wall(), clock });
+  await center.catalogue.createEnv(ann, { name: 'prod' });
+  for (const name of ['shop', 'mail']) await center.catalogue.createApp(ann, { name });
+  for (const { app, namespace: name } of [billing, shared, mail]) {
+    await center.catalogue.createNamespace(ann, app, { name, isPublic: name === 'shared' });
+  }
+  await released(billing, 'max: 3\n');
+  await released(shared, 'max: 1\n');
+});
+afterEach(async () => {
+  await center.close();
+  await Promise.all(clients.splice(0).map((client) => client.close()));
+});
+
+describe('preflight', () => {
+  it("blocks with the validator's message, applies nothing and leaves no keys", async () => {
+    const ref = await instance();
+    await expect(released(billing, 'max: 99\n', { block: true })).rejects.toMatchObject({
+      reason: 'preflight-rejected',
+      message: expect.stringContaining('shop/billing: max: must not be greater than 10, is 99') as string,
+    });
+    expect(await checked(billing, 'max: 4\n')).toMatchObject({ state: 'passed', isBlocked: false });
+    await conclave.advance('2s');
+    expect([ref.value.max, await current(billing), await checkKeys()]).toEqual([3, 'max: 3\n', []]);
+    expect(await center.instances.list(ann, 'prod')).toMatchObject([{ namespaces: [{ state: 'applied' }] }]);
+  });
+
+  it('only warns by default, and blocks where the environment enforces it', async () => {
+    await instance();
+    expect((await released(billing, 'max: 11\n')).preflight).toMatchObject({
+      state: 'rejected',
+      isBlocked: false,
+    });
+    await center.catalogue.changeEnv(ann, 'prod', { enforcePreflight: true });
+    await expect(released(billing, 'max: 12\n', { block: false })).rejects.toMatchObject({
+      reason: 'preflight-rejected',
+    });
+    expect(await audited()).toEqual([]);
+    await release(billing, { preflight: { override: 'the new build needs it' } });
+    expect(await audited()).toMatchObject([
+      { action: 'preflight-overridden', namespace: 'billing', comment: 'the new build needs it' },
+    ]);
+  });
+
+  it('asks two instances for each build and set of overrides', async () => {
+    for (let count = 0; count < 3; count += 1) await instance({ build: 'v1' });
+    await instance({ build: 'v1', environment: { MAX: '2' } });
+    await instance({ build: 'v2' }, upTo(100));
+    const groups = (await checked(billing, 'max: 50\n'))?.groups;
+    expect(
+      groups?.map(({ build, instances, checkedBy, state }) => [build, instances, checkedBy, state]),
+    ).toEqual([
+      ['v1', 3, ['pod-2', 'pod-3'], 'rejected'],
+      ['v1', 1, ['pod-4'], 'passed'],
+      ['v2', 1, ['pod-5'], 'passed'],
+    ]);
+  });
+
+  it('notifies only the instances that it asks', async () => {
+    for (let count = 0; count < 4; count++) await instance();
+    const written: string[] = [];
+    const options = { prefix: true, filter: ['put'] } as const;
+    store.watch
+      .events('/conclave/config/prod/shop/_center/checks/', options)
+      .subscribe(({ changes }) => written.push(...changes.map(({ key }) => key.split('/').at(-2)!)));
+    await conclave.settle();
+    expect(await checked(billing, 'max: 4\n')).toMatchObject({ state: 'passed' });
+    expect(written.sort()).toEqual(['pod-3', 'pod-4']);
+  });
+
+  it('reaches a client that lost its instance id to another one', async () => {
+    await instance({ instanceId: 'twin', build: 'strict' }, upTo(5));
+    await instance({ instanceId: 'twin', build: 'lenient' });
+    await conclave.advance('5s');
+    const { groups } = (await checked(billing, 'max: 7\n'))!;
+    expect(groups.map(({ build, state }) => `${build} ${state}`).sort()).toEqual([
+      'lenient passed',
+      'strict rejected',
+    ]);
+  });
+
+  it('does not block for a violation that the current release has too', async () => {
+    await instance();
+    await released(billing, 'max: 11\n');
+    await conclave.advance('2s');
+    expect(await checked(billing, 'max: 11\nother: 1\n')).toMatchObject({
+      isBlocked: false,
+      groups: [{ violations: [{ isNew: false }] }],
+    });
+  });
+
+  it('never counts no instances, older SDKs, silence or missing validators as passed', async () => {
+    const reasons = async () => (await checked(billing, 'max: 4\n'))?.groups.map(({ reason }) => reason);
+    expect(await checked(billing, 'max: 4\n')).toEqual({
+      state: 'not-checked',
+      isBlocked: false,
+      groups: [],
+    });
+    await listed('shop');
+    connect({}).config.document$('billing').subscribe();
+    await conclave.advance('2s');
+    expect(await reasons()).toEqual(['unsupported', 'no-validators']);
+    await instance();
+    await listed('shop', ['preflight']);
+    const checking = release(billing, { dryRun: true });
+    await conclave.advance('1s');
+    await conclave.advance('2s');
+    expect((await checking).preflight).toMatchObject({
+      state: 'partly-checked',
+      groups: [{ reason: 'no-response' }, { reason: 'no-validators' }, { state: 'passed' }],
+    });
+    expect(await checkKeys()).toEqual([]);
+  });
+
+  it('runs asynchronous validators, and validates a new base that the instance does not read yet', async () => {
+    const { config } = connect({});
+    const purposes: string[] = [];
+    config.addValidator((documents, { purpose }) => {
+      purposes.push(purpose);
+      return Promise.resolve(documents.get('billing')?.tree['max'] === 1 ? ['inherited 1'] : []);
+    });
+    config.document$('billing').subscribe();
+    await conclave.advance('2s');
+    await draft(billing, 'other: 1\n', [shared]);
+    const { preflight } = await release(billing, { dryRun: true });
+    expect(preflight?.groups).toMatchObject([{ violations: [{ message: 'inherited 1', isNew: true }] }]);
+    expect(purposes).toEqual(['release', 'preflight', 'preflight']);
+  });
+
+  it("needs an acknowledgement for another app's rejection, and shows its message only to that app's viewers", async () => {
+    await draft(mail, 'other: 1\n', [shared]);
+    await release(mail);
+    await instance({ app: 'mail' }, upTo(5, 'main'));
+    const releaser = userWith('li', 'config:releaser:prod/shop/*');
+    expect((await checked(shared, 'max: 7\n'))?.groups[0]?.violations).toHaveLength(1);
+    expect((await checked(shared, 'max: 7\n', releaser))?.groups).toEqual([
+      { app: 'mail', isOtherApp: true, instances: 1, state: 'rejected', checkedBy: [], violations: [] },
+    ]);
+    const blocked = release(shared, { preflight: { block: true, acknowledge: ['shop'] } }, releaser);
+    await expect(blocked).rejects.toMatchObject({ reason: 'preflight-unacknowledged' });
+    await expect(blocked).rejects.not.toThrow('greater');
+    await release(shared, { preflight: { block: true, acknowledge: ['mail'] } }, releaser);
+    expect(await audited()).toMatchObject([{ action: 'preflight-acknowledged', detail: 'mail' }]);
+  });
+
+  it('cannot be acknowledged for the released app, or started without the role releaser', async () => {
+    await instance();
+    await expect(
+      released(billing, 'max: 99\n', { block: true, acknowledge: ['shop'] }),
+    ).rejects.toMatchObject({
+      reason: 'preflight-rejected',
+    });
+    const editor = userWith('li', 'config:editor:prod/shop/*');
+    await expect(release(billing, { dryRun: true }, editor)).rejects.toMatchObject({ code: 'forbidden' });
+  });
+
+  it('sends no private document to another app that reports to read it', async () => {
+    await listed('mail', ['preflight']);
+    const written: string[] = [];
+    store.watch
+      .events('/conclave/config/prod/mail/', { prefix: true })
+      .subscribe(({ changes }) => written.push(...changes.map(({ key }) => key)));
+    await conclave.advance('1s');
+    expect((await checked(billing, 'max: 4\n'))?.groups).toMatchObject([
+      { app: 'mail', reason: 'not-shared' },
+    ]);
+    await conclave.advance('1s');
+    expect(written).toEqual([]);
+  });
+
+  it('checks again when a base is released between the check and the commit', async () => {
+    const { config } = connect({});
+    let interfere: (() => Promise<unknown>) | undefined;
+    config.addValidator(async (documents, { purpose }) => {
+      const once = purpose === 'preflight' ? interfere : undefined;
+      if (once !== undefined) interfere = undefined;
+      await once?.();
+      return documents.get('billing')?.tree['max'] === 9 ? ['inherited 9'] : [];
+    });
+    config.document$('billing').subscribe();
+    await conclave.advance('2s');
+    await draft(billing, 'other: 1\n', [shared]);
+    interfere = () => released(shared, 'max: 9\n');
+    await expect(release(billing, { preflight: { block: true } })).rejects.toThrow('inherited 9');
+  });
+
+  it('is skipped for undoing the latest release, but not for an older one', async () => {
+    await released(billing, 'max: 11\n');
+    await released(billing, 'max: 12\n');
+    await released(billing, 'max: 4\n');
+    await instance();
+    await center.catalogue.changeEnv(ann, 'prod', { enforcePreflight: true });
+    await expect(center.rollbacks.rollback(ann, { ...billing, to: '2' })).rejects.toMatchObject({
+      reason: 'preflight-rejected',
+    });
+    expect(await center.rollbacks.rollback(ann, billing)).not.toHaveProperty('preflight');
+    expect(await current(billing)).toBe('max: 12\n');
+  });
+});

@@ -1,0 +1,43 @@
+import { CenterError } from '@conclave/center-api';
+import { type Entry, type Revision } from '@conclave/client';
+import { encodeSegment, type ReleaseRow } from '@conclave/config-model';
+import { Injectable } from '@nestjs/common';
+import { type Principal } from '../../platform/access/principal.js';
+import { StoreClient } from '../../platform/runtime/runtime.js';
+
+/** It is not a field of the environment's row, because an older center would drop it when it edits that row. */
+export function protectionKey(env: string): string {
+  return `/conclave/protection/${encodeSegment(env, 'env')}`;
+}
+
+/** Looks up whether an environment is protected, with one read. It does not authorize. */
+@Injectable()
+export class Protections {
+  constructor(private readonly client: StoreClient) {}
+
+  /** The revision at which protection began; undefined for an unprotected environment. */
+  async since(env: string): Promise<Revision | undefined> {
+    return (await this.client.kv.get(protectionKey(env)))?.createRevision;
+  }
+
+  /** @throws CenterError `forbidden` (rejects) in a protected environment, unless the caller has logged in. */
+  async checkLogin({ user }: Principal, env: string): Promise<void> {
+    if (user === undefined && (await this.since(env)) !== undefined) throw noLogin(env);
+  }
+}
+
+export function noLogin(env: string): CenterError {
+  const message =
+    `'${env}' is protected, and this config center has no login; nothing was changed; ` +
+    'enable authentication, and use a member or `conclave center --login`';
+  return new CenterError({ code: 'forbidden', message });
+}
+
+/** True for a release that was written under protection, but not through the approval gate. */
+export function isUnapproved(
+  { createRevision }: Pick<Entry, 'createRevision'>,
+  { approval }: Pick<ReleaseRow, 'approval'>,
+  since: Revision | undefined,
+): boolean {
+  return since !== undefined && createRevision > since && approval === undefined;
+}

@@ -1,0 +1,114 @@
+import { CenterError, type KeyRight } from '@conclave/center-api';
+import {
+  type Actor,
+  formatRef,
+  type NamespaceId,
+  namespacePrefix,
+  type NamespaceRef,
+  refText,
+} from '@conclave/config-model';
+import { Injectable } from '@nestjs/common';
+import { AuditWriter } from '../../platform/audit-log/audit-writer.js';
+import { RefusedCallError } from '../../platform/member/member-calls.js';
+import { StoreUsers } from '../../platform/member/store-users.js';
+import { LinkGraph } from '../../platform/namespace/link-graph.js';
+import { isSharedWith } from '../../platform/namespace/sharing.js';
+import { ReadSet } from '../publishing/read-set.js';
+import { Member, StoreClient } from '../../platform/runtime/runtime.js';
+import { LiveRows, ofKind } from '../../platform/store/live-rows.js';
+import { type AppPlace, foreignRights, readsPrefix } from '../../identity/token/app-rights.js';
+import { GrantRecords } from '../../identity/token/grant-records.js';
+import { placeOf } from '../../identity/token/token-names.js';
+import { includesRight } from '../../identity/token/used-rights.js';
+
+/** A document with the namespaces that it extends. All documents of a release are of one environment. */
+export interface ExtendingDocument {
+  readonly id: NamespaceId;
+  readonly extends: readonly NamespaceRef[];
+}
+
+const attemptsMax = 20;
+
+/** Gives app tokens read access to what their namespaces extend. `GrantRevoker` removes it again. */
+@Injectable()
+export class ExtendsGrants {
+  constructor(
+    private readonly client: StoreClient,
+    private readonly member: Member,
+    private readonly users: StoreUsers,
+    private readonly rows: LiveRows,
+    private readonly records: GrantRecords,
+    private readonly audit: AuditWriter,
+  ) {}
+
+  /**
+   * Lets every token that reads these documents also read their bases, as far as those are shared with its app. It must
+   * precede the release, because instances reject a configuration that they cannot read completely.
+   */
+  async letReadExtended(documents: readonly ExtendingDocument[], by: Actor): Promise<void> {
+    const extending = documents.filter((document) => document.extends.length > 0);
+    const env = extending[0]?.id.env;
+    if (!this.member.isPresent || env === undefined) return;
+    const rows = await this.rows.read('config');
+    const graph = new LinkGraph([...ofKind(rows, 'current'), ...ofKind(rows, 'gray')], env);
+    const reads = new ReadSet(this.client);
+    for (const token of await this.users.users()) {
+      const place = placeOf(token);
+      if (place?.env !== env) continue;
+      const rights = await rightsOf(this.users, token);
+      const reached = new Set<string>();
+      const isRead = ({ id }: ExtendingDocument): boolean =>
+        reached.has(formatRef(id)) || mayRead(rights, namespacePrefix(id));
+      // A base in the same release brings its own new bases, so this repeats until nothing is added.
+      for (let before = -1; before !== reached.size;) {
+        before = reached.size;
+        const direct = extending.filter(isRead).flatMap((document) => document.extends);
+        const bases = await graph.withBasesWhere(direct, (base) =>
+          isSharedWith(reads, { ...base, env }, place.app),
+        );
+        for (const base of bases.filter((each) => !reached.has(formatRef(each)))) {
+          reached.add(formatRef(base));
+          if (base.app !== place.app) await this.grant(token, place, base, by);
+        }
+      }
+    }
+  }
+
+  /** The record is written first, so that a crash never leaves a permission of unknown origin. */
+  private async grant(token: string, place: AppPlace, base: NamespaceRef, by: Actor): Promise<void> {
+    for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
+      const record = (await this.records.list(token)).find(
+        (each) => formatRef(each.base) === formatRef(base),
+      );
+      // Read after the record: a revocation in between changes the record, and the write below notices that.
+      const rights = await rightsOf(this.users, token);
+      const missing = foreignRights(place, [base]).filter(({ key }) => !mayRead(rights, key));
+      if (missing.length === 0 && record?.state.unusedSince === undefined) return;
+      const prefixes = [...new Set([...(record?.state.prefixes ?? []), ...missing.map(({ key }) => key)])];
+      const event = { action: 'grant-added', ...place, subject: token, detail: refText(base) } as const;
+      const written = await this.records.replace(
+        record ?? { token, base, revision: 0n },
+        { ...record?.state, prefixes, unusedSince: undefined },
+        { operations: record === undefined ? [this.audit.operation(by, event)] : [] },
+      );
+      if (written === undefined) continue;
+      for (const right of missing) await this.users.grantRight(token, right);
+      return;
+    }
+    const message = 'the permissions of an app token keep changing; nothing was released; try again';
+    throw new CenterError({ code: 'conflict', message });
+  }
+}
+
+/** A user with a token's name may have no role, for example while the token is deleted. */
+export function rightsOf(users: StoreUsers, token: string): Promise<readonly KeyRight[]> {
+  return users.rights(token).catch((error: unknown) => {
+    if (error instanceof RefusedCallError) return [];
+    throw error;
+  });
+}
+
+/** True when one of the permissions allows reading all keys with this prefix. */
+export function mayRead(rights: readonly KeyRight[], prefix: string): boolean {
+  return rights.some((right) => includesRight(right, readsPrefix(prefix)));
+}

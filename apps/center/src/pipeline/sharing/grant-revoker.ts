@@ -1,0 +1,173 @@
+import { compare, type Revision, type Timer } from '@conclave/client';
+import { type Actor, encodeSegment, formatRef, type NamespaceRef, refText } from '@conclave/config-model';
+import { Injectable, type OnModuleDestroy, type OnModuleInit } from '@nestjs/common';
+import { firstValueFrom } from 'rxjs';
+import { AuditWriter } from '../../platform/audit-log/audit-writer.js';
+import { RefusedCallError } from '../../platform/member/member-calls.js';
+import { StoreUsers } from '../../platform/member/store-users.js';
+import { includesRef } from '../../platform/namespace/dependents.js';
+import { append } from '../../platform/namespace/link-graph.js';
+import { decisionOn, isPublic } from '../../platform/namespace/sharing.js';
+import { CenterClock, DefectLog, Member, StoreClient } from '../../platform/runtime/runtime.js';
+import { LiveRows } from '../../platform/store/live-rows.js';
+import { isOutage } from '../../platform/store/store-away.js';
+import { type AppPlace, readsPrefix } from '../../identity/token/app-rights.js';
+import { type GrantRecord, GrantRecords } from '../../identity/token/grant-records.js';
+import { placeOf } from '../../identity/token/token-names.js';
+import { rightsOf } from './extends-grants.js';
+import { GrantUsage } from './grant-usage.js';
+
+const intervalMs = 30_000;
+/** A release grants access before it commits. This is far longer than the time in between. */
+const graceMs = 60_000;
+const dayMs = 86_400_000;
+/** A scheduled job is a reader too, although it rarely runs. */
+const readerMemoryMs = 30 * dayMs;
+
+const byCenter: Actor = { kind: 'program', name: 'conclave center', verified: true };
+
+/**
+ * Revokes the recorded grants that nothing needs. Every center runs it, and each step compares the record, so
+ * concurrent centers and a crash between two steps are safe.
+ */
+@Injectable()
+export class GrantRevoker implements OnModuleInit, OnModuleDestroy {
+  private timer: Timer | undefined;
+  private isClosed = false;
+
+  constructor(
+    private readonly client: StoreClient,
+    private readonly member: Member,
+    private readonly users: StoreUsers,
+    private readonly rows: LiveRows,
+    private readonly records: GrantRecords,
+    private readonly audit: AuditWriter,
+    private readonly clock: CenterClock,
+    private readonly defects: DefectLog,
+  ) {}
+
+  onModuleInit(): void {
+    if (this.member.isPresent) this.schedule();
+  }
+
+  onModuleDestroy(): void {
+    this.isClosed = true;
+    this.timer?.cancel();
+  }
+
+  async sweep(): Promise<void> {
+    const byToken = new Map<string, GrantRecord[]>();
+    for (const record of await this.records.list()) append(byToken, record.token, record);
+    if (byToken.size === 0) return;
+    const tokens = new Set(await this.users.users());
+    const instances = await this.rows.read('instances');
+    const { entries, revision } = await firstValueFrom(this.rows.views$('config'));
+    const config = [...entries.values()].map(({ value }) => value);
+    const usages = new Map<string, GrantUsage>();
+    for (const [token, records] of byToken) {
+      const place = placeOf(token);
+      if (place === undefined || !tokens.has(token)) {
+        for (const record of records) await this.records.replace(record, undefined);
+        continue;
+      }
+      if (!usages.has(place.env)) usages.set(place.env, new GrantUsage(place.env, config, instances));
+      await this.sweepToken(place, records, usages.get(place.env)!, revision);
+    }
+  }
+
+  private schedule(): void {
+    if (this.isClosed) return;
+    this.timer = this.clock.setTimer(intervalMs, () => {
+      void this.sweep()
+        .catch((error: unknown) => {
+          // The next sweep retries after a failure of the store.
+          if (!isOutage(error)) this.defects.report(error);
+        })
+        .finally(() => this.schedule());
+    });
+  }
+
+  private async sweepToken(
+    place: AppPlace,
+    records: readonly GrantRecord[],
+    usage: GrantUsage,
+    viewed: Revision,
+  ): Promise<void> {
+    const now = this.clock.wall();
+    const direct = usage.directReads(place.app);
+    const isNeeded = await this.neededGrants(place, records, usage, direct);
+    for (const record of records) {
+      const { base, state } = record;
+      const isDue = includesRef(direct, base) && (state.readAt === undefined || now - state.readAt >= dayMs);
+      if (isNeeded(base)) await this.keep(record, isDue ? now : state.readAt);
+      else if (state.unusedSince === undefined)
+        await this.records.replace(record, { ...state, unusedSince: now });
+      else if (now - state.unusedSince >= graceMs) await this.revoke(place, record, viewed);
+    }
+  }
+
+  private async neededGrants(
+    { env, app }: AppPlace,
+    records: readonly GrantRecord[],
+    usage: GrantUsage,
+    direct: readonly NamespaceRef[],
+  ): Promise<(base: NamespaceRef) => boolean> {
+    if (usage.isBehind(app)) return () => true;
+    const since = this.clock.wall() - readerMemoryMs;
+    const recent = records.filter(({ state: { readAt } }) => readAt !== undefined && readAt > since);
+    const read: NamespaceRef[] = [];
+    for (const ref of [...direct, ...recent.map(({ base }) => base)]) {
+      const isRecorded = records.some(({ base }) => includesRef([base], ref));
+      // An instance writes its own report, which must not keep access that the owner has rejected.
+      const decision = isRecorded ? await decisionOn(this.client.kv, { ...ref, env }, app) : undefined;
+      if (decision !== 'rejected' || (await isPublic(this.client.kv, ref))) read.push(ref);
+    }
+    let needs = usage.needs(app, read);
+    if (records.some(({ base }) => !needs.has(formatRef(base)))) {
+      // A namespace that the token reads by a manual grant needs its bases too.
+      const recorded = new Set(records.flatMap(({ state }) => state.prefixes));
+      const manual = (await rightsOf(this.users, records[0]!.token)).filter(({ key }) => !recorded.has(key));
+      needs = usage.needs(app, [...read, ...usage.readableWith(manual)]);
+    }
+    return (base) => needs.has(formatRef(base));
+  }
+
+  private async keep(record: GrantRecord, readAt: number | undefined): Promise<void> {
+    const { prefixes, unusedSince, isRevoking = false } = record.state;
+    if (isRevoking) await this.restore(record);
+    if (isRevoking || unusedSince !== undefined || readAt !== record.state.readAt) {
+      await this.records.replace(record, { prefixes, readAt });
+    }
+  }
+
+  /** @param viewed the revision of the releases that showed the grant to be unused. */
+  private async revoke(place: AppPlace, record: GrantRecord, viewed: Revision): Promise<void> {
+    const { token, base, state } = record;
+    const releases = `/conclave/config/${encodeSegment(place.env, 'env')}/`;
+    const conditions = [compare.modRevision(releases, { prefix: true }).lessThan(viewed + 1n)];
+    const revision = await this.records.replace(record, { ...state, isRevoking: true }, { conditions });
+    if (revision === undefined) return;
+    for (const right of await rightsOf(this.users, token)) {
+      // Any other access to the prefix was set by an administrator.
+      if (!right.isPrefix || right.access !== 'read' || !state.prefixes.includes(right.key)) continue;
+      await this.users.revokeRight(token, right).catch((error: unknown) => {
+        // Another center was faster.
+        if (!(error instanceof RefusedCallError)) throw error;
+      });
+    }
+    const event = { action: 'grant-revoked', ...place, subject: token, detail: refText(base) } as const;
+    const operations = [this.audit.operation(byCenter, event)];
+    if ((await this.records.replace({ ...record, revision }, undefined, { operations })) !== undefined)
+      return;
+    // A release has added the link again in the meantime.
+    const latest = (await this.records.list(token)).find((each) => includesRef([each.base], base));
+    if (latest !== undefined && latest.state.unusedSince === undefined) await this.restore(latest);
+  }
+
+  private async restore({ token, state }: GrantRecord): Promise<void> {
+    const present = new Set((await rightsOf(this.users, token)).map(({ key }) => key));
+    for (const prefix of state.prefixes) {
+      if (!present.has(prefix)) await this.users.grantRight(token, readsPrefix(prefix));
+    }
+  }
+}

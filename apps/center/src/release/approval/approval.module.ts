@@ -1,0 +1,18 @@
+import { Module } from '@nestjs/common';
+import { AuditLogModule } from '../../platform/audit-log/audit-log.module.js';
+import { CatalogueModule } from '../../catalogue/catalogue.module.js';
+import { ClusterModule } from '../../fleet/cluster/cluster.module.js';
+import { DeclaredModule } from '../../fleet/declared/declared.module.js';
+import { ProtectionModule } from '../../pipeline/protection/protection.module.js';
+import { StoreModule } from '../../platform/store/store.module.js';
+import { ApprovalController } from './approval.controller.js';
+import { ApprovalService } from './approval.service.js';
+import { ProtectionService } from './protection.service.js';
+import { UnapprovedReleases } from './unapproved-releases.js';
+
+@Module({
+  imports: [AuditLogModule, CatalogueModule, ClusterModule, DeclaredModule, ProtectionModule, StoreModule],
+  controllers: [ApprovalController],
+  providers: [ApprovalService, ProtectionService, UnapprovedReleases],
+})
+export class ApprovalModule {}

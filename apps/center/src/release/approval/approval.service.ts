@@ -1,0 +1,155 @@
+import { type ApprovalRequest, type ApprovalReview, type Approvals, CenterError } from '@conclave/center-api';
+import { compare, op, type Revision } from '@conclave/client';
+import { Injectable } from '@nestjs/common';
+import { type Principal } from '../../platform/access/principal.js';
+import { AuditWriter } from '../../platform/audit-log/audit-writer.js';
+import { DeclaredSecrets } from '../../fleet/declared/declared-secrets.js';
+import { noLogin, Protections } from '../../pipeline/protection/protections.js';
+import {
+  decodeRequest,
+  encodeRequest,
+  namespacesOf,
+  requestEvent,
+  requestKey,
+  type RequestRow,
+} from '../../pipeline/protection/request-row.js';
+import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
+import { diffOf, requestedChange } from './requested-change.js';
+import { UnapprovedReleases } from './unapproved-releases.js';
+
+type RequestName = Pick<RequestRow, 'env' | 'id'>;
+
+const decisions = {
+  approved: { from: ['pending'], action: 'approval-granted' },
+  rejected: { from: ['pending', 'approved'], action: 'approval-rejected' },
+  withdrawn: { from: ['pending', 'approved', 'rejected'], action: 'approval-withdrawn' },
+} as const;
+type Decision = keyof typeof decisions;
+
+/** Each open request is compared with its drafts, so the list is limited. */
+const listedMax = 200;
+
+/** Lists, shows and decides approval requests. `ApprovalGate` creates and uses them. */
+@Injectable()
+export class ApprovalService {
+  constructor(
+    private readonly client: StoreClient,
+    private readonly protections: Protections,
+    private readonly unapproved: UnapprovedReleases,
+    private readonly declaredSecrets: DeclaredSecrets,
+    private readonly clock: CenterClock,
+    private readonly audit: AuditWriter,
+  ) {}
+
+  async list(principal: Principal, env: string): Promise<Approvals> {
+    principal.checkAnyRole();
+    const since = principal.may('viewer', { env }) ? await this.protections.since(env) : undefined;
+    if (since === undefined) return { env, isProtected: false, requests: [], unapproved: [] };
+    const { entries } = await this.client.kv.range(requestKey({ env, id: '' }), { prefix: true });
+    const rows = entries
+      .flatMap(({ text }) => decodeRequest(text, this.clock.wall()) ?? [])
+      .filter((row) => canView(principal, row))
+      .sort((a, b) => Number(isOpen(b)) - Number(isOpen(a)) || b.requested.at - a.requested.at)
+      .slice(0, listedMax)
+      .sort((a, b) => b.requested.at - a.requested.at);
+    const requests = rows.map(async (row): Promise<ApprovalRequest> =>
+      isOpen(row) && (await requestedChange(this.client, row)) === undefined
+        ? { ...row, state: 'outdated' }
+        : row,
+    );
+    return {
+      env,
+      isProtected: true,
+      requests: await Promise.all(requests),
+      unapproved: await this.unapproved.list(principal, env, since),
+    };
+  }
+
+  /** @throws CenterError `not-found` (rejects), also for a request that the caller cannot view completely. */
+  async get(principal: Principal, name: RequestName): Promise<ApprovalReview> {
+    return this.review((await this.find(principal, name)).row);
+  }
+
+  /** Repeating a decision succeeds and changes nothing. */
+  async decide(
+    principal: Principal,
+    name: RequestName,
+    state: Decision,
+    comment = '',
+  ): Promise<ApprovalReview> {
+    const { row, revision } = await this.find(principal, name);
+    principal.check('releaser', namespacesOf(row));
+    if (principal.user === undefined) throw noLogin(row.env);
+    const review = await this.review(row);
+    checkDecider(principal, review, state);
+    if (review.state === state) return review;
+    const { from, action } = decisions[state];
+    if (!from.some((each) => each === (state === 'approved' ? review : row).state))
+      throw wrongState(review, state);
+    const next = { ...row, state, decided: { by: principal.actor, at: this.clock.wall(), comment } };
+    const key = requestKey(row);
+    const { succeeded } = await this.client.kv
+      .txn()
+      .if(compare.modRevision(key).equals(revision))
+      .do(
+        op.put(key, encodeRequest(next)),
+        this.audit.operation(principal.actor, requestEvent(row, action, comment)),
+      )
+      .commit();
+    if (succeeded) return { ...review, state, decided: next.decided };
+    const message = `another user changed request ${row.id} at the same time; nothing was changed; review it again`;
+    throw new CenterError({ code: 'conflict', message });
+  }
+
+  private async review(row: RequestRow): Promise<ApprovalReview> {
+    const change = await requestedChange(this.client, row);
+    if (change === undefined) return { ...row, state: isOpen(row) ? 'outdated' : row.state, diffs: [] };
+    const editors = new Set([...row.editors, ...change.flatMap(({ document }) => document.editors ?? [])]);
+    const diffs = change.map((each) => this.declaredSecrets.masked(each.stored.id, diffOf(each)));
+    return { ...row, editors: [...editors], diffs: await Promise.all(diffs) };
+  }
+
+  private async find(
+    principal: Principal,
+    name: RequestName,
+  ): Promise<{ row: RequestRow; revision: Revision }> {
+    principal.checkAnyRole();
+    const entry = await this.client.kv.get(requestKey(name));
+    const row = decodeRequest(entry?.text, this.clock.wall());
+    if (entry !== null && row !== undefined && canView(principal, row))
+      return { row, revision: entry.modRevision };
+    const message = `request '${name.id}' does not exist in '${name.env}', or has expired; to list requests, run: conclave config approval list`;
+    throw new CenterError({ code: 'not-found', message });
+  }
+}
+
+function isOpen({ state }: RequestRow): boolean {
+  return state === 'pending' || state === 'approved';
+}
+
+function canView(principal: Principal, row: RequestRow): boolean {
+  return namespacesOf(row).every((id) => principal.may('viewer', id));
+}
+
+function checkDecider(
+  { user = '', isAdministrator }: Principal,
+  review: ApprovalReview,
+  state: Decision,
+): void {
+  const requester = review.requested.by.name;
+  if (state === 'withdrawn' && user !== requester && !isAdministrator) {
+    const message = `only ${requester} or root can withdraw this request; nothing was changed; reject it instead`;
+    throw new CenterError({ code: 'forbidden', message });
+  }
+  if (state === 'approved' && (user === requester || review.editors.includes(user))) {
+    const message = `you ${user === requester ? 'requested' : 'edited'} this change, so you cannot approve it; nothing was changed; ask another releaser`;
+    throw new CenterError({ code: 'forbidden', message });
+  }
+}
+
+function wrongState({ id, state }: ApprovalReview, wanted: Decision): CenterError {
+  const why =
+    state === 'outdated' ? 'is outdated, because a draft or release has changed' : `was already ${state}`;
+  const message = `request ${id} ${why}, so it cannot be ${wanted}; nothing was changed; a further change needs a new request`;
+  return new CenterError({ code: 'conflict', message });
+}

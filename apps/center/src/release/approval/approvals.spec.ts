@@ -1,0 +1,288 @@
+import { type ApprovalRequest, type CenterError } from '@conclave/center-api';
+import { currentKey } from '@conclave/config-model';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { Principal } from '../../platform/access/principal.js';
+import { encodeFlags, secretFlagsKey } from '../../fleet/declared/secret-flags.js';
+import { ReleasePipeline } from '../../pipeline/publishing/release-pipeline.js';
+import { planRelease } from '../direct/planned-release.js';
+import { ann as anonymous, billing, limits, RolloutWorld } from '../../testing/rollout-world.js';
+import { openTestCenter, type TestCenter, userWith } from '../../testing/test-center.js';
+import { ApprovalService } from './approval.service.js';
+import { ProtectionService } from './protection.service.js';
+
+const env = 'prod';
+const root = new Principal('root', Principal.anybody.grants, true);
+const [ann, bob, cyd] = ['ann', 'bob', 'cyd'].map((name) =>
+  userWith(name, 'config:releaser:prod/shop/*'),
+) as [Principal, Principal, Principal];
+
+let world: RolloutWorld;
+let center: TestCenter;
+let approvals: ApprovalService;
+
+const protect = (isProtected: boolean, by = root) =>
+  center.app.get(ProtectionService).set(by, env, isProtected);
+const edit = (version: number, by = ann, name = billing) =>
+  center.drafts.edit(by, name, { set: { version } });
+const release = (by = ann, documents = [billing]) =>
+  world.whileTimePasses(center.releases.release(by, { env, documents }));
+const rollback = (to?: string) => world.whileTimePasses(center.rollbacks.rollback(ann, { ...billing, to }));
+const content = async () => (await center.drafts.read(ann, billing)).current?.content;
+const stateOf = async (request: Name) => (await approvals.get(bob, request)).state;
+const unapproved = async () => {
+  await world.conclave.settle();
+  return (await approvals.list(bob, env)).unapproved.map(({ release: number }) => number);
+};
+
+type Name = Pick<ApprovalRequest, 'env' | 'id'>;
+
+async function requestOf(attempt: Promise<unknown>): Promise<Name> {
+  const error = await attempt.catch((failure: unknown) => failure);
+  expect(error).toMatchObject({ code: 'forbidden', reason: 'approval-required' });
+  return { env, id: (error as CenterError).approval! };
+}
+
+async function approved<T>(attempt: () => Promise<T>): Promise<T> {
+  await approvals.decide(bob, await requestOf(attempt()), 'approved');
+  return attempt();
+}
+
+/** Releases as an older center does: with the same rows, and without the gate. */
+async function releaseWithoutGate(version: number): Promise<void> {
+  await edit(version);
+  const { document } = await planRelease(world.store, env, billing);
+  const pipeline = new ReleasePipeline(world.store, { wall: () => world.any.clock.wall() });
+  await pipeline.release({ kind: 'release', caller: ann, env, documents: [document!] }, { comment: '' });
+}
+
+beforeEach(async () => {
+  world = await RolloutWorld.open(2);
+  center = world.any.center;
+  approvals = center.app.get(ApprovalService);
+  await protect(true);
+});
+afterEach(async () => {
+  await world.close();
+  expect(world.defects).toEqual([]);
+});
+
+describe('a protected environment', () => {
+  it('holds a release until a second user approves it, and audits each step once', async () => {
+    await edit(2);
+    await world.whileTimePasses(center.releases.release(ann, { env, documents: [billing], dryRun: true }));
+    expect((await approvals.list(bob, env)).requests).toEqual([]);
+    const request = await requestOf(release());
+    expect([await requestOf(release()), await content()]).toEqual([request, 'version: 1\n']);
+    const { diffs } = await approvals.decide(bob, request, 'approved');
+    expect(diffs).toMatchObject([{ changes: [{ path: 'version', before: 1, after: 2 }] }]);
+    await approvals.decide(bob, request, 'approved');
+    await release();
+    expect([await content(), await stateOf(request), await unapproved()]).toEqual([
+      'version: 2\n',
+      'used',
+      [],
+    ]);
+    expect((await center.history.releases(bob, billing))[0]).toMatchObject({ approvedBy: 'bob' });
+    const { entries } = await world.store.kv.range('/conclave/audit/', { prefix: true });
+    const events = entries
+      .map(({ text }) => JSON.parse(text) as { action: string; subject?: string })
+      .filter(({ subject }) => subject === request.id);
+    expect(events.map(({ action }) => action).sort()).toEqual(['approval-granted', 'approval-requested']);
+    expect(events[0]).toMatchObject({ env, drafts: ['shop/billing'] });
+  });
+
+  it('keeps the comment of the request when the release has none', async () => {
+    await edit(2);
+    const requesting = center.releases.release(ann, { env, documents: [billing], comment: 'for the sale' });
+    await approvals.decide(bob, await requestOf(world.whileTimePasses(requesting)), 'approved');
+    await release();
+    expect((await center.drafts.read(ann, billing)).current?.comment).toBe('for the sale');
+  });
+
+  it('denies approval to the requester, every editor, and users without the role', async () => {
+    await center.drafts.save(cyd, billing, { content: '# only a comment\nversion: 1\n', seen: '0' });
+    await edit(2, bob);
+    const request = await requestOf(release(root));
+    await expect(approvals.decide(root, request, 'approved')).rejects.toThrow('you requested');
+    for (const editor of [bob, cyd])
+      await expect(approvals.decide(editor, request, 'approved')).rejects.toThrow('you edited');
+    await expect(
+      approvals.decide(userWith('dee', 'config:editor:*/*/*'), request, 'approved'),
+    ).rejects.toThrow('role releaser');
+    await expect(approvals.decide(anonymous, request, 'approved')).rejects.toThrow('no login');
+    const stranger = userWith('eve', 'config:admin:prod/pay/*');
+    await expect(approvals.get(stranger, request)).rejects.toMatchObject({ code: 'not-found' });
+    expect((await approvals.list(stranger, env)).requests).toEqual([]);
+  });
+
+  it.each<[string, () => Promise<unknown>]>([
+    ['content', () => edit(3)],
+    [
+      'extends',
+      async () => {
+        const { draft } = await center.drafts.read(ann, billing);
+        return center.drafts.save(ann, billing, {
+          content: draft!.content,
+          seen: draft!.revision,
+          extends: [],
+        });
+      },
+    ],
+    ['extended release', async () => edit(5, ann, limits).then(() => approved(() => release(ann, [limits])))],
+    [
+      'replaced release',
+      async () =>
+        world.store.kv.put(currentKey(billing), (await world.store.kv.get(currentKey(billing)))!.text),
+    ],
+  ])('voids an approval when the %s changes', async (_, change) => {
+    await center.drafts.save(ann, billing, { content: 'version: 2\n', seen: '0', extends: ['shop/limits'] });
+    const request = await requestOf(release());
+    await approvals.decide(bob, request, 'approved');
+    await change();
+    expect(await approvals.get(bob, request)).toMatchObject({ state: 'outdated', diffs: [] });
+    await expect(approvals.decide(cyd, request, 'approved')).rejects.toThrow('is outdated');
+    expect(await requestOf(release())).not.toEqual(request);
+  });
+
+  it('masks cleartext at a path that the app declares secret', async () => {
+    await world.store.kv.put(secretFlagsKey(env, 'shop'), encodeFlags([['billing', 'token']]));
+    await center.drafts.edit(ann, billing, { set: { token: 'hunter2' } });
+    const review = await approvals.get(bob, await requestOf(release()));
+    expect(review.diffs).toMatchObject([{ changes: [{ path: 'token', isSecret: true }] }]);
+    expect(JSON.stringify(review)).not.toContain('hunter2');
+  });
+
+  it('keeps a rejection until the requester withdraws it', async () => {
+    await edit(2);
+    const request = await requestOf(release());
+    await approvals.decide(bob, request, 'rejected', 'too early');
+    await expect(release()).rejects.toThrow(/bob rejected .*too early/);
+    await expect(approvals.decide(cyd, request, 'approved')).rejects.toThrow('already rejected');
+    await expect(approvals.decide(cyd, request, 'withdrawn')).rejects.toThrow('only ann or root');
+    await approvals.decide(ann, request, 'withdrawn');
+    expect(await stateOf(await requestOf(release()))).toBe('pending');
+  });
+
+  it('fails a commit whose approval is revoked, or whose environment is protected, after the gate', async () => {
+    await edit(2);
+    const request = await requestOf(release());
+    await approvals.decide(bob, request, 'approved');
+    const documents = [(await planRelease(world.store, env, billing)).document!];
+    const commitsAfter = async (change: () => Promise<unknown>): Promise<boolean> => {
+      const { conditions } = await center.app
+        .get(ReleasePipeline)
+        .admit({ kind: 'release', caller: ann, env, documents, preflight: 'skip' });
+      await change();
+      return (
+        await world.store.kv
+          .txn()
+          .if(...conditions)
+          .do()
+          .commit()
+      ).succeeded;
+    };
+    expect(await commitsAfter(() => Promise.resolve())).toBe(true);
+    expect(await commitsAfter(() => approvals.decide(bob, request, 'rejected'))).toBe(false);
+    await protect(false);
+    expect(await commitsAfter(() => protect(true))).toBe(false);
+  });
+
+  it('lets an approval expire after 7 days, and deletes it with the next request', async () => {
+    await edit(2);
+    const request = await requestOf(release());
+    await approvals.decide(bob, request, 'approved');
+    const later = await openTestCenter(world.store, { wall: () => world.any.clock.wall() + 7 * 86_400_000 });
+    await expect(later.app.get(ApprovalService).get(bob, request)).rejects.toThrow('has expired');
+    await edit(3);
+    await requestOf(world.whileTimePasses(later.releases.release(ann, { env, documents: [billing] })));
+    await later.close();
+    expect((await world.store.kv.range('/conclave/approvals/', { prefix: true })).entries).toHaveLength(1);
+  });
+
+  it('lets undo alternate between the last two contents, and requires approval for older ones', async () => {
+    for (const version of [2, 3]) await edit(version).then(() => approved(() => release()));
+    const seen = [];
+    for (let count = 0; count < 4; count += 1) seen.push(await rollback().then(content));
+    expect(seen).toEqual([2, 3, 2, 3].map((version) => `version: ${version}\n`));
+    await expect(center.rollbacks.rollback(anonymous, billing)).rejects.toThrow('no login');
+    const request = await requestOf(rollback('1'));
+    expect((await approvals.get(bob, request)).diffs).toMatchObject([{ changes: [{ before: 3, after: 1 }] }]);
+    await approved(() => rollback('1'));
+    expect([await content(), await unapproved()]).toEqual(['version: 1\n', []]);
+  });
+
+  it('approves one trial on one instance', async () => {
+    await edit(2);
+    const trial = (instance: string) =>
+      center.trials.start(ann, { env, app: 'shop', instance, documents: [billing] });
+    await approvals.decide(bob, await requestOf(trial('pod-1')), 'approved');
+    await requestOf(trial('pod-2'));
+    await requestOf(release());
+    const attempts = await Promise.allSettled([trial('pod-1'), trial('pod-1')]);
+    expect(attempts.map(({ status }) => status).sort()).toEqual(['fulfilled', 'rejected']);
+  });
+
+  it('approves one rollout with its plan, including the promotion', async () => {
+    await edit(2);
+    const { rollouts } = world.any;
+    const start = (steps = ['1', '100%']) =>
+      world.whileTimePasses(
+        rollouts.start(ann, { env, documents: [billing], plan: { steps, bakeMs: 5_000 } }),
+      );
+    await approvals.decide(bob, await requestOf(start()), 'approved');
+    await requestOf(start(['100%']));
+    const first = await start();
+    await expect(rollouts.promote(ann, first)).rejects.toThrow('only the user who approved');
+    await rollouts.abort(ann, first);
+    await approved(start);
+    await world.conclave.advance('30s');
+    expect([await content(), await unapproved()]).toEqual(['version: 2\n', []]);
+    expect((await center.history.releases(bob, billing))[0]).toMatchObject({ approvedBy: 'bob' });
+  });
+
+  it('lets the requester promote a gray release only after its last step has baked', async () => {
+    await edit(2);
+    const { rollouts } = world.any;
+    const plan = { steps: ['1'], bakeMs: 20_000, manual: true };
+    const start = () => world.whileTimePasses(rollouts.start(ann, { env, documents: [billing], plan }));
+    await approvals.decide(bob, await requestOf(start()), 'approved');
+    const rollout = await start();
+    await expect(rollouts.promote(ann, rollout)).rejects.toThrow('only the user who approved');
+    await world.conclave.advance('30s');
+    expect(await rollouts.promote(ann, rollout)).toMatchObject({ state: 'promoted' });
+  });
+
+  it('flags releases that bypassed the gate, also when an undo restores them', async () => {
+    await releaseWithoutGate(2);
+    expect(await unapproved()).toEqual(['2']);
+    expect((await center.history.releases(bob, billing)).map((each) => each.isUnapproved)).toEqual([
+      true,
+      undefined,
+    ]);
+    expect(await rollback().then(unapproved)).toEqual([]);
+    expect(await rollback().then(unapproved)).toEqual(['4']);
+    await edit(5).then(() => approved(() => release()));
+    const { text } = (await world.store.kv.get(currentKey(billing)))!;
+    await world.store.kv.put(currentKey(billing), text.replace('version: 5', 'version: 6'));
+    expect(await unapproved()).toEqual(['5']);
+  });
+
+  it('cannot begin while a member sends no report, as older releases do', async () => {
+    await protect(false);
+    const members = [{ id: '1', name: 'old', clientUrls: [], isReachable: true, isLearner: false }];
+    const call = () => Promise.resolve(new TextEncoder().encode(JSON.stringify({ members, alarms: [] })));
+    const mixed = await openTestCenter(world.store, { wall: () => 0, member: { isPresent: true, call } });
+    await expect(mixed.app.get(ProtectionService).set(root, env, true)).rejects.toThrow(
+      'ignores protection: old',
+    );
+    await mixed.close();
+  });
+
+  it('is changed only by root with a login', async () => {
+    await expect(protect(false, userWith('adm', 'config:admin:*/*/*'))).rejects.toThrow('role root');
+    await expect(protect(false, anonymous)).rejects.toThrow('no login');
+    await protect(false);
+    await expect(protect(true, anonymous)).rejects.toThrow('needs logins');
+    await edit(2).then(() => release());
+  });
+});

@@ -1,0 +1,118 @@
+import {
+  type CreateRelease,
+  type CreateRollback,
+  type DraftToRelease,
+  type Int64,
+} from '@conclave/center-api';
+import { ApiProperty, ApiPropertyOptional } from '@nestjs/swagger';
+import { Type } from 'class-transformer';
+import { IsArray, IsBoolean, IsOptional, IsString, MaxLength, ValidateNested } from 'class-validator';
+import { IsOptionalInt64 } from '../../platform/dto/int64.js';
+import { IsPreflightOptions, PreflightOptionsDto } from '../../pipeline/preflight/preflight.dto.js';
+
+const commentMax = 2_000;
+
+export class DraftToReleaseDto implements DraftToRelease {
+  @ApiProperty({ example: 'shop' })
+  @IsString()
+  readonly app!: string;
+
+  @ApiProperty({ example: 'billing' })
+  @IsString()
+  readonly namespace!: string;
+
+  @IsOptionalInt64('The revision of the draft that was read.')
+  readonly seenDraft?: Int64;
+
+  @IsOptionalInt64('The revision of the current release that was read.')
+  readonly seenCurrent?: Int64;
+
+  @ApiPropertyOptional({ description: 'Changed paths that stay in the draft.' })
+  @IsOptional()
+  @IsArray()
+  @IsString({ each: true })
+  readonly without?: readonly string[];
+}
+
+export class DraftsDto {
+  @ApiProperty({ example: 'prod' })
+  @IsString()
+  readonly env!: string;
+
+  @ApiProperty({ type: [DraftToReleaseDto] })
+  @IsArray()
+  @ValidateNested({ each: true })
+  @Type(() => DraftToReleaseDto)
+  readonly documents!: readonly DraftToReleaseDto[];
+}
+
+/** The fields that releases and rollouts share. */
+export class ProposalDto extends DraftsDto {
+  @ApiPropertyOptional()
+  @IsOptional()
+  @IsString()
+  @MaxLength(commentMax)
+  readonly comment?: string;
+
+  @IsPreflightOptions()
+  readonly preflight?: PreflightOptionsDto;
+
+  @ApiPropertyOptional({
+    description: 'The reason for releasing secrets whose key instances have not reported.',
+  })
+  @IsOptional()
+  @IsString()
+  @MaxLength(commentMax)
+  readonly allowMissingKeys?: string;
+}
+
+export class CreateReleaseDto extends ProposalDto implements CreateRelease {
+  @ApiPropertyOptional({ description: 'Report the outcome without changing anything.' })
+  @IsOptional()
+  @IsBoolean()
+  readonly dryRun?: boolean;
+
+  @ApiPropertyOptional({ description: 'Release only the namespaces that changed, possibly none.' })
+  @IsOptional()
+  @IsBoolean()
+  readonly skipUnchanged?: boolean;
+}
+
+export class CreateRollbackDto implements CreateRollback {
+  @ApiProperty({ example: 'prod' })
+  @IsString()
+  readonly env!: string;
+
+  @ApiProperty({ example: 'shop' })
+  @IsString()
+  readonly app!: string;
+
+  @ApiProperty({ example: 'billing' })
+  @IsString()
+  readonly namespace!: string;
+
+  @IsOptionalInt64('Restore the content of this release. Default: undo the current release, with its group.')
+  readonly to?: Int64;
+
+  @IsOptionalInt64('The release that the caller saw as current.')
+  readonly seenRelease?: Int64;
+
+  @ApiPropertyOptional({ description: 'Skip the namespaces of the group that have no earlier release.' })
+  @IsOptional()
+  @IsBoolean()
+  readonly skipFirstReleases?: boolean;
+
+  @IsPreflightOptions()
+  readonly preflight?: PreflightOptionsDto;
+
+  @ApiPropertyOptional()
+  @IsOptional()
+  @IsString()
+  @MaxLength(commentMax)
+  readonly comment?: string;
+
+  @ApiPropertyOptional({ description: 'Report the outcome without changing anything.' })
+  @IsOptional()
+  @IsBoolean()
+  readonly dryRun?: boolean;
+}

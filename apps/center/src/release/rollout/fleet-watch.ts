@@ -1,0 +1,63 @@
+import { type StateView } from '@conclave/client';
+import { type Report } from '../../fleet/instance/taken-releases.js';
+import { type CenterClock, type StoreClient } from '../../platform/runtime/runtime.js';
+import { type LiveRow, ofKind } from '../../platform/store/live-rows.js';
+import { processOf } from './cohort.js';
+import { activeRoot } from './rollout-row.js';
+
+/** A slower probe counts as an outage. The SDK waits longer than this and one tick to report `stopping`. */
+const probeLimitMs = 1_500;
+/** Longer than an absence and a hold together. */
+const stopMemoryMs = 120_000;
+
+/** A driver's view of the instances, and whether it can trust that view. */
+export class FleetWatch {
+  /** The time of each `stopping` report, by process. The report itself is deleted a moment later. */
+  readonly stopped = new Map<string, number>();
+  private view: StateView<LiveRow> | undefined;
+  private probedAt: number | undefined;
+  private hasProbeFailed = false;
+
+  constructor(
+    private readonly client: Pick<StoreClient, 'kv'>,
+    private readonly clock: CenterClock,
+  ) {}
+
+  get isLive(): boolean {
+    const isOverdue = this.probedAt !== undefined && this.clock.wall() - this.probedAt > probeLimitMs;
+    return this.view?.freshness.kind === 'live' && !isOverdue && !this.hasProbeFailed;
+  }
+
+  reports(env: string): readonly Report[] {
+    const rows = ofKind(
+      [...(this.view?.entries.values() ?? [])].map(({ value }) => value),
+      'instance',
+    );
+    return rows.filter(({ key }) => key.id.env === env).map(({ key, row }) => ({ id: key.id, row }));
+  }
+
+  take(view: StateView<LiveRow>): void {
+    this.view = view;
+    const changed = [...view.changed].flatMap((key) => view.entries.get(key)?.value ?? []);
+    for (const { key, row } of ofKind(changed, 'instance')) {
+      if (row.stopping === true) this.stopped.set(processOf({ ...key.id, ...row }), this.clock.wall());
+    }
+  }
+
+  /** Sends a linearizable read, because a watch stays silent for a while after the store has lost its quorum. */
+  probe(signal: AbortSignal): void {
+    const now = this.clock.wall();
+    for (const [process, at] of this.stopped) if (now - at > stopMemoryMs) this.stopped.delete(process);
+    if (this.probedAt !== undefined) return;
+    this.probedAt = now;
+    const settled = (hasFailed: boolean): void => {
+      // A late response stays visible until the next probe, so that no decision misses it.
+      this.hasProbeFailed = hasFailed || this.clock.wall() - now > probeLimitMs;
+      this.probedAt = undefined;
+    };
+    this.client.kv.get(activeRoot, { signal }).then(
+      () => settled(false),
+      () => settled(true),
+    );
+  }
+}

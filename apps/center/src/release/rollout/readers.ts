@@ -1,0 +1,106 @@
+import {
+  type AppliedRelease,
+  type ExtendedRelease,
+  formatRef,
+  type InstanceHealth,
+  matches,
+  rolloutRulePrefix,
+} from '@conclave/config-model';
+import { type Report } from '../../fleet/instance/taken-releases.js';
+import { type RolloutDocument, type RolloutRow } from './rollout-row.js';
+
+/** An instance that reads one of a rollout's namespaces, as its last report describes it. */
+export interface Reader {
+  readonly app: string;
+  readonly instance: string;
+  /** The id that it shares with another client. A gray rule with that id selects it too. */
+  readonly sharedId?: string | undefined;
+  readonly startedAt: number | undefined;
+  readonly isOwnApp: boolean;
+  /** True when its SDK reports `stopping`. */
+  readonly isNewSdk: boolean;
+  /** The number of the rollout's namespaces that it reads. */
+  readonly coverage: number;
+  /** True when it matches the plan's labels. */
+  readonly isTargeted: boolean;
+  /** `blocked`: a trial, a pinned file or the rejection of another release keeps it from running the content. */
+  readonly content: 'applied' | 'pending' | 'rejected' | 'blocked';
+  readonly error?: string | undefined;
+  /** Undefined without a health check. */
+  readonly health: InstanceHealth | undefined;
+  readonly isStopping: boolean;
+}
+
+type Subject = Pick<RolloutRow, 'id' | 'plan'> & {
+  readonly documents: readonly Pick<RolloutDocument, 'app' | 'namespace' | 'release' | 'sha256'>[];
+};
+
+const mostUrgentFirst: readonly Reader['content'][] = ['rejected', 'blocked', 'pending', 'applied'];
+
+/** Interprets instance reports for one rollout. A report is interpreted once, so a pass over a fleet is cheap. */
+export class Readers {
+  private readonly documents: ReadonlyMap<string, Subject['documents'][number]>;
+  private readonly known = new WeakMap<Report['row'], Reader | undefined>();
+
+  constructor(private readonly subject: Subject) {
+    this.documents = new Map(subject.documents.map((document) => [formatRef(document), document]));
+  }
+
+  of(reports: readonly Report[]): readonly Reader[] {
+    return reports.flatMap((report) => {
+      if (!this.known.has(report.row)) this.known.set(report.row, this.read(report));
+      return this.known.get(report.row) ?? [];
+    });
+  }
+
+  private read({ id: { app, instance }, row }: Report): Reader | undefined {
+    const uses = [...row.namespaces].flatMap(([asked, applied]) =>
+      [[asked, applied] as const, ...(applied.extends ?? [])]
+        .filter(([name]) => this.documents.has(name))
+        .map(([name, running]) => ({
+          name,
+          applied,
+          content: this.contentOf(name, running, asked, applied),
+        })),
+    );
+    const content = mostUrgentFirst.find((state) => uses.some((use) => use.content === state));
+    if (content === undefined) return undefined;
+    const { labels } = this.subject.plan;
+    return {
+      app,
+      instance,
+      sharedId: row.sharedId?.instanceId,
+      startedAt: row.startedAt,
+      isOwnApp: this.subject.documents.some((document) => document.app === app),
+      isNewSdk: row.capabilities?.includes('rollouts') === true,
+      coverage: new Set(uses.map(({ name }) => name)).size,
+      isTargeted: matches('', { labels }, { instanceId: instance, labels: row.labels, address: row.address }),
+      content,
+      error: uses.find((use) => use.content === 'rejected')?.applied.error,
+      health: row.health,
+      isStopping: row.stopping === true,
+    };
+  }
+
+  /** @param asked the namespace that the instance requested: `name`, or one that extends it. */
+  private contentOf(
+    name: string,
+    { release, sha256, gray }: ExtendedRelease,
+    asked: string,
+    { state, source, causes = [asked] }: AppliedRelease,
+  ): Reader['content'] {
+    const rule = rolloutRulePrefix + this.subject.id;
+    if (
+      source === 'pinned' ||
+      (gray !== rule && gray?.startsWith('trial:') === true && !gray.startsWith(rolloutRulePrefix))
+    )
+      return 'blocked';
+    const document = this.documents.get(name)!;
+    // Released SDKs omit the rule of a base. An aborted rollout can have the same number and hash.
+    const isOurs =
+      String(release) === document.release && sha256 === document.sha256 && (gray ?? rule) === rule;
+    if (state !== 'rejected') return isOurs ? 'applied' : 'pending';
+    if (!causes.some((cause) => this.documents.has(cause))) return 'blocked';
+    return isOurs ? 'rejected' : 'pending';
+  }
+}

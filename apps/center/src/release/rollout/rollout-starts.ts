@@ -1,0 +1,181 @@
+import { createHash, randomBytes } from 'node:crypto';
+import { CenterError, type RolloutPlan } from '@conclave/center-api';
+import { compare, type Comparison, MaybeAppliedError, op } from '@conclave/client';
+import {
+  type Actor,
+  bytesOf,
+  currentKey,
+  type DocumentHead,
+  draftKey,
+  encodeDraft,
+  grayKey,
+  type NamespaceId,
+  refText,
+  rolloutRulePrefix,
+  type Row,
+} from '@conclave/config-model';
+import { Injectable } from '@nestjs/common';
+import { Instances } from '../../fleet/instance/instances.js';
+import { changedValues } from '../../platform/namespace/changed-values.js';
+import { type StoredNamespace } from '../../platform/namespace/stored-namespace.js';
+import { readInForce } from '../../pipeline/publishing/in-force.js';
+import { type Admission, type DocumentToRelease } from '../../pipeline/publishing/release-request.js';
+import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
+import { additions } from './cohort.js';
+import { fitsTransaction, rowsOf, transactionBytesMax } from './gray-rows.js';
+import { type Reader, Readers } from './readers.js';
+import { auditOfRollout } from './rollout-audit.js';
+import { frozenPrefix, idPrefixAt, type RolloutDocument, type RolloutRow } from './rollout-row.js';
+import { RolloutRows } from './rollout-rows.js';
+
+const pathsMax = 50;
+
+export interface ChangedDraft {
+  readonly stored: StoredNamespace;
+  readonly document: DocumentToRelease;
+}
+
+export interface RolloutRequest {
+  readonly env: string;
+  readonly drafts: readonly ChangedDraft[];
+  readonly plan: Required<RolloutPlan>;
+  readonly comment: string;
+  readonly by: Actor;
+}
+
+/** Starts rollouts. One transaction moves the drafts out, so that a hotfix does not release them. */
+@Injectable()
+export class RolloutStarts {
+  constructor(
+    private readonly client: StoreClient,
+    private readonly rollouts: RolloutRows,
+    private readonly instances: Instances,
+    private readonly clock: CenterClock,
+  ) {}
+
+  /** @throws CenterError `conflict` (rejects) when one of the namespaces is in a rollout. */
+  async checkNoRollout(ids: readonly NamespaceId[]): Promise<void> {
+    for (const id of ids) {
+      const prefix = grayKey(id, rolloutRulePrefix);
+      const [entry] = (await this.client.kv.range(prefix, { prefix: true, keysOnly: true })).entries;
+      if (entry === undefined) continue;
+      const message = `${refText(id)} is already in rollout ${entry.key.slice(prefix.length)}; nothing was changed; promote or abort that rollout first`;
+      throw new CenterError({ code: 'conflict', message });
+    }
+  }
+
+  /**
+   * @param admit runs the release pipeline.
+   * @returns undefined (resolves) when something has changed in the meantime.
+   * @throws CenterError `invalid` (rejects) when a step would not fit into one transaction.
+   */
+  async start(request: RolloutRequest, admit: () => Promise<Admission>): Promise<RolloutRow | undefined> {
+    const documents = request.drafts.map(({ document }) => document);
+    const heads = await this.headsOf(documents);
+    const empty = this.rowOf(request, heads);
+    const frozen = frozenRows(empty, request.drafts);
+    const readers = new Readers(empty);
+    checkSize(empty, heads, frozen, readers.of(await this.instances.reports(request.env)));
+    const { conditions, operations, approval } = await admit();
+    // The checks can take seconds, so the cohort comes from later reports.
+    const cohort = additions(
+      request.plan.steps[0]!,
+      [],
+      readers.of(await this.instances.reports(request.env)),
+    );
+    const row = { ...empty, approval, startedAt: this.clock.wall(), progress: { ...empty.progress, cohort } };
+    try {
+      const { succeeded } = await this.client.kv
+        .txn()
+        .if(...conditions, ...documents.flatMap(conditionsOf))
+        .do(
+          ...[...rowsOf(row, heads), ...frozen].map(({ key, value }) => op.put(key, value)),
+          ...documents.map(({ id }) => op.delete(draftKey(id))),
+          ...operations,
+          auditOfRollout(row, { action: 'rollout-started' }, row.by, row.startedAt),
+        )
+        .commit();
+      return succeeded ? row : undefined;
+    } catch (error) {
+      if (error instanceof MaybeAppliedError && (await this.rollouts.get(row)) !== undefined) return row;
+      throw error;
+    }
+  }
+
+  private async headsOf(documents: readonly DocumentToRelease[]): Promise<readonly DocumentHead[]> {
+    const ids = documents.map(({ id }) => id);
+    const inForce = await readInForce(this.client, ids);
+    return documents.map(({ format, content, extends: bases }, at) => {
+      const { current, lastNumber } = inForce[at]!;
+      const release =
+        (current !== undefined && current.release > lastNumber ? current.release : lastNumber) + 1n;
+      const sha256 = createHash('sha256').update(content).digest('hex');
+      return {
+        release,
+        sha256,
+        format,
+        extends: bases,
+        group: ids.length > 1 ? ids : [],
+        content,
+        spreadMs: 0,
+      };
+    });
+  }
+
+  private rowOf({ drafts, ...about }: RolloutRequest, heads: readonly DocumentHead[]): RolloutRow {
+    const startedAt = this.clock.wall();
+    return {
+      ...about,
+      id: idPrefixAt(startedAt) + randomBytes(3).toString('hex'),
+      documents: drafts.map((draft, at) => documentOf(draft, heads[at]!)),
+      startedAt,
+      progress: { step: 0, cohort: [], bakedMs: 0, replacements: 0 },
+    };
+  }
+}
+
+function documentOf(
+  { stored: { current }, document }: ChangedDraft,
+  { release, sha256 }: DocumentHead,
+): RolloutDocument {
+  const before = current && { format: current.row.format, content: current.content };
+  const paths = changedValues(before, document).map(({ path }) => path);
+  const { app, namespace } = document.id;
+  const seenCurrent = String(document.seenCurrent);
+  return { app, namespace, seenCurrent, release: String(release), sha256, paths: paths.slice(0, pathsMax) };
+}
+
+function frozenRows(row: RolloutRow, drafts: readonly ChangedDraft[]): readonly Row[] {
+  return drafts.map(({ stored: { current, draft }, document }, at) => {
+    const { format, content, extends: bases, changes = new Map() } = document;
+    const basedOn = current?.row.release ?? 0n;
+    const value = encodeDraft({ ...draft!.row, basedOn, format, content, extends: bases, changes });
+    return { key: frozenPrefix(row) + at, value };
+  });
+}
+
+function conditionsOf({ id, seenCurrent, draft }: DocumentToRelease): readonly Comparison[] {
+  return [
+    compare.modRevision(currentKey(id)).equals(seenCurrent),
+    compare.modRevision(draftKey(id)).equals(draft?.seen ?? 0n),
+    compare.modRevision(grayKey(id, rolloutRulePrefix), { prefix: true }).lessThan(1n),
+  ];
+}
+
+/** The frozen drafts are written only at the start, so counting them for the largest step leaves room for growth. */
+function checkSize(
+  row: RolloutRow,
+  heads: readonly DocumentHead[],
+  frozen: readonly Row[],
+  readers: readonly Reader[],
+): void {
+  const cohort = row.plan.steps
+    .map((step) => additions(step, [], readers))
+    .sort((a, b) => b.length - a.length)[0]!;
+  const rows = [...rowsOf({ ...row, progress: { ...row.progress, cohort } }, heads), ...frozen];
+  if (fitsTransaction(rows)) return;
+  const message =
+    `this rollout needs ${bytesOf(rows)} bytes in one transaction for ${cohort.length} instances, and the limit is ${transactionBytesMax}; ` +
+    'nothing was changed; roll out fewer namespaces, end with a smaller step, or release without a rollout';
+  throw new CenterError({ code: 'invalid', message });
+}

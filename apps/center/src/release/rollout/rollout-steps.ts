@@ -1,0 +1,111 @@
+import { CenterError, type RolloutReason } from '@conclave/center-api';
+import { compare, type Comparison, type Entry, op, type Operation } from '@conclave/client';
+import { currentKey, decodeGray, type Row } from '@conclave/config-model';
+import { Injectable } from '@nestjs/common';
+import { Principal } from '../../platform/access/principal.js';
+import { ReleaseRefusedError } from '../../pipeline/publishing/release-request.js';
+import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
+import { type Decision } from './decision.js';
+import { fitsTransaction, idsOf, rowsOf } from './gray-rows.js';
+import { auditOfRollout, driverActor } from './rollout-audit.js';
+import { RolloutEndings } from './rollout-endings.js';
+import {
+  activeKey,
+  encodeRollout,
+  grayKeysOf,
+  namespacesOf,
+  type RolloutProgress,
+  type RolloutRow,
+  type StoredRollout,
+} from './rollout-row.js';
+import { isUnchanged } from './rollout-rows.js';
+
+/** Writes a driver's decisions. Every transaction is fenced, and resolves to false when it was based on old rows. */
+@Injectable()
+export class RolloutSteps {
+  constructor(
+    private readonly client: StoreClient,
+    private readonly endings: RolloutEndings,
+    private readonly clock: CenterClock,
+  ) {}
+
+  apply(stored: StoredRollout, decision: Decision, fence: Comparison): Promise<boolean> {
+    switch (decision.kind) {
+      case 'abort':
+        return this.endings.abort(stored, decision.reason, driverActor, [fence]);
+      case 'promote':
+        return this.promote(stored, fence);
+      case 'continue':
+        return this.save(stored, decision.progress, fence);
+    }
+  }
+
+  /** The gray rows, or undefined when a release has deleted one or replaced its base. Any center may have done so. */
+  async intactGray(row: RolloutRow): Promise<readonly Entry[] | undefined> {
+    const { results } = await this.client.kv
+      .txn()
+      .if(...sameCurrent(row))
+      .do(...grayKeysOf(row).map((key) => op.get(key)))
+      .commit();
+    const entries = results.flatMap((result) => (result.kind === 'range' ? result.entries : []));
+    return entries.length === row.documents.length ? entries : undefined;
+  }
+
+  private async promote(stored: StoredRollout, fence: Comparison): Promise<boolean> {
+    // The author was authorized at the start, and the history names them.
+    const { grants } = Principal.anybody;
+    const caller = new Principal(stored.row.by.name, grants, true, stored.row.by);
+    try {
+      return await this.endings.promote(stored, caller, driverActor, [fence]);
+    } catch (error) {
+      const isRejected =
+        error instanceof CenterError && !['unavailable', 'unknown-outcome'].includes(error.code);
+      if (!isRejected && !(error instanceof ReleaseRefusedError)) throw error;
+      // The message is not stored, because it can name namespaces that the rollout's viewers cannot view.
+      return this.pause(stored, { code: 'promotion-failed' }, fence);
+    }
+  }
+
+  private pause(stored: StoredRollout, pause: RolloutReason, fence: Comparison): Promise<boolean> {
+    return this.save(stored, { ...stored.row.progress, pause }, fence);
+  }
+
+  private async save(stored: StoredRollout, progress: RolloutProgress, fence: Comparison): Promise<boolean> {
+    const before = stored.row.progress;
+    const row = { ...stored.row, progress };
+    const conditions = [fence, isUnchanged(stored)];
+    let rows: readonly Row[] = [{ key: activeKey(row), value: encodeRollout(row) }];
+    if (JSON.stringify(idsOf(before.cohort)) !== JSON.stringify(idsOf(progress.cohort))) {
+      const gray = await this.intactGray(row);
+      if (gray === undefined) return false;
+      rows = rowsOf(
+        row,
+        gray.map(({ text, key }) => decodeGray(text, key)),
+      );
+      if (!fitsTransaction(rows)) return this.pause(stored, { code: 'too-large' }, fence);
+      // A step must not bring back the rows that a hotfix has just deleted.
+      conditions.push(
+        ...sameCurrent(row),
+        ...gray.map(({ key, modRevision }) => compare.modRevision(key).equals(modRevision)),
+      );
+    }
+    const operations: Operation[] = rows.map(({ key, value }) => op.put(key, value));
+    if (progress.pause !== undefined && before.pause === undefined) {
+      const change = { action: 'rollout-paused', reason: progress.pause.code } as const;
+      operations.push(auditOfRollout(row, change, driverActor, this.clock.wall()));
+    }
+    return (
+      await this.client.kv
+        .txn()
+        .if(...conditions)
+        .do(...operations)
+        .commit()
+    ).succeeded;
+  }
+}
+
+function sameCurrent(row: RolloutRow): readonly Comparison[] {
+  return namespacesOf(row).map((id, at) =>
+    compare.modRevision(currentKey(id)).equals(BigInt(row.documents[at]!.seenCurrent)),
+  );
+}

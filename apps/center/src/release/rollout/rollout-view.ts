@@ -1,0 +1,79 @@
+import {
+  type Rollout,
+  type RolloutCanary,
+  type RolloutPreview,
+  type RolloutReason,
+} from '@conclave/center-api';
+import { type Principal } from '../../platform/access/principal.js';
+import { additions, isEligible, nameOf, stateOf } from './cohort.js';
+import { type Reader } from './readers.js';
+import { type Canary, type RolloutRow } from './rollout-row.js';
+
+const namedMax = 100;
+
+export function canView(principal: Principal, { env, documents }: RolloutRow): boolean {
+  return documents.some(({ app, namespace }) => principal.may('viewer', { env, app, namespace }));
+}
+
+/** Instances of other teams count, as in a release's progress, but are not named. */
+export function rolloutView(principal: Principal, row: RolloutRow, readers: readonly Reader[]): Rollout {
+  const { id, env, plan, comment, by, startedAt, progress, end } = row;
+  const byName = new Map(readers.map((reader) => [nameOf(reader), reader]));
+  const canaries = progress.cohort.map((canary): RolloutCanary => {
+    const { app, instance } = canary;
+    return { app, instance, state: stateOf(canary, byName.get(nameOf(canary))) };
+  });
+  const healthy = canaries.filter(({ state }) => state === 'healthy');
+  const reason = end === undefined ? progress.pause : end.reason;
+  return {
+    ...{ id, env, plan, comment, by, startedAt },
+    documents: row.documents
+      .filter(({ app, namespace }) => principal.may('viewer', { env, app, namespace }))
+      .map(({ app, namespace, release, paths }) => ({ app, namespace, release, paths })),
+    state: stateOfRollout(row),
+    ...(end === undefined ? {} : { endedAt: end.at }),
+    ...(reason === undefined ? {} : { reason: visibleReason(principal, env, reason) }),
+    ...(progress.hold === undefined ? {} : { hold: progress.hold }),
+    step: progress.step,
+    bakedMs: end?.state === 'promoted' ? plan.bakeMs : progress.bakedMs,
+    selected: end?.selected ?? canaries.length,
+    healthy: healthy.length,
+    canaries: named(principal, env, [...canaries.filter(({ state }) => state !== 'healthy'), ...healthy]),
+  };
+}
+
+export function previewOf(
+  principal: Principal,
+  { env, plan }: Pick<RolloutRow, 'env' | 'plan'>,
+  readers: readonly Reader[],
+): RolloutPreview {
+  const eligible = readers.filter(isEligible);
+  const cohort: Canary[] = [];
+  const steps = plan.steps.map((target) => {
+    const added = additions(target, cohort, readers);
+    cohort.push(...added);
+    const names = added.map(({ app, instance }) => ({ app, instance }));
+    return { target, size: cohort.length, added: named(principal, env, names) };
+  });
+  const unchecked = eligible.filter(({ health }) => health === undefined).length;
+  return { readers: readers.length, eligible: eligible.length, unchecked, steps };
+}
+
+function stateOfRollout({ plan, progress, end }: RolloutRow): Rollout['state'] {
+  if (end !== undefined) return end.state;
+  if (progress.pause !== undefined) return 'paused';
+  return progress.bakedMs === plan.bakeMs ? 'waiting' : 'running';
+}
+
+function visibleReason(principal: Principal, env: string, reason: RolloutReason): RolloutReason {
+  const { app, code } = reason;
+  return app === undefined || principal.may('viewer', { env, app }) ? reason : { code };
+}
+
+function named<T extends { readonly app: string }>(
+  principal: Principal,
+  env: string,
+  instances: readonly T[],
+): readonly T[] {
+  return instances.filter(({ app }) => principal.may('viewer', { env, app })).slice(0, namedMax);
+}

@@ -1,0 +1,20 @@
+import { Module } from '@nestjs/common';
+import { BackgroundModule } from '../../platform/jobs/background.module.js';
+import { InstanceModule } from '../../fleet/instance/instance.module.js';
+import { PipelineModule } from '../direct/pipeline.module.js';
+import { StoreModule } from '../../platform/store/store.module.js';
+import { RolloutDriver } from './rollout-driver.js';
+import { RolloutEndings } from './rollout-endings.js';
+import { RolloutRows } from './rollout-rows.js';
+import { RolloutStarts } from './rollout-starts.js';
+import { RolloutSteps } from './rollout-steps.js';
+import { RolloutController } from './rollout.controller.js';
+import { RolloutService } from './rollout.service.js';
+
+@Module({
+  imports: [BackgroundModule, InstanceModule, PipelineModule, StoreModule],
+  controllers: [RolloutController],
+  providers: [RolloutDriver, RolloutEndings, RolloutRows, RolloutService, RolloutStarts, RolloutSteps],
+  exports: [RolloutService],
+})
+export class RolloutModule {}

@@ -1,0 +1,249 @@
+import {
+  CenterError,
+  completePlan,
+  type CreateRollout,
+  type PreviewRollout,
+  type Rollout,
+  type RolloutPreview,
+} from '@conclave/center-api';
+import { op } from '@conclave/client';
+import { refText } from '@conclave/config-model';
+import { Injectable } from '@nestjs/common';
+import { type Principal } from '../../platform/access/principal.js';
+import { Instances } from '../../fleet/instance/instances.js';
+import { requestPreflight } from '../../pipeline/publishing/preflight-request.js';
+import { checkNamespaceList } from '../../pipeline/publishing/publisher.js';
+import { ReleasePipeline } from '../../pipeline/publishing/release-pipeline.js';
+import { ReleaseConflictError } from '../../pipeline/publishing/release-request.js';
+import { planRelease } from '../direct/planned-release.js';
+import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
+import { Readers } from './readers.js';
+import { auditOfRollout } from './rollout-audit.js';
+import { RolloutEndings } from './rollout-endings.js';
+import {
+  activeKey,
+  encodeRollout,
+  namespacesOf,
+  type RolloutRow,
+  type StoredRollout,
+} from './rollout-row.js';
+import { isUnchanged, resultRetentionMs, RolloutRows } from './rollout-rows.js';
+import { type ChangedDraft, RolloutStarts } from './rollout-starts.js';
+import { RolloutSteps } from './rollout-steps.js';
+import { canView, previewOf, rolloutView } from './rollout-view.js';
+
+/** Each lost attempt means that the driver or another user has written. */
+const attemptsMax = 10;
+
+type RolloutName = Pick<RolloutRow, 'env' | 'id'>;
+
+/** Starts, shows and controls gray releases and staged rollouts. */
+@Injectable()
+export class RolloutService {
+  constructor(
+    private readonly client: StoreClient,
+    private readonly rollouts: RolloutRows,
+    private readonly starts: RolloutStarts,
+    private readonly steps: RolloutSteps,
+    private readonly endings: RolloutEndings,
+    private readonly instances: Instances,
+    private readonly pipeline: ReleasePipeline,
+    private readonly clock: CenterClock,
+  ) {}
+
+  async list(principal: Principal, env: string): Promise<readonly Rollout[]> {
+    principal.checkAnyRole();
+    const rows = await this.rollouts.list(env, (row) => this.isVisible(principal, row));
+    const active = rows.filter(({ end }) => end === undefined);
+    const reports = active.length === 0 ? [] : await this.instances.reports(env);
+    return [
+      ...active.map((row) => rolloutView(principal, row, new Readers(row).of(reports))),
+      ...rows.slice(active.length).map((row) => rolloutView(principal, row, [])),
+    ];
+  }
+
+  /** @throws CenterError `not-found` (rejects), also for a rollout that the caller cannot view. */
+  async get(principal: Principal, name: RolloutName): Promise<Rollout> {
+    return this.shown(principal, (await this.find(principal, name)).row);
+  }
+
+  async preview(
+    principal: Principal,
+    { env, documents: refs, plan: given }: PreviewRollout,
+  ): Promise<RolloutPreview> {
+    principal.check(
+      'viewer',
+      refs.map(({ app, namespace }) => ({ env, app, namespace })),
+    );
+    checkNamespaceList(refs);
+    const plan = completePlan(given);
+    const documents = refs.map((ref) => ({ ...ref, release: '', sha256: '' }));
+    const readers = new Readers({ id: '', plan, documents }).of(await this.instances.reports(env));
+    return previewOf(principal, { env, plan }, readers);
+  }
+
+  /**
+   * Starts a rollout of the drafts that changed.
+   *
+   * @throws CenterError (rejects): `conflict` when a namespace is in a rollout or has changed since the author
+   * looked; `invalid` for a bad or oversized plan; the errors of the pipeline's checks.
+   */
+  async start(principal: Principal, create: CreateRollout): Promise<Rollout> {
+    const { env, allowMissingKeys } = create;
+    this.pipeline.authorize(principal, env, create.documents);
+    const plan = completePlan(create.plan);
+    const { request: preflight, response: checked } = requestPreflight({
+      preflight: { ...create.preflight, block: true },
+    });
+    for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
+      await this.starts.checkNoRollout(
+        create.documents.map(({ app, namespace }) => ({ env, app, namespace })),
+      );
+      const drafts = await this.changedDrafts(create);
+      const documents = drafts.map(({ document }) => document);
+      const request = { env, drafts, plan, comment: create.comment ?? '', by: principal.actor };
+      const proposal = {
+        kind: 'rollout',
+        caller: principal,
+        env,
+        documents,
+        plan,
+        preflight,
+        allowMissingKeys,
+        comment: request.comment,
+      } as const;
+      const row = await this.starts
+        .start(request, () => this.pipeline.admit(proposal))
+        .catch(retryOnConflict);
+      if (row !== undefined) return { ...(await this.shown(principal, row)), ...checked };
+    }
+    throw busy();
+  }
+
+  pause(principal: Principal, name: RolloutName): Promise<Rollout> {
+    return this.control(principal, name, undefined, (stored) => this.setPaused(principal, stored, true));
+  }
+
+  resume(principal: Principal, name: RolloutName): Promise<Rollout> {
+    return this.control(principal, name, undefined, (stored) => this.setPaused(principal, stored, false));
+  }
+
+  promote(principal: Principal, name: RolloutName): Promise<Rollout> {
+    return this.control(principal, name, 'promoted', async (stored) => {
+      // The driver may not have noticed a hotfix yet.
+      if ((await this.steps.intactGray(stored.row)) !== undefined)
+        return this.endings.promote(stored, principal, principal.actor);
+      await this.endings.abort(stored, { code: 'superseded' }, principal.actor);
+      return false;
+    });
+  }
+
+  abort(principal: Principal, name: RolloutName): Promise<Rollout> {
+    const reason = { code: 'user', by: principal.actor.name } as const;
+    return this.control(principal, name, 'aborted', (stored) =>
+      this.endings.abort(stored, reason, principal.actor),
+    );
+  }
+
+  /** @param goal the end that makes the request a repetition, which succeeds. */
+  private async control(
+    principal: Principal,
+    name: RolloutName,
+    goal: 'promoted' | 'aborted' | undefined,
+    change: (stored: StoredRollout) => Promise<boolean>,
+  ): Promise<Rollout> {
+    for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
+      const stored = await this.find(principal, name);
+      const { row } = stored;
+      checkReleaser(principal, row);
+      if (row.end === undefined) {
+        if (await change(stored)) return this.get(principal, name);
+      } else if (row.end.state === goal) return this.shown(principal, row);
+      else {
+        const remedy =
+          row.end.state === 'promoted'
+            ? 'to undo it, roll back the release'
+            : 'its changes are in the draft again';
+        const message = `rollout ${row.id} was already ${row.end.state}; nothing was changed; ${remedy}`;
+        throw new CenterError({ code: 'conflict', message });
+      }
+    }
+    throw busy();
+  }
+
+  private async setPaused({ actor }: Principal, stored: StoredRollout, isPaused: boolean): Promise<boolean> {
+    const { progress } = stored.row;
+    if ((progress.pause !== undefined) === isPaused) return true;
+    const change = isPaused
+      ? ({ pause: { code: 'user', by: actor.name } } as const)
+      : { pause: undefined, replacements: 0 };
+    const row = { ...stored.row, progress: { ...progress, ...change } };
+    const event = isPaused
+      ? ({ action: 'rollout-paused', reason: 'user' } as const)
+      : ({ action: 'rollout-resumed' } as const);
+    const { succeeded } = await this.client.kv
+      .txn()
+      .if(isUnchanged(stored))
+      .do(op.put(activeKey(row), encodeRollout(row)), auditOfRollout(row, event, actor, this.clock.wall()))
+      .commit();
+    return succeeded;
+  }
+
+  private async changedDrafts({ env, documents }: CreateRollout): Promise<readonly ChangedDraft[]> {
+    if (documents.some(({ without }) => (without?.length ?? 0) > 0)) {
+      const message =
+        'a rollout takes whole drafts; nothing was changed; undo the changes that you want to leave out';
+      throw new CenterError({ code: 'invalid', field: 'without', message });
+    }
+    const planned = await Promise.all(documents.map((document) => planRelease(this.client, env, document)));
+    const unknown = planned.find(
+      ({ stored }) => stored.declared === undefined && stored.current === undefined,
+    );
+    if (unknown !== undefined) {
+      const message = `namespace '${refText(unknown.stored.id)}' does not exist; nothing was changed; check the name`;
+      throw new CenterError({ code: 'invalid', reason: 'unknown-name', message });
+    }
+    const drafts = planned.flatMap(({ stored, document }) =>
+      document === undefined ? [] : [{ stored, document }],
+    );
+    if (drafts.length > 0) return drafts;
+    const message = `no changes in ${documents.map(refText).join(', ')} in '${env}': there is nothing to roll out`;
+    throw new CenterError({ code: 'invalid', reason: 'nothing-to-release', message });
+  }
+
+  private async find(principal: Principal, name: RolloutName): Promise<StoredRollout> {
+    principal.checkAnyRole();
+    const stored = await this.rollouts.get(name);
+    if (stored !== undefined && this.isVisible(principal, stored.row)) return stored;
+    const message = `there is no rollout '${name.id}' in '${name.env}'; to list rollouts, run: conclave config rollout list`;
+    throw new CenterError({ code: 'not-found', message });
+  }
+
+  private isVisible(principal: Principal, row: RolloutRow): boolean {
+    return canView(principal, row) && this.clock.wall() - (row.end?.at ?? Infinity) < resultRetentionMs;
+  }
+
+  private async shown(principal: Principal, row: RolloutRow): Promise<Rollout> {
+    const reports = row.end === undefined ? await this.instances.reports(row.env) : [];
+    return rolloutView(principal, row, new Readers(row).of(reports));
+  }
+}
+
+function retryOnConflict(error: unknown): undefined {
+  if (error instanceof ReleaseConflictError) return undefined;
+  throw error;
+}
+
+function checkReleaser(principal: Principal, row: RolloutRow): void {
+  const ids = namespacesOf(row);
+  if (ids.every((id) => principal.may('viewer', id))) return principal.check('releaser', ids);
+  const message = `rollout ${row.id} includes namespaces that you cannot view; nothing was changed; ask ${row.by.name}, who started it`;
+  throw new CenterError({ code: 'forbidden', message });
+}
+
+function busy(): CenterError {
+  return new CenterError({
+    code: 'conflict',
+    message: 'concurrent changes kept interfering; nothing was changed; retry',
+  });
+}

@@ -1,0 +1,276 @@
+import { type Rollout } from '@conclave/center-api';
+import { op } from '@conclave/client';
+import { decodeInstance, encodeInstance, grayKey, instanceKey } from '@conclave/config-model';
+import { afterEach, describe, expect, it } from 'vitest';
+import { DeletionService } from '../../editing/lifecycle/deletion.service.js';
+import { ann, billing, limits, RolloutWorld } from '../../testing/rollout-world.js';
+import { userWith } from '../../testing/test-center.js';
+import { decodeRollout, encodeRollout, endedKey } from './rollout-row.js';
+
+const staged = { steps: ['1', '50%', '100%'], bakeMs: 20_000 };
+const gray = { steps: ['1'], bakeMs: 20_000, manual: true };
+
+let world: RolloutWorld;
+afterEach(async () => {
+  await world.close();
+  expect(world.defects).toEqual([]);
+});
+
+async function after(time: `${number}s` | `${number}ms`, rollout: Rollout): Promise<Rollout> {
+  await world.conclave.advance(time);
+  return world.any.rollouts.get(ann, rollout);
+}
+const draftOf = async (name = billing) => (await world.any.center.drafts.read(ann, name)).draft?.content;
+const keysUnder = async (prefix: string) =>
+  (await world.store.kv.range(prefix, { prefix: true })).entries.map(({ key }) => key);
+
+describe('a staged rollout', () => {
+  it('follows its preview, and writes history only when it is promoted', async () => {
+    world = await RolloutWorld.open(5);
+    const preview = await world.any.rollouts.preview(ann, {
+      env: 'prod',
+      documents: [billing],
+      plan: staged,
+    });
+    expect(preview.steps.map(({ added }) => added.map(({ instance }) => instance))).toEqual([
+      ['pod-1'],
+      ['pod-2', 'pod-3'],
+      ['pod-4', 'pod-5'],
+    ]);
+    const rollout = await world.rollOut(staged);
+    expect(await after('19s', rollout)).toMatchObject({ state: 'running', step: 0, healthy: 1 });
+    expect([world.running(2), await draftOf()]).toEqual([['pod-1'], undefined]);
+    await world.conclave.advance('5s');
+    expect(world.running(2)).toEqual(['pod-1', 'pod-2', 'pod-3']);
+    expect(await keysUnder('/conclave/releases/prod/shop/billing/')).toHaveLength(1);
+    expect(await after('45s', rollout)).toMatchObject({ state: 'promoted', selected: 5 });
+    expect((await world.any.center.drafts.read(ann, billing)).current).toMatchObject({
+      release: '2',
+      content: 'version: 2\n',
+    });
+    const left = (await keysUnder('/conclave/')).filter((key) =>
+      /gray|rollouts|rollout-drafts|drivers/.test(key),
+    );
+    expect(left).toEqual([]);
+  });
+
+  it.each([
+    ['rejected', { max: 'seven' }, '200ms', /max must be a number/],
+    ['unhealthy', {}, '4200ms', /returned false/],
+  ] as const)('aborts when its canary is %s, and restores the draft', async (code, set, time, detail) => {
+    world = await RolloutWorld.open(3);
+    world.isHealthy = ({ versions }) => versions[0] !== 2;
+    const rollout = await world.rollOut(staged, set);
+    const { state, reason } = await after(time, rollout);
+    expect({ state, ...reason }).toEqual({
+      state: 'aborted',
+      code,
+      app: 'shop',
+      instance: 'pod-1',
+      detail: expect.stringMatching(detail) as string,
+    });
+    expect([world.running(1).length, await draftOf()]).toEqual([3, expect.stringContaining('version: 2')]);
+  });
+
+  it.each(['restarted', 'absent'])('aborts when its canary has crashed and is %s', async (code) => {
+    world = await RolloutWorld.open(3);
+    const rollout = await world.rollOut(staged);
+    await world.conclave.advance('1s');
+    world.instances.get('pod-1')!.clock.suspend();
+    if (code === 'restarted') await world.startInstance('pod-1');
+    expect(await after('50s', rollout)).toMatchObject({ state: 'aborted', step: 0, reason: { code } });
+  });
+
+  it('replaces a canary that stops, restarts the bake, and aborts at the third without a survivor', async () => {
+    world = await RolloutWorld.open(5);
+    const rollout = await world.rollOut(staged);
+    for (const name of ['pod-1', 'pod-2', 'pod-3']) {
+      expect(await after('15s', rollout)).toMatchObject({
+        step: 0,
+        canaries: [{ instance: name, state: 'healthy' }],
+      });
+      await world.instances.get(name)!.client.close();
+    }
+    expect(await after('1s', rollout)).toMatchObject({ state: 'aborted', reason: { code: 'no-survivor' } });
+  });
+
+  it('selects an older SDK last, and pauses when it loses one', async () => {
+    world = await RolloutWorld.open(1);
+    const id = { env: 'prod', app: 'shop', instance: 'pod-1' };
+    const {
+      capabilities: _,
+      health: __,
+      ...row
+    } = decodeInstance((await world.store.kv.get(instanceKey(id)))!.text);
+    const old = instanceKey({ ...id, instance: 'an-old-one' });
+    await world.store.kv.put(old, encodeInstance(row));
+    const rollout = await world.rollOut({ steps: ['1', '2'], bakeMs: 2_000 });
+    expect(rollout.canaries).toMatchObject([{ instance: 'pod-1' }]);
+    expect(await after('10s', rollout)).toMatchObject({ step: 1, selected: 2, healthy: 1, bakedMs: 0 });
+    await world.store.kv.delete(old);
+    expect(await after('35s', rollout)).toMatchObject({
+      state: 'paused',
+      reason: { code: 'lost', instance: 'an-old-one' },
+    });
+    await world.any.rollouts.resume(ann, rollout);
+    expect(await after('5s', rollout)).toMatchObject({ state: 'promoted' });
+  });
+
+  it('waits while the whole fleet fails, and continues when it recovers', async () => {
+    world = await RolloutWorld.open(4);
+    const rollout = await world.rollOut(staged);
+    await world.conclave.advance('3s');
+    world.isHealthy = () => false;
+    expect(await after('20s', rollout)).toMatchObject({ state: 'running', hold: 'fleet-failing' });
+    world.isHealthy = () => true;
+    expect(await after('90s', rollout)).toMatchObject({ state: 'promoted' });
+  });
+
+  it('aborts at once although an instance outside the cohort was already failing', async () => {
+    world = await RolloutWorld.open(3);
+    const seen = new Set<unknown>();
+    world.isHealthy = (instance) => seen.add(instance).values().next().value !== instance;
+    await world.conclave.advance('120s');
+    const rollout = await world.rollOut({ steps: ['100%'], bakeMs: 60_000 });
+    expect(await after('5s', rollout)).toMatchObject({ state: 'running', selected: 2 });
+    world.isHealthy = () => false;
+    expect(await after('15s', rollout)).toMatchObject({ state: 'aborted', reason: { code: 'unhealthy' } });
+  });
+
+  it('is blocked by preflight at its start', async () => {
+    world = await RolloutWorld.open(1);
+    await world.edit({ max: 'seven' }, [billing]);
+    const start = world.any.rollouts.start(ann, { env: 'prod', documents: [billing], plan: staged });
+    await expect(world.whileTimePasses(start)).rejects.toMatchObject({ reason: 'preflight-rejected' });
+    expect(await draftOf()).toContain('seven');
+  });
+
+  it('aborts an empty step at its deadline', async () => {
+    world = await RolloutWorld.open(1);
+    const rollout = await world.rollOut({ ...staged, labels: { zone: ['c'] }, deadlineMs: 10_000 });
+    expect(await after('9s', rollout)).toMatchObject({ state: 'running', selected: 0 });
+    expect(await after('2s', rollout)).toMatchObject({ state: 'aborted', reason: { code: 'empty' } });
+  });
+
+  it('does not advance while paused, but still aborts for a failing canary', async () => {
+    world = await RolloutWorld.open(3);
+    const rollout = await world.rollOut(staged);
+    await world.any.rollouts.pause(ann, rollout);
+    expect(await after('60s', rollout)).toMatchObject({
+      state: 'paused',
+      step: 0,
+      reason: { code: 'user', by: 'Ann' },
+    });
+    world.isHealthy = ({ name }) => name !== 'pod-1';
+    expect(await after('8s', rollout)).toMatchObject({ state: 'aborted', reason: { code: 'unhealthy' } });
+  });
+});
+
+describe('a gray release', () => {
+  it('targets labels, and waits for a promotion that can be repeated', async () => {
+    world = await RolloutWorld.open(4);
+    const rollout = await world.rollOut({ ...gray, steps: ['100%'], labels: { zone: ['b'] } });
+    expect(await after('60s', rollout)).toMatchObject({ state: 'waiting' });
+    expect(world.running(2)).toEqual(['pod-2', 'pod-4']);
+    for (const _ of [1, 2])
+      expect(await world.any.rollouts.promote(ann, rollout)).toMatchObject({ state: 'promoted' });
+    await expect(world.any.rollouts.abort(ann, rollout)).rejects.toThrow(/already promoted/);
+    await world.conclave.advance('1s');
+    expect(world.running(2)).toHaveLength(4);
+  });
+
+  it('ends as a whole with a hotfix of one namespace, and keeps both changes in the draft', async () => {
+    world = await RolloutWorld.open(2);
+    const rollout = await world.rollOut(gray);
+    await world.conclave.advance('1s');
+    const seen: unknown[] = [];
+    world.onReceive = ({ versions }) => seen.push(...versions);
+    await world.release({ fix: 1 }, [billing]);
+    expect(await after('1s', rollout)).toMatchObject({ state: 'aborted', reason: { code: 'superseded' } });
+    expect(new Set(seen)).toEqual(new Set([1]));
+    expect(await draftOf()).toBe('version: 2\nfix: 1\n');
+  });
+
+  it('does not put a value back into the draft that a hotfix has replaced', async () => {
+    world = await RolloutWorld.open(1);
+    const rollout = await world.rollOut(gray, { a: 8 });
+    await world.release({ a: 1 }, [billing]);
+    expect(await after('1s', rollout)).toMatchObject({ state: 'aborted' });
+    const { draft } = await world.any.center.drafts.read(ann, billing);
+    expect(draft).toMatchObject({ content: 'version: 2\na: 1\n', changes: [{ path: 'version' }] });
+    expect(draft?.conflicts).toBeUndefined();
+  });
+
+  it('merges a newer draft into the restored one', async () => {
+    world = await RolloutWorld.open(1);
+    const rollout = await world.rollOut(gray, { a: 1 });
+    await world.edit({ a: 2, b: 2 }, [billing]);
+    await world.any.rollouts.abort(ann, rollout);
+    expect(await draftOf()).toBe('version: 2\na: 2\nb: 2\n');
+  });
+
+  it('is not promoted after an earlier center has deleted one of its rows', async () => {
+    world = await RolloutWorld.open(1);
+    const rollout = await world.rollOut(gray);
+    await world.store.kv.delete(grayKey(limits, 'trial:'), { prefix: true });
+    await expect(world.any.rollouts.promote(ann, rollout)).rejects.toThrow(/already aborted/);
+    expect((await keysUnder('/conclave/config/')).filter((key) => key.includes('gray'))).toEqual([]);
+  });
+
+  it('blocks a second rollout and the deletion of its namespace', async () => {
+    world = await RolloutWorld.open(0);
+    const { id } = await world.rollOut(gray);
+    await expect(world.rollOut(gray)).rejects.toThrow(`already in rollout ${id}`);
+    const deletion = world.any.center.app
+      .get(DeletionService)
+      .delete(ann, { kind: 'namespace', app: 'shop', namespace: 'limits' });
+    await expect(deletion).rejects.toThrow(`in use by rollout ${id}`);
+  });
+
+  it('rejects an oversized plan, and keeps the drafts', async () => {
+    world = await RolloutWorld.open(1);
+    await expect(world.rollOut(gray, { text: 'x'.repeat(400_000) })).rejects.toThrow(
+      /bytes in one transaction/,
+    );
+    expect(await draftOf()).toContain('version: 2');
+  });
+
+  it("does not name another team's instance, and is hidden from that team", async () => {
+    world = await RolloutWorld.open(0);
+    await world.startInstance('private-pod', { app: 'cart' });
+    await world.conclave.advance('2s');
+    const { rollouts } = world.any;
+    const [owner, other] = [
+      userWith('o', 'config:viewer:prod/shop/*'),
+      userWith('c', 'config:releaser:prod/cart/*'),
+    ];
+    const preview = await rollouts.preview(owner, { env: 'prod', documents: [billing], plan: gray });
+    const rollout = await world.rollOut(gray, { max: 'seven' });
+    const running = await rollouts.get(owner, rollout);
+    await expect(rollouts.abort(owner, rollout)).rejects.toMatchObject({ code: 'forbidden' });
+    expect(await after('1s', rollout)).toMatchObject({ reason: { instance: 'private-pod' } });
+    const ended = await rollouts.list(owner, 'prod');
+    expect([preview.eligible, running.selected, ended[0]?.reason]).toEqual([1, 1, { code: 'rejected' }]);
+    expect(JSON.stringify([preview, running, ended])).not.toMatch(/private-pod|cart/);
+    expect(await rollouts.list(other, 'prod')).toEqual([]);
+    await expect(rollouts.abort(other, rollout)).rejects.toMatchObject({ code: 'not-found' });
+  });
+
+  it("stays listed after more than a page of another team's results", async () => {
+    world = await RolloutWorld.open(1);
+    const { rollouts } = world.any;
+    const rollout = await rollouts.abort(ann, await world.rollOut(gray));
+    const row = decodeRollout((await world.store.kv.get(endedKey(rollout)))!.text)!;
+    const documents = row.documents.map((document) => ({ ...document, app: 'cart' }));
+    for (let batch = 0; batch < 11; batch += 1) {
+      const later = Array.from({ length: 100 }, (_, at) => ({ ...row, documents, id: `z${batch}z${at}` }));
+      await world.store.kv
+        .txn()
+        .do(...later.map((each) => op.put(endedKey(each), encodeRollout(each))))
+        .commit();
+    }
+    const listedFor = (app: string) => rollouts.list(userWith(app, `config:viewer:prod/${app}/*`), 'prod');
+    expect((await listedFor('shop')).map(({ id }) => id)).toEqual([rollout.id]);
+    expect(await listedFor('cart')).toHaveLength(50);
+  });
+});

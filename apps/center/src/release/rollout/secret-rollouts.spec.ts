@@ -1,0 +1,31 @@
+import { expect, it, onTestFinished } from 'vitest';
+import { billing, root, SecretWorld } from '../../testing/secret-world.js';
+import { RolloutService } from './rollout.service.js';
+
+it('checks keys at the start of a rollout only, and keeps the key of its frozen secret', async () => {
+  const world = await SecretWorld.open();
+  onTestFinished(() => world.close());
+  const rollouts = world.center.app.get(RolloutService);
+  await world.set(billing, 'password', 'hunter2');
+  const canary = await world.instance('shop', 'billing', {
+    appKey: await world.keyOf('shop'),
+    labels: { key: 'yes' },
+  });
+  await world.instance('shop', 'billing', {});
+  await world.conclave.advance('2s');
+  const plan = { steps: ['1'], labels: { key: ['yes'] }, manual: true };
+  const request = { env: 'prod', documents: [billing], plan, preflight: { override: 'one has no key' } };
+  const start = async (allowMissingKeys?: string) => {
+    const started = rollouts.start(root, { ...request, allowMissingKeys });
+    await Promise.allSettled([started, world.conclave.advance('3s')]);
+    return started;
+  };
+  await expect(start()).rejects.toThrow(/key/);
+  const rollout = await start('it is being replaced');
+  expect(canary.value('password')).toBe('hunter2');
+  expect(await world.stored('/conclave/')).not.toContain('hunter2');
+  await world.dataKeys.rotate(root, billing);
+  expect(await world.dataKeys.retire(root, billing)).toEqual({ retired: [] });
+  expect(await rollouts.promote(root, rollout)).toMatchObject({ state: 'promoted' });
+  expect(await world.reveal(billing, 'password')).toBe('hunter2');
+});

@@ -1,0 +1,161 @@
+import { type ChildProcess, fork } from 'node:child_process';
+import { rm } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { type KeptHistory } from '@conclave/center/member';
+import { nodeRuntime, openPort, type Pipe, type Port } from '@conclave/grpc';
+import { type CenterSockets, createCenterFolder, openCenterSockets } from './center-folder.js';
+import { placeVariable, type RunningCenter, type CenterReport } from './running-center.js';
+
+export interface CenterSupervisorOptions {
+  readonly version: string;
+  readonly history: KeptHistory;
+  /** The center's part of the data directory. Undefined for an in-memory member, which uses a temporary folder. */
+  readonly directory?: string | undefined;
+  /** The database for search and audit; undefined: a temporary file of the host. */
+  readonly index: string | undefined;
+  /** See {@link RunningCenter}. */
+  readonly administratorLink?: string | undefined;
+  /** See {@link RunningCenter}. */
+  readonly publicHosts?: readonly string[];
+  /** The master keyring file; empty or undefined for the one in `directory`. */
+  readonly keyring?: string;
+  readonly logger: {
+    info(message: string, fields?: object): void;
+    warn(message: string, fields?: object): void;
+  };
+  /** Handles the center's connections to the store. */
+  readonly takeHttp2: (pipe: Pipe, head: Uint8Array) => void;
+  /** The program to run; default: the config center. */
+  readonly program?: URL;
+}
+
+const centerProgram = new URL('./member-center.js', import.meta.url);
+/** The first pause before a restart. It grows when the center keeps ending. */
+const firstRestartMs = 200;
+const lastRestartMs = 30_000;
+/** After running this long, the center counts as started successfully. */
+const soundAfterMs = 60_000;
+/** How long the center may take to end. */
+const stopGraceMs = 2_000;
+
+/**
+ * Runs the config center of a member in a process of its own, so that parsers and diffs never delay
+ * heartbeats. The process starts with the first request for it. Every failure, before or after it serves, is
+ * logged and followed by another attempt.
+ *
+ * Invariant: `socket` is the path of a center that serves or is starting; undefined before the first request.
+ */
+export class CenterSupervisor {
+  private socket: Promise<string> | undefined;
+  private folder: string | undefined;
+  private sockets: CenterSockets | undefined;
+  private port: Port | undefined;
+  private child: ChildProcess | undefined;
+  private restartMs = firstRestartMs;
+  private readonly stopping = new AbortController();
+
+  constructor(private readonly options: CenterSupervisorOptions) {}
+
+  /**
+   * Returns the Unix socket on which the center answers HTTP, once it does. Rejects when the center cannot be
+   * started.
+   */
+  ready(): Promise<string> {
+    if (this.stopping.signal.aborted) return Promise.reject(new Error('the member is stopping'));
+    this.socket ??= this.start();
+    return this.socket;
+  }
+
+  async stop(): Promise<void> {
+    this.stopping.abort();
+    await this.endChild();
+    await this.socket?.catch(() => undefined);
+    await this.port?.close();
+    this.sockets?.release();
+    this.sockets = undefined;
+    // The member must still shut down cleanly if its disk has become read-only. The next start removes the folder.
+    if (this.folder !== undefined)
+      await rm(this.folder, { recursive: true, force: true }).catch(() => undefined);
+  }
+
+  private async start(): Promise<string> {
+    try {
+      const folder = (this.folder ??= await createCenterFolder(this.options.directory));
+      const { http, store } = (this.sockets ??= openCenterSockets(folder));
+      this.port ??= await openPort(nodeRuntime, { path: store }, { http2: this.options.takeHttp2 });
+      await rm(http, { force: true });
+      this.stopping.signal.throwIfAborted();
+      await this.run(folder);
+      return http;
+    } catch (error) {
+      this.retry(
+        'the config center failed to start; retrying',
+        error instanceof Error ? error.message : String(error),
+      );
+      throw error;
+    }
+  }
+
+  /** Resolves when the center serves. */
+  private run(folder: string): Promise<void> {
+    const startedAt = performance.now();
+    const child = this.fork(folder);
+    this.child = child;
+    let isReady = false;
+    let stderr = '';
+    child.stderr?.on('data', (text: Buffer) => (stderr = (stderr + text.toString()).slice(-2_000)));
+    return new Promise((resolve, reject) => {
+      child.on('message', (report: CenterReport) => {
+        if (report.kind === 'ready') {
+          isReady = true;
+          resolve();
+        } else this.options.logger.warn('internal error in the config center', { error: report.error });
+      });
+      child.on('error', reject);
+      // Unlike `exit`, this event follows the last output, and is also emitted if the process could not be created.
+      child.once('close', (code, signal) => {
+        if (this.child === child) this.child = undefined;
+        const error = [signal ?? `exit code ${code}`, stderr.trim()].filter(Boolean).join(': ');
+        if (!isReady) return reject(new Error(error));
+        if (performance.now() - startedAt > soundAfterMs) this.restartMs = firstRestartMs;
+        this.retry('the config center exited; restarting it', error);
+      });
+    });
+  }
+
+  private fork(folder: string): ChildProcess {
+    const { program = centerProgram, version, history, administratorLink, publicHosts = [] } = this.options;
+    const index = this.options.index ?? join(folder, 'index.sqlite');
+    const link = administratorLink === undefined ? {} : { administratorLink };
+    const { keyring: file = '', directory = folder } = this.options;
+    const keyring = { file: resolve(file || join(directory, 'master.keys')), isDefault: file === '' };
+    const place: RunningCenter = { folder, version, history, index, keyring, publicHosts, ...link };
+    return fork(program, [], {
+      stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
+      execArgv: [],
+      // Everybody on the machine can read a command line, and the URL of a database has a password.
+      // SQLite writes large sorts and statement journals to temporary files.
+      env: { SQLITE_TMPDIR: folder, ...process.env, [placeVariable]: JSON.stringify(place) },
+    });
+  }
+
+  private retry(message: string, error: string): void {
+    const { signal } = this.stopping;
+    if (signal.aborted) return;
+    this.options.logger.warn(message, { 'in-ms': this.restartMs, error });
+    this.socket = delay(this.restartMs, undefined, { signal, ref: false }).then(() => this.start());
+    this.socket.catch(() => undefined);
+    this.restartMs = Math.min(lastRestartMs, this.restartMs * 2);
+  }
+
+  private async endChild(): Promise<void> {
+    const { child } = this;
+    if (child === undefined) return;
+    const ended = new Promise((resolve) => child.once('close', resolve));
+    child.kill('SIGTERM');
+    const timer = setTimeout(() => child.kill('SIGKILL'), stopGraceMs);
+    await ended;
+    clearTimeout(timer);
+  }
+}

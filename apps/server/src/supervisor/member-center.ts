@@ -1,0 +1,57 @@
+// The process of a member's config center. It ends when the member does.
+import { constants, setPriority } from 'node:os';
+import { MemberCalls, serveCenter } from '@conclave/center';
+import { createClient, grpcTransportOver } from '@conclave/client';
+import { nodeRuntime } from '@conclave/grpc';
+import { openCenterSockets } from './center-folder.js';
+import { placeVariable, type RunningCenter, type CenterReport } from './running-center.js';
+
+const { folder, publicHosts, version, history, index, keyring, administratorLink } = JSON.parse(
+  process.env[placeVariable] ?? '',
+) as RunningCenter;
+
+// The member takes precedence over this process, because making a new index keeps a core busy for a while.
+try {
+  setPriority(constants.priority.PRIORITY_BELOW_NORMAL);
+} catch {
+  // The inherited priority is already lower, or a sandbox forbids the change. The center works without it.
+}
+
+function report(message: CenterReport): void {
+  if (process.connected) process.send?.(message);
+}
+
+// Ctrl-C in a terminal reaches every process. This one ignores it, because the member ends it in order.
+process.on('SIGINT', () => undefined);
+process.on('disconnect', () => process.exit(0));
+// The member may have ended while this program was loaded. Then there is no such event any more.
+if (!process.connected) process.exit(0);
+
+const sockets = openCenterSockets(folder);
+process.on('exit', () => sockets.release());
+const runtime = {
+  ...nodeRuntime,
+  connect: () => nodeRuntime.connect({ path: sockets.store }),
+};
+const client = createClient({
+  endpoints: ['member:2379'],
+  transport: grpcTransportOver(runtime),
+  // The member lets its own config center in. A login in the environment is for somebody else.
+  auth: 'none',
+});
+const onDefect = (error: unknown): void =>
+  report({ kind: 'defect', error: error instanceof Error ? (error.stack ?? error.message) : String(error) });
+const center = await serveCenter({
+  client,
+  member: new MemberCalls(runtime),
+  ...(administratorLink === undefined ? {} : { administratorLink }),
+  listen: { path: sockets.http },
+  publicHosts,
+  version,
+  history,
+  index,
+  keyring,
+  onDefect,
+});
+process.on('SIGTERM', () => void center.close().finally(() => process.exit(0)));
+report({ kind: 'ready' });

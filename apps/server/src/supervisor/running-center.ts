@@ -1,0 +1,22 @@
+import { type KeptHistory } from '@conclave/center/member';
+
+/** The environment variable with these parameters, as JSON. */
+export const placeVariable = 'CONCLAVE_MEMBER_CENTER';
+
+/** The parameters that a member passes to the process of its config center. */
+export interface RunningCenter {
+  /** The private folder with the Unix sockets of both processes. */
+  readonly folder: string;
+  /** The host names under which users open the console, from `--host-whitelist`. */
+  readonly publicHosts: readonly string[];
+  readonly version: string;
+  readonly history: KeptHistory;
+  /** The database for search and audit. */
+  readonly index: string;
+  readonly keyring: { readonly file: string; readonly isDefault: boolean };
+  /** The file with the link for the first administrator. Undefined when the member also serves a store without users. */
+  readonly administratorLink?: string;
+}
+
+/** The messages from that process to the member. */
+export type CenterReport = { readonly kind: 'ready' } | { readonly kind: 'defect'; readonly error: string };
