@@ -1,3 +1,5 @@
+import { type JobStatus } from './jobs.js';
+
 // Times are milliseconds since the Unix epoch. An absent value is unknown; nothing is estimated.
 
 /** A member's scheduled backups. */
@@ -22,6 +24,8 @@ export interface MemberReport {
   /** The 99th percentile of WAL sync latency. Absent if there was no sync in the last five minutes. */
   readonly syncP99Ms?: number;
   readonly backup?: MemberBackup;
+  /** The jobs of the member's config center, while it runs. The API moves them to {@link ClusterStatus.jobs}. */
+  readonly jobs?: readonly JobStatus[];
 }
 
 export interface ClusterMember {
@@ -67,6 +71,8 @@ export interface ClusterStatus {
   readonly backup: ClusterBackup;
   /** The most severe problem comes first. */
   readonly problems: readonly ClusterProblem[];
+  /** The background jobs of all running config centers. A standalone center lists only its own. */
+  readonly jobs?: readonly JobStatus[];
 }
 
 /** Rates and percentiles cover the time since the previous sample. */

@@ -25,6 +25,7 @@ export {
 } from './draft-changes.js';
 export * from './failure.js';
 export * from './instance.js';
+export type * from './jobs.js';
 export * from './lifecycle.js';
 export { LifecycleClient } from './lifecycle-client.js';
 export * from './line-diff.js';
@@ -33,6 +34,7 @@ export * from './namespace.js';
 export type * from './preflight.js';
 export * from './promotion.js';
 export * from './release.js';
+export * from './request-outcome.js';
 export * from './search.js';
 export * from './securing.js';
 export * from './trial.js';

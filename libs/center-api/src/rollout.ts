@@ -1,4 +1,4 @@
-import { type Actor } from '@conclave/config-model';
+import { type Actor, type DocumentFormat } from '@conclave/config-model';
 import { type Int64 } from './namespace.js';
 import { type Preflight } from './preflight.js';
 import { type CreateRelease } from './release.js';
@@ -82,6 +82,13 @@ export interface RolloutCanary extends RolloutInstance {
   readonly state: 'healthy' | 'pending' | 'rejected' | 'unhealthy' | 'stopping' | 'absent';
 }
 
+export interface FrozenDraft {
+  readonly format: DocumentFormat;
+  readonly content: string;
+  /** Why it cannot return to the draft now, with the remedy. Without a problem, it returns in a moment. */
+  readonly problem?: string;
+}
+
 export interface Rollout {
   readonly id: string;
   readonly env: string;
@@ -93,6 +100,8 @@ export interface Rollout {
     readonly release: Int64;
     /** At most 50 changed paths. */
     readonly paths: readonly string[];
+    /** The content of an aborted rollout, until it is back in the draft. */
+    readonly frozen?: FrozenDraft;
   }[];
   readonly plan: Required<RolloutPlan>;
   readonly comment: string;

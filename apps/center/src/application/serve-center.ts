@@ -1,5 +1,6 @@
 import { setFlagsFromString } from 'node:v8';
 import { type IncomingMessage, type Server } from 'node:http';
+import { type JobStatus } from '@conclave/center-api';
 import { type ConclaveClient, nodeRuntime } from '@conclave/client';
 import { createCenterApplication } from './center-application.js';
 import { serveConsole } from './console-files.js';
@@ -21,6 +22,7 @@ export interface CenterServing extends CenterOptions {
 export interface RunningCenter {
   /** The URL of the center; undefined for a Unix socket. */
   readonly url: string | undefined;
+  jobs(): readonly JobStatus[];
   close(): Promise<void>;
 }
 
@@ -53,7 +55,7 @@ export async function serveCenter(serving: CenterServing): Promise<RunningCenter
     await close();
     throw error;
   }
-  return { url: 'path' in listen ? undefined : await app.getUrl(), close };
+  return { url: 'path' in listen ? undefined : await app.getUrl(), jobs: () => [], close };
 }
 
 /** No member forwards these requests. Login throttling needs the address, so a client must not choose its own. */

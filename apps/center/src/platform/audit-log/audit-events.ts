@@ -1,3 +1,4 @@
+import { type AuditAction } from '@conclave/center-api';
 import { type AuditRow, type CatalogueObject, type Place } from '@conclave/config-model';
 
 interface Namespace {
@@ -150,6 +151,9 @@ interface AuditFields extends LifecycleFields {
   readonly 'webhook-deleted': { readonly subject: string };
 }
 
+/** The store itself audits a restore. */
+type CenterAction = Exclude<AuditAction, 'restored'>;
+
 export type AuditEvent = {
-  [Action in keyof AuditFields]: { readonly action: Action } & AuditFields[Action];
-}[keyof AuditFields];
+  [Action in CenterAction]: { readonly action: Action } & AuditFields[Action];
+}[CenterAction];
