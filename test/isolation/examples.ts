@@ -230,6 +230,10 @@ const reads = [
 const anonymous = { access: 'anonymous', isAboutLogin: true, isGeneral: true } as const;
 
 const sessions = [
+  example('POST /requests/{id}/outcome', () => ({ params: { id: 'an-unknown-request-id' } }), {
+    ...general,
+    access: 'login',
+  }),
   example('GET /session', none, anonymous),
   example('POST /session', (t) => ({ body: { name: `${t.name}2`, password } }), anonymous),
   example('DELETE /session', none, anonymous),

@@ -3,8 +3,9 @@ import { GrpcChannel, GrpcError, nodeRuntime } from '@conclave/grpc';
 import { etcdserverpb as pb } from '@conclave/protocol';
 import { clusterSourcePaths } from '../../apps/center/src/fleet/cluster/cluster-source.js';
 import { EndpointSource } from '../../apps/center/src/fleet/cluster/endpoint-source.js';
-import { RefusedCallError } from '../../apps/center/src/platform/member/member-calls.js';
+import { failureOfCall } from '../../apps/center/src/platform/member/member-calls.js';
 import { StoreUsers } from '../../apps/center/src/platform/member/store-users.js';
+import { StoreWriter } from '../../apps/center/src/platform/store/store-writer.js';
 import { type Member } from '../../apps/center/src/platform/runtime/runtime.js';
 import { startEmbedded } from '../../apps/server/src/embed.js';
 import { rolesOf, teamNames } from './team.js';
@@ -44,11 +45,11 @@ export async function startUsers(): Promise<Users> {
       try {
         return (await channel.unary(path, request, { timeoutMs: 60_000, metadata })).message;
       } catch (error) {
-        throw error instanceof GrpcError ? new RefusedCallError(error) : error;
+        throw error instanceof GrpcError ? failureOfCall(error) : error;
       }
     },
   };
-  await createUsers(new StoreUsers(member));
+  await createUsers(new StoreUsers(member, new StoreWriter(client, () => 0)));
   const login = pb.AuthenticateRequest.encode({ name: 'root', password }).finish();
   const { token } = pb.AuthenticateResponse.decode(
     await member.call('/etcdserverpb.Auth/Authenticate', login),

@@ -1,35 +1,36 @@
 import { type DynamicModule, Module, type Type } from '@nestjs/common';
 import { APP_FILTER, APP_PIPE } from '@nestjs/core';
-import { AccessModule } from '../platform/access/access.module.js';
 import { ActivityModule } from '../activity/audit/activity.module.js';
-import { ApprovalModule } from '../release/approval/approval.module.js';
 import { AuditModule } from '../activity/audit/audit.module.js';
+import { HistoryModule } from '../activity/history/history.module.js';
+import { SearchModule } from '../activity/search/search.module.js';
+import { WebhookModule } from '../activity/webhook/webhook.module.js';
 import { CatalogueModule } from '../catalogue/catalogue.module.js';
+import { DraftModule } from '../editing/draft/draft.module.js';
+import { LifecycleModule } from '../editing/lifecycle/lifecycle.module.js';
+import { SecretModule } from '../editing/secret/secret.module.js';
 import { ClusterModule } from '../fleet/cluster/cluster.module.js';
 import { CoordinationModule } from '../fleet/coordination/coordination.module.js';
 import { DeclaredModule } from '../fleet/declared/declared.module.js';
-import { DeliveryModule } from '../release/delivery/delivery.module.js';
-import { DraftModule } from '../editing/draft/draft.module.js';
-import { HistoryModule } from '../activity/history/history.module.js';
-import { InfoModule } from './info.module.js';
 import { InstanceModule } from '../fleet/instance/instance.module.js';
-import { LifecycleModule } from '../editing/lifecycle/lifecycle.module.js';
 import { LiveModule } from '../fleet/live/live.module.js';
-import { ReleaseModule } from '../release/direct/release.module.js';
-import { RolloutModule } from '../release/rollout/rollout.module.js';
+import { TokenModule } from '../identity/token/token.module.js';
+import { SecuringModule } from '../identity/users/securing.module.js';
+import { UsersModule } from '../identity/users/users.module.js';
+import { SharingModule } from '../pipeline/sharing/sharing.module.js';
+import { AccessModule } from '../platform/access/access.module.js';
 import { type CenterOptions } from '../platform/runtime/center-options.js';
 import { type CenterRuntime } from '../platform/runtime/runtime.js';
 import { RuntimeModule } from '../platform/runtime/runtime.module.js';
-import { SearchModule } from '../activity/search/search.module.js';
-import { SecretModule } from '../editing/secret/secret.module.js';
-import { SecuringModule } from '../identity/users/securing.module.js';
-import { SharingModule } from '../pipeline/sharing/sharing.module.js';
-import { TokenModule } from '../identity/token/token.module.js';
+import { ApprovalModule } from '../release/approval/approval.module.js';
+import { DeliveryModule } from '../release/delivery/delivery.module.js';
+import { ReleaseModule } from '../release/direct/release.module.js';
+import { RolloutModule } from '../release/rollout/rollout.module.js';
 import { TrialModule } from '../release/trial/trial.module.js';
-import { UsersModule } from '../identity/users/users.module.js';
-import { WebhookModule } from '../activity/webhook/webhook.module.js';
 import { FailureFilter } from './failure.filter.js';
+import { InfoModule } from './info.module.js';
 import { RequestValidationPipe } from './request-validation.pipe.js';
+import { RequestsModule } from './requests/requests.module.js';
 
 const features: readonly Type[] = [
   AccessModule,
@@ -47,6 +48,7 @@ const features: readonly Type[] = [
   LifecycleModule,
   LiveModule,
   ReleaseModule,
+  RequestsModule,
   RolloutModule,
   ApprovalModule,
   SearchModule,

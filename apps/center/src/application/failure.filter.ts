@@ -3,7 +3,7 @@ import { type ArgumentsHost, Catch, type ExceptionFilter, HttpException } from '
 import { type FastifyReply } from 'fastify';
 import { DefectLog } from '../platform/runtime/runtime.js';
 import { bodyTooLarge, discardBody } from './body-limit.js';
-import { failureOf } from './failures.js';
+import { failureBody, failureOf } from './failures.js';
 
 /** Converts every error into the format of the API. */
 @Catch()
@@ -24,15 +24,8 @@ export class FailureFilter implements ExceptionFilter {
       void reply.code(status).send(failure);
       return;
     }
-    const { code, message, field, reason, approval } = failureOf(error);
-    if (code === 'defect') this.defects.report(error);
-    const failure: Failure = {
-      code,
-      message,
-      ...(field === undefined ? {} : { field }),
-      ...(reason === undefined ? {} : { reason }),
-      ...(approval === undefined ? {} : { approval }),
-    };
-    void reply.code(failureStatus[code]).send(failure);
+    const failure = failureBody(failureOf(error));
+    if (failure.code === 'defect') this.defects.report(error);
+    void reply.code(failureStatus[failure.code]).send(failure);
   }
 }

@@ -1,13 +1,14 @@
-import { setFlagsFromString } from 'node:v8';
 import { type IncomingMessage, type Server } from 'node:http';
+import { setFlagsFromString } from 'node:v8';
 import { type JobStatus } from '@conclave/center-api';
 import { type ConclaveClient, nodeRuntime } from '@conclave/client';
-import { createCenterApplication } from './center-application.js';
-import { serveConsole } from './console-files.js';
+import { Jobs } from '../platform/jobs/jobs.js';
 import { clientAddressHeader } from '../platform/member/client-address.js';
 import { noMember } from '../platform/member/member-calls.js';
 import { type CenterOptions } from '../platform/runtime/center-options.js';
 import { type CenterClock, type Member } from '../platform/runtime/runtime.js';
+import { createCenterApplication } from './center-application.js';
+import { serveConsole } from './console-files.js';
 
 /** The address of the config center, and its store. */
 export interface CenterServing extends CenterOptions {
@@ -55,7 +56,11 @@ export async function serveCenter(serving: CenterServing): Promise<RunningCenter
     await close();
     throw error;
   }
-  return { url: 'path' in listen ? undefined : await app.getUrl(), jobs: () => [], close };
+  return {
+    url: 'path' in listen ? undefined : await app.getUrl(),
+    jobs: () => app.get(Jobs).statuses(),
+    close,
+  };
 }
 
 /** No member forwards these requests. Login throttling needs the address, so a client must not choose its own. */

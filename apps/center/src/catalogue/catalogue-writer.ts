@@ -31,10 +31,11 @@ import {
   tombstoneKey,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
+import { audited } from '../platform/audit-log/audit-entry.js';
 import { type AuditEvent } from '../platform/audit-log/audit-events.js';
-import { AuditWriter } from '../platform/audit-log/audit-writer.js';
 import { checkNotDeleted, deletedError, notDeleted, objectText } from '../platform/namespace/deleted.js';
 import { CenterClock, StoreClient } from '../platform/runtime/runtime.js';
+import { StoreWriter } from '../platform/store/store-writer.js';
 import { Tombstones } from '../platform/store/tombstones.js';
 import { Catalogue, declaredSummary, described } from './catalogue.js';
 
@@ -48,7 +49,7 @@ export class CatalogueWriter {
     private readonly catalogue: Catalogue,
     private readonly tombstones: Tombstones,
     private readonly clock: CenterClock,
-    private readonly audit: AuditWriter,
+    private readonly writer: StoreWriter,
   ) {}
 
   /** @param clonedFrom the name of the source, for a clone. */
@@ -204,16 +205,12 @@ export class CatalogueWriter {
     event: AuditEvent | undefined,
   ): Promise<boolean> {
     const key = objectKey(object);
-    const { succeeded, revision } = await this.client.kv
-      .txn()
-      .if(compare.modRevision(key).equals(seen), ...notDeleted(object))
-      .do(
-        op.put(key, encodeCatalogueRow(row)),
-        ...(event === undefined ? [] : [this.audit.operation(by, event)]),
-      )
-      .commit();
-    if (succeeded) this.tombstones.wrote(revision);
-    return succeeded;
+    const revision = await this.writer.commit(
+      [compare.modRevision(key).equals(seen), ...notDeleted(object)],
+      [op.put(key, encodeCatalogueRow(row)), ...(event === undefined ? [] : [audited(by, event)])],
+    );
+    if (revision !== undefined) this.tombstones.wrote(revision);
+    return revision !== undefined;
   }
 }
 

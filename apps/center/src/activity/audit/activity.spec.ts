@@ -1,11 +1,11 @@
-import { join } from 'node:path';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { type ConclaveClient } from '@conclave/client';
 import { fakeConclave } from '@conclave/client/testing';
 import { decodeRelease, encodeRelease, releaseKey } from '@conclave/config-model';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { AuditWriter } from '../../platform/audit-log/audit-writer.js';
+import { StoreWriter } from '../../platform/store/store-writer.js';
 import { openTestCenter, person, type TestCenter, userWith } from '../../testing/test-center.js';
 
 const root = person('Root');
@@ -58,7 +58,7 @@ describe("a team's pages", () => {
     await release(shop, 'a: 1\n', 'first');
     await release(shop, 'a: 2\n', 'second');
     const alone = await center.activity.list(ann, env);
-    const audit = center.app.get(AuditWriter);
+    const audit = center.app.get(StoreWriter);
     for (let count = 0; count < 350; count += 1)
       await audit.record(root.actor, { action: 'draft-discarded', ...pay });
     if (hasIndex) await indexed();
@@ -111,7 +111,7 @@ describe("a team's pages", () => {
   it("hide other teams' entries after their releases are pruned, and entries about users", async () => {
     await open({ releases: 1 });
     for (let step = 0; step < 4; step += 1) await release(pay, `a: ${step}\n`, 'incident');
-    await center.app.get(AuditWriter).record(root.actor, { action: 'user-created', subject: 'li' });
+    await center.app.get(StoreWriter).record(root.actor, { action: 'user-created', subject: 'li' });
     await indexed();
     const actions = ['namespace-created', 'app-created', 'env-created'];
     expect((await center.activity.list(ann, env)).map(({ action }) => action)).toEqual(actions);

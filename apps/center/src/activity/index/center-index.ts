@@ -1,19 +1,18 @@
 import { CenterError } from '@conclave/center-api';
-import { type Revision, type Timer } from '@conclave/client';
+import { type Revision } from '@conclave/client';
 import { Inject, Injectable, type OnApplicationBootstrap, type OnModuleDestroy } from '@nestjs/common';
 import { filter, firstValueFrom, from, map, merge, NEVER, Observable } from 'rxjs';
+import { Jobs } from '../../platform/jobs/jobs.js';
 import { type CenterOptions, centerOptionsToken } from '../../platform/runtime/center-options.js';
-import { CenterClock, DefectLog, StoreClient } from '../../platform/runtime/runtime.js';
+import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
+import { after } from '../../platform/runtime/timing.js';
+import { isStoreError } from '../../platform/store/store-errors.js';
 import { type IndexQueries } from './index-queries.js';
 import { type OpenIndex } from './open-index.js';
 
 /** How long a query waits for the newest changes, or for a database that is being opened. */
 const patienceMs = 1_000;
 const openingMs = 5_000;
-const firstRetryMs = 1_000;
-const lastRetryMs = 60_000;
-/** Matches SQLite's messages about a file that is damaged or is no database. */
-const damaged = /malformed|not a database|corrupt/i;
 
 /**
  * A searchable copy of the store in a database. The copy may be missing, locked, full or damaged; the config
@@ -23,17 +22,14 @@ const damaged = /malformed|not a database|corrupt/i;
 export class CenterIndex implements OnApplicationBootstrap, OnModuleDestroy {
   private readonly stopping = new AbortController();
   private open: OpenIndex | undefined;
-  private reported = '';
   private opening: Promise<void> = Promise.resolve();
   private trouble = 'no database is configured';
-  private retryMs = firstRetryMs;
-  private retry: Timer | undefined;
-  private running: Promise<void> = Promise.resolve();
+  private running: Promise<unknown> = Promise.resolve();
 
   constructor(
     private readonly client: StoreClient,
     private readonly clock: CenterClock,
-    private readonly defects: DefectLog,
+    private readonly jobs: Jobs,
     @Inject(centerOptionsToken) private readonly options: CenterOptions,
   ) {}
 
@@ -46,12 +42,11 @@ export class CenterIndex implements OnApplicationBootstrap, OnModuleDestroy {
     const { place } = this;
     if (place === undefined) return;
     this.trouble = 'it is still opening';
-    this.running = this.run(place);
+    this.jobs.add({ name: 'search-index', trigger: () => this.follow$(place) });
   }
 
   async onModuleDestroy(): Promise<void> {
     this.stopping.abort();
-    this.retry?.cancel();
     await this.running;
   }
 
@@ -73,19 +68,25 @@ export class CenterIndex implements OnApplicationBootstrap, OnModuleDestroy {
 
   /** Returns whether the observable emits in time. */
   private within(ms: number, happened$: Observable<unknown>): Promise<boolean> {
-    const late$ = new Observable<false>((told) => {
-      const timer = this.clock.setTimer(ms, () => told.next(false));
-      return () => timer.cancel();
-    });
+    const late$ = after(this.clock, ms).pipe(map(() => false));
     return firstValueFrom(merge(happened$.pipe(map(() => true)), late$));
   }
 
-  private async run(place: string): Promise<void> {
+  /** Emits whenever the index has caught up with a change, and fails when the database or the store does. */
+  private follow$(place: string): Observable<readonly never[]> {
+    return new Observable((subscriber) => {
+      const running = this.run(place, () => subscriber.next([]));
+      this.running = running.catch((error: unknown) => subscriber.error(error));
+    });
+  }
+
+  private async run(place: string, onProgress: () => void): Promise<void> {
     const { signal } = this.stopping;
     try {
+      signal.throwIfAborted();
       this.opening = this.openAt(place, signal);
       await this.opening;
-      this.retryMs = firstRetryMs;
+      this.open?.position$.pipe(filter((position) => position > 0n)).subscribe(onProgress);
       await this.open?.done;
     } catch (error) {
       if (!signal.aborted) await this.fail(error, place);
@@ -100,13 +101,11 @@ export class CenterIndex implements OnApplicationBootstrap, OnModuleDestroy {
     this.open = await openIndex(this.client, place, signal);
   }
 
-  private async fail(error: unknown, place: string): Promise<void> {
-    const reason = error instanceof Error ? error.message : String(error);
-    if (reason !== this.reported) this.defects.report(`search and the audit log are unavailable: ${reason}`);
-    this.reported = reason;
-    this.trouble = reason;
-    if (damaged.test(reason)) (await import('./index-database.js')).removeIndexFile(place);
-    this.retry = this.clock.setTimer(this.retryMs, () => void (this.running = this.run(place)));
-    this.retryMs = Math.min(lastRetryMs, 2 * this.retryMs);
+  private async fail(error: unknown, place: string): Promise<never> {
+    this.trouble = error instanceof Error ? error.message : String(error);
+    (await import('./index-database.js')).removeIfDamaged(place, error);
+    if (isStoreError(error)) throw error;
+    const message = `search and the audit log are unavailable: ${this.trouble}`;
+    throw new CenterError({ code: 'defect', message }, { cause: error });
   }
 }

@@ -1,13 +1,13 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname } from 'node:path';
-import pg from 'pg';
 import { DataSource, type DataSourceOptions } from 'typeorm';
 import { IndexPosition } from './entities/index-position.js';
 import { IndexedAudit } from './entities/indexed-audit.js';
 import { IndexedChange } from './entities/indexed-change.js';
 import { IndexedText } from './entities/indexed-text.js';
 import { FirstIndex1798000000000 } from './first-index.js';
+import pg from 'pg';
 
 /**
  * Two connections to one database, one for reading and one for writing. So a reader never sees a transaction
@@ -71,9 +71,10 @@ async function migrate(database: DataSource): Promise<void> {
   }
 }
 
-/** Deletes an unreadable SQLite file. Nothing is lost, since the store has all its data. */
-export function removeIndexFile(place: string): void {
-  if (isPostgres(place)) return;
+/** Deletes the SQLite file if this error shows that it is damaged. Nothing is lost, since the store has all its data. */
+export function removeIfDamaged(place: string, error: unknown): void {
+  const { code } = (error ?? {}) as { readonly code?: unknown };
+  if (isPostgres(place) || !/^SQLITE_(?:CORRUPT|NOTADB)/.test(String(code))) return;
   for (const end of ['', '-wal', '-shm']) rmSync(place + end, { force: true });
 }
 

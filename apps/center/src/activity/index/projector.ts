@@ -1,8 +1,9 @@
-import { type ConclaveClient, ConclaveError, type IteratedBatch, op, type Revision } from '@conclave/client';
+import { type ConclaveClient, type IteratedBatch, op, type Revision } from '@conclave/client';
 import { ConfigModelError, encodeNumber, scopesRoot } from '@conclave/config-model';
 import { BehaviorSubject } from 'rxjs';
 import { type EntityManager } from 'typeorm';
 import { readRelease } from '../../platform/namespace/stored-namespace.js';
+import { isCompacted } from '../../platform/store/store-errors.js';
 import { IndexPosition } from './entities/index-position.js';
 import { type IndexDatabase } from './index-database.js';
 import { clearIndex, forget, type IndexedEntry, writeRows } from './index-writes.js';
@@ -20,9 +21,6 @@ type Position = Pick<IndexPosition, 'clusterId' | 'revision'>;
 function isIndexed({ key }: { readonly key: string }): boolean {
   return indexed.some((prefix) => key.startsWith(prefix));
 }
-
-/** Another center has written to the same database in the meantime. */
-class OvertakenError extends Error {}
 
 /**
  * Copies the store into the database, and keeps the copy up to date.
@@ -46,27 +44,23 @@ export class Projector {
   /** Follows the store until the signal aborts. Rejects with the error of the database or the store. */
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      try {
-        await this.follow(await this.begin(), signal);
-      } catch (error) {
-        if (!(error instanceof OvertakenError)) throw error;
-      }
+      const position = await this.begin();
+      if (position !== undefined) await this.follow(position, signal);
     }
   }
 
   /**
    * Finds the position to continue from. That is the position of the index, if the store still has the
-   * history after it. Otherwise a new index is made.
+   * history after it. Otherwise a new index is made. Undefined when another center was faster.
    */
-  private async begin(): Promise<Position> {
+  private async begin(): Promise<Position | undefined> {
     const stored = await this.database.writing.manager.findOneByOrFail(IndexPosition, { id: 1 });
     const { clusterId, revision } = await this.client.kv.txn().do(op.get(everything)).commit();
     const now = { clusterId: clusterId.toString(16), revision: encodeNumber(revision) };
     const isBehind = stored.clusterId === now.clusterId && stored.revision <= now.revision;
     const { clusterId: id, revision: at } = stored;
     if (isBehind && (await this.isKept(BigInt(at)))) return this.told({ clusterId: id, revision: at });
-    await this.build(stored, now, revision);
-    return this.told(now);
+    return (await this.build(stored, now, revision)) ? this.told(now) : undefined;
   }
 
   private async isKept(revision: Revision): Promise<boolean> {
@@ -74,12 +68,12 @@ export class Projector {
       await this.client.kv.get(everything, { revision });
       return true;
     } catch (error) {
-      if (error instanceof ConclaveError && error.code === 'compacted') return false;
+      if (isCompacted(error)) return false;
       throw error;
     }
   }
 
-  private build(from: Position, to: Position, revision: Revision): Promise<void> {
+  private build(from: Position, to: Position, revision: Revision): Promise<boolean> {
     return this.move(from, to, async (manager) => {
       await clearIndex(manager);
       for (const prefix of indexed) {
@@ -101,7 +95,7 @@ export class Projector {
       const next = { ...at, revision: encodeNumber(batch.revision) };
       const isDue = batch.revision - BigInt(at.revision) >= unwrittenRevisionsMax;
       if (isDue || batch.complete || batch.changes.some(isIndexed)) {
-        await this.move(at, next, (manager) => this.apply(manager, batch));
+        if (!(await this.move(at, next, (manager) => this.apply(manager, batch)))) return;
         at = next;
       }
       this.told(next);
@@ -138,16 +132,18 @@ export class Projector {
     return rows;
   }
 
-  private async move(
+  /** Resolves to false when another center has written to the same database in the meantime. */
+  private move(
     from: Position,
     to: Position,
     write: (manager: EntityManager) => Promise<void>,
-  ): Promise<void> {
-    await this.database.writing.transaction(async (manager) => {
+  ): Promise<boolean> {
+    return this.database.writing.transaction(async (manager) => {
       const { clusterId, revision } = from;
       const { affected } = await manager.update(IndexPosition, { id: 1, clusterId, revision }, to);
-      if (affected !== 1) throw new OvertakenError();
+      if (affected !== 1) return false;
       await write(manager);
+      return true;
     });
   }
 

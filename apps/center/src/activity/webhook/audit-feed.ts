@@ -1,7 +1,7 @@
-import { type WebhookPayload } from '@conclave/center-api';
+import { CenterError, type WebhookPayload } from '@conclave/center-api';
 import { type Entry } from '@conclave/client';
 import { centerPrefixes } from '@conclave/config-model';
-import { firstValueFrom, fromEvent, merge, Subject } from 'rxjs';
+import { Subject } from 'rxjs';
 import { type StoreClient } from '../../platform/runtime/runtime.js';
 import { payloadOf } from './payload.js';
 import { type Cursor } from './webhook-rows.js';
@@ -23,6 +23,7 @@ const { audit } = centerPrefixes;
 const decoder = new TextDecoder();
 const recentMax = 1_000;
 const pageSize = 200;
+const watchGap = 'the watch on the audit log had a gap; deliveries continue from their stored positions';
 
 /**
  * The audit log in revision order. A read by revision makes the store scan the whole log, so all webhooks
@@ -30,7 +31,8 @@ const pageSize = 200;
  */
 export class AuditFeed {
   private recent: readonly FeedEntry[] = [];
-  private readonly added$ = new Subject<void>();
+  /** Emits after new entries have arrived. */
+  readonly added$ = new Subject<void>();
 
   /** @param floor The current revision. Later, `recent` contains all known entries after it. */
   constructor(
@@ -38,7 +40,7 @@ export class AuditFeed {
     private floor: bigint,
   ) {}
 
-  /** Fills the buffer. Resolves when the signal aborts or the watch has a gap, which ends this feed. */
+  /** Fills the buffer. Resolves when the signal aborts. A gap in the watch ends this feed with a transient error. */
   async follow(signal: AbortSignal): Promise<void> {
     const options = {
       prefix: true,
@@ -47,7 +49,7 @@ export class AuditFeed {
       trackKeys: false,
     } as const;
     for await (const batch of this.client.watch.iterate(audit, { ...options, signal })) {
-      if (batch.cause !== 'change') return;
+      if (batch.cause !== 'change') throw new CenterError({ code: 'unavailable', message: watchGap });
       const added = batch.changes.filter((change) => change.type === 'put');
       const all = [...this.recent, ...inOrder(added)];
       this.floor = all.at(-recentMax - 1)?.revision ?? this.floor;
@@ -56,20 +58,19 @@ export class AuditFeed {
     }
   }
 
-  /** The entries after the cursor. If there are none, it waits for the next change and returns an empty page. */
-  async read(cursor: Cursor, signal: AbortSignal): Promise<FeedPage> {
+  /** The next page after the cursor. Undefined, without a delay, when there is none until `added$` emits. */
+  read(cursor: Cursor): Promise<FeedPage> | FeedPage | undefined {
     const first = cursor.key === undefined ? cursor.revision + 1n : cursor.revision;
     const isAfter = ({ revision, key }: FeedEntry): boolean =>
       revision > cursor.revision || (revision === first && key > (cursor.key ?? ''));
-    if (first <= this.floor) {
-      const { entries, end } = await this.stored(first, this.floor);
-      return { entries: entries.filter(isAfter), end };
-    }
+    if (first <= this.floor)
+      return this.stored(first, this.floor).then(({ entries, end }) => ({
+        entries: entries.filter(isAfter),
+        end,
+      }));
     const entries = this.recent.filter(isAfter);
     const last = entries.at(-1);
-    if (last !== undefined) return { entries, end: { revision: last.revision } };
-    if (!signal.aborted) await firstValueFrom(merge(this.added$, fromEvent(signal, 'abort')));
-    return { entries, end: cursor };
+    return last && { entries, end: { revision: last.revision } };
   }
 
   /** Reads current keys and not the watch history, so a compaction loses nothing. */

@@ -1,25 +1,28 @@
 import { type StateView } from '@conclave/client';
 import { Injectable, type OnModuleInit } from '@nestjs/common';
-import { map, type Observable, type Subscription } from 'rxjs';
-import { Drivers, type DriverTerm } from '../../platform/jobs/drivers.js';
+import { from, ignoreElements, map, merge, type Observable, switchMap } from 'rxjs';
+import { type Term } from '../../platform/jobs/job.js';
+import { Jobs } from '../../platform/jobs/jobs.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
+import { StoreWriter } from '../../platform/store/store-writer.js';
 import { AuditFeed } from './audit-feed.js';
-import { type DeliveryContext, DeliveryLoop } from './delivery-loop.js';
+import { type DeliveryContext, DeliveryQueue } from './delivery-queue.js';
 import { decodeWebhook, webhookRoot, type WebhookRow } from './webhook-rows.js';
 import { WebhookSender } from './webhook-sender.js';
 
 type Webhooks = StateView<WebhookRow | undefined>;
-/** By key and revision, so that a rewritten row restarts its loop. */
-type Loops = Map<string, DeliveryLoop>;
+/** By key and revision, so that a rewritten row gets a new queue. */
+type Queues = Map<string, DeliveryQueue>;
 
-/** Runs one delivery loop per webhook while this center is their elected driver. No loop waits for another. */
+/** Delivers the webhooks while this center is elected. No webhook waits for another. */
 @Injectable()
 export class WebhookDriver implements OnModuleInit {
   private readonly webhooks$: Observable<Webhooks>;
 
   constructor(
     private readonly client: StoreClient,
-    private readonly drivers: Drivers,
+    private readonly writer: StoreWriter,
+    private readonly jobs: Jobs,
     private readonly sender: WebhookSender,
     private readonly clock: CenterClock,
   ) {
@@ -28,50 +31,49 @@ export class WebhookDriver implements OnModuleInit {
   }
 
   onModuleInit(): void {
-    const isNeeded$ = this.webhooks$.pipe(map(({ entries }) => entries.size > 0));
-    this.drivers.add({ name: 'webhooks', isNeeded$, drive: (term) => this.drive(term) });
+    this.jobs.add<DeliveryQueue>({
+      name: 'webhooks',
+      electedWhile$: this.webhooks$.pipe(map(({ entries }) => entries.size > 0)),
+      trigger: (term) => from(this.contextOf(term)).pipe(switchMap((context) => this.dueQueues$(context))),
+      keyOf: ({ row }) => row.name,
+      run: (queue) => queue.step(),
+    });
   }
 
-  /** After a gap in the feed it returns, and the next term continues from the stored cursors. */
-  private async drive({ signal, fence }: DriverTerm): Promise<void> {
-    const { client, clock, sender } = this;
-    const { revision } = await client.kv.range(webhookRoot, { countOnly: true, signal });
-    const context = { client, clock, sender, fence, feed: new AuditFeed(client, revision) };
-    const loops: Loops = new Map();
-    const ended = new AbortController();
-    let watching: Subscription | undefined;
-    try {
-      await new Promise((resolve, reject) => {
-        context.feed.follow(AbortSignal.any([signal, ended.signal])).then(resolve, reject);
-        watching = this.webhooks$.subscribe({
-          next: (view) => reconcile(loops, view, context, reject),
-          error: reject,
-        });
-      });
-    } finally {
-      ended.abort();
-      watching?.unsubscribe();
-      for (const loop of loops.values()) loop.stop();
-    }
+  private async contextOf(term: Term): Promise<DeliveryContext> {
+    const { client, writer, clock, sender } = this;
+    const { revision } = await client.kv.range(webhookRoot, { countOnly: true, signal: term.signal });
+    return { client, writer, clock, sender, term, feed: new AuditFeed(client, revision) };
+  }
+
+  /** A queue that waits to repeat a delivery is not due, whatever arrives meanwhile. */
+  private dueQueues$(context: DeliveryContext): Observable<readonly DeliveryQueue[]> {
+    const queues: Queues = new Map();
+    const { feed, term } = context;
+    return merge(
+      this.webhooks$.pipe(map((view) => reconcile(queues, view, context))),
+      feed.added$.pipe(map(() => [...queues.values()].filter(({ isIdle }) => isIdle))),
+      from(feed.follow(term.signal)).pipe(ignoreElements()),
+    );
   }
 }
 
+/** @returns the new queues. */
 function reconcile(
-  loops: Loops,
+  queues: Queues,
   { entries }: Webhooks,
   context: DeliveryContext,
-  onError: (error: unknown) => void,
-): void {
+): readonly DeliveryQueue[] {
   const wanted = new Map([...entries.values()].map((entry) => [`${entry.key}@${entry.modRevision}`, entry]));
-  for (const [id, loop] of loops) {
+  for (const [id, queue] of queues) {
     if (wanted.has(id)) continue;
-    loop.stop();
-    loops.delete(id);
+    queue.stop();
+    queues.delete(id);
   }
-  for (const [id, { value: row, modRevision }] of wanted) {
-    if (row === undefined || loops.has(id)) continue;
-    const loop = new DeliveryLoop(context, row, modRevision);
-    loops.set(id, loop);
-    loop.run().catch(onError);
-  }
+  return [...wanted].flatMap(([id, { value: row, modRevision }]) => {
+    if (row === undefined || queues.has(id)) return [];
+    const queue = new DeliveryQueue(context, row, modRevision);
+    queues.set(id, queue);
+    return [queue];
+  });
 }

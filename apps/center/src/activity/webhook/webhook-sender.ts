@@ -5,6 +5,7 @@ import { type LookupFunction } from 'node:net';
 import { type WebhookAttempt } from '@conclave/center-api';
 import { Injectable } from '@nestjs/common';
 import { CenterClock } from '../../platform/runtime/runtime.js';
+import { after } from '../../platform/runtime/timing.js';
 import { type Message, signatureHeaders } from './signature.js';
 import { type WebhookRow } from './webhook-rows.js';
 import { isBlockedAddress, urlProblem } from './webhook-url.js';
@@ -34,10 +35,12 @@ export class WebhookSender {
     return new Promise((resolve) => {
       const finish = (result: Omit<WebhookAttempt, 'at'>): void => {
         resolve({ at, ...result });
-        timer.cancel();
+        timer.unsubscribe();
         request.destroy();
       };
-      const timer = this.clock.setTimer(timeoutMs, () => finish({ delivered: false, error: 'timeout' }));
+      const timer = after(this.clock, timeoutMs).subscribe(() =>
+        finish({ delivered: false, error: 'timeout' }),
+      );
       request.on('response', ({ statusCode: status = 0 }) =>
         finish({ delivered: status >= 200 && status < 300, status }),
       );

@@ -10,10 +10,11 @@ import {
 import { compare, type Entry, op } from '@conclave/client';
 import { checkedName } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
-import { type Principal } from '../../platform/access/principal.js';
-import { AuditWriter } from '../../platform/audit-log/audit-writer.js';
 import { Catalogue } from '../../catalogue/catalogue.js';
+import { type Principal } from '../../platform/access/principal.js';
+import { audited } from '../../platform/audit-log/audit-entry.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
+import { StoreWriter } from '../../platform/store/store-writer.js';
 import { messageOf } from './payload.js';
 import { newSecret } from './signature.js';
 import {
@@ -35,7 +36,7 @@ const idle: WebhookDelivery = { state: 'idle', delivered: 0, dropped: 0 };
 export class WebhookService {
   constructor(
     private readonly client: StoreClient,
-    private readonly audit: AuditWriter,
+    private readonly writer: StoreWriter,
     private readonly sender: WebhookSender,
     private readonly clock: CenterClock,
     private readonly catalogue: Catalogue,
@@ -56,21 +57,20 @@ export class WebhookService {
     principal.checkAdministrator();
     const row = await this.newRow(webhook);
     const { name, url, secret } = row;
-    const { succeeded } = await this.client.kv
-      .txn()
-      .if(compare.createRevision(webhookRoot + name).equals(0n))
-      .do(
+    const revision = await this.writer.commit(
+      [compare.createRevision(webhookRoot + name).equals(0n)],
+      [
         op.put(webhookRoot + name, encodeWebhook(row)),
         op.delete(progressRoot + name),
         // The path and the query can contain a token.
-        this.audit.operation(principal.actor, {
+        audited(principal.actor, {
           action: 'webhook-created',
           subject: name,
           detail: new URL(url).origin,
         }),
-      )
-      .commit();
-    if (succeeded) return { ...viewOf(row, idle), secret };
+      ],
+    );
+    if (revision !== undefined) return { ...viewOf(row, idle), secret };
     const message = `webhook ${name} already exists; nothing was changed; choose another name or delete it first`;
     throw new CenterError({ code: 'already-exists', field: 'name', message });
   }
@@ -81,7 +81,7 @@ export class WebhookService {
     const entry = await kv.get(webhookRoot + name);
     const row = entry === null ? undefined : decodeWebhook(entry.text);
     if (entry === null || row === undefined) throw notFound(name);
-    await this.audit.record(principal.actor, { action: 'webhook-tested', subject: name });
+    await this.writer.record(principal.actor, { action: 'webhook-tested', subject: name });
     const timestamp = new Date(this.clock.wall()).toISOString();
     const data = { namespaces: [], by: principal.actor };
     const attempt = await this.sender.send(
@@ -92,27 +92,25 @@ export class WebhookService {
     if (attempt.delivered && (state === 'retrying' || state === 'failed')) {
       // A new revision of the row makes the driver retry now, and clears the state `failed`.
       const isUnchanged = compare.modRevision(entry.key).equals(entry.modRevision);
-      await kv
-        .txn()
-        .if(isUnchanged)
-        .do(op.put(entry.key, encodeWebhook({ ...row, recoveredFrom: lastAttempt?.at })))
-        .commit();
+      await this.writer.commit(
+        [isUnchanged],
+        [op.put(entry.key, encodeWebhook({ ...row, recoveredFrom: lastAttempt?.at }))],
+      );
     }
     return attempt;
   }
 
   async delete(principal: Principal, name: string): Promise<void> {
     principal.checkAdministrator();
-    const { succeeded } = await this.client.kv
-      .txn()
-      .if(compare.createRevision(webhookRoot + name).greaterThan(0n))
-      .do(
+    const revision = await this.writer.commit(
+      [compare.createRevision(webhookRoot + name).greaterThan(0n)],
+      [
         op.delete(webhookRoot + name),
         op.delete(progressRoot + name),
-        this.audit.operation(principal.actor, { action: 'webhook-deleted', subject: name }),
-      )
-      .commit();
-    if (!succeeded) throw notFound(name);
+        audited(principal.actor, { action: 'webhook-deleted', subject: name }),
+      ],
+    );
+    if (revision === undefined) throw notFound(name);
   }
 
   private async newRow({ name, url, envs, apps, events }: CreateWebhook): Promise<WebhookRow> {

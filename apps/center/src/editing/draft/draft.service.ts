@@ -29,16 +29,17 @@ import {
   notesAfter,
   parseDocument,
   parseRef,
+  refText,
   wholeDocument,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
-import { type Principal } from '../../platform/access/principal.js';
+import { ReleaseDigests } from '../../activity/history/release-digests.js';
+import { Catalogue } from '../../catalogue/catalogue.js';
 import { DeclaredSecrets } from '../../fleet/declared/declared-secrets.js';
 import { maskedDraft, withInheritedSecrets, withSecretPaths } from '../../fleet/declared/masked-documents.js';
-import { AuditWriter } from '../../platform/audit-log/audit-writer.js';
-import { Catalogue } from '../../catalogue/catalogue.js';
-import { ReleaseDigests } from '../../activity/history/release-digests.js';
 import { DocumentSecrets } from '../../pipeline/keys/document-secrets.js';
+import { type Principal } from '../../platform/access/principal.js';
+import { audited } from '../../platform/audit-log/audit-entry.js';
 import { changedValues, shownChange } from '../../platform/namespace/changed-values.js';
 import { checkNotDeleted, isDeletedError, notDeleted } from '../../platform/namespace/deleted.js';
 import { includesRef } from '../../platform/namespace/dependents.js';
@@ -49,16 +50,11 @@ import {
   readNamespace,
   type StoredNamespace,
 } from '../../platform/namespace/stored-namespace.js';
+import { KeyedQueue } from '../../platform/runtime/keyed-queue.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
+import { StoreWriter } from '../../platform/store/store-writer.js';
 import { checkBaseCount, checkLimits, checkSize } from './draft-limits.js';
 import { effectiveDraft, type EffectiveDraft } from './effective-draft.js';
-import { KeyedQueue } from './keyed-queue.js';
-
-/**
- * An edit is retried when a release or another center writes first. Each lost attempt means that another write
- * succeeded, so this is the number of concurrent writes that an edit is certain to outlast.
- */
-const attemptsMax = 500;
 
 export type TextChange = (before: DocumentText, stored: StoredNamespace) => string | Promise<string>;
 
@@ -83,7 +79,7 @@ export class DraftService {
     private readonly client: StoreClient,
     private readonly catalogue: Catalogue,
     private readonly clock: CenterClock,
-    private readonly audit: AuditWriter,
+    private readonly writer: StoreWriter,
     private readonly digests: ReleaseDigests,
     private readonly secrets: DocumentSecrets,
     private readonly declaredSecrets: DeclaredSecrets,
@@ -192,9 +188,9 @@ export class DraftService {
     chosenPaths: readonly string[] = [],
   ): Promise<DraftDocument> {
     principal.check('editor', [id]);
-    return this.editQueue.run(draftKey(id), () =>
-      this.applyEdits(id, change, new Set(chosenPaths), principal),
-    );
+    const attempt = (): Promise<DraftDocument | undefined> =>
+      this.applyEdits(id, change, new Set(chosenPaths), principal);
+    return this.editQueue.run(draftKey(id), () => this.writer.retry(`the draft of ${refText(id)}`, attempt));
   }
 
   private async applyEdits(
@@ -202,36 +198,31 @@ export class DraftService {
     change: TextChange,
     chosenPaths: ReadonlySet<string>,
     principal: Principal,
-  ): Promise<DraftDocument> {
-    for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
-      const stored = await this.writable(principal, id);
-      const draft = await effectiveDraft(this.client, stored);
-      const before = draft ?? inForceText(stored);
-      const { format, extends: below } = before;
-      const next = { format, extends: below, content: await editedContent(before, stored, change) };
-      const isConflicting = draft?.conflicts.some(({ path }) => !chosenPaths.has(path)) === true;
-      const base = isConflicting ? { basedOn: stored.draft!.row.basedOn } : {};
-      const written = await this.write(stored, { ...next, ...base }, principal.actor);
-      if (written !== undefined) return written;
-    }
-    throw draftMoved(id);
+  ): Promise<DraftDocument | undefined> {
+    const stored = await this.writable(principal, id);
+    const draft = await effectiveDraft(this.client, stored);
+    const before = draft ?? inForceText(stored);
+    const { format, extends: below } = before;
+    const next = { format, extends: below, content: await editedContent(before, stored, change) };
+    const isConflicting = draft?.conflicts.some(({ path }) => !chosenPaths.has(path)) === true;
+    const base = isConflicting ? { basedOn: stored.draft!.row.basedOn } : {};
+    return this.write(stored, { ...next, ...base }, principal.actor);
   }
 
   /** @param seen the revision of the draft that the user has read. */
   async discard(principal: Principal, id: NamespaceId, seen: Int64): Promise<void> {
     principal.check('editor', [id]);
     const { env, app, namespace } = id;
-    const audit = this.audit.operation(principal.actor, { action: 'draft-discarded', env, app, namespace });
-    const { succeeded } = await this.client.kv
-      .txn()
-      .if(
+    const audit = audited(principal.actor, { action: 'draft-discarded', env, app, namespace });
+    const revision = await this.writer.commit(
+      [
         compare.modRevision(draftKey(id)).equals(BigInt(seen)),
         compare.exists(draftKey(id)),
         ...notDeleted(id),
-      )
-      .do(op.delete(draftKey(id)), audit)
-      .commit();
-    if (succeeded) return;
+      ],
+      [op.delete(draftKey(id)), audit],
+    );
+    if (revision !== undefined) return;
     await checkNotDeleted(this.client, [id]);
     throw draftMoved(id);
   }
@@ -269,17 +260,16 @@ export class DraftService {
     const key = draftKey(id);
     const { row, value } = fittedRow(key, noted, note);
     const keysUnchanged = await this.secrets.checkDraft(stored, next);
-    const { succeeded, revision } = await this.client.kv
-      .txn()
-      .if(
+    const revision = await this.writer.commit(
+      [
         compare.modRevision(key).equals(draft?.revision ?? 0n),
         compare.modRevision(currentKey(id)).equals(current?.revision ?? 0n),
         ...notDeleted(id),
         ...keysUnchanged,
-      )
-      .do(op.put(key, value))
-      .commit();
-    if (!succeeded) return undefined;
+      ],
+      [op.put(key, value)],
+    );
+    if (revision === undefined) return undefined;
     const shown = await this.shown({ ...stored, draft: { row, revision } });
     return shown === null ? undefined : maskedDraft(shown, await this.declaredSecrets.of(id));
   }
@@ -373,7 +363,7 @@ async function editedContent(
     return await change(before, stored);
   } catch (error) {
     const problem = problemOf(before);
-    if (problem === undefined || (error as Error).message !== problem) throw error;
+    if (problem === undefined || !(error instanceof ConfigModelError)) throw error;
     const message = `the draft is invalid (${problem}); nothing was changed; correct its text first`;
     throw new CenterError({ code: 'invalid', message }, { cause: error });
   }

@@ -1,5 +1,5 @@
 import { CenterError, type DeletedObject, restorableDays } from '@conclave/center-api';
-import { compare, type Comparison, op, type Operation, type Revision } from '@conclave/client';
+import { compare, type Comparison, op, type Revision } from '@conclave/client';
 import {
   type CatalogueObject,
   decodeTombstone,
@@ -11,20 +11,19 @@ import {
   type Usage,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
-import { type Principal } from '../../platform/access/principal.js';
-import { AuditWriter } from '../../platform/audit-log/audit-writer.js';
 import { Catalogue } from '../../catalogue/catalogue.js';
+import { type Principal } from '../../platform/access/principal.js';
+import { audited } from '../../platform/audit-log/audit-entry.js';
 import { checkNotDeleted, deletedError, notDeleted, objectText } from '../../platform/namespace/deleted.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { LiveRows } from '../../platform/store/live-rows.js';
+import { StoreWriter, type Write } from '../../platform/store/store-writer.js';
 import { Tombstones } from '../../platform/store/tombstones.js';
 import { configRoot, instanceRoot } from './object-keys.js';
 import { checkNoRollout } from './rollout-check.js';
 import { linksOf, readsOfReport, UsageNames, usagesOf, usageText } from './usages.js';
 
 export const dayMs = 86_400_000;
-/** Each lost attempt means that another write succeeded. */
-const attemptsMax = 50;
 const namedMax = 10;
 
 /** Deletes, lists and restores environments, apps and namespaces. */
@@ -36,7 +35,7 @@ export class DeletionService {
     private readonly tombstones: Tombstones,
     private readonly catalogue: Catalogue,
     private readonly clock: CenterClock,
-    private readonly audit: AuditWriter,
+    private readonly writer: StoreWriter,
   ) {}
 
   async list(principal: Principal): Promise<readonly DeletedObject[]> {
@@ -56,7 +55,7 @@ export class DeletionService {
     checkOwner(principal, object);
     const key = tombstoneKey(object);
     const names = new UsageNames(this.client, principal);
-    for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
+    return this.writer.retry(objectText(object), async () => {
       const stored = await this.client.kv.get(key);
       const before = stored === null ? undefined : decodeTombstone(stored.text);
       if (before === undefined) await this.catalogue.require(object, principal);
@@ -68,11 +67,10 @@ export class DeletionService {
       const isWritten = await this.commit(
         [compare.modRevision(key).equals(stored?.modRevision ?? 0n), noNewLinks],
         op.put(key, encodeTombstone(row)),
-        this.audit.operation(principal.actor, { action: `${object.kind}-deleted`, ...objectPlace(object) }),
+        audited(principal.actor, { action: `${object.kind}-deleted`, ...objectPlace(object) }),
       );
-      if (isWritten) return shown(object, row, names);
-    }
-    throw busy(object);
+      return isWritten ? shown(object, row, names) : undefined;
+    });
   }
 
   /** @throws CenterError `not-found` (rejects) once the purge has begun, or while its app is deleted. */
@@ -80,7 +78,7 @@ export class DeletionService {
     checkOwner(principal, object);
     const key = tombstoneKey(object);
     const parent = object.kind === 'namespace' ? { app: object.app } : {};
-    for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
+    await this.writer.retry(objectText(object), async () => {
       const stored = await this.client.kv.get(key);
       await checkNotDeleted(this.client, [parent]);
       if (stored === null) throw notRestorable(object);
@@ -89,11 +87,10 @@ export class DeletionService {
       const isWritten = await this.commit(
         [compare.modRevision(key).equals(stored.modRevision), ...notDeleted(parent)],
         op.delete(key),
-        this.audit.operation(principal.actor, { action: `${object.kind}-restored`, ...objectPlace(object) }),
+        audited(principal.actor, { action: `${object.kind}-restored`, ...objectPlace(object) }),
       );
-      if (isWritten) return;
-    }
-    throw busy(object);
+      return isWritten ? true : undefined;
+    });
   }
 
   /**
@@ -127,17 +124,10 @@ export class DeletionService {
     return entries.reduce((last, { modRevision }) => (modRevision > last ? modRevision : last), 0n);
   }
 
-  private async commit(
-    conditions: readonly Comparison[],
-    ...operations: readonly Operation[]
-  ): Promise<boolean> {
-    const { succeeded, revision } = await this.client.kv
-      .txn()
-      .if(...conditions)
-      .do(...operations)
-      .commit();
-    if (succeeded) this.tombstones.wrote(revision);
-    return succeeded;
+  private async commit(conditions: readonly Comparison[], ...operations: readonly Write[]): Promise<boolean> {
+    const revision = await this.writer.commit(conditions, operations);
+    if (revision !== undefined) this.tombstones.wrote(revision);
+    return revision !== undefined;
   }
 }
 
@@ -173,9 +163,4 @@ async function inUse(
 function notRestorable(object: CatalogueObject): CenterError {
   const message = `${objectText(object)} is not deleted, or has already been purged; nothing was changed; to list what you can restore, run: conclave config deleted`;
   return new CenterError({ code: 'not-found', message });
-}
-
-function busy(object: CatalogueObject): CenterError {
-  const message = `${objectText(object)} could not be checked because of concurrent changes; nothing was changed; retry`;
-  return new CenterError({ code: 'conflict', message });
 }

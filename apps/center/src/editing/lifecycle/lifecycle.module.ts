@@ -1,5 +1,4 @@
 import { Module } from '@nestjs/common';
-import { AuditLogModule } from '../../platform/audit-log/audit-log.module.js';
 import { CatalogueModule } from '../../catalogue/catalogue.module.js';
 import { KeysModule } from '../../pipeline/keys/keys.module.js';
 import { MemberModule } from '../../platform/member/member.module.js';
@@ -13,7 +12,7 @@ import { ReaderWatch } from './reader-watch.js';
 import { RowCopier } from './row-copier.js';
 
 @Module({
-  imports: [AuditLogModule, CatalogueModule, KeysModule, MemberModule, StoreModule],
+  imports: [CatalogueModule, KeysModule, MemberModule, StoreModule],
   controllers: [LifecycleController],
   providers: [CloneService, DeletionService, Purger, PurgeSteps, ReaderWatch, RowCopier],
   exports: [PurgeSteps],

@@ -1,7 +1,6 @@
 import { parseGrant } from '@conclave/center-api';
 import { compare, op, type Operation, type Revision } from '@conclave/client';
 import {
-  type Actor,
   type CatalogueObject,
   centerPrefixes,
   decodeTombstone,
@@ -17,13 +16,15 @@ import {
   type Usage,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
-import { AuditWriter } from '../../platform/audit-log/audit-writer.js';
 import { secretFlagsRoot } from '../../fleet/declared/secret-flags.js';
-import { RefusedCallError } from '../../platform/member/member-calls.js';
-import { StoreUsers } from '../../platform/member/store-users.js';
-import { CenterClock, Member, StoreClient } from '../../platform/runtime/runtime.js';
-import { type Tombstone, Tombstones } from '../../platform/store/tombstones.js';
 import { placeOf } from '../../identity/token/token-names.js';
+import { audited, centerActor } from '../../platform/audit-log/audit-entry.js';
+import { StoreUsers } from '../../platform/member/store-users.js';
+import { objectText } from '../../platform/namespace/deleted.js';
+import { CenterClock, Member, StoreClient } from '../../platform/runtime/runtime.js';
+import { tolerate } from '../../platform/store/store-errors.js';
+import { StoreWriter, type Write } from '../../platform/store/store-writer.js';
+import { type Tombstone, Tombstones } from '../../platform/store/tombstones.js';
 import {
   below,
   configRoot,
@@ -35,7 +36,6 @@ import {
   releaseRoot,
 } from './object-keys.js';
 
-const byCenter: Actor = { kind: 'program', name: 'conclave center', verified: true };
 const decisionRoot = '/conclave/sharing/decisions/';
 const keysPerStep = 200;
 
@@ -51,7 +51,7 @@ export class PurgeSteps {
     private readonly users: StoreUsers,
     private readonly member: Member,
     private readonly clock: CenterClock,
-    private readonly audit: AuditWriter,
+    private readonly writer: StoreWriter,
   ) {}
 
   /** @param revision the revision of the use. One from before the deletion is ignored. */
@@ -61,7 +61,7 @@ export class PurgeSteps {
       object,
       (row) =>
         revision > row.unusedAt ? { ...row, suspended: { ...usage, at: this.clock.wall() } } : undefined,
-      this.audit.operation(byCenter, event),
+      audited(centerActor, event),
     );
   }
 
@@ -81,14 +81,14 @@ export class PurgeSteps {
     for (const step of await this.accountSteps(object)) {
       // Users and roles cannot be part of a transaction.
       if ((await this.client.kv.get(key))?.modRevision !== revision) return;
-      await step().catch((error: unknown) => {
-        if (!isAlreadyGone(error)) throw error;
-      });
+      // Another center may have removed it first.
+      await step().catch(tolerate('UserNotFound', 'RoleNotFound', 'PermissionNotGranted'));
     }
     const event = { action: `${object.kind}-purged`, ...objectPlace(object) } as const;
-    // The audit entry is built first, so that the record's time covers it.
-    const entry = this.audit.operation(byCenter, event);
-    const record = op.put(purgedKey(object), encodeTombstone({ ...row, purgeAt: this.clock.wall() }));
+    // The record's time covers the audit entry.
+    const purgeAt = this.clock.wall();
+    const entry = audited(centerActor, event, purgeAt);
+    const record = op.put(purgedKey(object), encodeTombstone({ ...row, purgeAt }));
     const ended = await this.commit(
       object,
       revision,
@@ -114,11 +114,17 @@ export class PurgeSteps {
 
   /** @returns false (resolves) when another center has completed the purge. */
   private async deleteRows(object: CatalogueObject, revision: Revision, range: KeyRange): Promise<boolean> {
+    for await (const step of this.deletionsOf(range))
+      if ((await this.commit(object, revision, step)) === undefined) return false;
+    return true;
+  }
+
+  /** Each step deletes the first keys that are left. */
+  private async *deletionsOf(range: KeyRange): AsyncGenerator<Operation> {
     for (;;) {
       const last = (await keysIn(this.client, range, keysPerStep)).at(-1);
-      if (last === undefined) return true;
-      const step = op.delete(range.key, { rangeEnd: `${last}\0` });
-      if ((await this.commit(object, revision, step)) === undefined) return false;
+      if (last === undefined) return;
+      yield op.delete(range.key, { rangeEnd: `${last}\0` });
     }
   }
 
@@ -144,41 +150,32 @@ export class PurgeSteps {
   private async update(
     object: CatalogueObject,
     change: (row: TombstoneRow) => TombstoneRow | undefined,
-    ...more: readonly Operation[]
+    ...more: readonly Write[]
   ): Promise<void> {
-    for (;;) {
+    await this.writer.retry(objectText(object), async () => {
       const stored = await this.client.kv.get(tombstoneKey(object));
-      if (stored === null) return;
+      if (stored === null) return true;
       const before = decodeTombstone(stored.text);
       const row = before.isPurging || before.suspended !== undefined ? undefined : change(before);
-      if (row === undefined) return;
+      if (row === undefined) return true;
       const revision = await this.commit(
         object,
         stored.modRevision,
         op.put(stored.key, encodeTombstone(row)),
         ...more,
       );
-      if (revision !== undefined) return this.tombstones.wrote(revision);
-    }
+      if (revision !== undefined) this.tombstones.wrote(revision);
+      return revision;
+    });
   }
 
-  private async commit(
+  private commit(
     object: CatalogueObject,
     seen: Revision,
-    ...operations: readonly Operation[]
+    ...operations: readonly Write[]
   ): Promise<Revision | undefined> {
-    const { succeeded, revision } = await this.client.kv
-      .txn()
-      .if(compare.modRevision(tombstoneKey(object)).equals(seen))
-      .do(...operations)
-      .commit();
-    return succeeded ? revision : undefined;
+    return this.writer.commit([compare.modRevision(tombstoneKey(object)).equals(seen)], operations);
   }
-}
-
-/** Another center removed the same user, role or permission first. */
-function isAlreadyGone(error: unknown): boolean {
-  return error instanceof RefusedCallError && /not found|not granted/.test(error.message);
 }
 
 /** True for the key of a permission that lies within an object's configuration or releases. */

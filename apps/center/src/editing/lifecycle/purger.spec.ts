@@ -8,16 +8,12 @@ import {
   after,
   billing,
   billingNamespace,
-  center,
-  client,
   closeAll,
-  defects,
   deletions,
   failure,
   keysWith,
   limits,
   names,
-  now,
   open,
   owner,
   prodEnv,
@@ -77,7 +73,7 @@ describe('purging', () => {
     await expect(deletions().restore(root, object)).rejects.toEqual(failure('not-found', /being purged/));
     await closeAll();
     crash.mockRestore();
-    expect(defects.splice(0)).toContainEqual(new Error('crash'));
+    expect(defects.splice(0)).toContainEqual(expect.stringMatching(/job purge failed.*Error: crash/));
     await open();
     await expect.poll(() => keysWith('/old')).toEqual(['/conclave/meta/purged/app/old']);
   });

@@ -1,10 +1,10 @@
-import { CenterError } from '@conclave/center-api';
-import { isConclaveError, type Timer } from '@conclave/client';
-import { Injectable, type OnModuleDestroy, type OnModuleInit } from '@nestjs/common';
-import { filter, type Subscription } from 'rxjs';
+import { type StateView } from '@conclave/client';
 import { centerPrefixes } from '@conclave/config-model';
-import { CenterClock, DefectLog } from '../../platform/runtime/runtime.js';
-import { LiveRows } from '../../platform/store/live-rows.js';
+import { Injectable, type OnModuleDestroy, type OnModuleInit } from '@nestjs/common';
+import { map } from 'rxjs';
+import { type JobQueue, Jobs } from '../../platform/jobs/jobs.js';
+import { CenterClock } from '../../platform/runtime/runtime.js';
+import { type LiveRow, LiveRows } from '../../platform/store/live-rows.js';
 import { Tombstones } from '../../platform/store/tombstones.js';
 import { PurgeSteps } from './purge-steps.js';
 import { ReaderWatch } from './reader-watch.js';
@@ -18,11 +18,7 @@ export const purgeIntervalMs = 5 * 60_000;
  */
 @Injectable()
 export class Purger implements OnModuleInit, OnModuleDestroy {
-  private changes: Subscription | undefined;
-  private timer: Timer | undefined;
-  private last: Promise<void> = Promise.resolve();
-  private isQueued = false;
-  private isStopped = false;
+  private queue: JobQueue<void> | undefined;
 
   constructor(
     private readonly rows: LiveRows,
@@ -30,47 +26,39 @@ export class Purger implements OnModuleInit, OnModuleDestroy {
     private readonly readers: ReaderWatch,
     private readonly steps: PurgeSteps,
     private readonly clock: CenterClock,
-    private readonly defects: DefectLog,
+    private readonly jobs: Jobs,
   ) {}
 
   onModuleInit(): void {
-    this.changes = this.rows
-      .views$('catalogue')
-      .pipe(filter(({ changed }) => [...changed].some((key) => key.startsWith(centerPrefixes.deleted))))
-      // Requests to the center report a watch that the store denies.
-      .subscribe({ next: () => void this.run(), error: () => undefined });
+    const isAboutDeletion = ({ changed }: StateView<LiveRow>): boolean =>
+      [...changed].some((key) => key.startsWith(centerPrefixes.deleted));
+    this.queue = this.jobs.add({
+      name: 'purge',
+      trigger: () =>
+        this.rows.views$('catalogue').pipe(map((view) => (isAboutDeletion(view) ? [undefined] : []))),
+      run: () => this.pass(),
+    });
   }
 
   onModuleDestroy(): void {
-    this.isStopped = true;
-    this.changes?.unsubscribe();
-    this.timer?.cancel();
     this.readers.stop();
   }
 
-  /** Queues a pass, and resolves after it. A failed pass is retried after the interval. */
-  run(): Promise<void> {
-    if (this.isQueued) return this.last;
-    this.isQueued = true;
-    this.last = this.last.then(async () => {
-      this.isQueued = false;
-      this.timer?.cancel();
-      const isPending = !this.isStopped && (await this.pass().catch((error: unknown) => this.failed(error)));
-      if (!isPending || this.isStopped) this.readers.stop();
-      else this.timer = this.clock.setTimer(purgeIntervalMs, () => void this.run());
-    });
-    return this.last;
+  /** Queues a pass, and resolves after it. */
+  async run(): Promise<void> {
+    await this.queue?.push();
   }
 
-  /** @returns whether a purge was pending (resolves). */
-  private async pass(): Promise<boolean> {
+  /** @returns the time until the next pass, while a purge is pending (resolves). */
+  private async pass(): Promise<number | void> {
     const pending = (await this.tombstones.read()).all.filter(({ row }) => row.suspended === undefined);
-    if (pending.length === 0) return false;
+    if (pending.length === 0) return this.readers.stop();
     // Only what was due before the reports were checked can be purged.
     const now = this.clock.wall();
     await this.readers.catchUp(pending.map(({ row }) => row.unusedAt).reduce((a, b) => (a < b ? a : b)));
     const links = linksOf(await this.rows.view('config'), await this.tombstones.read());
     // A tombstone that `catchUp` has changed has a newer revision, so its purge does not begin.
+    const failures: unknown[] = [];
     for (const tombstone of pending) {
       const { object, row } = tombstone;
       // A dependent can return by being restored or suspended, or through a center of an earlier version.
@@ -78,16 +66,10 @@ export class Purger implements OnModuleInit, OnModuleDestroy {
       if (dependent !== undefined) await this.steps.suspend(object, dependent, row.unusedAt + 1n);
       else if (row.isPurging || row.purgeAt <= now) {
         // One failing purge must not hold up the others.
-        await this.steps.purge(tombstone).catch((error: unknown) => this.failed(error));
+        await this.steps.purge(tombstone).catch((error: unknown) => failures.push(error));
       }
     }
-    return true;
-  }
-
-  private failed(error: unknown): true {
-    const isOutage =
-      error instanceof CenterError ? error.code === 'unavailable' : isConclaveError(error) && error.retryable;
-    if (!isOutage && !this.isStopped) this.defects.report(error);
-    return true;
+    if (failures.length > 0) throw failures[0];
+    return purgeIntervalMs;
   }
 }

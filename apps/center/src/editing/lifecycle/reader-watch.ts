@@ -1,7 +1,8 @@
-import { type Revision, type RevisionBatch } from '@conclave/client';
+import { op, type Revision, type RevisionBatch } from '@conclave/client';
 import { Injectable } from '@nestjs/common';
 import { BehaviorSubject, concatMap, filter, firstValueFrom, type Subscription } from 'rxjs';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
+import { StoreWriter } from '../../platform/store/store-writer.js';
 import { Tombstones } from '../../platform/store/tombstones.js';
 import { dayMs } from './deletion.service.js';
 import { PurgeSteps } from './purge-steps.js';
@@ -27,6 +28,7 @@ export class ReaderWatch {
 
   constructor(
     private readonly client: StoreClient,
+    private readonly writer: StoreWriter,
     private readonly tombstones: Tombstones,
     private readonly steps: PurgeSteps,
     private readonly clock: CenterClock,
@@ -44,7 +46,7 @@ export class ReaderWatch {
       this.watch = this.follow(checkpoint > since ? checkpoint : since);
     }
     const { checked } = this.watch;
-    const { revision } = await this.client.kv.put(checkpointKey, checked.value.toString());
+    const revision = await this.writer.write(op.put(checkpointKey, checked.value.toString()));
     await firstValueFrom(checked.pipe(filter((each) => each >= revision)));
   }
 

@@ -19,14 +19,15 @@ import {
   refText,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
-import { type Principal } from '../../platform/access/principal.js';
-import { fittedRow } from '../draft/draft.service.js';
 import { DocumentSecrets } from '../../pipeline/keys/document-secrets.js';
+import { type Principal } from '../../platform/access/principal.js';
 import { notDeleted } from '../../platform/namespace/deleted.js';
 import { isSharedWith } from '../../platform/namespace/sharing.js';
 import { readNamespace } from '../../platform/namespace/stored-namespace.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
+import { StoreWriter } from '../../platform/store/store-writer.js';
 import { Tombstones } from '../../platform/store/tombstones.js';
+import { fittedRow } from '../draft/draft.service.js';
 
 interface Cloning {
   readonly source: CatalogueObject;
@@ -43,6 +44,7 @@ export interface Copied {
 export class RowCopier {
   constructor(
     private readonly client: StoreClient,
+    private readonly writer: StoreWriter,
     private readonly tombstones: Tombstones,
     private readonly clock: CenterClock,
     private readonly secrets: DocumentSecrets,
@@ -72,12 +74,11 @@ export class RowCopier {
     const { format, description } = decodeNamespace(entry.text);
     const row = { createdAt: this.clock.wall(), createdBy: by, format, description, public: false };
     const to = moved(from, cloning);
-    const { succeeded, revision } = await this.client.kv
-      .txn()
-      .if(compare.missing(namespaceKey(to)), ...notDeleted(to))
-      .do(op.put(namespaceKey(to), encodeCatalogueRow(row)))
-      .commit();
-    if (succeeded) this.tombstones.wrote(revision);
+    const revision = await this.writer.commit(
+      [compare.missing(namespaceKey(to)), ...notDeleted(to)],
+      [op.put(namespaceKey(to), encodeCatalogueRow(row))],
+    );
+    if (revision !== undefined) this.tombstones.wrote(revision);
   }
 
   private async draft(from: NamespaceId, cloning: Cloning, principal: Principal): Promise<Copied> {
@@ -94,18 +95,17 @@ export class RowCopier {
     const note = { by, at: this.clock.wall() };
     const changes = notesAfter(undefined, undefined, text, note);
     const row = { ...text, extends: allowed, basedOn: 0n, changes, savedAt: note.at, savedBy: by };
-    const { succeeded } = await this.client.kv
-      .txn()
-      .if(compare.missing(draftKey(to)), compare.missing(currentKey(to)), ...notDeleted(to))
-      .do(op.put(draftKey(to), fittedRow(draftKey(to), row, note).value))
-      .commit();
+    const revision = await this.writer.commit(
+      [compare.missing(draftKey(to)), compare.missing(currentKey(to)), ...notDeleted(to)],
+      [op.put(draftKey(to), fittedRow(draftKey(to), row, note).value)],
+    );
     const warnings = bases
       .filter((base) => !allowed.includes(base))
       .map((base): CloneWarning => ({ ...to, kind: 'link-removed', base: refText(base) }));
     const ciphertexts = original.content.match(/\benc:v\d+:[\w.:-]*/g) ?? [];
     if (ciphertexts.some((each) => text.content.includes(each))) warnings.push({ ...to, kind: 'encrypted' });
     // An interrupted run has lost its warnings, so a repeated one gives them again.
-    return { outcome: succeeded ? 'draft' : 'skipped', warnings };
+    return { outcome: revision !== undefined ? 'draft' : 'skipped', warnings };
   }
 
   /** Every link of a clone is new, so a private link that the source may keep is not copied. */

@@ -8,12 +8,13 @@ import {
 } from '@conclave/center-api';
 import { type AppId } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
-import { type Principal } from '../../platform/access/principal.js';
-import { AuditWriter } from '../../platform/audit-log/audit-writer.js';
 import { Catalogue } from '../../catalogue/catalogue.js';
 import { KeyCopies } from '../../pipeline/keys/key-copies.js';
-import { KeyStore, retried } from '../../pipeline/keys/key-store.js';
+import { KeyStore } from '../../pipeline/keys/key-store.js';
+import { type Principal } from '../../platform/access/principal.js';
+import { audited } from '../../platform/audit-log/audit-entry.js';
 import { LiveRows, ofKind } from '../../platform/store/live-rows.js';
+import { StoreWriter } from '../../platform/store/store-writer.js';
 
 /** The keys that instances get as `CONCLAVE_SECRET_KEY`. One decrypts all of its app's namespaces. */
 @Injectable()
@@ -23,7 +24,7 @@ export class AppKeyService {
     private readonly rows: LiveRows,
     private readonly keys: KeyStore,
     private readonly copies: KeyCopies,
-    private readonly audit: AuditWriter,
+    private readonly writer: StoreWriter,
   ) {}
 
   async list(principal: Principal, owner: AppId): Promise<AppKeys> {
@@ -44,22 +45,24 @@ export class AppKeyService {
     const { id, bytes } = (await this.keys.unwrap(await this.keys.ensure(owner))).at(-1)!;
     // Completes an interrupted rotation, so that the key works as soon as anyone has it.
     await this.copies.rewrap(owner);
-    await this.audit.record(principal.actor, { action: 'app-key-revealed', ...owner, subject: id });
+    await this.writer.record(principal.actor, { action: 'app-key-revealed', ...owner, subject: id });
     return { id, value: `${id}:${Buffer.from(bytes).toString('base64url')}` };
   }
 
   async rotate(principal: Principal, owner: AppId): Promise<RevealedAppKey> {
     principal.check('admin', [{ ...owner, namespace: '*' }]);
     await this.require(principal, owner);
-    const operations = [this.audit.operation(principal.actor, { action: 'key-rotated', ...owner })];
-    await retried(async () => this.keys.change(await this.keys.read(owner), { addsKey: true, operations }));
+    const operations = [audited(principal.actor, { action: 'key-rotated', ...owner })];
+    await this.writer.retry('the keys', async () =>
+      this.keys.change(await this.keys.read(owner), { addsKey: true, operations }),
+    );
     return this.reveal(principal, owner);
   }
 
   async retire(principal: Principal, owner: AppId, { force }: RetireAppKeys): Promise<RetiredKeys> {
     principal.check('admin', [{ ...owner, namespace: '*' }]);
     await this.require(principal, owner);
-    return retried(async () => {
+    return this.writer.retry('the keys', async () => {
       const stored = await this.keys.read(owner);
       const retired = stored.keys.slice(0, -1).map(({ id }) => id);
       if (retired.length === 0) return { retired };
@@ -68,7 +71,7 @@ export class AppKeyService {
       // The copies come first: afterwards, only the retired keys could still unwrap some of them.
       await this.copies.rewrap(owner, retired);
       const event = { action: 'keys-retired', ...owner, detail: retired.join(', ') } as const;
-      const operations = [this.audit.operation(principal.actor, event)];
+      const operations = [audited(principal.actor, event)];
       if ((await this.keys.change(stored, { row: { keys }, operations })) === undefined) return undefined;
       // A copy that was written in between has the retired keys too.
       await this.copies.rewrap(owner);

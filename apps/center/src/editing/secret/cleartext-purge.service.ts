@@ -13,17 +13,18 @@ import {
   secretsOf,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
-import { type Principal } from '../../platform/access/principal.js';
-import { AuditWriter } from '../../platform/audit-log/audit-writer.js';
 import { currentText } from '../../pipeline/keys/document-secrets.js';
 import { cleartextAt } from '../../pipeline/keys/namespace-cipher.js';
+import { readInForce } from '../../pipeline/publishing/in-force.js';
+import { type Principal } from '../../platform/access/principal.js';
+import { audited } from '../../platform/audit-log/audit-entry.js';
 import {
   readNamespace,
   type StoredNamespace,
   releasesPrefix,
 } from '../../platform/namespace/stored-namespace.js';
-import { readInForce } from '../../pipeline/publishing/in-force.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
+import { StoreWriter } from '../../platform/store/store-writer.js';
 import { entriesUnder } from './entries-under.js';
 
 /** Deletes the releases that have cleartext where the current release has a secret. */
@@ -31,7 +32,7 @@ import { entriesUnder } from './entries-under.js';
 export class CleartextPurgeService {
   constructor(
     private readonly client: StoreClient,
-    private readonly audit: AuditWriter,
+    private readonly writer: StoreWriter,
   ) {}
 
   /** Each row is one write, so an interrupted purge continues when it is repeated. */
@@ -51,15 +52,14 @@ export class CleartextPurgeService {
       detail: outcome.releases.join(', '),
     } as const;
     for (const [at, step] of steps.entries()) {
-      const { succeeded } = await this.client.kv
-        .txn()
-        .if(
+      const revision = await this.writer.commit(
+        [
           compare.modRevision(currentKey(id)).equals(stored.current?.revision ?? 0n),
           compare.modRevision(draftKey(id)).equals(stored.draft?.revision ?? 0n),
-        )
-        .do(step, ...(at === 0 ? [this.audit.operation(principal.actor, event)] : []))
-        .commit();
-      if (succeeded) continue;
+        ],
+        [step, ...(at === 0 ? [audited(principal.actor, event)] : [])],
+      );
+      if (revision !== undefined) continue;
       const message = `${refText(id)} changed during the purge, which is incomplete; run it again`;
       throw new CenterError({ code: 'conflict', message });
     }

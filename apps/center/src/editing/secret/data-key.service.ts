@@ -16,17 +16,19 @@ import {
   secretsOf,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
-import { type Principal } from '../../platform/access/principal.js';
-import { AuditWriter } from '../../platform/audit-log/audit-writer.js';
 import { Catalogue } from '../../catalogue/catalogue.js';
-import { DraftService } from '../draft/draft.service.js';
 import { currentText, DocumentSecrets } from '../../pipeline/keys/document-secrets.js';
 import { KeyCopies } from '../../pipeline/keys/key-copies.js';
 import { KeyReaders } from '../../pipeline/keys/key-readers.js';
-import { KeyStore, retried, type StoredKeys } from '../../pipeline/keys/key-store.js';
+import { KeyStore, type StoredKeys } from '../../pipeline/keys/key-store.js';
+import { type Principal } from '../../platform/access/principal.js';
+import { audited } from '../../platform/audit-log/audit-entry.js';
+import { frozenPrefixOf } from '../../platform/namespace/frozen-keys.js';
 import { isSharedWith } from '../../platform/namespace/sharing.js';
 import { readNamespace, releasesPrefix } from '../../platform/namespace/stored-namespace.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
+import { StoreWriter } from '../../platform/store/store-writer.js';
+import { DraftService } from '../draft/draft.service.js';
 import { entriesUnder } from './entries-under.js';
 
 /** The keys that encrypt a namespace's values, and the apps that receive them. */
@@ -40,7 +42,7 @@ export class DataKeyService {
     private readonly copies: KeyCopies,
     private readonly readers: KeyReaders,
     private readonly documents: DocumentSecrets,
-    private readonly audit: AuditWriter,
+    private readonly writer: StoreWriter,
   ) {}
 
   async list(principal: Principal, id: NamespaceId): Promise<DataKeys> {
@@ -53,7 +55,7 @@ export class DataKeyService {
     principal.check('revealer', [id]);
     await this.existing(principal, id);
     const keys = await this.keys.unwrap(await this.readers.forEncrypting(id));
-    await this.audit.record(principal.actor, { action: 'data-keys-exported', ...id });
+    await this.writer.record(principal.actor, { action: 'data-keys-exported', ...id });
     return {
       keys: Object.fromEntries(keys.map((key) => [key.id, Buffer.from(key.bytes).toString('base64')])),
     };
@@ -61,8 +63,8 @@ export class DataKeyService {
 
   async rotate(principal: Principal, id: NamespaceId): Promise<RotatedDataKey> {
     principal.check('admin', [id]);
-    const operations = [this.audit.operation(principal.actor, { action: 'key-rotated', ...id })];
-    await retried(async () =>
+    const operations = [audited(principal.actor, { action: 'key-rotated', ...id })];
+    await this.writer.retry('the keys', async () =>
       this.keys.change(await this.existing(principal, id), { addsKey: true, operations }),
     );
     return this.reencrypt(principal, id);
@@ -70,13 +72,16 @@ export class DataKeyService {
 
   async retire(principal: Principal, id: NamespaceId): Promise<RetiredKeys> {
     principal.check('admin', [id]);
-    return retried(async () => {
+    return this.writer.retry('the keys', async () => {
       const stored = await this.existing(principal, id);
       const draft = await this.client.kv.get(draftKey(id));
       const config = await this.client.kv.range(namespacePrefix(id), { prefix: true });
       const used = new Set([draft, ...config.entries].flatMap((entry) => dataKeyIdsIn(entry?.text ?? '')));
-      for await (const { text } of entriesUnder(this.client, releasesPrefix(id)))
-        for (const keyId of dataKeyIdsIn(text)) used.add(keyId);
+      // An aborted rollout's content is in neither the gray releases nor the draft until it has been restored.
+      for (const prefix of [releasesPrefix(id), frozenPrefixOf(id.env)]) {
+        for await (const { text } of entriesUnder(this.client, prefix))
+          for (const keyId of dataKeyIdsIn(text)) used.add(keyId);
+      }
       const keys = stored.keys.filter((key) => used.has(key.id) || key === stored.keys.at(-1));
       const retired = stored.keys.filter((key) => !keys.includes(key)).map((key) => key.id);
       if (retired.length === 0) return { retired };
@@ -87,7 +92,7 @@ export class DataKeyService {
           compare.modRevision(draftKey(id)).equals(draft?.modRevision ?? 0n),
           compare.modRevision(namespacePrefix(id), { prefix: true }).lessThan(config.revision + 1n),
         ],
-        operations: [this.audit.operation(principal.actor, event)],
+        operations: [audited(principal.actor, event)],
       });
       if (next !== undefined) await this.copies.delete(next, [id.app, ...next.readers], retired);
       return next && { retired };
@@ -104,13 +109,13 @@ export class DataKeyService {
     }
     await this.keys.ensure(id);
     const stored = await this.readers.distribute(id, { linked: [], direct: [app] });
-    await this.audit.recordApplied(principal.actor, { action: 'key-reader-added', ...id, subject: app });
+    await this.writer.recordApplied(principal.actor, { action: 'key-reader-added', ...id, subject: app });
     return summaryOf(stored);
   }
 
   async removeReader(principal: Principal, id: NamespaceId, app: string): Promise<RotatedDataKey> {
     principal.check('admin', [id]);
-    await retried(async () => {
+    await this.writer.retry('the keys', async () => {
       const stored = await this.existing(principal, id);
       if (!stored.readers.includes(app)) {
         const message = `${app} is not a reader of ${refText(id)}; nothing was changed; check the name`;
@@ -123,7 +128,7 @@ export class DataKeyService {
       }
       return this.readers.remove(stored, [app], revision);
     });
-    await this.audit.recordApplied(principal.actor, { action: 'key-reader-removed', ...id, subject: app });
+    await this.writer.recordApplied(principal.actor, { action: 'key-reader-removed', ...id, subject: app });
     return this.reencrypt(principal, id);
   }
 

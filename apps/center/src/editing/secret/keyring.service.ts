@@ -1,5 +1,5 @@
 import { CenterError, type KeyringStatus, type Rewrap } from '@conclave/center-api';
-import { compare, type Comparison, type Entry, op, type Operation } from '@conclave/client';
+import { compare, type Comparison, type Entry, op } from '@conclave/client';
 import {
   decodeKeysRow,
   encodeKeysRow,
@@ -9,11 +9,12 @@ import {
   parseSealed,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
-import { type Principal } from '../../platform/access/principal.js';
-import { AuditWriter } from '../../platform/audit-log/audit-writer.js';
-import { KeyStore, retried } from '../../pipeline/keys/key-store.js';
+import { KeyStore } from '../../pipeline/keys/key-store.js';
 import { isSecretsDisabled, MasterKeyring, type OpenKeyring } from '../../pipeline/keys/master-keyring.js';
+import { type Principal } from '../../platform/access/principal.js';
+import { audited } from '../../platform/audit-log/audit-entry.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
+import { StoreWriter, type Write } from '../../platform/store/store-writer.js';
 import { entriesUnder } from './entries-under.js';
 
 /** The state of the master keyring, and its rotation. */
@@ -23,7 +24,7 @@ export class KeyringService {
     private readonly client: StoreClient,
     private readonly keyring: MasterKeyring,
     private readonly keys: KeyStore,
-    private readonly audit: AuditWriter,
+    private readonly writer: StoreWriter,
   ) {}
 
   /** It creates nothing. */
@@ -48,7 +49,7 @@ export class KeyringService {
   /** The former key is recorded as needed until the last row is rewrapped, so an interruption loses nothing. */
   async rewrap(principal: Principal, { to }: Rewrap): Promise<KeyringStatus> {
     principal.checkAdministrator();
-    await retried(async () => {
+    await this.writer.retry('the keys', async () => {
       const keyring = await this.keyring.open();
       const { active, previous } = keyring.row;
       const target = to ?? keyring.keys.at(-1)!.id;
@@ -58,7 +59,7 @@ export class KeyringService {
       }
       if (target === active) return previous.length === 0 || (await this.finish(keyring)) || undefined;
       const row = { active: target, previous: [active, ...previous].filter((id) => id !== target) };
-      const audit = this.audit.operation(principal.actor, { action: 'master-key-changed', subject: target });
+      const audit = audited(principal.actor, { action: 'master-key-changed', subject: target });
       await this.commit([keyring.isUnchanged], op.put(masterRowKey, encodeMasterRow(row)), audit);
       return undefined;
     });
@@ -81,16 +82,7 @@ export class KeyringService {
     return this.commit(conditions, op.put(key, encodeKeysRow({ ...row, keys })));
   }
 
-  private async commit(
-    conditions: readonly Comparison[],
-    ...operations: readonly Operation[]
-  ): Promise<boolean> {
-    return (
-      await this.client.kv
-        .txn()
-        .if(...conditions)
-        .do(...operations)
-        .commit()
-    ).succeeded;
+  private async commit(conditions: readonly Comparison[], ...operations: readonly Write[]): Promise<boolean> {
+    return (await this.writer.commit(conditions, operations)) !== undefined;
   }
 }

@@ -1,9 +1,8 @@
 import { Module } from '@nestjs/common';
-import { AuditLogModule } from '../../platform/audit-log/audit-log.module.js';
 import { CatalogueModule } from '../../catalogue/catalogue.module.js';
-import { DraftModule } from '../draft/draft.module.js';
 import { KeysModule } from '../../pipeline/keys/keys.module.js';
 import { StoreModule } from '../../platform/store/store.module.js';
+import { DraftModule } from '../draft/draft.module.js';
 import { AppKeyController } from './app-key.controller.js';
 import { AppKeyService } from './app-key.service.js';
 import { CleartextPurgeService } from './cleartext-purge.service.js';
@@ -15,7 +14,7 @@ import { SecretController } from './secret.controller.js';
 import { SecretService } from './secret.service.js';
 
 @Module({
-  imports: [AuditLogModule, CatalogueModule, DraftModule, KeysModule, StoreModule],
+  imports: [CatalogueModule, DraftModule, KeysModule, StoreModule],
   controllers: [AppKeyController, DataKeyController, KeyringController, SecretController],
   providers: [AppKeyService, CleartextPurgeService, DataKeyService, KeyringService, SecretService],
 })

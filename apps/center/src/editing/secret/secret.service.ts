@@ -18,14 +18,14 @@ import {
   valueAt,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
-import { type Principal } from '../../platform/access/principal.js';
-import { AuditWriter } from '../../platform/audit-log/audit-writer.js';
-import { DraftService, type TextChange } from '../draft/draft.service.js';
-import { effectiveDraft } from '../draft/effective-draft.js';
 import { currentText, DocumentSecrets } from '../../pipeline/keys/document-secrets.js';
 import { cleartextAt, misplacedError } from '../../pipeline/keys/namespace-cipher.js';
+import { type Principal } from '../../platform/access/principal.js';
 import { readNamespace, readRelease } from '../../platform/namespace/stored-namespace.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
+import { StoreWriter } from '../../platform/store/store-writer.js';
+import { DraftService, type TextChange } from '../draft/draft.service.js';
+import { effectiveDraft } from '../draft/effective-draft.js';
 
 /** Encrypts values into drafts, and reveals them. */
 @Injectable()
@@ -34,7 +34,7 @@ export class SecretService {
     private readonly client: StoreClient,
     private readonly drafts: DraftService,
     private readonly documents: DocumentSecrets,
-    private readonly audit: AuditWriter,
+    private readonly writer: StoreWriter,
   ) {}
 
   async set(principal: Principal, id: NamespaceId, { secrets }: SetSecrets): Promise<SavedSecrets> {
@@ -68,7 +68,7 @@ export class SecretService {
     const value = (await this.documents.forDecrypting(id)).decrypt(secret);
     if (value === undefined) throw misplacedError(id, secret);
     const { env, app, namespace } = id;
-    await this.audit.record(principal.actor, {
+    await this.writer.record(principal.actor, {
       action: 'secret-revealed',
       env,
       app,

@@ -1,6 +1,8 @@
 import { type ClusterMetrics, type ClusterStatus } from '@conclave/center-api';
 import { Inject, Injectable } from '@nestjs/common';
 import { type Principal } from '../../platform/access/principal.js';
+import { Jobs } from '../../platform/jobs/jobs.js';
+import { withJobs } from './cluster-jobs.js';
 import { type ClusterSource } from './cluster-source.js';
 import { clusterStatusOf } from './cluster-status.js';
 
@@ -11,7 +13,10 @@ export const clusterSourceToken = Symbol('ClusterSource');
 export class ClusterService {
   private pending: Promise<ClusterStatus> | undefined;
 
-  constructor(@Inject(clusterSourceToken) private readonly source: ClusterSource) {}
+  constructor(
+    @Inject(clusterSourceToken) private readonly source: ClusterSource,
+    private readonly jobs: Jobs,
+  ) {}
 
   /** Every open console polls this, so concurrent callers share one round of requests to the members. */
   async status(principal: Principal): Promise<ClusterStatus> {
@@ -20,7 +25,7 @@ export class ClusterService {
       .observe()
       .then(clusterStatusOf)
       .finally(() => (this.pending = undefined));
-    return this.pending;
+    return withJobs(await this.pending, this.jobs.statuses(), principal.isAdministrator);
   }
 
   async metrics(principal: Principal): Promise<ClusterMetrics> {

@@ -1,7 +1,8 @@
 import { CenterError, type ClusterMetrics } from '@conclave/center-api';
-import { type ClusterApi, isConclaveError, type MemberInfo } from '@conclave/client';
+import { type ClusterApi, type MemberInfo } from '@conclave/client';
 import { type etcdserverpb } from '@conclave/protocol';
 import { firstValueFrom } from 'rxjs';
+import { isUnauthorized } from '../../platform/store/store-errors.js';
 import {
   type ClusterSource,
   memberTimeoutMs,
@@ -51,9 +52,7 @@ export class EndpointSource implements ClusterSource {
   private probe(url: string): Promise<Probe> {
     return this.cluster
       .call('status', {}, { endpoint: url, timeoutMs: memberTimeoutMs })
-      .catch((error: unknown) =>
-        isConclaveError(error) && error.code === 'unauthorized' ? 'denied' : 'unreachable',
-      );
+      .catch((error: unknown) => (isUnauthorized(error) ? 'denied' : 'unreachable'));
   }
 }
 

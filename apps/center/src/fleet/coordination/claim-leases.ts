@@ -1,6 +1,7 @@
 import { type ClaimLease } from '@conclave/center-api';
-import { type ConclaveClient, type Entry, isConclaveError } from '@conclave/client';
+import { type ConclaveClient, type Entry } from '@conclave/client';
 import { escapeScopedName, scopeOfKey, scopePrefix } from '@conclave/config-model';
+import { isRejection } from '../../platform/store/store-errors.js';
 import { isReservedPrefix } from './configured-prefixes.js';
 import { type StoredName } from './stored-names.js';
 
@@ -62,7 +63,7 @@ export class ClaimLeases {
     const { leases } = this.client;
     const info = await leases.timeToLive(id, { keys: true }).catch((error: unknown) => {
       // The store lists the keys of a lease only to a user who can read all of them.
-      if (isConclaveError(error) && error.reason === 'PermissionDenied') return leases.timeToLive(id);
+      if (isRejection(error, 'PermissionDenied')) return leases.timeToLive(id);
       throw error;
     });
     const remainingSeconds = Math.max(0, Number(info.remainingSeconds));

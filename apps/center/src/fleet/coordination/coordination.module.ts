@@ -1,5 +1,4 @@
 import { Module } from '@nestjs/common';
-import { AuditLogModule } from '../../platform/audit-log/audit-log.module.js';
 import { StoreModule } from '../../platform/store/store.module.js';
 import { ConfiguredPrefixes } from './configured-prefixes.js';
 import { CoordinationController } from './coordination.controller.js';
@@ -13,7 +12,7 @@ import { QueueService } from './queue.service.js';
 import { RevisionTimes } from './revision-times.js';
 
 @Module({
-  imports: [AuditLogModule, StoreModule],
+  imports: [StoreModule],
   controllers: [CoordinationController],
   providers: [
     ConfiguredPrefixes,

@@ -3,8 +3,9 @@ import { compare, type Entry, op } from '@conclave/client';
 import { type ScopeFolder } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../../platform/access/principal.js';
-import { AuditWriter } from '../../platform/audit-log/audit-writer.js';
+import { audited } from '../../platform/audit-log/audit-entry.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
+import { StoreWriter } from '../../platform/store/store-writer.js';
 import { ClaimLeases } from './claim-leases.js';
 import { checkForceRelease, invalid } from './name-access.js';
 import { NameFinder } from './name-finder.js';
@@ -19,7 +20,7 @@ export class ForceReleaseService {
   constructor(
     private readonly client: StoreClient,
     private readonly finder: NameFinder,
-    private readonly audit: AuditWriter,
+    private readonly writer: StoreWriter,
   ) {}
 
   releaseLock(principal: Principal, request: ForceRelease): Promise<void> {
@@ -53,7 +54,7 @@ export class ForceReleaseService {
     const second = await new ClaimLeases(this.client).secondKey(queue, holder);
     const keys = second === undefined ? [holder.keyBytes] : [holder.keyBytes, second.key];
     const { scope } = queue;
-    const entry = this.audit.operation(principal.actor, {
+    const entry = audited(principal.actor, {
       action,
       ...(scope.kind === 'global' ? {} : { env: scope.env }),
       ...(scope.kind === 'app' ? { app: scope.app } : {}),
@@ -61,12 +62,11 @@ export class ForceReleaseService {
       detail: token,
       comment,
     });
-    const { succeeded } = await this.client.kv
-      .txn()
-      .if(...keys.map((key) => compare.createRevision(key).equals(holder.createRevision)))
-      .do(...keys.map((key) => op.delete(key)), entry)
-      .commit();
-    if (!succeeded) throw notHolder(queue, token);
+    const revision = await this.writer.commit(
+      [...keys.map((key) => compare.createRevision(key).equals(holder.createRevision))],
+      [...keys.map((key) => op.delete(key)), entry],
+    );
+    if (revision === undefined) throw notHolder(queue, token);
   }
 }
 

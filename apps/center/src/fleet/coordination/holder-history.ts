@@ -1,8 +1,9 @@
 import { type FormerLeader, type Since } from '@conclave/center-api';
-import { type Entry, isConclaveError } from '@conclave/client';
+import { type Entry } from '@conclave/client';
 import { Injectable } from '@nestjs/common';
 import { LRUCache } from 'lru-cache';
 import { StoreClient } from '../../platform/runtime/runtime.js';
+import { isCompacted } from '../../platform/store/store-errors.js';
 import { firstIndexFrom, RevisionTimes, type Sample } from './revision-times.js';
 import { valueText } from './stored-names.js';
 
@@ -111,7 +112,7 @@ async function unlessCompacted<T>(read: Promise<T>): Promise<T | 'compacted'> {
   try {
     return await read;
   } catch (error) {
-    if (isConclaveError(error) && error.code === 'compacted') return 'compacted';
+    if (isCompacted(error)) return 'compacted';
     throw error;
   }
 }

@@ -2,9 +2,10 @@ import { type KeyPrefixes } from '@conclave/center-api';
 import { compare, op } from '@conclave/client';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../../platform/access/principal.js';
-import { AuditWriter } from '../../platform/audit-log/audit-writer.js';
+import { audited } from '../../platform/audit-log/audit-entry.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { LiveRows, ofKind } from '../../platform/store/live-rows.js';
+import { StoreWriter } from '../../platform/store/store-writer.js';
 import { ConfiguredPrefixes, isReservedPrefix, keyPrefixRoot } from './configured-prefixes.js';
 import { invalid } from './name-access.js';
 
@@ -18,7 +19,7 @@ export class KeyPrefixService {
     private readonly client: StoreClient,
     private readonly prefixes: ConfiguredPrefixes,
     private readonly rows: LiveRows,
-    private readonly audit: AuditWriter,
+    private readonly writer: StoreWriter,
   ) {}
 
   async list(principal: Principal): Promise<KeyPrefixes> {
@@ -41,16 +42,16 @@ export class KeyPrefixService {
       throw invalid('prefix', `${prefixesMax} key prefixes exist; nothing was changed; remove one first`);
     }
     const key = keyPrefixRoot + prefix;
-    const entry = this.audit.operation(principal.actor, { action: 'key-prefix-added', subject: prefix });
-    await this.client.kv.txn().if(compare.missing(key)).do(op.put(key, ''), entry).commit();
+    const entry = audited(principal.actor, { action: 'key-prefix-added', subject: prefix });
+    await this.writer.commit([compare.missing(key)], [op.put(key, ''), entry]);
     return this.list(principal);
   }
 
   async remove(principal: Principal, prefix: string): Promise<KeyPrefixes> {
     principal.checkAdministrator();
     const key = keyPrefixRoot + prefix;
-    const entry = this.audit.operation(principal.actor, { action: 'key-prefix-removed', subject: prefix });
-    await this.client.kv.txn().if(compare.exists(key)).do(op.delete(key), entry).commit();
+    const entry = audited(principal.actor, { action: 'key-prefix-removed', subject: prefix });
+    await this.writer.commit([compare.exists(key)], [op.delete(key), entry]);
     return this.list(principal);
   }
 }

@@ -1,5 +1,4 @@
 import { CenterError, type NamePage, type NameQuery } from '@conclave/center-api';
-import { isConclaveError } from '@conclave/client';
 import {
   encodeSegment,
   isImportableName,
@@ -14,6 +13,7 @@ import {
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../../platform/access/principal.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
+import { isRejection } from '../../platform/store/store-errors.js';
 import { ConfiguredPrefixes } from './configured-prefixes.js';
 import { type Scan, scanFolders, type ScanRange } from './folder-scan.js';
 import { canView } from './name-access.js';
@@ -92,8 +92,7 @@ export class NameFinder {
     const scan = scanFolders(this.client.kv, range)
       .catch((error: unknown) => {
         // The user of a standalone center may have permission for /conclave/ only.
-        if (isConclaveError(error) && error.reason === 'PermissionDenied')
-          return { names: [], isComplete: false };
+        if (isRejection(error, 'PermissionDenied')) return { names: [], isComplete: false };
         throw error;
       })
       .finally(() => this.running.delete(id));

@@ -1,8 +1,10 @@
 import { type Since } from '@conclave/center-api';
-import { isConclaveError, type Timer } from '@conclave/client';
 import { scopesRoot } from '@conclave/config-model';
-import { Injectable, type OnApplicationShutdown, type OnModuleInit } from '@nestjs/common';
+import { Injectable, type OnModuleInit } from '@nestjs/common';
+import { map, startWith } from 'rxjs';
+import { Jobs } from '../../platform/jobs/jobs.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
+import { every } from '../../platform/runtime/timing.js';
 
 /** The store was at this revision at both times. */
 export interface Sample {
@@ -21,15 +23,14 @@ const samplesMax = 4_096;
  * watches no lock. The cost is one read of a missing key per interval, whatever the lock traffic.
  */
 @Injectable()
-export class RevisionTimes implements OnModuleInit, OnApplicationShutdown {
+export class RevisionTimes implements OnModuleInit {
   /** Revisions ascend. The array is replaced on every change, so a search keeps its indexes. */
   private kept: readonly Sample[] = [];
-  private timer: Timer | undefined;
-  private isStopped = false;
 
   constructor(
     private readonly client: StoreClient,
     private readonly clock: CenterClock,
+    private readonly jobs: Jobs,
   ) {}
 
   get samples(): readonly Sample[] {
@@ -37,12 +38,16 @@ export class RevisionTimes implements OnModuleInit, OnApplicationShutdown {
   }
 
   onModuleInit(): void {
-    void this.sampleRegularly();
-  }
-
-  onApplicationShutdown(): void {
-    this.isStopped = true;
-    this.timer?.cancel();
+    // A failure leaves a gap, which is reported as an unobserved start.
+    this.jobs.add({
+      name: 'revision-samples',
+      trigger: () =>
+        every(this.clock, sampleIntervalMs).pipe(
+          startWith(undefined),
+          map(() => [undefined]),
+        ),
+      run: async () => void (await this.sample()),
+    });
   }
 
   /** Returns the current revision, which has a sample afterwards. */
@@ -69,17 +74,6 @@ export class RevisionTimes implements OnModuleInit, OnApplicationShutdown {
     const at = samples[index]?.firstAt ?? this.clock.wall();
     const before = samples[index - 1];
     return { at, isStartObserved: before !== undefined && at - before.lastAt <= observedGapMs };
-  }
-
-  private async sampleRegularly(): Promise<void> {
-    try {
-      await this.sample();
-    } catch (error) {
-      // Any other failure leaves a gap, which is reported as an unobserved start.
-      if (isConclaveError(error) && error.code === 'closed') return;
-    }
-    if (!this.isStopped)
-      this.timer = this.clock.setTimer(sampleIntervalMs, () => void this.sampleRegularly());
   }
 }
 

@@ -1,11 +1,13 @@
 import { compare, op, type StateView } from '@conclave/client';
 import { ConfigModelError, declaredRowKey } from '@conclave/config-model';
-import { Injectable, type OnModuleDestroy, type OnModuleInit } from '@nestjs/common';
+import { Injectable, type OnModuleInit } from '@nestjs/common';
 import { LRUCache } from 'lru-cache';
-import { type Subscription } from 'rxjs';
-import { CenterClock, DefectLog, StoreClient } from '../../platform/runtime/runtime.js';
+import { map } from 'rxjs';
+import { Jobs } from '../../platform/jobs/jobs.js';
+import { KeyedQueue } from '../../platform/runtime/keyed-queue.js';
+import { CenterClock } from '../../platform/runtime/runtime.js';
 import { type LiveRow, LiveRows, ofKind } from '../../platform/store/live-rows.js';
-import { isOutage } from '../../platform/store/store-away.js';
+import { StoreWriter } from '../../platform/store/store-writer.js';
 import { type AppId, type Build, consideredBuilds, DeclaredBuilds } from './declared-builds.js';
 import { DeclaredSecrets } from './declared-secrets.js';
 
@@ -20,63 +22,54 @@ const listedMax = 5_000;
  * when reports are added, so it needs no timer. Every write is conditional, so centers need no coordination.
  */
 @Injectable()
-export class BuildRetention implements OnModuleInit, OnModuleDestroy {
+export class BuildRetention implements OnModuleInit {
   private readonly seen = new LRUCache<string, true>({ max: 20_000 });
-  private readonly queued = new Set<string>();
-  private changes: Subscription | undefined;
-  private last: Promise<void> = Promise.resolve();
-  private isStopped = false;
+  /** A center's start makes a pass for every app. One at a time, they need little memory. */
+  private readonly passes = new KeyedQueue();
 
   constructor(
-    private readonly client: StoreClient,
+    private readonly writer: StoreWriter,
     private readonly rows: LiveRows,
     private readonly builds: DeclaredBuilds,
     private readonly secrets: DeclaredSecrets,
     private readonly clock: CenterClock,
-    private readonly defects: DefectLog,
+    private readonly jobs: Jobs,
   ) {}
 
   onModuleInit(): void {
-    let isFirst = true;
-    const next = ({ entries, changed }: StateView<LiveRow>): void => {
-      const rows = [...(isFirst ? entries.keys() : changed)].flatMap((key) => entries.get(key)?.value ?? []);
-      isFirst = false;
-      for (const { key, row } of ofKind(rows, 'instance')) {
-        if (row.build !== undefined) this.notice(key.id, row.build);
-      }
-    };
-    // Requests to the center report a watch that the store denies.
-    this.changes = this.rows.views$('instances').subscribe({ next, error: () => undefined });
-  }
-
-  onModuleDestroy(): void {
-    this.isStopped = true;
-    this.changes?.unsubscribe();
-  }
-
-  private notice({ env, app }: AppId, build: string): void {
-    const name = JSON.stringify([env, app]);
-    const day = Math.floor(this.clock.wall() / (retentionMs / 30));
-    const sighting = `${name} ${day} ${build.slice(0, 255)}`;
-    if (this.seen.has(sighting)) return;
-    this.seen.set(sighting, true);
-    if (this.queued.has(name)) return;
-    this.queued.add(name);
-    this.last = this.last.then(async () => {
-      this.queued.delete(name);
-      await this.pass({ env, app }).catch((error: unknown) => {
-        this.seen.delete(sighting);
-        if (!this.isStopped && !isOutage(error)) this.defects.report(error);
-      });
+    this.jobs.add<AppId>({
+      name: 'build-retention',
+      trigger: () =>
+        this.rows.views$('instances').pipe(map((view, at) => this.appsWithNewBuild(view, at === 0))),
+      keyOf: ({ env, app }) => JSON.stringify([env, app]),
+      run: (id) => this.passes.run('', () => this.pass(id)),
     });
   }
 
+  /** A running build counts as new once a day. */
+  private appsWithNewBuild({ entries, changed }: StateView<LiveRow>, isFirst: boolean): readonly AppId[] {
+    const rows = [...(isFirst ? entries.keys() : changed)].flatMap((key) => entries.get(key)?.value ?? []);
+    const day = Math.floor(this.clock.wall() / (retentionMs / 30));
+    return ofKind(rows, 'instance').flatMap(
+      ({
+        key: {
+          id: { env, app },
+        },
+        row: { build },
+      }) => {
+        const sighting = JSON.stringify([env, app, day, build?.slice(0, 255)]);
+        if (build === undefined || this.seen.has(sighting)) return [];
+        this.seen.set(sighting, true);
+        return [{ env, app }];
+      },
+    );
+  }
+
   private async pass(id: AppId): Promise<void> {
-    if (this.isStopped) return;
     const listed = await this.builds.list(id, listedMax, 'ascend');
     if (listed.length === 0) return;
     const oldest = this.clock.wall() - retentionMs;
-    for (let start = 0; start < listed.length && !this.isStopped; start += consideredBuilds) {
+    for (let start = 0; start < listed.length; start += consideredBuilds) {
       const builds = await this.builds.read(listed.slice(start, start + consideredBuilds));
       // Finding the running builds reads every instance, and each start of the center makes a pass for every app.
       const hasOld = builds.some(({ row }) => row !== undefined && row.reportedAt < oldest);
@@ -99,7 +92,7 @@ export class BuildRetention implements OnModuleInit, OnModuleDestroy {
   }
 
   private async delete({ key, modRevision }: Build): Promise<void> {
-    await this.client.kv.txn().if(compare.modRevision(key).equals(modRevision)).do(op.delete(key)).commit();
+    await this.writer.commit([compare.modRevision(key).equals(modRevision)], [op.delete(key)]);
   }
 }
 

@@ -11,6 +11,7 @@ import {
 import { Injectable } from '@nestjs/common';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { LiveRows } from '../../platform/store/live-rows.js';
+import { StoreWriter } from '../../platform/store/store-writer.js';
 import { type AppId, type Build, DeclaredBuilds } from './declared-builds.js';
 import { decodeFlags, encodeFlags, secretFlagsKey } from './secret-flags.js';
 
@@ -28,6 +29,7 @@ const flagsMax = 10_000;
 export class DeclaredSecrets {
   constructor(
     private readonly client: StoreClient,
+    private readonly writer: StoreWriter,
     private readonly rows: LiveRows,
     private readonly builds: DeclaredBuilds,
   ) {}
@@ -52,18 +54,16 @@ export class DeclaredSecrets {
   /** Stores the flags of these builds, so that they outlast them. Safe with several centers. */
   async persist(id: AppId, builds: readonly Build[]): Promise<void> {
     const key = secretFlagsKey(id.env, id.app);
-    for (;;) {
+    await this.writer.retry('the secret flags', async () => {
       const entry = await this.client.kv.get(key);
       const flags = await this.flags(id, decodeFlags(entry?.text), builds);
       const text = encodeFlags(flags);
-      if (flags.length === 0 || text === entry?.text) return;
-      const { succeeded } = await this.client.kv
-        .txn()
-        .if(compare.modRevision(key).equals(entry?.modRevision ?? 0n))
-        .do(op.put(key, text))
-        .commit();
-      if (succeeded) return;
-    }
+      if (flags.length === 0 || text === entry?.text) return true;
+      return this.writer.commit(
+        [compare.modRevision(key).equals(entry?.modRevision ?? 0n)],
+        [op.put(key, text)],
+      );
+    });
   }
 
   private async flags(

@@ -5,11 +5,12 @@ import { isDeepStrictEqual } from 'node:util';
 import { type LiveEvent } from '@conclave/center-api';
 import { Injectable, type OnModuleDestroy, type OnModuleInit } from '@nestjs/common';
 import { HttpAdapterHost } from '@nestjs/core';
-import { merge, mergeMap, Observable, repeat, tap } from 'rxjs';
+import { exhaustMap, merge, Observable, tap } from 'rxjs';
 import { WebSocket, WebSocketServer } from 'ws';
 import { Access, type FollowedLogin } from '../../platform/access/access.js';
 import { isCrossOrigin } from '../../platform/access/own-pages.guard.js';
 import { CenterClock } from '../../platform/runtime/runtime.js';
+import { every } from '../../platform/runtime/timing.js';
 import { LiveService } from './live.service.js';
 
 const path = '/api/v1/live';
@@ -80,7 +81,7 @@ export class LiveSocket implements OnModuleInit, OnModuleDestroy {
       else if (socket.readyState === WebSocket.OPEN) socket.ping();
       isAlive = false;
     };
-    return this.after(pingEveryMs).pipe(tap(ping), repeat());
+    return every(this.clock, pingEveryMs).pipe(tap(ping));
   }
 
   private checkLogin({ principal, refresh }: FollowedLogin): Observable<unknown> {
@@ -88,17 +89,7 @@ export class LiveSocket implements OnModuleInit, OnModuleDestroy {
       if (!isDeepStrictEqual((await refresh()).session, principal.session))
         throw new Error('the roles have changed');
     };
-    return this.after(loginCheckMs).pipe(mergeMap(check), repeat());
-  }
-
-  private after(ms: number): Observable<void> {
-    return new Observable<void>((subscriber) => {
-      const timer = this.clock.setTimer(ms, () => {
-        subscriber.next();
-        subscriber.complete();
-      });
-      return () => timer.cancel();
-    });
+    return every(this.clock, loginCheckMs).pipe(exhaustMap(check));
   }
 }
 

@@ -1,7 +1,8 @@
-import { compare, type Comparison, op, type Operation, type Revision } from '@conclave/client';
+import { compare, type Comparison, op, type Revision } from '@conclave/client';
 import { formatRef, type NamespaceRef, parseRef } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { StoreClient } from '../../platform/runtime/runtime.js';
+import { StoreWriter, type Write } from '../../platform/store/store-writer.js';
 
 const root = '/conclave/sharing/grants/';
 
@@ -29,7 +30,10 @@ export interface GrantRecord {
 /** Records the origin of permissions, which the store's roles cannot hold. */
 @Injectable()
 export class GrantRecords {
-  constructor(private readonly client: StoreClient) {}
+  constructor(
+    private readonly client: StoreClient,
+    private readonly writer: StoreWriter,
+  ) {}
 
   /** An unreadable record is skipped, so its permissions stay. @param token default: all tokens. */
   async list(token?: string): Promise<readonly GrantRecord[]> {
@@ -56,18 +60,13 @@ export class GrantRecords {
   async replace(
     { token, base, revision: seen }: Omit<GrantRecord, 'state'>,
     state: GrantState | undefined,
-    also: { readonly conditions?: readonly Comparison[]; readonly operations?: readonly Operation[] } = {},
+    also: { readonly conditions?: readonly Comparison[]; readonly operations?: readonly Write[] } = {},
   ): Promise<Revision | undefined> {
     const key = prefixOf(token) + formatRef(base);
-    const { succeeded, revision } = await this.client.kv
-      .txn()
-      .if(compare.modRevision(key).equals(seen), ...(also.conditions ?? []))
-      .do(
-        state === undefined ? op.delete(key) : op.put(key, JSON.stringify(state)),
-        ...(also.operations ?? []),
-      )
-      .commit();
-    return succeeded ? revision : undefined;
+    return this.writer.commit(
+      [compare.modRevision(key).equals(seen), ...(also.conditions ?? [])],
+      [state === undefined ? op.delete(key) : op.put(key, JSON.stringify(state)), ...(also.operations ?? [])],
+    );
   }
 }
 

@@ -1,5 +1,4 @@
 import { Module } from '@nestjs/common';
-import { AuditLogModule } from '../../platform/audit-log/audit-log.module.js';
 import { MemberModule } from '../../platform/member/member.module.js';
 import { StoreModule } from '../../platform/store/store.module.js';
 import { AppRightsFinder } from './app-rights.js';
@@ -8,7 +7,7 @@ import { TokenController } from './token.controller.js';
 import { TokenService } from './token.service.js';
 
 @Module({
-  imports: [AuditLogModule, MemberModule, StoreModule],
+  imports: [MemberModule, StoreModule],
   controllers: [TokenController],
   providers: [AppRightsFinder, GrantRecords, TokenService],
 })

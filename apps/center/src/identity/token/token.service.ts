@@ -11,11 +11,11 @@ import {
 import { encodeSegment } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../../platform/access/principal.js';
-import { AuditWriter } from '../../platform/audit-log/audit-writer.js';
 import { StoreClients } from '../../platform/member/store-clients.js';
 import { StoreUsers } from '../../platform/member/store-users.js';
 import { checkNotDeleted } from '../../platform/namespace/deleted.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
+import { StoreWriter } from '../../platform/store/store-writer.js';
 import { type AppPlace, AppRightsFinder, appScopeRight } from './app-rights.js';
 import { placeOf } from './token-names.js';
 import { includesRight, withCededKeys } from './used-rights.js';
@@ -36,7 +36,7 @@ export class TokenService {
     private readonly users: StoreUsers,
     private readonly rights: AppRightsFinder,
     private readonly clients: StoreClients,
-    private readonly audit: AuditWriter,
+    private readonly writer: StoreWriter,
     private readonly client: StoreClient,
   ) {}
 
@@ -83,7 +83,7 @@ export class TokenService {
       // Users cannot be part of a transaction, so a concurrent delete undoes the token.
       await checkNotDeleted(this.client, [{ env, app }]);
       await this.rights.recordBases(name, { app, env }, rights);
-      await this.audit.record(principal.actor, { action: 'token-created', env, app, subject: name });
+      await this.writer.record(principal.actor, { action: 'token-created', env, app, subject: name });
     } catch (error) {
       await this.remove(name).catch(() => undefined);
       throw error;
@@ -98,7 +98,7 @@ export class TokenService {
     const right = appScopeRight(place);
     if (coversAppScope(await this.users.rights(name), place)) return { name, granted: [] };
     await this.users.grantRight(name, right);
-    await this.audit.recordApplied(principal.actor, { action: 'token-upgraded', ...place, subject: name });
+    await this.writer.recordApplied(principal.actor, { action: 'token-upgraded', ...place, subject: name });
     return { name, granted: [right] };
   }
 
@@ -107,7 +107,7 @@ export class TokenService {
     principal.checkAdministrator();
     const place = await this.existingPlace(name);
     await this.remove(name);
-    await this.audit.recordApplied(principal.actor, { action: 'token-deleted', ...place, subject: name });
+    await this.writer.recordApplied(principal.actor, { action: 'token-deleted', ...place, subject: name });
   }
 
   private async existingPlace(name: string): Promise<AppPlace> {

@@ -2,6 +2,7 @@ import { createHash, randomBytes, timingSafeEqual } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { CenterError } from '@conclave/center-api';
 import { compare, type ConclaveClient, op } from '@conclave/client';
+import { StoreWriter } from '../../platform/store/store-writer.js';
 import { readLink } from './link-file.js';
 
 /** Present while somebody uses a link. */
@@ -18,7 +19,8 @@ const useTtl = '30s';
  */
 export class FirstAdministrator {
   constructor(
-    private readonly client: Pick<ConclaveClient, 'kv' | 'leases'>,
+    private readonly client: Pick<ConclaveClient, 'leases'>,
+    private readonly writer: StoreWriter,
     /** The file with the link of this member. */
     private readonly file: string,
     private readonly wall: () => number,
@@ -33,12 +35,11 @@ export class FirstAdministrator {
       throw new CenterError({ code: 'forbidden', message: `${what}; open the one in the file ${this.file}` });
     }
     const lease = await this.client.leases.grantOnce(useTtl);
-    const { succeeded } = await this.client.kv
-      .txn()
-      .if(compare.createRevision(useKey).equals(0n))
-      .do(op.put(useKey, randomBytes(8).toString('hex'), { lease }))
-      .commit();
-    if (!succeeded) {
+    const revision = await this.writer.commit(
+      [compare.createRevision(useKey).equals(0n)],
+      [op.put(useKey, randomBytes(8).toString('hex'), { lease })],
+    );
+    if (revision === undefined) {
       const message = 'another user is creating the first administrator; retry in 30 seconds';
       throw new CenterError({ code: 'conflict', message });
     }
@@ -46,7 +47,7 @@ export class FirstAdministrator {
       await make();
     } finally {
       // The end of the lease deletes the key, too. So a failure here does not spoil what `make` has done.
-      await this.client.kv.delete(useKey).catch(() => undefined);
+      await this.writer.write(op.delete(useKey)).catch(() => undefined);
     }
   }
 }

@@ -6,10 +6,10 @@ import {
 } from '@conclave/center-api';
 import { Inject, Injectable } from '@nestjs/common';
 import { type Principal } from '../../platform/access/principal.js';
-import { AuditWriter } from '../../platform/audit-log/audit-writer.js';
 import { Accounts } from '../../platform/member/accounts.js';
 import { StoreClients } from '../../platform/member/store-clients.js';
 import { StoreUsers } from '../../platform/member/store-users.js';
+import { StoreWriter } from '../../platform/store/store-writer.js';
 import { FirstAdministrator } from './first-administrator.js';
 
 /** The user without whom authentication cannot be enabled, and the role that may do everything. */
@@ -22,7 +22,7 @@ export class SecuringService {
     private readonly accounts: Accounts,
     private readonly users: StoreUsers,
     private readonly clients: StoreClients,
-    private readonly audit: AuditWriter,
+    private readonly writer: StoreWriter,
     /** Undefined when the member also serves a store without users. */
     @Inject(FirstAdministrator) private readonly first: FirstAdministrator | undefined,
   ) {}
@@ -60,9 +60,9 @@ export class SecuringService {
       if (this.first !== undefined) await this.users.enableAuthentication();
       // The link proves who the caller is. Without one, anybody can make this request.
       const actor = { kind: 'person', name: root, verified: this.first !== undefined } as const;
-      await this.audit.recordApplied(actor, { action: 'administrator-created', subject: root });
+      await this.writer.recordApplied(actor, { action: 'administrator-created', subject: root });
       if (this.first !== undefined)
-        await this.audit.recordApplied(actor, { action: 'authentication-enabled' });
+        await this.writer.recordApplied(actor, { action: 'authentication-enabled' });
     };
     await (this.first === undefined ? make() : this.first.use(link, make));
     return this.state();
@@ -83,7 +83,7 @@ export class SecuringService {
       throw new CenterError({ code: 'conflict', message });
     }
     await this.users.enableAuthentication();
-    await this.audit.recordApplied(principal.actor, { action: 'authentication-enabled' });
+    await this.writer.recordApplied(principal.actor, { action: 'authentication-enabled' });
     return this.state();
   }
 }

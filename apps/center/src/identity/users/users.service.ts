@@ -10,10 +10,10 @@ import {
 import { Injectable } from '@nestjs/common';
 import { Access, addressOf } from '../../platform/access/access.js';
 import { type Principal } from '../../platform/access/principal.js';
-import { AuditWriter } from '../../platform/audit-log/audit-writer.js';
 import { Accounts } from '../../platform/member/accounts.js';
 import { StoreUsers } from '../../platform/member/store-users.js';
 import { Member } from '../../platform/runtime/runtime.js';
+import { StoreWriter } from '../../platform/store/store-writer.js';
 import { placeOf } from '../token/token-names.js';
 import { canonicalRole, checkPassword, checkUserName, heldRole } from './user-input.js';
 
@@ -33,7 +33,7 @@ export class UsersService {
     private readonly users: StoreUsers,
     private readonly accounts: Accounts,
     private readonly member: Member,
-    private readonly audit: AuditWriter,
+    private readonly writer: StoreWriter,
     private readonly access: Access,
   ) {}
 
@@ -58,7 +58,7 @@ export class UsersService {
       throw new CenterError({ code: 'already-exists', field: 'name', message });
     }
     await this.users.addUser(name, password);
-    await this.audit.recordApplied(principal.actor, { action: 'user-created', subject: name });
+    await this.writer.recordApplied(principal.actor, { action: 'user-created', subject: name });
     try {
       for (const role of wanted) await this.grant(principal, name, role);
     } catch (cause) {
@@ -72,7 +72,7 @@ export class UsersService {
     principal.checkAdministrator();
     checkUnprotected(await this.get(principal, name), 'remove');
     await this.users.deleteUser(name);
-    await this.audit.recordApplied(principal.actor, { action: 'user-deleted', subject: name });
+    await this.writer.recordApplied(principal.actor, { action: 'user-deleted', subject: name });
   }
 
   async grantRole(principal: Principal, name: string, role: string): Promise<User> {
@@ -95,7 +95,7 @@ export class UsersService {
     }
     if (held === rootRole) checkUnprotected(user, 'revoke the root role of');
     await this.users.revokeRole(name, held);
-    await this.audit.recordApplied(principal.actor, { action: 'role-revoked', subject: name, detail: held });
+    await this.writer.recordApplied(principal.actor, { action: 'role-revoked', subject: name, detail: held });
     return this.get(principal, name);
   }
 
@@ -104,7 +104,7 @@ export class UsersService {
     checkPassword(password);
     await this.get(principal, name);
     await this.setPassword(name, password);
-    await this.audit.recordApplied(principal.actor, { action: 'password-reset', subject: name });
+    await this.writer.recordApplied(principal.actor, { action: 'password-reset', subject: name });
   }
 
   /** Returns the cookie of a new session. */
@@ -124,7 +124,7 @@ export class UsersService {
       throw new CenterError({ code: 'invalid', field: 'oldPassword', message });
     }
     await this.setPassword(name, change.password);
-    await this.audit.recordApplied(principal.actor, { action: 'password-changed', subject: name });
+    await this.writer.recordApplied(principal.actor, { action: 'password-changed', subject: name });
     return this.access.logIn({ name, password: change.password }, headers);
   }
 
@@ -143,7 +143,7 @@ export class UsersService {
     const key = prefixOfKeysRole(role);
     if (key !== undefined) await this.users.grantRight(role, { key, isPrefix: true, access: 'readwrite' });
     await this.users.grantRole(name, role);
-    await this.audit.recordApplied(principal.actor, { action: 'role-granted', subject: name, detail: role });
+    await this.writer.recordApplied(principal.actor, { action: 'role-granted', subject: name, detail: role });
   }
 
   private async find(principal: Principal, name: string): Promise<User | undefined> {

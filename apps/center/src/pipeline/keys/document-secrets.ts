@@ -10,10 +10,10 @@ import {
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../../platform/access/principal.js';
-import { AuditWriter } from '../../platform/audit-log/audit-writer.js';
 import { readNamespace, type StoredNamespace } from '../../platform/namespace/stored-namespace.js';
-import { Protections } from '../protection/protections.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
+import { StoreWriter } from '../../platform/store/store-writer.js';
+import { Protections } from '../protection/protections.js';
 import { KeyReaders } from './key-readers.js';
 import { isUnchanged, KeyStore, type StoredKeys } from './key-store.js';
 import { isSecretsDisabled } from './master-keyring.js';
@@ -26,7 +26,7 @@ export class DocumentSecrets {
     private readonly client: StoreClient,
     private readonly keys: KeyStore,
     private readonly readers: KeyReaders,
-    private readonly audit: AuditWriter,
+    private readonly writer: StoreWriter,
     private readonly protections: Protections,
   ) {}
 
@@ -110,7 +110,7 @@ export class DocumentSecrets {
 
   private recordCopy(by: Actor, { env, app, namespace }: NamespaceId, to: NamespaceId): Promise<void> {
     const detail = `${to.env}/${refText(to)}`;
-    return this.audit.record(by, { action: 'secrets-copied', env, app, namespace, detail });
+    return this.writer.record(by, { action: 'secrets-copied', env, app, namespace, detail });
   }
 }
 

@@ -11,14 +11,15 @@ import {
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { StoreClient } from '../../platform/runtime/runtime.js';
-import { isUnchanged, KeyStore, retried, type StoredKeys } from './key-store.js';
+import { StoreWriter } from '../../platform/store/store-writer.js';
+import { isUnchanged, KeyStore, type StoredKeys } from './key-store.js';
 
 /** Below etcd's default limit of 128 operations per transaction. */
-const operationsMax = 100;
+const chunkSize = 100;
 
 export function chunksOf<T>(items: readonly T[]): readonly (readonly T[])[] {
-  const count = Math.ceil(items.length / operationsMax);
-  return Array.from({ length: count }, (_, at) => items.slice(at * operationsMax, (at + 1) * operationsMax));
+  const count = Math.ceil(items.length / chunkSize);
+  return Array.from({ length: count }, (_, at) => items.slice(at * chunkSize, (at + 1) * chunkSize));
 }
 
 /** The copies of data keys that apps read, each wrapped by that app's keys. */
@@ -26,6 +27,7 @@ export function chunksOf<T>(items: readonly T[]): readonly (readonly T[])[] {
 export class KeyCopies {
   constructor(
     private readonly client: StoreClient,
+    private readonly writer: StoreWriter,
     private readonly keys: KeyStore,
   ) {}
 
@@ -43,12 +45,11 @@ export class KeyCopies {
       const own = await this.keys.ensure(reader);
       const appKeys = await this.keys.unwrap(own);
       for (const chunk of chunksOf(dataKeys)) {
-        const { succeeded } = await this.client.kv
-          .txn()
-          .if(isUnchanged(stored), isUnchanged(own))
-          .do(...chunk.map((key) => copyOf(reader, id, key, appKeys)))
-          .commit();
-        if (!succeeded) return false;
+        const revision = await this.writer.commit(
+          [isUnchanged(stored), isUnchanged(own)],
+          [...chunk.map((key) => copyOf(reader, id, key, appKeys))],
+        );
+        if (revision === undefined) return false;
       }
     }
     return true;
@@ -56,7 +57,7 @@ export class KeyCopies {
 
   /** Wraps an app's copies with exactly its present keys. It continues after an interruption. */
   async rewrap(reader: AppId, retiring: readonly string[] = []): Promise<void> {
-    await retried(async () => {
+    await this.writer.retry('the keys', async () => {
       const own = await this.keys.read(reader);
       const all = await this.keys.unwrap(own);
       const wanted = all.filter(({ id }) => !retiring.includes(id));
@@ -73,12 +74,11 @@ export class KeyCopies {
         );
         // A copy from before the keys were reset still serves the instances that have the old app key.
         if (bytes === undefined) continue;
-        const { succeeded } = await this.client.kv
-          .txn()
-          .if(isUnchanged(own), compare.modRevision(key).equals(modRevision))
-          .do(copyOf(reader, namespace, { id, bytes }, wanted))
-          .commit();
-        if (!succeeded) return undefined;
+        const revision = await this.writer.commit(
+          [isUnchanged(own), compare.modRevision(key).equals(modRevision)],
+          [copyOf(reader, namespace, { id, bytes }, wanted)],
+        );
+        if (revision === undefined) return undefined;
       }
       return true;
     });
@@ -90,11 +90,7 @@ export class KeyCopies {
     const rows = apps.flatMap((app) => keyIds.map((keyId) => readerKeysPrefix({ env, app }) + keyId));
     for (const chunk of chunksOf(rows)) {
       const deletions = chunk.map((row) => op.delete(row));
-      await this.client.kv
-        .txn()
-        .if(isUnchanged(stored))
-        .do(...deletions)
-        .commit();
+      await this.writer.commit([isUnchanged(stored)], deletions);
     }
   }
 
@@ -104,10 +100,9 @@ export class KeyCopies {
     );
     const lacking = new Set<string>();
     for (const chunk of chunksOf(copies)) {
-      const gets = chunk.map(({ key }) => op.range(key, { keysOnly: true }));
       const { results } = await this.client.kv
         .txn()
-        .do(...gets)
+        .do(...chunk.map(({ key }) => op.range(key, { keysOnly: true })))
         .commit();
       for (const [at, result] of results.entries()) {
         if (result.kind === 'range' && result.entries.length === 0) lacking.add(chunk[at]!.app);

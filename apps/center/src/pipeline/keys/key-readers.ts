@@ -9,12 +9,13 @@ import {
 import { Injectable } from '@nestjs/common';
 import { dependentsOf } from '../../platform/namespace/dependents.js';
 import { isSharedWith } from '../../platform/namespace/sharing.js';
-import { ReadSet } from '../publishing/read-set.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { LiveRows, ofKind } from '../../platform/store/live-rows.js';
+import { StoreWriter } from '../../platform/store/store-writer.js';
 import { Tombstones } from '../../platform/store/tombstones.js';
+import { ReadSet } from '../publishing/read-set.js';
 import { chunksOf, KeyCopies } from './key-copies.js';
-import { KeyStore, retried, type StoredKeys } from './key-store.js';
+import { KeyStore, type StoredKeys } from './key-store.js';
 
 /** Apps that use a namespace. */
 export interface Users {
@@ -35,6 +36,7 @@ const nobody: Users = { linked: [], direct: [] };
 export class KeyReaders {
   constructor(
     private readonly client: StoreClient,
+    private readonly writer: StoreWriter,
     private readonly rows: LiveRows,
     private readonly tombstones: Tombstones,
     private readonly keys: KeyStore,
@@ -43,7 +45,7 @@ export class KeyReaders {
 
   /** Gives the data keys to all authorized users. @param future users that a release is about to add. */
   distribute(id: NamespaceId, future = nobody): Promise<StoredKeys> {
-    return retried(async () => {
+    return this.writer.retry('the keys', async () => {
       const stored = await this.keys.read(id);
       if (stored.keys.length === 0) return stored;
       const wanted = await this.authorized(id, stored, merged(await this.users(id), future));
@@ -58,7 +60,7 @@ export class KeyReaders {
 
   /** The keys for encrypting. If a reader has left, a new data key is added, which that reader never gets. */
   async forEncrypting(id: NamespaceId): Promise<StoredKeys> {
-    await retried(async () => {
+    await this.writer.retry('the keys', async () => {
       const stored = await this.keys.ensure(id);
       const users = await this.users(id);
       const { linked, direct } = await this.authorized(id, stored, users);

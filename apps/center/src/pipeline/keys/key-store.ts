@@ -7,7 +7,6 @@ import {
   encryptSealed,
   type NamedKey,
   op,
-  type Operation,
   type Revision,
 } from '@conclave/client';
 import {
@@ -25,6 +24,7 @@ import {
 import { Injectable } from '@nestjs/common';
 import { checkNotDeleted, notDeleted } from '../../platform/namespace/deleted.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
+import { StoreWriter, type Write } from '../../platform/store/store-writer.js';
 import { keyBytes } from './keyring-file.js';
 import { MasterKeyring, type OpenKeyring } from './master-keyring.js';
 
@@ -41,18 +41,7 @@ export interface KeyChange {
   readonly row?: Partial<KeysRow>;
   readonly addsKey?: boolean;
   readonly conditions?: readonly Comparison[];
-  readonly operations?: readonly Operation[];
-}
-
-const attemptsMax = 50;
-
-/** Repeats an attempt that returns undefined because a concurrent write came first. */
-export async function retried<T>(attempt: () => Promise<T | undefined>): Promise<T> {
-  for (let count = 0; count < attemptsMax; count += 1) {
-    const result = await attempt();
-    if (result !== undefined) return result;
-  }
-  throw new CenterError({ code: 'conflict', message: 'the keys keep changing; try again' });
+  readonly operations?: readonly Write[];
 }
 
 export function isUnchanged({ owner, revision }: StoredKeys): Comparison {
@@ -64,6 +53,7 @@ export function isUnchanged({ owner, revision }: StoredKeys): Comparison {
 export class KeyStore {
   constructor(
     private readonly client: StoreClient,
+    private readonly writer: StoreWriter,
     private readonly keyring: MasterKeyring,
     private readonly clock: CenterClock,
   ) {}
@@ -76,7 +66,7 @@ export class KeyStore {
 
   /** Creates the first key if there is none. */
   ensure(owner: KeyOwner): Promise<StoredKeys> {
-    return retried(async () => {
+    return this.writer.retry('the keys', async () => {
       const stored = await this.read(owner);
       return stored.keys.length > 0 ? stored : this.change(stored, { addsKey: true });
     });
@@ -89,17 +79,16 @@ export class KeyStore {
     const keyring = change.addsKey === true ? await this.keyring.open() : undefined;
     const keys = keyring === undefined ? kept : [...kept, this.newKey(owner, keyring)];
     const row = { keys, readers, directReaders };
-    const { succeeded, revision } = await this.client.kv
-      .txn()
-      .if(
+    const revision = await this.writer.commit(
+      [
         isUnchanged(stored),
         ...notDeleted(owner),
         ...(keyring === undefined ? [] : [keyring.isUnchanged]),
         ...(change.conditions ?? []),
-      )
-      .do(op.put(keysRowKey(owner), encodeKeysRow(row)), ...(change.operations ?? []))
-      .commit();
-    if (succeeded) return { ...row, owner, revision };
+      ],
+      [op.put(keysRowKey(owner), encodeKeysRow(row)), ...(change.operations ?? [])],
+    );
+    if (revision !== undefined) return { ...row, owner, revision };
     await checkNotDeleted(this.client, [owner]);
     return undefined;
   }

@@ -1,8 +1,7 @@
 import { Module } from '@nestjs/common';
-import { AuditLogModule } from '../../platform/audit-log/audit-log.module.js';
 import { InstanceModule } from '../../fleet/instance/instance.module.js';
-import { ProtectionModule } from '../protection/protection.module.js';
 import { StoreModule } from '../../platform/store/store.module.js';
+import { ProtectionModule } from '../protection/protection.module.js';
 import { DocumentSecrets } from './document-secrets.js';
 import { KeyCopies } from './key-copies.js';
 import { KeyReaders } from './key-readers.js';
@@ -14,7 +13,7 @@ const providers = [DocumentSecrets, KeyCopies, KeyReaders, KeyStore, MasterKeyri
 
 /** The key hierarchy, for drafts and releases. `secret/` has its routes. */
 @Module({
-  imports: [ProtectionModule, AuditLogModule, InstanceModule, StoreModule],
+  imports: [ProtectionModule, InstanceModule, StoreModule],
   providers,
   exports: providers,
 })

@@ -4,6 +4,7 @@ import { decodeMasterRow, encodeMasterRow, type MasterRow, masterRowKey } from '
 import { Inject, Injectable } from '@nestjs/common';
 import { type CenterOptions, centerOptionsToken } from '../../platform/runtime/center-options.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
+import { StoreWriter } from '../../platform/store/store-writer.js';
 import { createKeyringFile, readKeyringFile, secretsDisabled } from './keyring-file.js';
 
 export interface OpenKeyring {
@@ -22,6 +23,7 @@ export interface OpenKeyring {
 export class MasterKeyring {
   constructor(
     private readonly client: StoreClient,
+    private readonly writer: StoreWriter,
     @Inject(centerOptionsToken) private readonly options: CenterOptions,
   ) {}
 
@@ -41,7 +43,7 @@ export class MasterKeyring {
     const keys = await this.keys(stored?.row);
     if (stored === undefined) {
       const row = encodeMasterRow({ active: keys.at(-1)!.id, previous: [] });
-      await this.client.kv.txn().if(compare.missing(masterRowKey)).do(op.put(masterRowKey, row)).commit();
+      await this.writer.commit([compare.missing(masterRowKey)], [op.put(masterRowKey, row)]);
       return this.open();
     }
     const { row, revision } = stored;

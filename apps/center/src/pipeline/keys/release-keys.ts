@@ -11,14 +11,14 @@ import {
   secretsOf,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
-import { AuditWriter } from '../../platform/audit-log/audit-writer.js';
 import { Instances } from '../../fleet/instance/instances.js';
 import { includesRef } from '../../platform/namespace/dependents.js';
 import { readNamespace } from '../../platform/namespace/stored-namespace.js';
-import { type Candidate, type Proposal } from '../publishing/candidate.js';
-import { type DocumentToRelease, StaleCheckError } from '../publishing/release-request.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { LiveRows, ofKind } from '../../platform/store/live-rows.js';
+import { StoreWriter } from '../../platform/store/store-writer.js';
+import { type Candidate, type Proposal } from '../publishing/candidate.js';
+import { type DocumentToRelease, StaleCheckError } from '../publishing/release-request.js';
 import { currentText, DocumentSecrets } from './document-secrets.js';
 import { KeyReaders } from './key-readers.js';
 import { KeyStore, type StoredKeys } from './key-store.js';
@@ -39,8 +39,8 @@ const blockedKinds: readonly string[] = ['release', 'rollout'];
 /** The release check for secrets: they belong to their location, and every reader can decrypt them. */
 @Injectable()
 export class ReleaseKeys {
-  /** The instances without keys that a proposal has overridden, until that is audited. */
-  private readonly overridden = new WeakMap<Proposal, string | undefined>();
+  /** The instances without keys that a proposal has overridden. */
+  private readonly overridden = new WeakMap<Proposal, string>();
 
   constructor(
     private readonly client: StoreClient,
@@ -49,7 +49,7 @@ export class ReleaseKeys {
     private readonly keys: KeyStore,
     private readonly readers: KeyReaders,
     private readonly secrets: DocumentSecrets,
-    private readonly audit: AuditWriter,
+    private readonly writer: StoreWriter,
   ) {}
 
   /** It also distributes keys for a dry run, because instances need them to validate the candidate. */
@@ -80,17 +80,16 @@ export class ReleaseKeys {
     }
     if (lacking.size === 0 || !blockedKinds.includes(proposal.kind)) return;
     if ((proposal.allowMissingKeys ?? '').trim() === '') throw missingKeys(proposal, [...lacking]);
-    if (!this.overridden.has(proposal)) this.overridden.set(proposal, String(lacking.size));
+    this.overridden.set(proposal, String(lacking.size));
   }
 
-  /** Audits an override once, however often the commit is retried. */
+  /** Audits an override. It precedes the commit, so that no such release lacks its entry. */
   async prepare({ proposal }: Candidate): Promise<void> {
     const detail = this.overridden.get(proposal);
     if (detail === undefined) return;
-    this.overridden.set(proposal, undefined);
     const { env, documents, caller, allowMissingKeys: comment = '' } = proposal;
     const drafts = documents.map(({ id }) => formatRef(id));
-    await this.audit.record(caller.actor, {
+    await this.writer.record(caller.actor, {
       action: 'missing-keys-overridden',
       env,
       drafts,

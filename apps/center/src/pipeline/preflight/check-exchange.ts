@@ -1,5 +1,5 @@
 import { createHash, randomBytes } from 'node:crypto';
-import { isConclaveError, type LeaseId } from '@conclave/client';
+import { type LeaseId, op } from '@conclave/client';
 import {
   candidatesPrefix,
   type CheckId,
@@ -12,7 +12,11 @@ import {
   verdictsPrefix,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
+import { lastValueFrom, takeUntil, takeWhile, tap } from 'rxjs';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
+import { after } from '../../platform/runtime/timing.js';
+import { isStoreError } from '../../platform/store/store-errors.js';
+import { StoreWriter } from '../../platform/store/store-writer.js';
 
 export const checkTimeoutMs = 2_000;
 /** Removes the keys of a check whose center has crashed. */
@@ -41,6 +45,7 @@ export type Verdicts = ReadonlyMap<string, VerdictRow>;
 export class CheckExchange {
   constructor(
     private readonly client: StoreClient,
+    private readonly writer: StoreWriter,
     private readonly clock: CenterClock,
   ) {}
 
@@ -53,7 +58,7 @@ export class CheckExchange {
       const hash = await this.write(id, request, lease, verdictLease);
       return await this.collect(id, request.targets, hash);
     } catch (error) {
-      if (isConclaveError(error)) return undefined;
+      if (isStoreError(error)) return undefined;
       throw error;
     } finally {
       // Awaited, because a commit may require that nothing new exists under the environment's prefix.
@@ -67,44 +72,36 @@ export class CheckExchange {
     lease: LeaseId,
     verdictLease: LeaseId,
   ): Promise<string> {
-    const { kv } = this.client;
+    const put = (key: string, row: string): Promise<unknown> =>
+      this.writer.write(op.put(key, row, { lease }));
     const hash = createHash('sha256').update(candidates.join('')).digest('hex');
-    await Promise.all(candidates.map((text, at) => kv.put(`${candidatesPrefix(id)}${at}`, text, { lease })));
+    await Promise.all(candidates.map((text, at) => put(`${candidatesPrefix(id)}${at}`, text)));
     await Promise.all(
       [...new Set(targets.map(({ instanceId }) => instanceId))].map((instanceId) => {
         const names = targets.filter((target) => target.instanceId === instanceId).map(({ name }) => name);
         const row = encodeCheck({ targets: names, candidates: candidates.length, hash, verdictLease });
-        return kv.put(checkKey(id, instanceId), row, { lease });
+        return put(checkKey(id, instanceId), row);
       }),
     );
     return hash;
   }
 
-  private collect(id: CheckId, targets: readonly CheckTarget[], hash: string): Promise<Verdicts> {
+  private async collect(id: CheckId, targets: readonly CheckTarget[], hash: string): Promise<Verdicts> {
     const expected = new Map(targets.map(({ name }) => [verdictKey(id, name), name]));
     const verdicts = new Map<string, VerdictRow>();
-    return new Promise((resolve) => {
-      const finish = (): void => {
-        timer.cancel();
-        watching.abort();
-        resolve(verdicts);
-      };
-      const watching = new AbortController();
-      const timer = this.clock.setTimer(checkTimeoutMs, finish);
-      const options = { prefix: true, initial: true, signal: watching.signal };
-      this.client.watch.events(verdictsPrefix(id), options).subscribe({
-        next: ({ changes }) => {
-          for (const change of changes) {
-            const instance = expected.get(change.key);
-            const verdict = change.type === 'put' ? readVerdict(change.value) : undefined;
-            if (instance !== undefined && verdict?.hash === hash) verdicts.set(instance, verdict);
-          }
-          if (verdicts.size === expected.size) finish();
-        },
-        error: finish,
-        complete: finish,
-      });
-    });
+    const collected$ = this.client.watch.events(verdictsPrefix(id), { prefix: true, initial: true }).pipe(
+      tap(({ changes }) => {
+        for (const change of changes) {
+          const instance = expected.get(change.key);
+          const verdict = change.type === 'put' ? readVerdict(change.value) : undefined;
+          if (instance !== undefined && verdict?.hash === hash) verdicts.set(instance, verdict);
+        }
+      }),
+      takeWhile(() => verdicts.size < expected.size),
+      takeUntil(after(this.clock, checkTimeoutMs)),
+    );
+    await lastValueFrom(collected$, { defaultValue: undefined });
+    return verdicts;
   }
 }
 

@@ -1,11 +1,12 @@
 import { type NotCheckedReason, type PreflightGroup } from '@conclave/center-api';
 import { byteLength, decodeEnv, encodeCandidate, envKey } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
-import { AuditWriter } from '../../platform/audit-log/audit-writer.js';
 import { Instances } from '../../fleet/instance/instances.js';
 import { type Report } from '../../fleet/instance/taken-releases.js';
-import { type Candidate, type Proposal } from '../publishing/candidate.js';
+import { type AuditEvent } from '../../platform/audit-log/audit-events.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
+import { StoreWriter } from '../../platform/store/store-writer.js';
+import { type Candidate, type Proposal } from '../publishing/candidate.js';
 import { candidatesFor } from './app-candidates.js';
 import { CheckExchange, type CheckTarget, type Verdicts } from './check-exchange.js';
 import { instanceGroups } from './instance-groups.js';
@@ -23,13 +24,12 @@ const otherBytesMax = 32 * 1024 * 1024;
 export class PreflightCheck {
   /** The rejections that a caller has accepted, until the audit log has them. */
   private readonly accepted = new WeakMap<Proposal, readonly PreflightGroup[]>();
-  private readonly audited = new WeakSet<Proposal>();
 
   constructor(
     private readonly client: StoreClient,
     private readonly instances: Instances,
     private readonly exchange: CheckExchange,
-    private readonly audit: AuditWriter,
+    private readonly writer: StoreWriter,
   ) {}
 
   /** @throws CenterError `invalid` (rejects) with the reason `preflight-rejected` or `preflight-unacknowledged`. */
@@ -52,22 +52,15 @@ export class PreflightCheck {
   async auditAccepted({ proposal }: Candidate): Promise<void> {
     const { caller, env, documents, preflight } = proposal;
     const apps = [...new Set(this.accepted.get(proposal)?.map(({ app }) => app))];
-    if (apps.length === 0 || typeof preflight !== 'object' || this.audited.has(proposal)) return;
+    if (apps.length === 0 || typeof preflight !== 'object') return;
     const { override: comment } = preflight;
-    const entries = documents.map(({ id: { app, namespace } }) => {
+    const events = documents.map(({ id: { app, namespace } }): AuditEvent => {
       const place = { env, app, namespace, detail: apps.join(', ') };
-      return this.audit.operation(
-        caller.actor,
-        comment === undefined
-          ? { action: 'preflight-acknowledged', ...place }
-          : { action: 'preflight-overridden', ...place, comment },
-      );
+      return comment === undefined
+        ? { action: 'preflight-acknowledged', ...place }
+        : { action: 'preflight-overridden', ...place, comment };
     });
-    await this.client.kv
-      .txn()
-      .do(...entries)
-      .commit();
-    this.audited.add(proposal);
+    await this.writer.record(caller.actor, ...events);
   }
 
   private async groups(candidate: Candidate): Promise<readonly PreflightGroup[]> {

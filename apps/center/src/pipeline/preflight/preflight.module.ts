@@ -1,12 +1,11 @@
 import { Module } from '@nestjs/common';
-import { AuditLogModule } from '../../platform/audit-log/audit-log.module.js';
 import { InstanceModule } from '../../fleet/instance/instance.module.js';
 import { CheckExchange } from './check-exchange.js';
 import { PreflightCheck } from './preflight-check.js';
 
 /** Has no routes: releases, rollbacks and their dry runs return the result. */
 @Module({
-  imports: [AuditLogModule, InstanceModule],
+  imports: [InstanceModule],
   providers: [CheckExchange, PreflightCheck],
   exports: [PreflightCheck],
 })

@@ -2,10 +2,11 @@ import { CenterError } from '@conclave/center-api';
 import { compare, op, type Revision } from '@conclave/client';
 import { decodeRelease, releaseKey } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
-import { AuditWriter } from '../../platform/audit-log/audit-writer.js';
+import { audited } from '../../platform/audit-log/audit-entry.js';
+import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
+import { StoreWriter } from '../../platform/store/store-writer.js';
 import { type Candidate, type Proposal } from '../publishing/candidate.js';
 import { type Clearance } from '../publishing/release-request.js';
-import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { isUnapproved, noLogin, protectionKey } from './protections.js';
 import {
   decodeRequest,
@@ -30,7 +31,7 @@ export class ApprovalGate {
   constructor(
     private readonly client: StoreClient,
     private readonly clock: CenterClock,
-    private readonly audit: AuditWriter,
+    private readonly writer: StoreWriter,
   ) {}
 
   /** @throws CenterError `forbidden` (rejects), after it has stored a request for a change that has none. */
@@ -103,20 +104,15 @@ export class ApprovalGate {
     const expired = entries
       .filter((entry) => entry.key !== key && decodeRequest(entry.text, at) === undefined)
       .slice(0, prunedMax);
-    await kv
-      .txn()
-      .if(compare.modRevision(key).equals(seen))
-      .do(
-        op.put(key, encodeRequest(row)),
-        this.audit.operation(by, requestEvent(row, 'approval-requested', comment)),
-      )
-      .commit();
+    await this.writer.commit(
+      [compare.modRevision(key).equals(seen)],
+      [op.put(key, encodeRequest(row)), audited(by, requestEvent(row, 'approval-requested', comment))],
+    );
     if (expired.length === 0) return;
-    await kv
-      .txn()
-      .if(...expired.map((entry) => compare.modRevision(entry.key).equals(entry.modRevision)))
-      .do(...expired.map((entry) => op.delete(entry.key)))
-      .commit();
+    await this.writer.commit(
+      [...expired.map((entry) => compare.modRevision(entry.key).equals(entry.modRevision))],
+      [...expired.map((entry) => op.delete(entry.key))],
+    );
   }
 }
 

@@ -1,12 +1,10 @@
 import { Module } from '@nestjs/common';
 import { APP_INTERCEPTOR } from '@nestjs/core';
-import { AuditLogModule } from '../../platform/audit-log/audit-log.module.js';
 import { ApprovalGate } from './approval-gate.js';
 import { ProtectedWritesInterceptor } from './protected-writes.interceptor.js';
 import { Protections } from './protections.js';
 
 @Module({
-  imports: [AuditLogModule],
   providers: [ApprovalGate, Protections, { provide: APP_INTERCEPTOR, useClass: ProtectedWritesInterceptor }],
   exports: [ApprovalGate, Protections],
 })

@@ -1,12 +1,5 @@
 import { createHash } from 'node:crypto';
-import {
-  compare,
-  type Comparison,
-  type ConclaveClient,
-  MaybeAppliedError,
-  op,
-  type Operation,
-} from '@conclave/client';
+import { compare, type Comparison, type ConclaveClient, op, type Operation } from '@conclave/client';
 import {
   auditKeysUntil,
   bytesOf,
@@ -22,8 +15,10 @@ import {
   requestBytesMax,
   type Row,
 } from '@conclave/config-model';
-import { auditEntry } from '../../platform/audit-log/audit-entry.js';
+import { audited, type AuditWrite } from '../../platform/audit-log/audit-entry.js';
 import { releasesPrefix } from '../../platform/namespace/stored-namespace.js';
+import { bytesOfWrites, StoreWriter, type Write } from '../../platform/store/store-writer.js';
+import { operationsMax } from '../../platform/store/transaction.js';
 import { type InForce, readInForce, trialsPrefix } from './in-force.js';
 import { auditSince, defaultHistory, firstKeptRelease, type KeptHistory } from './kept-history.js';
 import { changesOf } from './release-changes.js';
@@ -42,25 +37,22 @@ export interface PublisherOptions {
   /** Milliseconds since the Unix epoch. */
   readonly wall: () => number;
   readonly history?: KeptHistory;
+  /** Default: a writer of its own. */
+  readonly writer?: StoreWriter;
 }
 
 /** The number of documents that fit into one transaction, with etcd's default limit of 128 operations. */
 export const documentsPerRelease = 25;
-const operationsMax = 128;
 /**
  * The TTL for release rows that are written before their release. If the release is never put in force, they
  * expire.
  */
 const stagingTtl = '60s';
-/**
- * How often a release is repeated, because another release of the same namespace may take the same number.
- */
-const attemptsMax = 5;
 
 /** The transaction of a release: its conditions and its writes. */
 interface Plan {
   readonly conditions: readonly Comparison[];
-  readonly operations: readonly Operation[];
+  readonly operations: readonly Write[];
 }
 
 /**
@@ -69,6 +61,7 @@ interface Plan {
  * audit.
  */
 export class Publisher {
+  readonly writer: StoreWriter;
   private readonly history: KeptHistory;
 
   constructor(
@@ -76,6 +69,7 @@ export class Publisher {
     private readonly options: PublisherOptions,
   ) {
     this.history = options.history ?? defaultHistory;
+    this.writer = options.writer ?? new StoreWriter(client, options.wall);
   }
 
   /**
@@ -83,12 +77,12 @@ export class Publisher {
    *
    * @param admit runs before each attempt, and returns further parts of its commit.
    * @throws ReleaseConflictError (rejects) when another user has released or edited since the author looked;
-   * ReleaseRefusedError when no store would accept the release; ConclaveError. `MaybeAppliedError` means that
-   * the release may be in force.
+   * ReleaseRefusedError when no store would accept the release; the errors of {@link StoreWriter.commit}.
    */
   async release(request: ReleaseRequest, admit?: () => Promise<Admission>): Promise<Released> {
     checkNamespaceList(request.documents.map(({ id }) => id));
-    for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
+    // Another release of a namespace can take the same number, and the rows that the checks read can change.
+    return this.writer.retry('these namespaces', async () => {
       const inForce = await readInForce(
         this.client,
         request.documents.map(({ id }) => id),
@@ -101,8 +95,8 @@ export class Publisher {
       if (released !== undefined) return released;
       const edited = await this.movedDrafts(request.documents);
       if (edited.length > 0) throw new ReleaseConflictError(edited);
-    }
-    throw new ReleaseConflictError(request.documents.map(({ id }) => ({ id, what: 'current' })));
+      return undefined;
+    });
   }
 
   private async attempt(
@@ -131,37 +125,30 @@ export class Publisher {
     const { conditions, operations } = this.planOf(request, published, inForce, audit);
     const also = request.also?.(numbers) ?? { conditions: [], operations: [] };
     const own = [...operations, ...also.operations, ...admission.operations];
+    // Each document adds two puts. What exceeds the limit is left to the rollout's driver and to the next release.
+    const room = Math.max(0, operationsMax - own.length - 2 * published.length);
+    const optional = [...rolloutEndings(request, inForce), this.auditPruning()].slice(0, room);
     const plan = {
       conditions: [...conditions, ...admission.conditions, ...also.conditions],
-      operations: [...own, ...rolloutEndings(request, inForce, own.length)],
+      operations: [...own, ...optional],
     };
-    const revision = await this.write(plan, rows).catch((error: unknown) => this.revisionOf(audit, error));
+    const revision = await this.write(plan, rows);
     return revision === undefined ? undefined : { revision, at, numbers };
   }
 
-  /**
-   * Finds out whether a release is in force although its answer was lost, by looking for its audit entry.
-   * @throws the error when it is not.
-   */
-  private async revisionOf(audit: Row, error: unknown): Promise<bigint> {
-    if (!(error instanceof MaybeAppliedError)) throw error;
-    const entry = await this.client.kv.get(audit.key);
-    if (entry === null) throw error;
-    return entry.modRevision;
+  private auditPruning(): Operation {
+    const since = auditSince(this.options.wall(), this.history);
+    return op.delete(auditKeysUntil(0), { rangeEnd: auditKeysUntil(since) });
   }
 
   private planOf(
     { documents }: ReleaseRequest,
     published: readonly PublishedDocument[],
     inForce: readonly InForce[],
-    audit: Row,
+    audit: AuditWrite,
   ): Plan {
-    const since = auditSince(this.options.wall(), this.history);
     const conditions: Comparison[] = [];
-    const operations = [
-      op.put(audit.key, audit.value),
-      op.delete(auditKeysUntil(0), { rangeEnd: auditKeysUntil(since) }),
-    ];
+    const operations: Write[] = [audit];
     for (const [at, { id, seenCurrent, draft }] of documents.entries()) {
       conditions.push(compare.modRevision(currentKey(id)).equals(seenCurrent));
       const first = firstKeptRelease(published[at]!.number, inForce[at]!.needed, this.history);
@@ -187,13 +174,13 @@ export class Publisher {
     { conditions, operations }: Plan,
     rows: readonly DocumentRows[],
   ): Promise<bigint | undefined> {
-    const room = requestBytesMax - bytesOfPuts(operations);
+    const room = requestBytesMax - bytesOfWrites(operations);
     const complete = rows.flatMap(({ release, current }) => [release, current]);
     const once = rows.flatMap(({ release, reference }) => [release, reference]);
     const fitting = [complete, once].find((candidate) => bytesOf(candidate) <= room);
     if (fitting === undefined) return this.writeInParts({ conditions, operations }, rows);
     const unused = rows.map(({ release }) => compare.missing(release.key));
-    return this.commit([...conditions, ...unused], [...operations, ...fitting.map(putOf)]);
+    return this.writer.commit([...conditions, ...unused], [...operations, ...fitting.map(putOf)]);
   }
 
   private async writeInParts(plan: Plan, rows: readonly DocumentRows[]): Promise<bigint | undefined> {
@@ -203,7 +190,7 @@ export class Publisher {
     const conditions = [...plan.conditions];
     const operations = [...plan.operations];
     for (const { release, reference } of rows) {
-      const written = await this.commit(
+      const written = await this.writer.commit(
         [compare.missing(release.key)],
         [op.put(release.key, release.value, { lease })],
       );
@@ -211,19 +198,7 @@ export class Publisher {
       conditions.push(compare.modRevision(release.key).equals(written));
       operations.push(op.put(release.key, '', { keepValue: true }), putOf(reference));
     }
-    return this.commit(conditions, operations);
-  }
-
-  private async commit(
-    conditions: readonly Comparison[],
-    operations: readonly Operation[],
-  ): Promise<bigint | undefined> {
-    const { succeeded, revision } = await this.client.kv
-      .txn()
-      .if(...conditions)
-      .do(...operations)
-      .commit();
-    return succeeded ? revision : undefined;
+    return this.writer.commit(conditions, operations);
   }
 
   private async movedDrafts(documents: readonly DocumentToRelease[]): Promise<readonly Moved[]> {
@@ -237,19 +212,11 @@ export class Publisher {
   }
 }
 
-/**
- * Deletes the rest of each rollout that this release supersedes, so that no canary runs only a part of it. What
- * exceeds the transaction's limit is left to the rollout's driver.
- */
-function rolloutEndings(
-  { documents }: ReleaseRequest,
-  inForce: readonly InForce[],
-  operations: number,
-): readonly Operation[] {
+/** Deletes the rest of each rollout that this release supersedes, so that no canary runs only a part of it. */
+function rolloutEndings({ documents }: ReleaseRequest, inForce: readonly InForce[]): readonly Operation[] {
   const keys = [...new Set(inForce.flatMap(({ rolloutKeys }) => rolloutKeys))];
   return keys
     .filter((key) => !documents.some(({ id }) => key.startsWith(trialsPrefix(id))))
-    .slice(0, Math.max(0, operationsMax - operations - 2 * documents.length))
     .map((key) => op.delete(key));
 }
 
@@ -274,21 +241,14 @@ function auditOf(
   at: number,
   releases: ReadonlyMap<string, bigint>,
   paths: string,
-): Row {
+): AuditWrite {
   const { by, comment, action = 'released', documents } = request;
   const env = documents[0]?.id.env ?? '';
-  return auditEntry({ action, env, releases, paths, ...(comment === '' ? {} : { comment }) }, by, at);
+  return audited(by, { action, env, releases, paths, ...(comment === '' ? {} : { comment }) }, at);
 }
 
 function putOf({ key, value }: Row): Operation {
   return op.put(key, value);
-}
-
-function bytesOfPuts(operations: readonly Operation[]): number {
-  const rows = operations.flatMap((operation) =>
-    operation.kind === 'put' ? [{ key: String(operation.key), value: String(operation.value) }] : [],
-  );
-  return bytesOf(rows);
 }
 
 /** @throws ReleaseRefusedError for an empty list, too many namespaces or a duplicate. */

@@ -1,5 +1,6 @@
 import { type ConclaveClient } from '@conclave/client';
 import { type NamespaceRef } from '@conclave/config-model';
+import { comparisonsMax } from '../../platform/store/transaction.js';
 import { Candidate, type Proposal, type ReleaseCheck, type Releaser } from './candidate.js';
 import { extendsChecks } from './extends-checks.js';
 import { checkNamespaceList, Publisher, type PublisherOptions } from './publisher.js';
@@ -23,11 +24,8 @@ export interface PipelineOptions extends PublisherOptions {
 /** The checks of every release, including those of `conclave dev`, in order. */
 const standardChecks: readonly ReleaseCheck[] = [...extendsChecks];
 
-/** etcd's default limit for the comparisons of a transaction. */
-const comparisonsMax = 128;
 /** A commit compares up to three rows per document by itself. */
 const comparisonsPerDocument = 3;
-const validationsMax = 10;
 
 /** The path of every release, rollback and trial: authorize, resolve, validate, approve, prepare, commit. */
 export class ReleasePipeline {
@@ -61,15 +59,7 @@ export class ReleasePipeline {
       env,
       documents.map(({ id }) => id),
     );
-    for (let attempt = 1; ; attempt += 1) {
-      const candidate = await Candidate.resolve(this.client, proposal);
-      try {
-        for (const check of [...standardChecks, ...(this.options.checks ?? [])]) await check(candidate);
-        return candidate;
-      } catch (error) {
-        if (!(error instanceof StaleCheckError) || attempt === validationsMax) throw error;
-      }
-    }
+    return this.publisher.writer.retry('the keys', () => this.check(proposal));
   }
 
   /**
@@ -94,5 +84,17 @@ export class ReleasePipeline {
     return this.publisher.release({ ...about, documents, by: caller.actor, action }, () =>
       this.admit({ ...proposal, comment: about.comment }),
     );
+  }
+
+  /** Resolves to undefined when a row changed during a check. */
+  private async check(proposal: Proposal): Promise<Candidate | undefined> {
+    const candidate = await Candidate.resolve(this.client, proposal);
+    try {
+      for (const check of [...standardChecks, ...(this.options.checks ?? [])]) await check(candidate);
+      return candidate;
+    } catch (error) {
+      if (error instanceof StaleCheckError) return undefined;
+      throw error;
+    }
   }
 }

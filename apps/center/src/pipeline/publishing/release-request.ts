@@ -1,4 +1,4 @@
-import { type Comparison, type Operation } from '@conclave/client';
+import { type Comparison } from '@conclave/client';
 import {
   type Actor,
   type ChangeNotes,
@@ -8,6 +8,7 @@ import {
   type NamespaceRef,
   type ReleaseApproval,
 } from '@conclave/config-model';
+import { type Write } from '../../platform/store/store-writer.js';
 
 /** A document to put in force. */
 export interface DocumentToRelease {
@@ -38,7 +39,7 @@ export interface DocumentToRelease {
 /** What the approval gate adds to a commit. */
 export interface Clearance {
   /** They mark the approval as used. */
-  readonly operations: readonly Operation[];
+  readonly operations: readonly Write[];
   readonly approval?: ReleaseApproval;
   /** The comment of the approved request, for a release that has none of its own. */
   readonly comment?: string;
@@ -61,7 +62,7 @@ export interface ReleaseRequest {
   /** Further parts of the release's transaction, given the new release numbers. */
   readonly also?: (numbers: Released['numbers']) => {
     readonly conditions: readonly Comparison[];
-    readonly operations: readonly Operation[];
+    readonly operations: readonly Write[];
   };
 }
 
@@ -92,6 +93,11 @@ export class ReleaseConflictError extends Error {
       `nothing was released: ${names.join(', ') || 'a namespace'} changed after you reviewed it; review it again`,
     );
   }
+}
+
+/** For `.catch` in an attempt that plans the release again. */
+export function replanOnConflict(error: unknown): undefined {
+  if (!(error instanceof ReleaseConflictError)) throw error;
 }
 
 /** No store would accept the release. Nothing was written. */

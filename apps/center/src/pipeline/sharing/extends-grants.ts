@@ -1,4 +1,4 @@
-import { CenterError, type KeyRight } from '@conclave/center-api';
+import { type KeyRight } from '@conclave/center-api';
 import {
   type Actor,
   formatRef,
@@ -8,26 +8,25 @@ import {
   refText,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
-import { AuditWriter } from '../../platform/audit-log/audit-writer.js';
-import { RefusedCallError } from '../../platform/member/member-calls.js';
-import { StoreUsers } from '../../platform/member/store-users.js';
-import { LinkGraph } from '../../platform/namespace/link-graph.js';
-import { isSharedWith } from '../../platform/namespace/sharing.js';
-import { ReadSet } from '../publishing/read-set.js';
-import { Member, StoreClient } from '../../platform/runtime/runtime.js';
-import { LiveRows, ofKind } from '../../platform/store/live-rows.js';
 import { type AppPlace, foreignRights, readsPrefix } from '../../identity/token/app-rights.js';
 import { GrantRecords } from '../../identity/token/grant-records.js';
 import { placeOf } from '../../identity/token/token-names.js';
 import { includesRight } from '../../identity/token/used-rights.js';
+import { audited } from '../../platform/audit-log/audit-entry.js';
+import { StoreUsers } from '../../platform/member/store-users.js';
+import { LinkGraph } from '../../platform/namespace/link-graph.js';
+import { isSharedWith } from '../../platform/namespace/sharing.js';
+import { Member, StoreClient } from '../../platform/runtime/runtime.js';
+import { LiveRows, ofKind } from '../../platform/store/live-rows.js';
+import { isRejection } from '../../platform/store/store-errors.js';
+import { StoreWriter } from '../../platform/store/store-writer.js';
+import { ReadSet } from '../publishing/read-set.js';
 
 /** A document with the namespaces that it extends. All documents of a release are of one environment. */
 export interface ExtendingDocument {
   readonly id: NamespaceId;
   readonly extends: readonly NamespaceRef[];
 }
-
-const attemptsMax = 20;
 
 /** Gives app tokens read access to what their namespaces extend. `GrantRevoker` removes it again. */
 @Injectable()
@@ -38,7 +37,7 @@ export class ExtendsGrants {
     private readonly users: StoreUsers,
     private readonly rows: LiveRows,
     private readonly records: GrantRecords,
-    private readonly audit: AuditWriter,
+    private readonly writer: StoreWriter,
   ) {}
 
   /**
@@ -76,34 +75,32 @@ export class ExtendsGrants {
 
   /** The record is written first, so that a crash never leaves a permission of unknown origin. */
   private async grant(token: string, place: AppPlace, base: NamespaceRef, by: Actor): Promise<void> {
-    for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
+    await this.writer.retry("an app token's permissions", async () => {
       const record = (await this.records.list(token)).find(
         (each) => formatRef(each.base) === formatRef(base),
       );
       // Read after the record: a revocation in between changes the record, and the write below notices that.
       const rights = await rightsOf(this.users, token);
       const missing = foreignRights(place, [base]).filter(({ key }) => !mayRead(rights, key));
-      if (missing.length === 0 && record?.state.unusedSince === undefined) return;
+      if (missing.length === 0 && record?.state.unusedSince === undefined) return true;
       const prefixes = [...new Set([...(record?.state.prefixes ?? []), ...missing.map(({ key }) => key)])];
       const event = { action: 'grant-added', ...place, subject: token, detail: refText(base) } as const;
       const written = await this.records.replace(
         record ?? { token, base, revision: 0n },
         { ...record?.state, prefixes, unusedSince: undefined },
-        { operations: record === undefined ? [this.audit.operation(by, event)] : [] },
+        { operations: record === undefined ? [audited(by, event)] : [] },
       );
-      if (written === undefined) continue;
+      if (written === undefined) return undefined;
       for (const right of missing) await this.users.grantRight(token, right);
-      return;
-    }
-    const message = 'the permissions of an app token keep changing; nothing was released; try again';
-    throw new CenterError({ code: 'conflict', message });
+      return true;
+    });
   }
 }
 
 /** A user with a token's name may have no role, for example while the token is deleted. */
 export function rightsOf(users: StoreUsers, token: string): Promise<readonly KeyRight[]> {
   return users.rights(token).catch((error: unknown) => {
-    if (error instanceof RefusedCallError) return [];
+    if (isRejection(error, 'RoleNotFound')) return [];
     throw error;
   });
 }

@@ -1,19 +1,20 @@
-import { compare, type Revision, type Timer } from '@conclave/client';
-import { type Actor, encodeSegment, formatRef, type NamespaceRef, refText } from '@conclave/config-model';
-import { Injectable, type OnModuleDestroy, type OnModuleInit } from '@nestjs/common';
-import { firstValueFrom } from 'rxjs';
-import { AuditWriter } from '../../platform/audit-log/audit-writer.js';
-import { RefusedCallError } from '../../platform/member/member-calls.js';
+import { compare, type Revision } from '@conclave/client';
+import { encodeSegment, formatRef, type NamespaceRef, refText } from '@conclave/config-model';
+import { Injectable, type OnModuleInit } from '@nestjs/common';
+import { firstValueFrom, map } from 'rxjs';
+import { type AppPlace, readsPrefix } from '../../identity/token/app-rights.js';
+import { type GrantRecord, GrantRecords } from '../../identity/token/grant-records.js';
+import { placeOf } from '../../identity/token/token-names.js';
+import { audited, centerActor } from '../../platform/audit-log/audit-entry.js';
+import { Jobs } from '../../platform/jobs/jobs.js';
 import { StoreUsers } from '../../platform/member/store-users.js';
 import { includesRef } from '../../platform/namespace/dependents.js';
 import { append } from '../../platform/namespace/link-graph.js';
 import { decisionOn, isPublic } from '../../platform/namespace/sharing.js';
-import { CenterClock, DefectLog, Member, StoreClient } from '../../platform/runtime/runtime.js';
+import { CenterClock, Member, StoreClient } from '../../platform/runtime/runtime.js';
+import { every } from '../../platform/runtime/timing.js';
 import { LiveRows } from '../../platform/store/live-rows.js';
-import { isOutage } from '../../platform/store/store-away.js';
-import { type AppPlace, readsPrefix } from '../../identity/token/app-rights.js';
-import { type GrantRecord, GrantRecords } from '../../identity/token/grant-records.js';
-import { placeOf } from '../../identity/token/token-names.js';
+import { tolerate } from '../../platform/store/store-errors.js';
 import { rightsOf } from './extends-grants.js';
 import { GrantUsage } from './grant-usage.js';
 
@@ -24,35 +25,29 @@ const dayMs = 86_400_000;
 /** A scheduled job is a reader too, although it rarely runs. */
 const readerMemoryMs = 30 * dayMs;
 
-const byCenter: Actor = { kind: 'program', name: 'conclave center', verified: true };
-
 /**
  * Revokes the recorded grants that nothing needs. Every center runs it, and each step compares the record, so
  * concurrent centers and a crash between two steps are safe.
  */
 @Injectable()
-export class GrantRevoker implements OnModuleInit, OnModuleDestroy {
-  private timer: Timer | undefined;
-  private isClosed = false;
-
+export class GrantRevoker implements OnModuleInit {
   constructor(
     private readonly client: StoreClient,
     private readonly member: Member,
     private readonly users: StoreUsers,
     private readonly rows: LiveRows,
     private readonly records: GrantRecords,
-    private readonly audit: AuditWriter,
     private readonly clock: CenterClock,
-    private readonly defects: DefectLog,
+    private readonly jobs: Jobs,
   ) {}
 
   onModuleInit(): void {
-    if (this.member.isPresent) this.schedule();
-  }
-
-  onModuleDestroy(): void {
-    this.isClosed = true;
-    this.timer?.cancel();
+    if (!this.member.isPresent) return;
+    this.jobs.add({
+      name: 'token-grants',
+      trigger: () => every(this.clock, intervalMs).pipe(map(() => [undefined])),
+      run: () => this.sweep(),
+    });
   }
 
   async sweep(): Promise<void> {
@@ -73,18 +68,6 @@ export class GrantRevoker implements OnModuleInit, OnModuleDestroy {
       if (!usages.has(place.env)) usages.set(place.env, new GrantUsage(place.env, config, instances));
       await this.sweepToken(place, records, usages.get(place.env)!, revision);
     }
-  }
-
-  private schedule(): void {
-    if (this.isClosed) return;
-    this.timer = this.clock.setTimer(intervalMs, () => {
-      void this.sweep()
-        .catch((error: unknown) => {
-          // The next sweep retries after a failure of the store.
-          if (!isOutage(error)) this.defects.report(error);
-        })
-        .finally(() => this.schedule());
-    });
   }
 
   private async sweepToken(
@@ -150,13 +133,11 @@ export class GrantRevoker implements OnModuleInit, OnModuleDestroy {
     for (const right of await rightsOf(this.users, token)) {
       // Any other access to the prefix was set by an administrator.
       if (!right.isPrefix || right.access !== 'read' || !state.prefixes.includes(right.key)) continue;
-      await this.users.revokeRight(token, right).catch((error: unknown) => {
-        // Another center was faster.
-        if (!(error instanceof RefusedCallError)) throw error;
-      });
+      // Another center may have been faster.
+      await this.users.revokeRight(token, right).catch(tolerate('PermissionNotGranted', 'RoleNotFound'));
     }
     const event = { action: 'grant-revoked', ...place, subject: token, detail: refText(base) } as const;
-    const operations = [this.audit.operation(byCenter, event)];
+    const operations = [audited(centerActor, event)];
     if ((await this.records.replace({ ...record, revision }, undefined, { operations })) !== undefined)
       return;
     // A release has added the link again in the meantime.

@@ -1,15 +1,14 @@
 import { Module } from '@nestjs/common';
-import { AuditLogModule } from '../../platform/audit-log/audit-log.module.js';
+import { GrantRecords } from '../../identity/token/grant-records.js';
 import { MemberModule } from '../../platform/member/member.module.js';
 import { StoreModule } from '../../platform/store/store.module.js';
-import { GrantRecords } from '../../identity/token/grant-records.js';
 import { ExtendsGrants } from './extends-grants.js';
 import { GrantRevoker } from './grant-revoker.js';
 import { SharingController } from './sharing.controller.js';
 import { SharingService } from './sharing.service.js';
 
 @Module({
-  imports: [AuditLogModule, MemberModule, StoreModule],
+  imports: [MemberModule, StoreModule],
   controllers: [SharingController],
   providers: [ExtendsGrants, GrantRecords, GrantRevoker, SharingService],
   exports: [ExtendsGrants],

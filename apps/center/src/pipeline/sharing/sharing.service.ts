@@ -9,9 +9,9 @@ import {
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../../platform/access/principal.js';
-import { AuditWriter } from '../../platform/audit-log/audit-writer.js';
-import { dependentsOf } from '../../platform/namespace/dependents.js';
+import { audited } from '../../platform/audit-log/audit-entry.js';
 import { checkNotDeleted } from '../../platform/namespace/deleted.js';
+import { dependentsOf } from '../../platform/namespace/dependents.js';
 import {
   canViewReleased,
   decisionKey,
@@ -21,6 +21,7 @@ import {
 } from '../../platform/namespace/sharing.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { LiveRows, ofKind } from '../../platform/store/live-rows.js';
+import { StoreWriter } from '../../platform/store/store-writer.js';
 import { Tombstones } from '../../platform/store/tombstones.js';
 import { ExtendsGrants } from './extends-grants.js';
 
@@ -37,7 +38,7 @@ export class SharingService {
     private readonly client: StoreClient,
     private readonly rows: LiveRows,
     private readonly grants: ExtendsGrants,
-    private readonly audit: AuditWriter,
+    private readonly writer: StoreWriter,
     private readonly tombstones: Tombstones,
   ) {}
 
@@ -85,10 +86,7 @@ export class SharingService {
       throw new CenterError({ code: 'not-found', message });
     }
     const event = { action: `link-${decision}`, env, app: base.app, namespace, subject: app } as const;
-    await this.client.kv
-      .txn()
-      .do(op.put(decisionKey(base, app), decision), this.audit.operation(principal.actor, event))
-      .commit();
+    await this.writer.write(op.put(decisionKey(base, app), decision), audited(principal.actor, event));
     if (decision === 'approved') {
       await this.grants.letReadExtended(
         link.dependents.map((id) => ({ id, extends: [base] })),

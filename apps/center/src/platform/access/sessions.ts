@@ -1,7 +1,9 @@
 import { createHash, randomBytes } from 'node:crypto';
-import { isConclaveError } from '@conclave/client';
+import { op } from '@conclave/client';
 import { Injectable } from '@nestjs/common';
 import { StoreClient } from '../runtime/runtime.js';
+import { isRejection } from '../store/store-errors.js';
+import { StoreWriter } from '../store/store-writer.js';
 import { LocalSessions } from './local-sessions.js';
 import { decryptPassword, encryptPassword } from './session-password.js';
 
@@ -34,7 +36,10 @@ interface SessionRow {
 export class Sessions {
   private readonly local = new LocalSessions<LoggedIn>(lifetimeMs);
 
-  constructor(private readonly client: StoreClient) {}
+  constructor(
+    private readonly client: StoreClient,
+    private readonly writer: StoreWriter,
+  ) {}
 
   /** Returns the id of a new session. */
   async begin({ user, authRevision, password }: LoggedIn): Promise<string> {
@@ -47,10 +52,10 @@ export class Sessions {
     };
     try {
       const lease = await this.client.leases.grantOnce(lifetimeMs);
-      await this.client.kv.put(keyOf(id), JSON.stringify(row), { lease });
+      await this.writer.write(op.put(keyOf(id), JSON.stringify(row), { lease }));
     } catch (error) {
       // Users must be able to log in to see that the store is full.
-      if (!isConclaveError(error) || error.reason !== 'NoSpace') throw error;
+      if (!isRejection(error, 'NoSpace')) throw error;
       this.local.add(keyOf(id), { user, authRevision, password });
     }
     return id;
@@ -72,7 +77,7 @@ export class Sessions {
 
   async end(id: string): Promise<void> {
     this.local.delete(keyOf(id));
-    await this.client.kv.delete(keyOf(id));
+    await this.writer.write(op.delete(keyOf(id)));
   }
 }
 

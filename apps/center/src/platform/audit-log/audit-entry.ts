@@ -1,14 +1,28 @@
 import { randomBytes } from 'node:crypto';
-import { op, type Operation } from '@conclave/client';
 import { type Actor, auditKey, encodeAudit, type Row } from '@conclave/config-model';
 import { type AuditEvent } from './audit-events.js';
 
-/** The only place that encodes an audit entry. It has no Nest import, because `conclave dev` also releases. */
-export function auditEntry(event: AuditEvent, by: Actor, at: number): Row {
-  return { key: auditKey(at, randomBytes(4).toString('hex')), value: encodeAudit({ at, by, ...event }) };
+/** The author of what background jobs do. */
+export const centerActor: Actor = { kind: 'program', name: 'conclave center', verified: true };
+
+/** An audit entry among the writes of a commit. */
+export interface AuditWrite {
+  readonly kind: 'audit';
+  readonly by: Actor;
+  readonly event: AuditEvent;
+  /** Default: the time of the commit. */
+  readonly at?: number | undefined;
 }
 
-export function auditOperation(event: AuditEvent, by: Actor, at: number): Operation {
-  const { key, value } = auditEntry(event, by, at);
-  return op.put(key, value);
+export function audited(by: Actor, event: AuditEvent, at?: number): AuditWrite {
+  return { kind: 'audit', by, event, at };
+}
+
+/** The only place that encodes an audit entry. */
+export function auditRow({ event, by, at }: AuditWrite, now: number): Row {
+  const time = at ?? now;
+  return {
+    key: auditKey(time, randomBytes(4).toString('hex')),
+    value: encodeAudit({ at: time, by, ...event }),
+  };
 }

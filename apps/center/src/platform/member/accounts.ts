@@ -1,6 +1,6 @@
-import { accountspb, etcdserverpb, GrpcStatus } from '@conclave/protocol';
+import { accountspb, etcdserverpb } from '@conclave/protocol';
 import { type Member } from '../runtime/runtime.js';
-import { RefusedCallError } from './member-calls.js';
+import { isRejection, RejectedCallError } from '../store/store-errors.js';
 
 /** A user, as the store has it now. */
 export interface Account {
@@ -54,7 +54,7 @@ export class MemberAccounts implements Accounts {
       await this.member.call('/etcdserverpb.Auth/Authenticate', request, address);
       return true;
     } catch (error) {
-      if (error instanceof RefusedCallError && error.status === GrpcStatus.InvalidArgument) return false;
+      if (error instanceof RejectedCallError && !isRejection(error, 'AuthNotEnabled')) return false;
       throw error;
     }
   }

@@ -3,17 +3,18 @@ import { CenterError } from '@conclave/center-api';
 import { GrpcChannel, GrpcError, type Runtime } from '@conclave/grpc';
 import { GrpcStatus } from '@conclave/protocol';
 import { type Member } from '../runtime/runtime.js';
-import { storeAway } from '../store/store-away.js';
+import { isRejection, RejectedCallError, storeUnavailable } from '../store/store-errors.js';
 import { clientAddressHeader, consoleUserHeader } from './client-address.js';
 import { requestClient } from './request-client.js';
 
 const timeoutMs = 8_000;
-/** The errors with which the member refuses a request for good. */
-const refusals: ReadonlySet<number> = new Set([
+/** The member would reject a request with these codes again. */
+const rejections: ReadonlySet<number> = new Set([
   GrpcStatus.InvalidArgument,
   GrpcStatus.FailedPrecondition,
   GrpcStatus.NotFound,
   GrpcStatus.AlreadyExists,
+  GrpcStatus.PermissionDenied,
 ]);
 
 /**
@@ -30,7 +31,7 @@ export class MemberCalls implements Member {
 
   /**
    * @param address The address of the client for whom the call is made.
-   * @throws RefusedCallError when the member refuses the request; CenterError `unavailable`.
+   * @throws RejectedCallError when the member rejects the request; CenterError `unavailable`.
    */
   async call(path: string, request: Uint8Array, address?: string): Promise<Uint8Array> {
     const client = requestClient.getStore();
@@ -45,16 +46,21 @@ export class MemberCalls implements Member {
       return (await this.channel.unary(path, request, { timeoutMs, metadata })).message;
     } catch (error) {
       if (!(error instanceof GrpcError)) throw error;
-      if (refusals.has(error.code)) throw new RefusedCallError(error);
-      const isBusy = error.code === GrpcStatus.ResourceExhausted;
-      const message = isBusy ? 'too many concurrent logins; retry in a few seconds' : storeAway;
-      throw new CenterError({ code: 'unavailable', message }, { cause: error });
+      throw failureOfCall(error);
     }
   }
 
   close(): Promise<void> {
     return this.channel.close();
   }
+}
+
+export function failureOfCall(error: GrpcError): CenterError {
+  const rejection = new RejectedCallError(error);
+  if (rejections.has(error.code) || isRejection(rejection, 'NoSpace')) return rejection;
+  if (error.code !== GrpcStatus.ResourceExhausted) return storeUnavailable(error);
+  const message = 'too many concurrent logins; retry in a few seconds';
+  return new CenterError({ code: 'unavailable', message }, { cause: error });
 }
 
 /** The member of a standalone center without `--login`. */
@@ -66,14 +72,3 @@ export const noMember: Member = {
     return Promise.reject(new CenterError({ code: 'invalid', message }));
   },
 };
-
-/** The member has refused a request, and would refuse it again. The message is that of the store. */
-export class RefusedCallError extends CenterError {
-  readonly status: GrpcStatus;
-
-  constructor(error: Pick<GrpcError, 'code' | 'message'>) {
-    const text = error.message.replace(/^(?:etcdserver|conclave): /, '');
-    super({ code: 'invalid', message: `the store rejected the request: ${text}` }, { cause: error });
-    this.status = error.code;
-  }
-}

@@ -1,6 +1,7 @@
 import { CenterError } from '@conclave/center-api';
-import { type ConclaveClient, isConclaveError } from '@conclave/client';
+import { type ConclaveClient } from '@conclave/client';
 import { type RemoteStore } from '../runtime/runtime.js';
+import { isRejection, isUnauthorized } from '../store/store-errors.js';
 
 const probeKey = '/conclave/sessions/probe';
 
@@ -73,9 +74,9 @@ export class PasswordCheck {
     try {
       await request;
     } catch (error) {
-      if (!isConclaveError(error) || error.code !== 'unauthorized') throw error;
+      if (!isUnauthorized(error)) throw error;
       // The store checks permissions only after it has accepted the credentials.
-      if (error.reason !== 'PermissionDenied') return false;
+      if (!isRejection(error, 'PermissionDenied')) return false;
     }
     // Such a store accepts every password.
     if (this.isAuthDisabled) throw authenticationDisabled();

@@ -1,7 +1,8 @@
 import { Buffer } from 'node:buffer';
 import { authpb, etcdserverpb as pb } from '@conclave/protocol';
+import { of } from 'rxjs';
 import { type Member } from '../runtime/runtime.js';
-import { RefusedCallError } from './member-calls.js';
+import { isRejection } from '../store/store-errors.js';
 
 /** Keys as latin1 strings, which sort as their bytes do. `to` is exclusive, and undefined for no end. */
 interface Range {
@@ -60,7 +61,7 @@ async function permissionsOf(member: Member, role: string): Promise<readonly aut
     return pb.AuthRoleGetResponse.decode(await member.call('/etcdserverpb.Auth/RoleGet', request)).perm;
   } catch (error) {
     // The role was deleted after the user was read.
-    if (error instanceof RefusedCallError) return [];
+    if (isRejection(error, 'RoleNotFound')) return [];
     throw error;
   }
 }

@@ -1,7 +1,8 @@
 import { createHmac, randomBytes } from 'node:crypto';
-import { type ClusterApi, isConclaveError, type Timer } from '@conclave/client';
+import { type ClusterApi, type Timer } from '@conclave/client';
 import { type OnModuleDestroy } from '@nestjs/common';
 import { type CenterClock, type RemoteStore } from '../runtime/runtime.js';
+import { isRejection, isUnknownMethod } from '../store/store-errors.js';
 import { type Account, type Accounts } from './accounts.js';
 import { LoginThrottle } from './login-throttle.js';
 import { authenticationDisabled, PasswordCheck } from './password-check.js';
@@ -76,7 +77,7 @@ export class RemoteAccounts implements Accounts, OnModuleDestroy {
     try {
       return (await this.cluster.call('userGet', { name })).roles;
     } catch (error) {
-      if (isConclaveError(error) && error.reason === 'UserNotFound') return undefined;
+      if (isRejection(error, 'UserNotFound')) return undefined;
       throw error;
     }
   }
@@ -89,7 +90,7 @@ export class RemoteAccounts implements Accounts, OnModuleDestroy {
       if (!enabled) throw authenticationDisabled();
       return authRevision;
     } catch (error) {
-      if (!isConclaveError(error) || !/unknown method/i.test(error.message)) throw error;
+      if (!isUnknownMethod(error)) throw error;
       this.hasAuthStatus = false;
       return undefined;
     }

@@ -1,8 +1,8 @@
 import { CenterError } from '@conclave/center-api';
 import { type AdminMethod, type ClusterApi, isConclaveError } from '@conclave/client';
-import { etcdserverpb as pb, GrpcStatus } from '@conclave/protocol';
+import { etcdserverpb as pb } from '@conclave/protocol';
 import { type Member, type RemoteStore } from '../runtime/runtime.js';
-import { RefusedCallError } from './member-calls.js';
+import { RejectedCallError } from '../store/store-errors.js';
 
 interface Codec {
   encode(message: never): { finish(): Uint8Array };
@@ -36,7 +36,7 @@ export class RemoteMember implements Member {
       return responseCodec.encode(response as never).finish();
     } catch (error) {
       if (!isConclaveError(error) || !refusal.test(error.reason ?? '')) throw error;
-      throw new RefusedCallError({ code: GrpcStatus.FailedPrecondition, message: error.message });
+      throw new RejectedCallError(error, error.reason);
     }
   }
 }

@@ -1,19 +1,24 @@
 import { Buffer } from 'node:buffer';
-import { type KeyRight } from '@conclave/center-api';
-import { authpb, etcdserverpb as pb } from '@conclave/protocol';
+import { CenterError, type KeyRight } from '@conclave/center-api';
+import { authpb, etcdserverpb as pb, type ProtocolErrorName } from '@conclave/protocol';
 import { Injectable } from '@nestjs/common';
 import { Member } from '../runtime/runtime.js';
-import { RefusedCallError } from './member-calls.js';
+import { openRequest } from '../store/request-receipts.js';
+import { classify, isRejection, tolerate } from '../store/store-errors.js';
+import { StoreWriter } from '../store/store-writer.js';
 
 const { Permission_Type } = authpb;
 
 /**
  * Reads and changes the users and roles of the store, in the name of its member. Every rejection is a CenterError,
- * and a RefusedCallError when the store refuses the change.
+ * and a RejectedCallError when the store rejects the change.
  */
 @Injectable()
 export class StoreUsers {
-  constructor(private readonly member: Member) {}
+  constructor(
+    private readonly member: Member,
+    private readonly writer: StoreWriter,
+  ) {}
 
   async users(): Promise<readonly string[]> {
     return pb.AuthUserListResponse.decode(await this.call('UserList', new Uint8Array(0))).users;
@@ -21,20 +26,20 @@ export class StoreUsers {
 
   async addUser(name: string, password: string): Promise<void> {
     const request = pb.AuthUserAddRequest.fromPartial({ name, password });
-    await this.call('UserAdd', pb.AuthUserAddRequest.encode(request).finish());
+    await this.change('UserAdd', pb.AuthUserAddRequest.encode(request).finish(), 'UserAlreadyExist');
   }
 
   async changePassword(name: string, password: string): Promise<void> {
     const request = pb.AuthUserChangePasswordRequest.fromPartial({ name, password });
-    await this.call('UserChangePassword', pb.AuthUserChangePasswordRequest.encode(request).finish());
+    await this.change('UserChangePassword', pb.AuthUserChangePasswordRequest.encode(request).finish());
   }
 
   async deleteUser(name: string): Promise<void> {
-    await this.call('UserDelete', pb.AuthUserDeleteRequest.encode({ name }).finish());
+    await this.change('UserDelete', pb.AuthUserDeleteRequest.encode({ name }).finish(), 'UserNotFound');
   }
 
   async grantRole(user: string, role: string): Promise<void> {
-    await this.call('UserGrantRole', pb.AuthUserGrantRoleRequest.encode({ user, role }).finish());
+    await this.change('UserGrantRole', pb.AuthUserGrantRoleRequest.encode({ user, role }).finish());
   }
 
   async roles(): Promise<readonly string[]> {
@@ -42,22 +47,24 @@ export class StoreUsers {
   }
 
   async revokeRole(name: string, role: string): Promise<void> {
-    await this.call('UserRevokeRole', pb.AuthUserRevokeRoleRequest.encode({ name, role }).finish());
+    await this.change(
+      'UserRevokeRole',
+      pb.AuthUserRevokeRoleRequest.encode({ name, role }).finish(),
+      'RoleNotGranted',
+    );
   }
 
   /** Creates the role unless it exists. */
   async ensureRole(name: string): Promise<void> {
-    await this.addRole(name).catch((error: unknown) => {
-      if (!(error instanceof RefusedCallError && error.message.includes('already exists'))) throw error;
-    });
+    await this.addRole(name).catch(tolerate('RoleAlreadyExist'));
   }
 
   async addRole(name: string): Promise<void> {
-    await this.call('RoleAdd', pb.AuthRoleAddRequest.encode({ name }).finish());
+    await this.change('RoleAdd', pb.AuthRoleAddRequest.encode({ name }).finish(), 'RoleAlreadyExist');
   }
 
   async deleteRole(role: string): Promise<void> {
-    await this.call('RoleDelete', pb.AuthRoleDeleteRequest.encode({ role }).finish());
+    await this.change('RoleDelete', pb.AuthRoleDeleteRequest.encode({ role }).finish(), 'RoleNotFound');
   }
 
   async rights(role: string): Promise<readonly KeyRight[]> {
@@ -67,17 +74,36 @@ export class StoreUsers {
 
   async grantRight(role: string, right: KeyRight): Promise<void> {
     const request = pb.AuthRoleGrantPermissionRequest.encode({ name: role, perm: permissionOf(right) });
-    await this.call('RoleGrantPermission', request.finish());
+    await this.change('RoleGrantPermission', request.finish());
   }
 
   async revokeRight(role: string, right: KeyRight): Promise<void> {
     const { key, range_end } = permissionOf(right);
     const request = pb.AuthRoleRevokePermissionRequest.encode({ role, key, range_end });
-    await this.call('RoleRevokePermission', request.finish());
+    await this.change('RoleRevokePermission', request.finish(), 'PermissionNotGranted');
   }
 
   async enableAuthentication(): Promise<void> {
-    await this.call('AuthEnable', new Uint8Array(0));
+    await this.change('AuthEnable', new Uint8Array(0));
+  }
+
+  /**
+   * These calls are no transactions, but each can be repeated. So a call that may have been lost is sent again.
+   *
+   * @param repeated the store's reason for rejecting the call if the first one was applied.
+   */
+  private async change(method: string, request: Uint8Array, ...repeated: ProtocolErrorName[]): Promise<void> {
+    await this.writer.announce();
+    await this.call(method, request).catch(async (error: unknown) => {
+      if (classify(error) === 'permanent') throw error;
+      await this.call(method, request).catch((cause: unknown) => {
+        if (isRejection(cause, ...repeated)) return;
+        const message = "the store's response was lost; check whether the user or role was changed";
+        throw new CenterError({ code: 'unknown-outcome', message }, { cause });
+      });
+    });
+    const progress = openRequest();
+    if (progress !== undefined) progress.hasWritten = true;
   }
 
   private call(method: string, request: Uint8Array): Promise<Uint8Array> {

@@ -1,9 +1,11 @@
 import { type DynamicModule, Module } from '@nestjs/common';
 import { ConfigModule, registerAs } from '@nestjs/config';
+import { Jobs } from '../jobs/jobs.js';
+import { StoreWriter } from '../store/store-writer.js';
 import { type CenterOptions, centerOptionsNamespace } from './center-options.js';
 import { CenterClock, type CenterRuntime, DefectLog, Member, StoreClient } from './runtime.js';
 
-/** Provides the options and the I/O to every feature. */
+/** Provides the options, the I/O, the writer and the job runner to every feature. */
 @Module({})
 export class RuntimeModule {
   static forRoot(runtime: CenterRuntime, options: CenterOptions): DynamicModule {
@@ -12,6 +14,8 @@ export class RuntimeModule {
       { provide: CenterClock, useValue: runtime.clock },
       { provide: DefectLog, useValue: runtime.defects },
       { provide: Member, useValue: runtime.member },
+      { provide: StoreWriter, useValue: new StoreWriter(runtime.client, () => runtime.clock.wall()) },
+      Jobs,
     ];
     // The command line has already merged flags and variables, so a stray .env file must not change them.
     const config = ConfigModule.forRoot({

@@ -1,4 +1,3 @@
-import { CenterError } from '@conclave/center-api';
 import { type Revision, type StateView } from '@conclave/client';
 import {
   type AppRow,
@@ -25,10 +24,11 @@ import {
   type TombstoneRow,
   type TrialRow,
 } from '@conclave/config-model';
-import { Injectable, type OnApplicationShutdown, type OnModuleInit } from '@nestjs/common';
-import { filter, firstValueFrom, type Observable, Subscription, timeout } from 'rxjs';
+import { Injectable, type OnModuleInit } from '@nestjs/common';
+import { combineLatest, filter, firstValueFrom, map, type Observable, Subject, tap, timeout } from 'rxjs';
+import { Jobs } from '../jobs/jobs.js';
 import { StoreClient } from '../runtime/runtime.js';
-import { storeAway } from './store-away.js';
+import { storeUnavailable } from './store-errors.js';
 
 type KeyOf<Kind> = Extract<ConfigKey | CenterKey, { readonly kind: Kind }>;
 
@@ -64,12 +64,15 @@ const patienceMs = 5_000;
  * A request after a write names the write's revision, so its answer includes the write.
  */
 @Injectable()
-export class LiveRows implements OnModuleInit, OnApplicationShutdown {
+export class LiveRows implements OnModuleInit {
   private readonly states: ReadonlyMap<RowFamily, Observable<StateView<LiveRow>>>;
-  private readonly watching = new Subscription();
+  private readonly changes = new Subject<readonly [RowFamily, ReadonlySet<string>]>();
   private readonly listed = new WeakMap<object, readonly LiveRow[]>();
 
-  constructor(client: StoreClient) {
+  constructor(
+    client: StoreClient,
+    private readonly jobs: Jobs,
+  ) {
     const codec = { decode: (value: Uint8Array, key: string) => rowOf(key, new TextDecoder().decode(value)) };
     this.states = new Map(
       Object.entries(prefixes).map(([family, prefix]) => [
@@ -82,12 +85,18 @@ export class LiveRows implements OnModuleInit, OnApplicationShutdown {
 
   /** Starts to follow the store, so that the first request need not wait. */
   onModuleInit(): void {
-    for (const state$ of this.states.values())
-      this.watching.add(state$.subscribe({ error: () => undefined }));
+    const views = rowFamilies.map((family) =>
+      this.views$(family).pipe(tap(({ changed }) => this.changes.next([family, changed]))),
+    );
+    this.jobs.add({ name: 'watches', trigger: () => combineLatest(views).pipe(map(() => [])) });
   }
 
-  onApplicationShutdown(): void {
-    this.watching.unsubscribe();
+  /** Emits the keys of each change. It never fails, because the watch resumes after an error. */
+  changedKeys$(family: RowFamily): Observable<ReadonlySet<string>> {
+    return this.changes.pipe(
+      filter(([each]) => each === family),
+      map(([, keys]) => keys),
+    );
   }
 
   /** Emits every view of a family of rows, beginning with the newest one. */
@@ -115,7 +124,7 @@ export class LiveRows implements OnModuleInit, OnApplicationShutdown {
       timeout({
         first: patienceMs,
         with: () => {
-          throw new CenterError({ code: 'unavailable', message: storeAway });
+          throw storeUnavailable();
         },
       }),
     );

@@ -1,5 +1,4 @@
 import { Module } from '@nestjs/common';
-import { AuditLogModule } from '../../platform/audit-log/audit-log.module.js';
 import { CatalogueModule } from '../../catalogue/catalogue.module.js';
 import { ClusterModule } from '../../fleet/cluster/cluster.module.js';
 import { DeclaredModule } from '../../fleet/declared/declared.module.js';
@@ -11,7 +10,7 @@ import { ProtectionService } from './protection.service.js';
 import { UnapprovedReleases } from './unapproved-releases.js';
 
 @Module({
-  imports: [AuditLogModule, CatalogueModule, ClusterModule, DeclaredModule, ProtectionModule, StoreModule],
+  imports: [CatalogueModule, ClusterModule, DeclaredModule, ProtectionModule, StoreModule],
   controllers: [ApprovalController],
   providers: [ApprovalService, ProtectionService, UnapprovedReleases],
 })

@@ -1,8 +1,6 @@
 import { type ApprovalRequest, type ApprovalReview, type Approvals, CenterError } from '@conclave/center-api';
 import { compare, op, type Revision } from '@conclave/client';
 import { Injectable } from '@nestjs/common';
-import { type Principal } from '../../platform/access/principal.js';
-import { AuditWriter } from '../../platform/audit-log/audit-writer.js';
 import { DeclaredSecrets } from '../../fleet/declared/declared-secrets.js';
 import { noLogin, Protections } from '../../pipeline/protection/protections.js';
 import {
@@ -13,7 +11,10 @@ import {
   requestKey,
   type RequestRow,
 } from '../../pipeline/protection/request-row.js';
+import { type Principal } from '../../platform/access/principal.js';
+import { audited } from '../../platform/audit-log/audit-entry.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
+import { StoreWriter } from '../../platform/store/store-writer.js';
 import { diffOf, requestedChange } from './requested-change.js';
 import { UnapprovedReleases } from './unapproved-releases.js';
 
@@ -38,7 +39,7 @@ export class ApprovalService {
     private readonly unapproved: UnapprovedReleases,
     private readonly declaredSecrets: DeclaredSecrets,
     private readonly clock: CenterClock,
-    private readonly audit: AuditWriter,
+    private readonly writer: StoreWriter,
   ) {}
 
   async list(principal: Principal, env: string): Promise<Approvals> {
@@ -88,15 +89,11 @@ export class ApprovalService {
       throw wrongState(review, state);
     const next = { ...row, state, decided: { by: principal.actor, at: this.clock.wall(), comment } };
     const key = requestKey(row);
-    const { succeeded } = await this.client.kv
-      .txn()
-      .if(compare.modRevision(key).equals(revision))
-      .do(
-        op.put(key, encodeRequest(next)),
-        this.audit.operation(principal.actor, requestEvent(row, action, comment)),
-      )
-      .commit();
-    if (succeeded) return { ...review, state, decided: next.decided };
+    const written = await this.writer.commit(
+      [compare.modRevision(key).equals(revision)],
+      [op.put(key, encodeRequest(next)), audited(principal.actor, requestEvent(row, action, comment))],
+    );
+    if (written !== undefined) return { ...review, state, decided: next.decided };
     const message = `another user changed request ${row.id} at the same time; nothing was changed; review it again`;
     throw new CenterError({ code: 'conflict', message });
   }

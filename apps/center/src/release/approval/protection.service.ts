@@ -1,12 +1,13 @@
 import { CenterError, type Protection } from '@conclave/center-api';
 import { compare, op } from '@conclave/client';
 import { Injectable } from '@nestjs/common';
-import { type Principal } from '../../platform/access/principal.js';
-import { AuditWriter } from '../../platform/audit-log/audit-writer.js';
 import { Catalogue } from '../../catalogue/catalogue.js';
 import { ClusterService } from '../../fleet/cluster/cluster.service.js';
 import { protectionKey, Protections } from '../../pipeline/protection/protections.js';
+import { type Principal } from '../../platform/access/principal.js';
+import { audited } from '../../platform/audit-log/audit-entry.js';
 import { Member, StoreClient } from '../../platform/runtime/runtime.js';
+import { StoreWriter } from '../../platform/store/store-writer.js';
 
 /** Turns the protection of an environment on and off. */
 @Injectable()
@@ -17,7 +18,7 @@ export class ProtectionService {
     private readonly cluster: ClusterService,
     private readonly catalogue: Catalogue,
     private readonly protections: Protections,
-    private readonly audit: AuditWriter,
+    private readonly writer: StoreWriter,
   ) {}
 
   async set(principal: Principal, env: string, isProtected: boolean): Promise<Protection> {
@@ -27,17 +28,16 @@ export class ProtectionService {
     await this.catalogue.require({ kind: 'env', env }, principal);
     if (isProtected) await this.checkEnforceable(principal);
     const key = protectionKey(env);
-    await this.client.kv
-      .txn()
-      .if(isProtected ? compare.missing(key) : compare.exists(key))
-      .do(
+    await this.writer.commit(
+      [isProtected ? compare.missing(key) : compare.exists(key)],
+      [
         isProtected ? op.put(key, JSON.stringify({ version: 1 })) : op.delete(key),
-        this.audit.operation(principal.actor, {
+        audited(principal.actor, {
           action: isProtected ? 'env-protected' : 'env-unprotected',
           env,
         }),
-      )
-      .commit();
+      ],
+    );
     return { env, isProtected };
   }
 

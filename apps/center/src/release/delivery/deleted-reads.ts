@@ -1,11 +1,11 @@
 import { formatRef, tombstoneKey } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
-import { type Principal } from '../../platform/access/principal.js';
 import { PurgeSteps } from '../../editing/lifecycle/purge-steps.js';
-import { deletedError } from '../../platform/namespace/deleted.js';
-import { isOutage } from '../../platform/store/store-away.js';
-import { type Deletions, Tombstones } from '../../platform/store/tombstones.js';
 import { placeOf } from '../../identity/token/token-names.js';
+import { type Principal } from '../../platform/access/principal.js';
+import { deletedError } from '../../platform/namespace/deleted.js';
+import { isStoreError } from '../../platform/store/store-errors.js';
+import { type Deletions, Tombstones } from '../../platform/store/tombstones.js';
 import { type Layer } from './readable-layers.js';
 import { SharedCalls } from './shared-calls.js';
 
@@ -32,7 +32,7 @@ export class DeletedReads {
           .join(tombstoneKey(object), () => this.steps.suspend(object, usage, revision))
           .catch((error: unknown) => {
             // A store that rejects writes must not stop reads. The next request tries again.
-            if (!isOutage(error)) throw error;
+            if (!isStoreError(error)) throw error;
           });
       }
     }

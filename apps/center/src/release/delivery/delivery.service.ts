@@ -1,6 +1,7 @@
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../../platform/access/principal.js';
 import { CenterClock } from '../../platform/runtime/runtime.js';
+import { after } from '../../platform/runtime/timing.js';
 import { ConfigRenderer, type RenderedConfig } from './config-renderer.js';
 import { type ConfigRequest } from './config-request.js';
 import { DeletedReads } from './deleted-reads.js';
@@ -48,7 +49,7 @@ export class DeliveryService {
       ending = reason;
       poll.wake();
     };
-    const timer = this.clock.setTimer(request.waitMs, () => end('time'));
+    const timer = after(this.clock, request.waitMs).subscribe(() => end('time'));
     connection.onClose(() => end('closed'));
     try {
       while (!delivery.isModified && ending === undefined) {
@@ -60,7 +61,7 @@ export class DeliveryService {
       }
       return delivery;
     } finally {
-      timer.cancel();
+      timer.unsubscribe();
       poll.close();
     }
   }

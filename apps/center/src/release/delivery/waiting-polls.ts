@@ -39,10 +39,7 @@ export class WaitingPolls implements OnModuleInit, OnModuleDestroy {
   }
 
   onModuleInit(): void {
-    this.subscription = this.rows
-      .views$('config')
-      // Requests report a store that denies the center, and a poll reads again when its time is over.
-      .subscribe({ next: ({ changed }) => this.notify(changed), error: () => undefined });
+    this.subscription = this.rows.changedKeys$('config').subscribe((keys) => this.notify(keys));
   }
 
   onModuleDestroy(): void {

@@ -7,10 +7,11 @@ import { ApprovalGate } from '../../pipeline/protection/approval-gate.js';
 import { ProtectionModule } from '../../pipeline/protection/protection.module.js';
 import { deletionCheck } from '../../pipeline/publishing/deletion-check.js';
 import { ReleasePipeline } from '../../pipeline/publishing/release-pipeline.js';
-import { type CenterOptions, centerOptionsToken } from '../../platform/runtime/center-options.js';
-import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { ExtendsGrants } from '../../pipeline/sharing/extends-grants.js';
 import { SharingModule } from '../../pipeline/sharing/sharing.module.js';
+import { type CenterOptions, centerOptionsToken } from '../../platform/runtime/center-options.js';
+import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
+import { StoreWriter } from '../../platform/store/store-writer.js';
 
 /** Provides the release pipeline. Checks and preparations that need other providers are added here. */
 @Module({
@@ -20,6 +21,7 @@ import { SharingModule } from '../../pipeline/sharing/sharing.module.js';
       provide: ReleasePipeline,
       inject: [
         StoreClient,
+        StoreWriter,
         CenterClock,
         ExtendsGrants,
         ReleaseKeys,
@@ -29,6 +31,7 @@ import { SharingModule } from '../../pipeline/sharing/sharing.module.js';
       ],
       useFactory: (
         client: StoreClient,
+        writer: StoreWriter,
         clock: CenterClock,
         grants: ExtendsGrants,
         keys: ReleaseKeys,
@@ -39,6 +42,7 @@ import { SharingModule } from '../../pipeline/sharing/sharing.module.js';
         new ReleasePipeline(client, {
           wall: () => clock.wall(),
           history,
+          writer,
           // Preflight is the last check, because it sends the documents to instances.
           checks: [
             deletionCheck,

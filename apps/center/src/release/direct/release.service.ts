@@ -6,29 +6,28 @@ import {
 } from '@conclave/center-api';
 import { type NamespaceRef, refText } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
-import { type Principal } from '../../platform/access/principal.js';
+import { Catalogue } from '../../catalogue/catalogue.js';
 import { DeclaredSecrets } from '../../fleet/declared/declared-secrets.js';
 import { DeclaredService, withWarnings } from '../../fleet/declared/declared.service.js';
-import { Catalogue } from '../../catalogue/catalogue.js';
 import { Instances } from '../../fleet/instance/instances.js';
+import { requestPreflight } from '../../pipeline/publishing/preflight-request.js';
+import { ReleasePipeline } from '../../pipeline/publishing/release-pipeline.js';
+import { replanOnConflict, type DocumentToRelease } from '../../pipeline/publishing/release-request.js';
+import { type Principal } from '../../platform/access/principal.js';
 import { changedValues } from '../../platform/namespace/changed-values.js';
 import { settingChanges } from '../../platform/namespace/inheritance.js';
 import { type StoredNamespace } from '../../platform/namespace/stored-namespace.js';
-import { requestPreflight } from '../../pipeline/publishing/preflight-request.js';
-import { ReleasePipeline } from '../../pipeline/publishing/release-pipeline.js';
-import { type DocumentToRelease, ReleaseConflictError } from '../../pipeline/publishing/release-request.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
+import { StoreWriter } from '../../platform/store/store-writer.js';
 import { outcomeOf } from './outcome.js';
 import { planRelease } from './planned-release.js';
-
-/** How often a release is planned while concurrent edits or releases change its namespaces. */
-const attemptsMax = 100;
 
 /** Releases drafts. One release may have drafts of several namespaces. */
 @Injectable()
 export class ReleaseService {
   constructor(
     private readonly client: StoreClient,
+    private readonly writer: StoreWriter,
     private readonly pipeline: ReleasePipeline,
     private readonly instances: Instances,
     private readonly catalogue: Catalogue,
@@ -42,14 +41,10 @@ export class ReleaseService {
    */
   async release(principal: Principal, create: CreateRelease): Promise<ReleaseOutcome> {
     this.pipeline.authorize(principal, create.env, create.documents);
-    for (let attempt = 1; ; attempt += 1) {
-      try {
-        return await this.attempt(principal, create);
-      } catch (error) {
-        // A request without revisions asks for the newest drafts. One with stale revisions fails in its next plan.
-        if (!(error instanceof ReleaseConflictError) || attempt === attemptsMax) throw error;
-      }
-    }
+    // A request without revisions asks for the newest drafts. One with stale revisions fails in its next plan.
+    return this.writer.retry('these namespaces', () =>
+      this.attempt(principal, create).catch(replanOnConflict),
+    );
   }
 
   private async attempt(caller: Principal, create: CreateRelease): Promise<ReleaseOutcome> {

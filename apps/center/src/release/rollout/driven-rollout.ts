@@ -15,7 +15,7 @@ export interface DrivingContext {
   readonly fleet: FleetWatch;
   readonly steps: RolloutSteps;
   readonly clock: CenterClock;
-  readonly fence: Comparison;
+  readonly fence: readonly Comparison[];
 }
 
 /**
@@ -29,7 +29,6 @@ export class DrivenRollout {
   private decidedAt: number;
   /** The revision of a row that this driver has replaced. The watch delivers its successor a moment later. */
   private replaced = 0n;
-  private isBusy = false;
 
   constructor(
     private readonly context: DrivingContext,
@@ -40,34 +39,27 @@ export class DrivenRollout {
     this.memory = initialMemory(row.progress, Math.abs(this.decidedAt - row.startedAt) > gapMaxMs);
   }
 
-  /** Makes one decision and writes it. @returns whether the stored rows have changed since (resolves). */
-  async advance(stored: StoredRollout, config: StateView<LiveRow>): Promise<boolean> {
-    if (this.isBusy || stored.revision <= this.replaced) return false;
-    this.isBusy = true;
-    try {
-      const { steps, fence } = this.context;
-      // The view can lag behind the rollout's row, so only the store can confirm that a release has ended it.
-      const isSuperseded =
-        !looksIntact(stored.row, config) && (await steps.intactGray(stored.row)) === undefined;
-      const now = this.context.clock.wall();
-      const decision: Decision = isSuperseded
-        ? { kind: 'abort', reason: { code: 'superseded' } }
-        : this.decide(stored.row, now);
-      const isSame =
-        decision.kind === 'continue' &&
-        JSON.stringify(decision.progress) === JSON.stringify(stored.row.progress);
-      if (!isSame) {
-        // A hold applies even if it cannot be written, which is likely during an outage.
-        if (decision.kind === 'continue' && decision.memory.hold !== undefined)
-          this.keep(decision.memory, now);
-        if (!(await steps.apply(stored, decision, fence))) return false;
-        this.replaced = stored.revision;
-      }
-      if (decision.kind === 'continue') this.keep(decision.memory, now);
-      return !isSame;
-    } finally {
-      this.isBusy = false;
+  /** Makes one decision and writes it. Calls must not overlap. */
+  async advance(stored: StoredRollout, config: StateView<LiveRow>): Promise<void> {
+    if (stored.revision <= this.replaced) return;
+    const { steps, fence } = this.context;
+    // The view can lag behind the rollout's row, so only the store can confirm that a release has ended it.
+    const isSuperseded =
+      !looksIntact(stored.row, config) && (await steps.intactGray(stored.row)) === undefined;
+    const now = this.context.clock.wall();
+    const decision: Decision = isSuperseded
+      ? { kind: 'abort', reason: { code: 'superseded' } }
+      : this.decide(stored.row, now);
+    const isSame =
+      decision.kind === 'continue' &&
+      JSON.stringify(decision.progress) === JSON.stringify(stored.row.progress);
+    if (!isSame) {
+      // A hold applies even if it cannot be written, which is likely during an outage.
+      if (decision.kind === 'continue' && decision.memory.hold !== undefined) this.keep(decision.memory, now);
+      if (!(await steps.apply(stored, decision, fence))) return;
+      this.replaced = stored.revision;
     }
+    if (decision.kind === 'continue') this.keep(decision.memory, now);
   }
 
   private keep(memory: DriverMemory, at: number): void {

@@ -1,9 +1,11 @@
-import { compare, type Comparison, op, type Operation } from '@conclave/client';
 import {
+  byteLength,
+  bytesOf,
+  documentBytesMax,
+  draftBytesMax,
   ConfigModelError,
   currentKey,
   decodeCurrent,
-  decodeDraft,
   draftKey,
   type DraftRow,
   editorsOf,
@@ -15,23 +17,29 @@ import { sameExtends } from '../../editing/draft/effective-draft.js';
 import { readRelease } from '../../platform/namespace/stored-namespace.js';
 import { type StoreClient } from '../../platform/runtime/runtime.js';
 
+/** The draft that results from restoring frozen content, or the reason why there is none yet. */
+export type Restoration = { readonly draft: DraftRow } | { readonly problem: string };
+
 /**
- * Puts an aborted rollout's content back into the draft. If users have started a new draft meanwhile, both are
- * merged. Where they overlap, a newer edit or release takes precedence.
+ * Combines an aborted rollout's content with the draft that users have started meanwhile. Where they overlap, a
+ * newer edit or release takes precedence. If they cannot be merged, neither is dropped.
  */
-export async function restoreDraft(
+export async function restoredDraft(
   client: Pick<StoreClient, 'kv'>,
   id: NamespaceId,
   aborted: DraftRow,
-): Promise<{ readonly condition: Comparison; readonly operation: Operation }> {
-  const key = draftKey(id);
+  newer: DraftRow | undefined,
+): Promise<Restoration> {
   const frozen = await rebased(client, id, aborted);
-  const entry = await client.kv.get(key);
-  const draft = entry === null ? frozen : await merged(client, id, frozen, decodeDraft(entry.text));
-  return {
-    condition: compare.modRevision(key).equals(entry?.modRevision ?? 0n),
-    operation: op.put(key, encodeDraft(draft)),
-  };
+  if (newer === undefined) return { draft: frozen };
+  const draft = await merged(client, id, frozen, newer);
+  if (draft === undefined)
+    return { problem: 'the newer draft cannot be merged with it; correct, release or discard that draft' };
+  const row = { key: draftKey(id), value: encodeDraft(draft) };
+  const fits = byteLength(draft.content) <= documentBytesMax && bytesOf([row]) <= draftBytesMax;
+  return fits
+    ? { draft }
+    : { problem: 'together with the newer draft it is too large; shorten or discard that draft' };
 }
 
 /** Without this, the draft would keep its own value at a path that a hotfix changed, and the next release would undo the hotfix. */
@@ -72,9 +80,9 @@ async function merged(
   id: NamespaceId,
   frozen: DraftRow,
   newer: DraftRow,
-): Promise<DraftRow> {
+): Promise<DraftRow | undefined> {
   const base = await baseOf(client, id, frozen);
-  if (base === undefined || newer.format !== frozen.format) return newer;
+  if (base === undefined || newer.format !== frozen.format) return undefined;
   try {
     return {
       ...newer,
@@ -84,7 +92,7 @@ async function merged(
       earlierEditors: [...new Set([...editorsOf(frozen), ...editorsOf(newer)])],
     };
   } catch (error) {
-    if (error instanceof ConfigModelError) return newer;
+    if (error instanceof ConfigModelError) return undefined;
     throw error;
   }
 }

@@ -1,19 +1,16 @@
 import { type RolloutReasonCode } from '@conclave/center-api';
-import { type Operation } from '@conclave/client';
 import { type Actor, formatRef } from '@conclave/config-model';
-import { auditOperation } from '../../platform/audit-log/audit-entry.js';
+import { audited, type AuditWrite } from '../../platform/audit-log/audit-entry.js';
 import { type RolloutRow } from './rollout-row.js';
-
-export const driverActor: Actor = { kind: 'program', name: 'conclave center', verified: true };
 
 type RolloutChange =
   | { readonly action: 'rollout-started' | 'rollout-resumed' | 'rollout-promoted' }
   | { readonly action: 'rollout-paused' | 'rollout-aborted'; readonly reason: RolloutReasonCode };
 
 /** The entry names no instance, because the readers of a shared namespace's entries cannot view all of them. */
-export function auditOfRollout(row: RolloutRow, change: RolloutChange, by: Actor, at: number): Operation {
+export function auditOfRollout(row: RolloutRow, change: RolloutChange, by: Actor, at?: number): AuditWrite {
   const { env, id: detail, documents } = row;
   const [only] = documents.length === 1 ? documents : [];
   const place = only === undefined ? {} : { app: only.app, namespace: only.namespace };
-  return auditOperation({ ...change, env, ...place, drafts: documents.map(formatRef), detail }, by, at);
+  return audited(by, { ...change, env, ...place, drafts: documents.map(formatRef), detail }, at);
 }

@@ -1,13 +1,14 @@
-import { type StateView, type Timer } from '@conclave/client';
+import { type StateView } from '@conclave/client';
 import { Injectable, type OnModuleInit } from '@nestjs/common';
-import { combineLatest, map, tap } from 'rxjs';
-import { Drivers, type DriverTerm } from '../../platform/jobs/drivers.js';
-import { CenterClock, DefectLog, StoreClient } from '../../platform/runtime/runtime.js';
+import { audit, combineLatest, map, type Observable, startWith, tap } from 'rxjs';
+import { type Term } from '../../platform/jobs/job.js';
+import { Jobs } from '../../platform/jobs/jobs.js';
+import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
+import { after, every } from '../../platform/runtime/timing.js';
 import { type LiveRow, LiveRows } from '../../platform/store/live-rows.js';
-import { isOutage } from '../../platform/store/store-away.js';
-import { DrivenRollout, type DrivingContext } from './driven-rollout.js';
+import { DrivenRollout } from './driven-rollout.js';
 import { FleetWatch } from './fleet-watch.js';
-import { type RolloutRow } from './rollout-row.js';
+import { type StoredRollout } from './rollout-row.js';
 import { RolloutRows } from './rollout-rows.js';
 import { RolloutSteps } from './rollout-steps.js';
 
@@ -15,78 +16,59 @@ const tickMs = 1_000;
 /** Reports within this time lead to one decision. */
 const gatherMs = 25;
 
-type Views = readonly [StateView<RolloutRow | undefined>, StateView<LiveRow>, StateView<LiveRow>];
+interface Decide {
+  readonly key: string;
+  readonly rollout: DrivenRollout;
+  readonly stored: StoredRollout;
+  readonly config: StateView<LiveRow>;
+}
 
-/** Advances all rollouts while this center is their elected driver. */
+/** Advances all rollouts while this center is elected. A slow promotion does not delay another rollout's abort. */
 @Injectable()
 export class RolloutDriver implements OnModuleInit {
   constructor(
     private readonly client: StoreClient,
-    private readonly drivers: Drivers,
+    private readonly jobs: Jobs,
     private readonly rollouts: RolloutRows,
     private readonly rows: LiveRows,
     private readonly steps: RolloutSteps,
     private readonly clock: CenterClock,
-    private readonly defects: DefectLog,
   ) {}
 
   onModuleInit(): void {
-    const isNeeded$ = this.rollouts.active$.pipe(map(({ entries }) => entries.size > 0));
-    this.drivers.add({ name: 'rollouts', isNeeded$, drive: (term) => this.drive(term) });
-  }
-
-  private async drive({ signal, fence }: DriverTerm): Promise<void> {
-    if (signal.aborted) return;
-    const { clock, steps } = this;
-    const fleet = new FleetWatch(this.client, clock);
-    const pass = this.passes({ fleet, steps, clock, fence });
-    let views: Views | undefined;
-    let soon: Timer | undefined;
-    const schedule = (): void => {
-      if (signal.aborted) return;
-      soon ??= clock.setTimer(gatherMs, () => {
-        soon = undefined;
-        if (views !== undefined && !signal.aborted) pass(views, schedule);
-      });
-    };
-    const tick = (): void => {
-      if (signal.aborted) return;
-      fleet.probe(signal);
-      schedule();
-      clock.setTimer(tickMs, tick);
-    };
-    tick();
-    const instances$ = this.rows.views$('instances').pipe(tap((view) => fleet.take(view)));
-    await new Promise((resolve, reject) => {
-      const watching = combineLatest([
-        this.rollouts.active$,
-        this.rows.views$('config'),
-        instances$,
-      ]).subscribe({
-        next: (newest) => {
-          views = newest;
-          schedule();
-        },
-        error: reject,
-      });
-      signal.addEventListener('abort', () => resolve(watching.unsubscribe()), { once: true });
+    this.jobs.add<Decide>({
+      name: 'rollouts',
+      electedWhile$: this.rollouts.active$.pipe(map(({ entries }) => entries.size > 0)),
+      trigger: (term) => this.decisions$(term),
+      keyOf: ({ key }) => key,
+      run: ({ rollout, stored, config }) => rollout.advance(stored, config),
     });
   }
 
-  /** Rollouts advance concurrently, so a slow promotion does not delay another rollout's abort. */
-  private passes(context: DrivingContext): (views: Views, again: () => void) => void {
+  /** Every rollout is due once a second, and after each change of the rollouts, the releases or the reports. */
+  private decisions$({ signal, fence }: Term): Observable<readonly Decide[]> {
+    const { clock, steps } = this;
+    const fleet = new FleetWatch(this.client, clock);
     const driven = new Map<string, DrivenRollout>();
-    return ([{ entries }, config], again) => {
-      for (const key of driven.keys()) if (!entries.has(key)) driven.delete(key);
-      for (const { key, value: row, modRevision: revision } of entries.values()) {
-        if (row === undefined) continue;
-        const rollout = driven.get(key) ?? new DrivenRollout(context, row);
-        driven.set(key, rollout);
-        rollout.advance({ row, revision }, config).then(
-          (hasWritten) => hasWritten && again(),
-          (error: unknown) => isOutage(error) || this.defects.report(error),
-        );
-      }
-    };
+    return combineLatest([
+      this.rollouts.active$,
+      this.rows.views$('config'),
+      this.rows.views$('instances').pipe(tap((view) => fleet.take(view))),
+      every(clock, tickMs).pipe(
+        startWith(undefined),
+        tap(() => fleet.probe(signal)),
+      ),
+    ]).pipe(
+      audit(() => after(clock, gatherMs)),
+      map(([{ entries }, config]) => {
+        for (const key of driven.keys()) if (!entries.has(key)) driven.delete(key);
+        return [...entries.values()].flatMap(({ key, value: row, modRevision: revision }) => {
+          if (row === undefined) return [];
+          const rollout = driven.get(key) ?? new DrivenRollout({ fleet, steps, clock, fence }, row);
+          driven.set(key, rollout);
+          return [{ key, rollout, stored: { row, revision }, config }];
+        });
+      }),
+    );
   }
 }

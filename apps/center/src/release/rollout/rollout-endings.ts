@@ -1,14 +1,16 @@
 import { type RolloutReason } from '@conclave/center-api';
 import { type Comparison, op, type Operation } from '@conclave/client';
-import { decodeDraft, type DraftRow, formatRef, type Actor } from '@conclave/config-model';
+import { formatRef, type Actor } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { Instances } from '../../fleet/instance/instances.js';
 import { type Releaser } from '../../pipeline/publishing/candidate.js';
 import { ReleasePipeline } from '../../pipeline/publishing/release-pipeline.js';
 import { ReleaseConflictError, type ReleaseRequest } from '../../pipeline/publishing/release-request.js';
-import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
-import { restoreDraft } from './restored-draft.js';
-import { auditOfRollout, driverActor } from './rollout-audit.js';
+import { centerActor } from '../../platform/audit-log/audit-entry.js';
+import { CenterClock } from '../../platform/runtime/runtime.js';
+import { StoreWriter } from '../../platform/store/store-writer.js';
+import { FrozenDrafts } from './frozen-drafts.js';
+import { auditOfRollout } from './rollout-audit.js';
 import {
   activeKey,
   encodeRollout,
@@ -22,17 +24,18 @@ import {
 } from './rollout-row.js';
 import { isUnchanged, resultRetentionMs } from './rollout-rows.js';
 
-/** Ends rollouts, each in one transaction. The methods resolve to false when the rollout has changed meanwhile. */
+/** Ends rollouts. The methods resolve to false when the rollout has changed meanwhile. */
 @Injectable()
 export class RolloutEndings {
   constructor(
-    private readonly client: StoreClient,
+    private readonly frozen: FrozenDrafts,
+    private readonly writer: StoreWriter,
     private readonly pipeline: ReleasePipeline,
     private readonly instances: Instances,
     private readonly clock: CenterClock,
   ) {}
 
-  /** Deletes the gray releases and restores the drafts. */
+  /** The first step of an abort. Its size does not depend on any document, so no draft can prevent it. */
   async abort(
     stored: StoredRollout,
     reason: RolloutReason,
@@ -40,21 +43,15 @@ export class RolloutEndings {
     fence: readonly Comparison[] = [],
   ): Promise<boolean> {
     const { row } = stored;
-    const frozen = await this.frozenDrafts(row);
-    const drafts = await Promise.all(
-      namespacesOf(row).flatMap((id, at) => (frozen[at] ? [restoreDraft(this.client, id, frozen[at])] : [])),
-    );
-    const { succeeded } = await this.client.kv
-      .txn()
-      .if(...fence, isUnchanged(stored), ...drafts.map(({ condition }) => condition))
-      .do(
+    const revision = await this.writer.commit(
+      [...fence, isUnchanged(stored)],
+      [
         ...grayKeysOf(row).map((key) => op.delete(key)),
-        ...drafts.map(({ operation }) => operation),
-        ...this.closing(row, { state: 'aborted', reason }),
-        auditOfRollout(row, { action: 'rollout-aborted', reason: reason.code }, by, this.clock.wall()),
-      )
-      .commit();
-    return succeeded;
+        ...this.closing(row, { state: 'aborted', reason }, (await this.frozen.ids(row.env))[0]),
+        auditOfRollout(row, { action: 'rollout-aborted', reason: reason.code }, by),
+      ],
+    );
+    return revision !== undefined;
   }
 
   /**
@@ -71,8 +68,9 @@ export class RolloutEndings {
   ): Promise<boolean> {
     const { row } = stored;
     const { env, plan, comment } = row;
-    const frozen = await this.frozenDrafts(row);
+    const frozen = await this.frozen.of(row);
     if (frozen.includes(undefined)) return false;
+    const [oldestFrozen] = await this.frozen.ids(env);
     const ids = namespacesOf(row);
     const documents = ids.map((id, at) => {
       const { format, content, extends: bases, changes } = frozen[at]!;
@@ -93,15 +91,16 @@ export class RolloutEndings {
       return {
         conditions: [...fence, isUnchanged(stored)],
         operations: [
-          ...this.closing({ ...row, documents: released }, { state: 'promoted' }),
-          auditOfRollout(row, { action: 'rollout-promoted' }, by, this.clock.wall()),
+          ...this.closing({ ...row, documents: released }, { state: 'promoted' }, oldestFrozen),
+          op.delete(frozenPrefix(row), { prefix: true }),
+          auditOfRollout(row, { action: 'rollout-promoted' }, by),
         ],
       };
     };
     const instances = (await this.instances.takers(env, ids)).length;
     try {
       // The driver promotes without storing the end of the last bake.
-      const isBaked = by === driverActor || row.progress.bakedMs >= plan.bakeMs;
+      const isBaked = by === centerActor || row.progress.bakedMs >= plan.bakeMs;
       const skipsSteps = row.progress.step < plan.steps.length - 1 || !isBaked;
       const promotion = { approval: row.approval, skipsSteps };
       const proposal = {
@@ -121,18 +120,15 @@ export class RolloutEndings {
     }
   }
 
-  /** One entry per document; undefined after the rollout has ended. */
-  private async frozenDrafts(row: RolloutRow): Promise<readonly (DraftRow | undefined)[]> {
-    const prefix = frozenPrefix(row);
-    const { entries } = await this.client.kv.range(prefix, { prefix: true });
-    const texts = row.documents.map((_, at) => entries.find(({ key }) => key === prefix + at)?.text);
-    return texts.map((text) => (text === undefined ? undefined : decodeDraft(text)));
-  }
-
-  /** Replaces the active row with the result, and deletes expired results. */
+  /**
+   * Replaces the active row with the result, and deletes expired results.
+   *
+   * @param oldestFrozen results from this ID on are kept, because frozen content is found through its result.
+   */
   private closing(
     row: RolloutRow,
     end: Pick<NonNullable<RolloutRow['end']>, 'state' | 'reason'>,
+    oldestFrozen: string | undefined,
   ): readonly Operation[] {
     const { env, progress, startedAt } = row;
     const at = this.clock.wall();
@@ -142,10 +138,10 @@ export class RolloutEndings {
       end: { ...end, at, selected: progress.cohort.length },
     };
     // A transaction must not delete a key that it writes.
-    const expired = idPrefixAt(Math.min(at - resultRetentionMs, startedAt));
+    const tooOld = idPrefixAt(Math.min(at - resultRetentionMs, startedAt));
+    const expired = oldestFrozen !== undefined && oldestFrozen < tooOld ? oldestFrozen : tooOld;
     return [
       op.delete(activeKey(row)),
-      op.delete(frozenPrefix(row), { prefix: true }),
       op.delete(endedKey({ env, id: '' }), { rangeEnd: endedKey({ env, id: expired }) }),
       op.put(endedKey(row), encodeRollout(result)),
     ];

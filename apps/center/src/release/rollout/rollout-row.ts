@@ -7,11 +7,11 @@ import {
   type NamespaceId,
   rolloutRulePrefix,
 } from '@conclave/config-model';
+import { frozenPrefixOf } from '../../platform/namespace/frozen-keys.js';
 
 /** Only active rollouts are stored here, because any key under this prefix starts every member's center. */
 export const activeRoot = '/conclave/rollouts/';
 const endedRoot = '/conclave/rollout-results/';
-const frozenRoot = '/conclave/rollout-drafts/';
 const rowVersion = 1;
 
 /** A selected instance. */
@@ -86,7 +86,7 @@ export function endedKey({ env, id }: RolloutName): string {
 
 /** The prefix of the drafts that a rollout has taken. Each key ends with the document's index. */
 export function frozenPrefix({ env, id }: RolloutName): string {
-  return `${frozenRoot}${encodeSegment(env, 'env')}/${id}/`;
+  return `${frozenPrefixOf(env)}${id}/`;
 }
 
 /** Ids begin with this, so they sort by start time. */

@@ -1,6 +1,6 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { CenterError, type RolloutPlan } from '@conclave/center-api';
-import { compare, type Comparison, MaybeAppliedError, op } from '@conclave/client';
+import { compare, type Comparison, op } from '@conclave/client';
 import {
   type Actor,
   bytesOf,
@@ -16,17 +16,17 @@ import {
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { Instances } from '../../fleet/instance/instances.js';
-import { changedValues } from '../../platform/namespace/changed-values.js';
-import { type StoredNamespace } from '../../platform/namespace/stored-namespace.js';
 import { readInForce } from '../../pipeline/publishing/in-force.js';
 import { type Admission, type DocumentToRelease } from '../../pipeline/publishing/release-request.js';
+import { changedValues } from '../../platform/namespace/changed-values.js';
+import { type StoredNamespace } from '../../platform/namespace/stored-namespace.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
+import { StoreWriter } from '../../platform/store/store-writer.js';
 import { additions } from './cohort.js';
 import { fitsTransaction, rowsOf, transactionBytesMax } from './gray-rows.js';
 import { type Reader, Readers } from './readers.js';
 import { auditOfRollout } from './rollout-audit.js';
 import { frozenPrefix, idPrefixAt, type RolloutDocument, type RolloutRow } from './rollout-row.js';
-import { RolloutRows } from './rollout-rows.js';
 
 const pathsMax = 50;
 
@@ -48,7 +48,7 @@ export interface RolloutRequest {
 export class RolloutStarts {
   constructor(
     private readonly client: StoreClient,
-    private readonly rollouts: RolloutRows,
+    private readonly writer: StoreWriter,
     private readonly instances: Instances,
     private readonly clock: CenterClock,
   ) {}
@@ -84,22 +84,16 @@ export class RolloutStarts {
       readers.of(await this.instances.reports(request.env)),
     );
     const row = { ...empty, approval, startedAt: this.clock.wall(), progress: { ...empty.progress, cohort } };
-    try {
-      const { succeeded } = await this.client.kv
-        .txn()
-        .if(...conditions, ...documents.flatMap(conditionsOf))
-        .do(
-          ...[...rowsOf(row, heads), ...frozen].map(({ key, value }) => op.put(key, value)),
-          ...documents.map(({ id }) => op.delete(draftKey(id))),
-          ...operations,
-          auditOfRollout(row, { action: 'rollout-started' }, row.by, row.startedAt),
-        )
-        .commit();
-      return succeeded ? row : undefined;
-    } catch (error) {
-      if (error instanceof MaybeAppliedError && (await this.rollouts.get(row)) !== undefined) return row;
-      throw error;
-    }
+    const revision = await this.writer.commit(
+      [...conditions, ...documents.flatMap(conditionsOf)],
+      [
+        ...[...rowsOf(row, heads), ...frozen].map(({ key, value }) => op.put(key, value)),
+        ...documents.map(({ id }) => op.delete(draftKey(id))),
+        ...operations,
+        auditOfRollout(row, { action: 'rollout-started' }, row.by, row.startedAt),
+      ],
+    );
+    return revision === undefined ? undefined : row;
   }
 
   private async headsOf(documents: readonly DocumentToRelease[]): Promise<readonly DocumentHead[]> {

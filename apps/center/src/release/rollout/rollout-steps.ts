@@ -1,13 +1,16 @@
 import { CenterError, type RolloutReason } from '@conclave/center-api';
-import { compare, type Comparison, type Entry, op, type Operation } from '@conclave/client';
+import { compare, type Comparison, type Entry, op } from '@conclave/client';
 import { currentKey, decodeGray, type Row } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
-import { Principal } from '../../platform/access/principal.js';
 import { ReleaseRefusedError } from '../../pipeline/publishing/release-request.js';
-import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
+import { Principal } from '../../platform/access/principal.js';
+import { centerActor } from '../../platform/audit-log/audit-entry.js';
+import { StoreClient } from '../../platform/runtime/runtime.js';
+import { isStoreError } from '../../platform/store/store-errors.js';
+import { StoreWriter, type Write } from '../../platform/store/store-writer.js';
 import { type Decision } from './decision.js';
 import { fitsTransaction, idsOf, rowsOf } from './gray-rows.js';
-import { auditOfRollout, driverActor } from './rollout-audit.js';
+import { auditOfRollout } from './rollout-audit.js';
 import { RolloutEndings } from './rollout-endings.js';
 import {
   activeKey,
@@ -25,14 +28,14 @@ import { isUnchanged } from './rollout-rows.js';
 export class RolloutSteps {
   constructor(
     private readonly client: StoreClient,
+    private readonly writer: StoreWriter,
     private readonly endings: RolloutEndings,
-    private readonly clock: CenterClock,
   ) {}
 
-  apply(stored: StoredRollout, decision: Decision, fence: Comparison): Promise<boolean> {
+  apply(stored: StoredRollout, decision: Decision, fence: readonly Comparison[]): Promise<boolean> {
     switch (decision.kind) {
       case 'abort':
-        return this.endings.abort(stored, decision.reason, driverActor, [fence]);
+        return this.endings.abort(stored, decision.reason, centerActor, fence);
       case 'promote':
         return this.promote(stored, fence);
       case 'continue':
@@ -51,29 +54,32 @@ export class RolloutSteps {
     return entries.length === row.documents.length ? entries : undefined;
   }
 
-  private async promote(stored: StoredRollout, fence: Comparison): Promise<boolean> {
+  private async promote(stored: StoredRollout, fence: readonly Comparison[]): Promise<boolean> {
     // The author was authorized at the start, and the history names them.
     const { grants } = Principal.anybody;
     const caller = new Principal(stored.row.by.name, grants, true, stored.row.by);
     try {
-      return await this.endings.promote(stored, caller, driverActor, [fence]);
+      return await this.endings.promote(stored, caller, centerActor, fence);
     } catch (error) {
-      const isRejected =
-        error instanceof CenterError && !['unavailable', 'unknown-outcome'].includes(error.code);
-      if (!isRejected && !(error instanceof ReleaseRefusedError)) throw error;
+      const isRejected = error instanceof CenterError || error instanceof ReleaseRefusedError;
+      if (!isRejected || isStoreError(error)) throw error;
       // The message is not stored, because it can name namespaces that the rollout's viewers cannot view.
       return this.pause(stored, { code: 'promotion-failed' }, fence);
     }
   }
 
-  private pause(stored: StoredRollout, pause: RolloutReason, fence: Comparison): Promise<boolean> {
+  private pause(stored: StoredRollout, pause: RolloutReason, fence: readonly Comparison[]): Promise<boolean> {
     return this.save(stored, { ...stored.row.progress, pause }, fence);
   }
 
-  private async save(stored: StoredRollout, progress: RolloutProgress, fence: Comparison): Promise<boolean> {
+  private async save(
+    stored: StoredRollout,
+    progress: RolloutProgress,
+    fence: readonly Comparison[],
+  ): Promise<boolean> {
     const before = stored.row.progress;
     const row = { ...stored.row, progress };
-    const conditions = [fence, isUnchanged(stored)];
+    const conditions = [...fence, isUnchanged(stored)];
     let rows: readonly Row[] = [{ key: activeKey(row), value: encodeRollout(row) }];
     if (JSON.stringify(idsOf(before.cohort)) !== JSON.stringify(idsOf(progress.cohort))) {
       const gray = await this.intactGray(row);
@@ -89,18 +95,12 @@ export class RolloutSteps {
         ...gray.map(({ key, modRevision }) => compare.modRevision(key).equals(modRevision)),
       );
     }
-    const operations: Operation[] = rows.map(({ key, value }) => op.put(key, value));
+    const operations: Write[] = rows.map(({ key, value }) => op.put(key, value));
     if (progress.pause !== undefined && before.pause === undefined) {
       const change = { action: 'rollout-paused', reason: progress.pause.code } as const;
-      operations.push(auditOfRollout(row, change, driverActor, this.clock.wall()));
+      operations.push(auditOfRollout(row, change, centerActor));
     }
-    return (
-      await this.client.kv
-        .txn()
-        .if(...conditions)
-        .do(...operations)
-        .commit()
-    ).succeeded;
+    return (await this.writer.commit(conditions, operations)) !== undefined;
   }
 }
 

@@ -1,4 +1,5 @@
 import {
+  type FrozenDraft,
   type Rollout,
   type RolloutCanary,
   type RolloutPreview,
@@ -16,7 +17,12 @@ export function canView(principal: Principal, { env, documents }: RolloutRow): b
 }
 
 /** Instances of other teams count, as in a release's progress, but are not named. */
-export function rolloutView(principal: Principal, row: RolloutRow, readers: readonly Reader[]): Rollout {
+export function rolloutView(
+  principal: Principal,
+  row: RolloutRow,
+  readers: readonly Reader[],
+  frozen?: ReadonlyMap<number, FrozenDraft>,
+): Rollout {
   const { id, env, plan, comment, by, startedAt, progress, end } = row;
   const byName = new Map(readers.map((reader) => [nameOf(reader), reader]));
   const canaries = progress.cohort.map((canary): RolloutCanary => {
@@ -28,8 +34,11 @@ export function rolloutView(principal: Principal, row: RolloutRow, readers: read
   return {
     ...{ id, env, plan, comment, by, startedAt },
     documents: row.documents
-      .filter(({ app, namespace }) => principal.may('viewer', { env, app, namespace }))
-      .map(({ app, namespace, release, paths }) => ({ app, namespace, release, paths })),
+      .map(({ app, namespace, release, paths }, at) => {
+        const content = frozen?.get(at);
+        return { app, namespace, release, paths, ...(content === undefined ? {} : { frozen: content }) };
+      })
+      .filter(({ app, namespace }) => principal.may('viewer', { env, app, namespace })),
     state: stateOfRollout(row),
     ...(end === undefined ? {} : { endedAt: end.at }),
     ...(reason === undefined ? {} : { reason: visibleReason(principal, env, reason) }),

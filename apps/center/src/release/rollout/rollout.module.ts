@@ -1,8 +1,9 @@
 import { Module } from '@nestjs/common';
-import { BackgroundModule } from '../../platform/jobs/background.module.js';
 import { InstanceModule } from '../../fleet/instance/instance.module.js';
-import { PipelineModule } from '../direct/pipeline.module.js';
 import { StoreModule } from '../../platform/store/store.module.js';
+import { PipelineModule } from '../direct/pipeline.module.js';
+import { DraftRestorer } from './draft-restorer.js';
+import { FrozenDrafts } from './frozen-drafts.js';
 import { RolloutDriver } from './rollout-driver.js';
 import { RolloutEndings } from './rollout-endings.js';
 import { RolloutRows } from './rollout-rows.js';
@@ -12,9 +13,18 @@ import { RolloutController } from './rollout.controller.js';
 import { RolloutService } from './rollout.service.js';
 
 @Module({
-  imports: [BackgroundModule, InstanceModule, PipelineModule, StoreModule],
+  imports: [InstanceModule, PipelineModule, StoreModule],
   controllers: [RolloutController],
-  providers: [RolloutDriver, RolloutEndings, RolloutRows, RolloutService, RolloutStarts, RolloutSteps],
+  providers: [
+    DraftRestorer,
+    FrozenDrafts,
+    RolloutDriver,
+    RolloutEndings,
+    RolloutRows,
+    RolloutService,
+    RolloutStarts,
+    RolloutSteps,
+  ],
   exports: [RolloutService],
 })
 export class RolloutModule {}

@@ -9,14 +9,16 @@ import {
 import { op } from '@conclave/client';
 import { refText } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
-import { type Principal } from '../../platform/access/principal.js';
 import { Instances } from '../../fleet/instance/instances.js';
 import { requestPreflight } from '../../pipeline/publishing/preflight-request.js';
 import { checkNamespaceList } from '../../pipeline/publishing/publisher.js';
 import { ReleasePipeline } from '../../pipeline/publishing/release-pipeline.js';
-import { ReleaseConflictError } from '../../pipeline/publishing/release-request.js';
-import { planRelease } from '../direct/planned-release.js';
+import { replanOnConflict } from '../../pipeline/publishing/release-request.js';
+import { type Principal } from '../../platform/access/principal.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
+import { StoreWriter } from '../../platform/store/store-writer.js';
+import { planRelease } from '../direct/planned-release.js';
+import { FrozenDrafts } from './frozen-drafts.js';
 import { Readers } from './readers.js';
 import { auditOfRollout } from './rollout-audit.js';
 import { RolloutEndings } from './rollout-endings.js';
@@ -32,9 +34,6 @@ import { type ChangedDraft, RolloutStarts } from './rollout-starts.js';
 import { RolloutSteps } from './rollout-steps.js';
 import { canView, previewOf, rolloutView } from './rollout-view.js';
 
-/** Each lost attempt means that the driver or another user has written. */
-const attemptsMax = 10;
-
 type RolloutName = Pick<RolloutRow, 'env' | 'id'>;
 
 /** Starts, shows and controls gray releases and staged rollouts. */
@@ -42,10 +41,12 @@ type RolloutName = Pick<RolloutRow, 'env' | 'id'>;
 export class RolloutService {
   constructor(
     private readonly client: StoreClient,
+    private readonly writer: StoreWriter,
     private readonly rollouts: RolloutRows,
     private readonly starts: RolloutStarts,
     private readonly steps: RolloutSteps,
     private readonly endings: RolloutEndings,
+    private readonly frozen: FrozenDrafts,
     private readonly instances: Instances,
     private readonly pipeline: ReleasePipeline,
     private readonly clock: CenterClock,
@@ -53,12 +54,21 @@ export class RolloutService {
 
   async list(principal: Principal, env: string): Promise<readonly Rollout[]> {
     principal.checkAnyRole();
-    const rows = await this.rollouts.list(env, (row) => this.isVisible(principal, row));
+    const withFrozen = new Set(await this.frozen.ids(env));
+    const rows = await this.rollouts.list(
+      env,
+      (row) => canView(principal, row) && (withFrozen.has(row.id) || this.isRecent(row)),
+    );
     const active = rows.filter(({ end }) => end === undefined);
     const reports = active.length === 0 ? [] : await this.instances.reports(env);
+    const ended = rows
+      .slice(active.length)
+      .map(async (row) =>
+        withFrozen.has(row.id) ? this.shown(principal, row) : rolloutView(principal, row, []),
+      );
     return [
       ...active.map((row) => rolloutView(principal, row, new Readers(row).of(reports))),
-      ...rows.slice(active.length).map((row) => rolloutView(principal, row, [])),
+      ...(await Promise.all(ended)),
     ];
   }
 
@@ -95,7 +105,7 @@ export class RolloutService {
     const { request: preflight, response: checked } = requestPreflight({
       preflight: { ...create.preflight, block: true },
     });
-    for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
+    return this.writer.retry('these namespaces', async () => {
       await this.starts.checkNoRollout(
         create.documents.map(({ app, namespace }) => ({ env, app, namespace })),
       );
@@ -114,10 +124,9 @@ export class RolloutService {
       } as const;
       const row = await this.starts
         .start(request, () => this.pipeline.admit(proposal))
-        .catch(retryOnConflict);
-      if (row !== undefined) return { ...(await this.shown(principal, row)), ...checked };
-    }
-    throw busy();
+        .catch(replanOnConflict);
+      return row && { ...(await this.shown(principal, row)), ...checked };
+    });
   }
 
   pause(principal: Principal, name: RolloutName): Promise<Rollout> {
@@ -138,37 +147,37 @@ export class RolloutService {
     });
   }
 
-  abort(principal: Principal, name: RolloutName): Promise<Rollout> {
+  /** Waits for the second step too, so that the caller finds the changes in the draft. */
+  async abort(principal: Principal, name: RolloutName): Promise<Rollout> {
     const reason = { code: 'user', by: principal.actor.name } as const;
-    return this.control(principal, name, 'aborted', (stored) =>
+    await this.control(principal, name, 'aborted', (stored) =>
       this.endings.abort(stored, reason, principal.actor),
     );
+    const { row } = await this.find(principal, name);
+    await this.frozen.restore(row);
+    return this.shown(principal, row);
   }
 
   /** @param goal the end that makes the request a repetition, which succeeds. */
-  private async control(
+  private control(
     principal: Principal,
     name: RolloutName,
     goal: 'promoted' | 'aborted' | undefined,
     change: (stored: StoredRollout) => Promise<boolean>,
   ): Promise<Rollout> {
-    for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
+    return this.writer.retry(`rollout ${name.id}`, async () => {
       const stored = await this.find(principal, name);
       const { row } = stored;
       checkReleaser(principal, row);
-      if (row.end === undefined) {
-        if (await change(stored)) return this.get(principal, name);
-      } else if (row.end.state === goal) return this.shown(principal, row);
-      else {
-        const remedy =
-          row.end.state === 'promoted'
-            ? 'to undo it, roll back the release'
-            : 'its changes are in the draft again';
-        const message = `rollout ${row.id} was already ${row.end.state}; nothing was changed; ${remedy}`;
-        throw new CenterError({ code: 'conflict', message });
-      }
-    }
-    throw busy();
+      if (row.end === undefined) return (await change(stored)) ? this.get(principal, name) : undefined;
+      if (row.end.state === goal) return this.shown(principal, row);
+      const remedy =
+        row.end.state === 'promoted'
+          ? 'to undo it, roll back the release'
+          : 'its changes return to the draft';
+      const message = `rollout ${row.id} was already ${row.end.state}; nothing was changed; ${remedy}`;
+      throw new CenterError({ code: 'conflict', message });
+    });
   }
 
   private async setPaused({ actor }: Principal, stored: StoredRollout, isPaused: boolean): Promise<boolean> {
@@ -181,12 +190,12 @@ export class RolloutService {
     const event = isPaused
       ? ({ action: 'rollout-paused', reason: 'user' } as const)
       : ({ action: 'rollout-resumed' } as const);
-    const { succeeded } = await this.client.kv
-      .txn()
-      .if(isUnchanged(stored))
-      .do(op.put(activeKey(row), encodeRollout(row)), auditOfRollout(row, event, actor, this.clock.wall()))
-      .commit();
-    return succeeded;
+    return (
+      (await this.writer.commit(
+        [isUnchanged(stored)],
+        [op.put(activeKey(row), encodeRollout(row)), auditOfRollout(row, event, actor)],
+      )) !== undefined
+    );
   }
 
   private async changedDrafts({ env, documents }: CreateRollout): Promise<readonly ChangedDraft[]> {
@@ -214,24 +223,21 @@ export class RolloutService {
   private async find(principal: Principal, name: RolloutName): Promise<StoredRollout> {
     principal.checkAnyRole();
     const stored = await this.rollouts.get(name);
-    if (stored !== undefined && this.isVisible(principal, stored.row)) return stored;
+    if (stored !== undefined && canView(principal, stored.row)) {
+      if (this.isRecent(stored.row) || (await this.frozen.ids(name.env)).includes(name.id)) return stored;
+    }
     const message = `there is no rollout '${name.id}' in '${name.env}'; to list rollouts, run: conclave config rollout list`;
     throw new CenterError({ code: 'not-found', message });
   }
 
-  private isVisible(principal: Principal, row: RolloutRow): boolean {
-    return canView(principal, row) && this.clock.wall() - (row.end?.at ?? Infinity) < resultRetentionMs;
+  private isRecent({ end }: RolloutRow): boolean {
+    return this.clock.wall() - (end?.at ?? Infinity) < resultRetentionMs;
   }
 
   private async shown(principal: Principal, row: RolloutRow): Promise<Rollout> {
     const reports = row.end === undefined ? await this.instances.reports(row.env) : [];
-    return rolloutView(principal, row, new Readers(row).of(reports));
+    return rolloutView(principal, row, new Readers(row).of(reports), await this.frozen.shown(row));
   }
-}
-
-function retryOnConflict(error: unknown): undefined {
-  if (error instanceof ReleaseConflictError) return undefined;
-  throw error;
 }
 
 function checkReleaser(principal: Principal, row: RolloutRow): void {
@@ -239,11 +245,4 @@ function checkReleaser(principal: Principal, row: RolloutRow): void {
   if (ids.every((id) => principal.may('viewer', id))) return principal.check('releaser', ids);
   const message = `rollout ${row.id} includes namespaces that you cannot view; nothing was changed; ask ${row.by.name}, who started it`;
   throw new CenterError({ code: 'forbidden', message });
-}
-
-function busy(): CenterError {
-  return new CenterError({
-    code: 'conflict',
-    message: 'concurrent changes kept interfering; nothing was changed; retry',
-  });
 }

@@ -1,14 +1,8 @@
-import {
-  compare,
-  type Comparison,
-  type Entry,
-  op,
-  type Operation,
-  type OperationResult,
-} from '@conclave/client';
+import { compare, type Comparison, type Entry, op, type OperationResult } from '@conclave/client';
 import { type Actor, currentKey, decodeTrial, trialKey, type TrialRow } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
+import { StoreWriter, type Write } from '../../platform/store/store-writer.js';
 import { auditOfTrial, triedKey, triedNamespaces } from './trial-rows.js';
 
 /** The reason for the end of a trial, as written in the audit. */
@@ -17,7 +11,7 @@ export type EndReason = 'taken-back' | 'replaced' | 'released' | 'time-over' | '
 /** The writes that end a trial and record it in the audit, unless another center has ended it before. */
 export interface Ending {
   readonly conditions: readonly Comparison[];
-  readonly operations: readonly Operation[];
+  readonly operations: readonly Write[];
   /** The keys of gray releases to delete. */
   readonly keys: readonly string[];
   readonly row: TrialRow;
@@ -28,6 +22,7 @@ export interface Ending {
 export class TrialEndings {
   constructor(
     private readonly client: StoreClient,
+    private readonly writer: StoreWriter,
     private readonly clock: CenterClock,
   ) {}
 
@@ -39,12 +34,10 @@ export class TrialEndings {
     const ending = await this.plan(env, trial, by, reason);
     if (ending === undefined) return false;
     const { conditions, operations, keys } = ending;
-    const { succeeded } = await this.client.kv
-      .txn()
-      .if(...conditions)
-      .do(...operations, ...keys.map((key) => op.delete(key)))
-      .commit();
-    return succeeded;
+    return (
+      (await this.writer.commit(conditions, [...operations, ...keys.map((key) => op.delete(key))])) !==
+      undefined
+    );
   }
 
   /** Returns undefined when the trial no longer exists. */

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { type ConclaveClient, op, type Operation } from '@conclave/client';
+import { op, type Operation } from '@conclave/client';
 import {
   type Actor,
   bytesOf,
@@ -15,9 +15,10 @@ import {
   requestBytesMax,
   type TrialRow,
 } from '@conclave/config-model';
-import { auditOperation } from '../../platform/audit-log/audit-entry.js';
 import { type InForce } from '../../pipeline/publishing/in-force.js';
 import { type DocumentToRelease, ReleaseRefusedError } from '../../pipeline/publishing/release-request.js';
+import { audited, type AuditWrite } from '../../platform/audit-log/audit-entry.js';
+import { StoreWriter } from '../../platform/store/store-writer.js';
 
 /** Higher than the priority of every other rule. */
 const trialPriority = Number.MAX_SAFE_INTEGER;
@@ -64,7 +65,7 @@ interface TriedRows {
  * @throws ReleaseRefusedError (rejects) for a document that no store would accept.
  */
 export async function writeTried(
-  client: Pick<ConclaveClient, 'kv'>,
+  writer: StoreWriter,
   tried: TrialDocuments,
   lease: bigint,
 ): Promise<readonly Operation[]> {
@@ -78,7 +79,7 @@ export async function writeTried(
     if (bytesOf([release]) > requestBytesMax) {
       throw new ReleaseRefusedError(`${release.key} is too large for the store; split the document`);
     }
-    await client.kv.put(release.key, release.value, { lease });
+    await writer.write(op.put(release.key, release.value, { lease }));
   }
   return rows.map(({ key, reference }) => op.put(key, reference, { lease }));
 }
@@ -111,11 +112,11 @@ export function auditOfTrial(
   env: string,
   { app, instance, drafts }: Pick<TrialRow, 'app' | 'instance' | 'drafts'>,
   { at, by, ...done }: TrialChange,
-): Operation {
+): AuditWrite {
   const names = [...drafts.keys()];
   const [only] = names.length === 1 ? names.map(parseRef) : [];
   const namespace = only?.app === app ? { namespace: only.namespace } : {};
-  return auditOperation({ ...done, env, app, ...namespace, instance, drafts: names }, by, at);
+  return audited(by, { ...done, env, app, ...namespace, instance, drafts: names }, at);
 }
 
 type TrialChange = { readonly at: number; readonly by: Actor } & (

@@ -16,6 +16,7 @@ import { Injectable } from '@nestjs/common';
 import { readInForce } from '../../pipeline/publishing/in-force.js';
 import { type Admission, type DocumentToRelease } from '../../pipeline/publishing/release-request.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
+import { StoreWriter } from '../../platform/store/store-writer.js';
 import { type Ending, TrialEndings } from './trial-endings.js';
 import { auditOfTrial, draftRevisions, triedKey, writeTried } from './trial-rows.js';
 
@@ -41,6 +42,7 @@ interface Former {
 export class TrialStarts {
   constructor(
     private readonly client: StoreClient,
+    private readonly writer: StoreWriter,
     private readonly endings: TrialEndings,
     private readonly clock: CenterClock,
   ) {}
@@ -74,26 +76,25 @@ export class TrialStarts {
     };
     const trial = randomBytes(8).toString('hex');
     const inForce = await readInForce(this.client, ids);
-    const puts = await writeTried(this.client, { trial, row, documents, inForce }, lease);
+    const puts = await writeTried(this.writer, { trial, row, documents, inForce }, lease);
     const gone = endings.flatMap((ending) => ending.keys).filter((key) => !keys.includes(key));
-    const { succeeded, revision } = await this.client.kv
-      .txn()
-      .if(
+    const revision = await this.writer.commit(
+      [
         ...admission.conditions,
         ...documents.map(({ id, seenCurrent }) => compare.modRevision(currentKey(id)).equals(seenCurrent)),
         ...keys.map((key) => compare.modRevision(key).equals(seen.get(key) ?? 0n)),
         ...endings.flatMap(({ conditions }) => conditions),
-      )
-      .do(
+      ],
+      [
         ...puts,
         ...admission.operations,
         op.put(trialKey(env, trial), encodeTrial(row)),
         auditOfTrial(env, row, { at: startedAt, by, action: 'trial-started' }),
         ...endings.flatMap(({ operations }) => operations),
         ...gone.map((key) => op.delete(key)),
-      )
-      .commit();
-    return succeeded ? { trial, row, revision } : undefined;
+      ],
+    );
+    return revision !== undefined ? { trial, row, revision } : undefined;
   }
 
   private async former(env: string, keys: readonly string[], by: Actor): Promise<Former> {

@@ -1,29 +1,29 @@
 import { CenterError, type CreateTrial, type Scope, type Trial, type TriedDraft } from '@conclave/center-api';
 import { decodeTrial, formatRef, parseRef, refText, trialKey, type TrialRow } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
-import { type Principal } from '../../platform/access/principal.js';
 import { Instances } from '../../fleet/instance/instances.js';
 import { type TakenRelease } from '../../fleet/instance/taken-releases.js';
 import { documentsPerRelease } from '../../pipeline/publishing/publisher.js';
 import { ReleasePipeline } from '../../pipeline/publishing/release-pipeline.js';
 import { type DocumentToRelease } from '../../pipeline/publishing/release-request.js';
-import { planRelease } from '../direct/planned-release.js';
+import { type Principal } from '../../platform/access/principal.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { LiveRows, ofKind } from '../../platform/store/live-rows.js';
+import { StoreWriter } from '../../platform/store/store-writer.js';
+import { planRelease } from '../direct/planned-release.js';
 import { TrialEndings } from './trial-endings.js';
 import { TrialLeases } from './trial-leases.js';
 import { type StartedTrial, TrialStarts } from './trial-starts.js';
 
 /** A trial ends after this time, so a forgotten one does no harm. */
 const trialMs = 10 * 60_000;
-/** How often the start is repeated, because other users may release or try something at the same time. */
-const attemptsMax = 5;
 
 /** Lets one instance run drafts before they are released. */
 @Injectable()
 export class TrialService {
   constructor(
     private readonly client: StoreClient,
+    private readonly writer: StoreWriter,
     private readonly rows: LiveRows,
     private readonly instances: Instances,
     private readonly starts: TrialStarts,
@@ -57,7 +57,7 @@ export class TrialService {
       );
     }
     this.pipeline.authorize(principal, env, documents);
-    for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
+    return this.writer.retry('these namespaces', async () => {
       const planned = await Promise.all(documents.map((document) => planRelease(this.client, env, document)));
       const drafts = planned.map(({ stored, document }) => {
         if (document === undefined)
@@ -67,11 +67,8 @@ export class TrialService {
       // An invalid draft is reported even if the instance would not use it.
       await this.pipeline.validate({ kind: 'trial', caller: principal, env, documents: drafts });
       const started = await this.attempt(create, await this.takenBy(principal, create, drafts), principal);
-      if (started !== undefined) return this.shown(principal, env, started.trial, started.row);
-    }
-    const message =
-      'concurrent releases or trials keep changing these namespaces; nothing was changed; try again';
-    throw new CenterError({ code: 'conflict', message });
+      return started && this.shown(principal, env, started.trial, started.row);
+    });
   }
 
   /** @throws CenterError `not-found` (rejects) when the trial has already ended. */

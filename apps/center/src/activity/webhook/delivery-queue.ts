@@ -1,0 +1,124 @@
+import { type WebhookPayload } from '@conclave/center-api';
+import { compare, op } from '@conclave/client';
+import { type Term } from '../../platform/jobs/job.js';
+import { type CenterClock, type StoreClient } from '../../platform/runtime/runtime.js';
+import { StoreWriter } from '../../platform/store/store-writer.js';
+import { type AuditFeed, type FeedPage } from './audit-feed.js';
+import { filtered, messageOf } from './payload.js';
+import { retryDelayMs } from './retry-policy.js';
+import {
+  decodeProgress,
+  encodeProgress,
+  type Progress,
+  progressRoot,
+  webhookRoot,
+  type WebhookRow,
+} from './webhook-rows.js';
+import { type WebhookSender } from './webhook-sender.js';
+
+export interface DeliveryContext {
+  readonly client: StoreClient;
+  readonly writer: StoreWriter;
+  readonly clock: CenterClock;
+  readonly sender: WebhookSender;
+  readonly feed: AuditFeed;
+  readonly term: Term;
+}
+
+/** The cursor is also stored after this many entries that do not match, so that a new driver reads few again. */
+const skippedMax = 100;
+
+/**
+ * Delivers one webhook's events in order. The cursor moves after the response, so a crash repeats a message.
+ *
+ * Invariant: unsaved progress is stored before the next attempt, so a failure of the store repeats no message.
+ */
+export class DeliveryQueue {
+  /** True while it needs a step when the feed has new entries. */
+  isIdle = false;
+  private progress: Progress | undefined;
+  private isSaved = true;
+  private page: FeedPage | undefined;
+  private skipped = 0;
+  private readonly stopped = new AbortController();
+
+  /** @param revision The revision that wrote `row`. The queue ends when the row is rewritten or deleted. */
+  constructor(
+    private readonly context: DeliveryContext,
+    readonly row: WebhookRow,
+    private readonly revision: bigint,
+  ) {}
+
+  stop(): void {
+    this.stopped.abort();
+  }
+
+  /** Makes at most one attempt. @returns the milliseconds until the next step (resolves); undefined when none is due. */
+  async step(): Promise<number | undefined> {
+    this.isIdle = false;
+    const progress = (this.progress ??= await this.load());
+    if (!this.isSaved && !this.stopped.signal.aborted) await this.save(progress);
+    if (this.stopped.signal.aborted) return undefined;
+    const page = this.page ?? this.context.feed.read(progress.cursor);
+    this.isIdle = page === undefined;
+    if (page === undefined) return undefined;
+    const { entries, end } = (this.page = await page);
+    for (const [at, entry] of entries.entries()) {
+      const payload = entry.payload && filtered(entry.payload, this.row);
+      if (payload !== undefined) return this.deliver(progress, payload, { entries: entries.slice(at), end });
+    }
+    this.page = undefined;
+    this.progress = { ...progress, cursor: end };
+    this.skipped += entries.length;
+    if (this.skipped >= skippedMax) await this.save(this.progress);
+    return 0;
+  }
+
+  private async load(): Promise<Progress> {
+    const { kv } = this.context.client;
+    const [webhook, entry] = await Promise.all(
+      [webhookRoot, progressRoot].map((root) => kv.get(root + this.row.name)),
+    );
+    if (webhook?.modRevision !== this.revision) this.stop();
+    const initial = { cursor: { revision: webhook?.createRevision ?? 0n }, delivered: 0, dropped: 0 };
+    if (entry === null) return initial;
+    const stored = decodeProgress(entry.text) ?? initial;
+    // Keys that were copied from another cluster can name a revision that this one has not reached.
+    const isForeign = stored.cursor.revision > entry.modRevision;
+    return isForeign ? { ...stored, cursor: { revision: entry.modRevision } } : stored;
+  }
+
+  /** Sends the page's first entry, and keeps it there if it is to be sent again. */
+  private async deliver(progress: Progress, payload: WebhookPayload, page: FeedPage): Promise<number> {
+    const { sender, clock, term } = this.context;
+    const [{ revision, key }, ...rest] = page.entries;
+    const signal = AbortSignal.any([this.stopped.signal, term.signal]);
+    const lastAttempt = await sender.send(this.row, messageOf(this.row, key, payload), signal);
+    if (signal.aborted) return 0;
+    const failures = (progress.retry?.failures ?? 0) + 1;
+    const ageMs = clock.wall() - Date.parse(payload.timestamp);
+    const delayMs = lastAttempt.delivered ? undefined : retryDelayMs(failures, ageMs);
+    if (delayMs !== undefined) {
+      await this.save({ ...progress, lastAttempt, retry: { failures, at: clock.wall() + delayMs } });
+      return delayMs;
+    }
+    this.page = { ...page, entries: rest };
+    const counter = lastAttempt.delivered ? 'delivered' : 'dropped';
+    const done = { cursor: { revision, key }, lastAttempt, retry: undefined };
+    await this.save({ ...progress, ...done, [counter]: progress[counter] + 1 });
+    return 0;
+  }
+
+  /** A failed condition means that the driver or the webhook has changed. */
+  private async save(progress: Progress): Promise<void> {
+    const { writer, term } = this.context;
+    const { name } = this.row;
+    this.progress = progress;
+    this.isSaved = false;
+    const isUnchanged = compare.modRevision(webhookRoot + name).equals(this.revision);
+    const put = op.put(progressRoot + name, encodeProgress(progress));
+    if ((await writer.commit([...term.fence, isUnchanged], [put])) === undefined) this.stop();
+    this.isSaved = true;
+    this.skipped = 0;
+  }
+}

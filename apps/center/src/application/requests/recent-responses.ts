@@ -1,0 +1,32 @@
+import { type RequestOutcome } from '@conclave/center-api';
+import { Injectable } from '@nestjs/common';
+import { LRUCache } from 'lru-cache';
+
+/** A response can contain a secret, so it is dropped soon. The receipt in the store lasts longer. */
+const keptMs = 60_000;
+const charactersMax = 16 * 1024 * 1024;
+const overhead = 500;
+
+/** The responses to this center's writes with an ID, by the key of their receipt. They are only in memory. */
+@Injectable()
+export class RecentResponses {
+  private readonly pending = new Map<string, Promise<RequestOutcome>>();
+  private readonly finished = new LRUCache<string, RequestOutcome>({
+    ttl: keptMs,
+    ttlAutopurge: true,
+    maxSize: charactersMax,
+    sizeCalculation: (outcome) => overhead + (outcome.state === 'succeeded' ? outcome.body.length : 0),
+  });
+
+  /** A promise while the request is running. */
+  get(key: string): Promise<RequestOutcome> | RequestOutcome | undefined {
+    return this.pending.get(key) ?? this.finished.get(key);
+  }
+
+  /** @param outcome never rejects. */
+  async keep(key: string, outcome: Promise<RequestOutcome>): Promise<void> {
+    this.pending.set(key, outcome);
+    this.finished.set(key, await outcome);
+    this.pending.delete(key);
+  }
+}
