@@ -1,5 +1,6 @@
-import { connect } from 'node:http2';
+import { connect, type OutgoingHttpHeaders } from 'node:http2';
 import { createConnection } from 'node:net';
+import { text } from 'node:stream/consumers';
 import { GrpcServer, nodeRuntime, openPort } from '@conclave/grpc';
 import { describe, expect, it } from 'vitest';
 import { bridgeHttp2 } from './http2-bridge.js';
@@ -75,4 +76,41 @@ describe('the client port', () => {
       while (methods.cancelled === 0) await new Promise((resolve) => setImmediate(resolve));
       session.close();
     }));
+});
+
+describe('an HTTP/2 request to the config center', () => {
+  /** Returns the body and its framing as the delegate received them. */
+  async function delivered(headers: OutgoingHttpHeaders, body?: string): Promise<unknown> {
+    let received: unknown;
+    await withClientPort(async (url, { front }) => {
+      front.delegate({
+        isMeant: () => true,
+        forward: (request, response) =>
+          void text(request).then((content) => {
+            received = { body: content, isChunked: 'transfer-encoding' in request.headers };
+            response.end();
+          }),
+        upgrade: (_request, socket) => socket.destroy(),
+      });
+      const session = connect(url);
+      await text(
+        session.request({ ':path': '/api/v1/users/ann', ...headers }, { endStream: false }).end(body),
+      );
+      session.close();
+    });
+    return received;
+  }
+
+  it.each(['DELETE', 'GET', 'OPTIONS', 'PATCH', 'POST', 'PUT'])(
+    'keeps the body of a %s, with and without content-length',
+    async (method) => {
+      expect(await delivered({ ':method': method, 'content-length': 2 }, '{}')).toMatchObject({ body: '{}' });
+      const body = 'a'.repeat(300_000);
+      expect(await delivered({ ':method': method }, body)).toMatchObject({ body });
+    },
+  );
+
+  it.each(['DELETE', 'GET', 'POST'])('announces no body for a %s without one', async (method) => {
+    expect(await delivered({ ':method': method })).toEqual({ body: '', isChunked: false });
+  });
 });

@@ -5,8 +5,6 @@ import { type HttpExchange } from '@conclave/grpc';
 import { type ClientConnection, hasCommonName } from './client-connection.js';
 import { type HttpFront } from './http-front.js';
 
-/** Methods whose requests have no relevant body. */
-const bodiless: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS', 'DELETE']);
 /** After an early answer, the rest of the request may take this long. */
 const restMs = 5_000;
 /** Header fields that belong to a single connection, or that the bridge sets itself. */
@@ -17,6 +15,7 @@ const ownFields: ReadonlySet<string> = new Set([
   'transfer-encoding',
   'upgrade',
   'te',
+  'trailer',
   'expect',
 ]);
 
@@ -71,8 +70,7 @@ function headersOf(exchange: HttpExchange): OutgoingHttpHeaders {
     const name = fields[i] as string;
     if (!ownFields.has(name)) (headers[name] ??= []).push(fields[i + 1] as string);
   }
-  const framing = bodiless.has(exchange.method) ? {} : { 'transfer-encoding': 'chunked' };
-  return { ...headers, host: exchange.authority, connection: 'close', ...framing };
+  return { ...headers, host: exchange.authority, connection: 'close' };
 }
 
 /**
@@ -81,7 +79,6 @@ function headersOf(exchange: HttpExchange): OutgoingHttpHeaders {
  */
 function relayBody(exchange: HttpExchange, request: ReturnType<typeof httpRequest>): BodyEnd {
   const bodyEnd = new BodyEnd();
-  const hasBody = !bodiless.has(exchange.method);
   request.on('drain', () => exchange.resume());
   request.on('close', () => exchange.resume());
   exchange.onEnd = () => {
@@ -89,8 +86,11 @@ function relayBody(exchange: HttpExchange, request: ReturnType<typeof httpReques
     bodyEnd.reached();
   };
   exchange.onData = (chunk) => {
+    if (request.destroyed) return;
+    // In HTTP/2, any method can have a body, and no header has to announce it. So the first chunk decides.
+    if (!request.headersSent) request.setHeader('transfer-encoding', 'chunked');
     // The chunk is valid only during this call, so it is copied.
-    if (hasBody && !request.destroyed && !request.write(Buffer.from(chunk))) exchange.pause();
+    if (!request.write(Buffer.from(chunk))) exchange.pause();
   };
   return bodyEnd;
 }
