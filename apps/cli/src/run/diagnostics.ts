@@ -72,6 +72,7 @@ export class Diagnostics {
     const text = message
       .replace('auth.username and auth.password, or', '--user or')
       .replace('pass `auth` to createClient, or set', 'pass --user or set')
+      .replace('fileCache({ directory })', '--cache-dir')
       .replace(', or set config.report to false', '');
     this.terminal.tell(`conclave run: ${text}`);
   }

@@ -1,5 +1,5 @@
 import { type Buffer } from 'node:buffer';
-import { lstat, open, readFile, rename, rm } from 'node:fs/promises';
+import { open, readFile, rename, rm } from 'node:fs/promises';
 import { makeFolder } from './make-folder.js';
 
 /** The file operations of a cache. A test can stop between any two of them. All paths are absolute. */
@@ -29,17 +29,8 @@ export const nodeCacheFiles: CacheFiles = {
     }
   },
 
-  async makeFolder(path, own) {
-    await makeFolder(path, 0o700);
-    if (!own) return;
-    // Everybody can write to the temporary folder, so another user may have created this folder before.
-    const found = await lstat(path);
-    if (!found.isDirectory() || found.uid !== process.getuid?.()) {
-      throw new Error(
-        `${path} is not a folder owned by this user; pass one that is to fileCache({ directory })`,
-      );
-    }
-  },
+  // `DefaultFolder` adds the check for `own`.
+  makeFolder: (path) => makeFolder(path, 0o700),
 
   async write(path, content) {
     const file = await open(path, 'w', 0o600);

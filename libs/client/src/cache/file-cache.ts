@@ -1,17 +1,17 @@
 import { encodeSegment } from '@conclave/config-model';
-import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { type ConfigWarningCode, type OnConfigWarning, processWarning } from '../base/config-warning.js';
 import { InvalidArgumentError } from '../base/errors.js';
 import { type CacheFiles, nodeCacheFiles } from './cache-files.js';
 import { decodeCachedState, encodeCachedState, type SecretHandling } from './cache-format.js';
 import { type CachedState, type CacheStore, type PinnedState } from './cache-store.js';
+import { DefaultFolder, UntrustedFolderError } from './default-folder.js';
 import { decodePinned } from './pinned-format.js';
 
 export interface FileCacheOptions {
   /**
    * The folder of the cache files. Default: `conclave` under $XDG_CACHE_HOME, else `conclave-<uid>` in the
-   * temporary folder, which must belong to this user.
+   * temporary folder. A default folder is not used if another user owns it or can write to it.
    */
   readonly directory?: string;
   /** True for keys whose values must not be stored in clear. Default: none. */
@@ -47,30 +47,34 @@ interface WaitingSave {
  */
 class FileCache implements CacheStore {
   private readonly directory: string;
-  private readonly isDefault: boolean;
+  private readonly isTemporary: boolean;
   private readonly secrets: SecretHandling;
   private readonly warning: OnConfigWarning;
   private readonly files: CacheFiles;
   private readonly writing = new Map<string, Promise<void>>();
   private readonly waiting = new Map<string, WaitingSave>();
+  /** Pinned files are polled, so an untrusted folder is reported only once. */
+  private hasWarnedOfFolder = false;
 
   constructor(options: FileCacheOptions) {
     if (options.key !== undefined && options.key.length !== 32) {
       throw new InvalidArgumentError(`key: has ${options.key.length} bytes; AES-256 needs 32`);
     }
-    const cacheHome = process.env['XDG_CACHE_HOME'];
-    this.isDefault = options.directory === undefined && !cacheHome;
-    const chosen = options.directory ?? (cacheHome ? join(cacheHome, 'conclave') : temporaryFolder());
-    this.directory = resolve(chosen);
+    const folder =
+      options.directory === undefined
+        ? new DefaultFolder()
+        : { path: resolve(options.directory), isTemporary: false, files: nodeCacheFiles };
+    this.directory = folder.path;
+    this.isTemporary = folder.isTemporary;
     this.secrets = { isSecret: options.secrets ?? (() => false), key: options.key };
     this.warning = options.onWarning ?? processWarning;
-    this.files = options.files ?? nodeCacheFiles;
+    this.files = options.files ?? folder.files;
   }
 
   async load(id: readonly string[]): Promise<CachedState | undefined> {
     const path = this.pathOf(id, 'cache');
     try {
-      const file = await this.files.read(path);
+      const file = await this.read(path);
       if (file === undefined) return undefined;
       const { state, unopened } = decodeCachedState(id, file, this.secrets);
       if (unopened > 0) {
@@ -93,7 +97,7 @@ class FileCache implements CacheStore {
   async pinned(id: readonly string[]): Promise<PinnedState | undefined> {
     const path = this.pathOf(id, 'pinned.json');
     try {
-      const file = await this.files.read(path);
+      const file = await this.read(path);
       return file === undefined ? undefined : decodePinned(file.toString('utf8'), path);
     } catch (error) {
       this.warn('pinned-unusable', `${path} is ignored: ${messageOf(error)}`);
@@ -121,6 +125,19 @@ class FileCache implements CacheStore {
     return next.done;
   }
 
+  /** A file in an untrusted folder counts as missing. */
+  private async read(path: string): ReturnType<CacheFiles['read']> {
+    try {
+      return await this.files.read(path);
+    } catch (error) {
+      if (!(error instanceof UntrustedFolderError)) throw error;
+      if (!this.hasWarnedOfFolder)
+        this.warn('cache-unusable', `cached and pinned files are ignored: ${error.message}`);
+      this.hasWarnedOfFolder = true;
+      return undefined;
+    }
+  }
+
   private begin(path: string, id: readonly string[], state: CachedState): Promise<void> {
     const done = this.write(path, id, state)
       .catch((error: unknown) =>
@@ -137,7 +154,7 @@ class FileCache implements CacheStore {
     // The process id in the name keeps processes that share the folder apart. The file of a crashed process
     // is overwritten by the next one with the same id.
     const beside = `${path}.${process.pid}.tmp`;
-    await this.files.makeFolder(this.directory, this.isDefault);
+    await this.files.makeFolder(this.directory, this.isTemporary);
     try {
       await this.files.write(beside, encodeCachedState(id, state, this.secrets));
       await this.files.rename(beside, path);
@@ -155,10 +172,6 @@ class FileCache implements CacheStore {
   private warn(code: ConfigWarningCode, message: string): void {
     this.warning({ code, message });
   }
-}
-
-function temporaryFolder(): string {
-  return join(tmpdir(), `conclave-${process.getuid?.() ?? 'user'}`);
 }
 
 function messageOf(error: unknown): string {
