@@ -1,6 +1,7 @@
 // The entry point of the watchdog process. It is the command's parent, so no command runs without a deadline.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { disableDebugSignal } from './debug-signal.js';
 import {
   type Launch,
   type Outcome,
@@ -108,4 +109,4 @@ process.title = 'conclave-watchdog';
 onSignals(forwardedSignals, () => undefined);
 process.on('message', handle);
 process.on('disconnect', () => running?.stop());
-report({ kind: 'ready' });
+void disableDebugSignal().then(() => report({ kind: 'ready' }));
