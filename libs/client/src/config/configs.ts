@@ -37,12 +37,15 @@ import { Declarations } from './declarations.js';
 import { type DocumentView, type NamespaceStatus } from './document-view.js';
 import { type HealthCheck, HealthChecks, type RolloutPresence } from './health-checks.js';
 import { InstanceReport } from './instance-report.js';
+import { KnownSecrets } from './known-secrets.js';
 import { tracedApplying } from './observed-config.js';
 import { PlainClassSource } from './plain-class-source.js';
 import { plainValue } from './plain-keys.js';
 import { PreflightResponder } from './preflight-responder.js';
+import { redactReason } from './redaction.js';
 import { rolloutPresence } from './rollout-presence.js';
 import { RunningReleases } from './running-releases.js';
+import { sameStatuses, sameViews } from './snapshot-equality.js';
 import { type ClassIdentity, type ClassRejection, type TrackedNamespace } from './tracked-namespace.js';
 import { type ConfigValidator, type ValidatorOptions, Validators } from './validators.js';
 
@@ -73,6 +76,7 @@ export class Configs {
   private report: InstanceReport | undefined;
   private responder: PreflightResponder | undefined;
   private readonly validators: Validators;
+  private readonly secrets = new KnownSecrets();
   private readonly declarations = new Declarations();
   private readonly running = new RunningReleases({
     reader: () => this.reader,
@@ -94,10 +98,14 @@ export class Configs {
     private readonly context: ConfigContext,
     options: ConfigOptions | undefined,
   ) {
-    this.validators = new Validators(context.clock);
+    this.validators = new Validators(context.clock, this.secrets);
     this.settings = options && settingsOf(options, context.warn);
-    const changed = (): void => this.report?.due();
-    this.healthChecks = new HealthChecks({ clock: context.clock, rollouts: () => this.rollouts(), changed });
+    this.healthChecks = new HealthChecks({
+      clock: context.clock,
+      rollouts: () => this.rollouts(),
+      redact: (text) => redactReason(text, this.secrets.all),
+      changed: () => this.report?.due(),
+    });
     if (this.settings?.report !== true) return;
     // An instance that only takes locks reports too, so that the center can name it as their holder.
     const report = (): void => {
@@ -309,6 +317,7 @@ export class Configs {
   }
 
   private onChange(change: ViewChange): void {
+    this.secrets.remember(change.views.values(), 'applied');
     this.tellOfCache(change);
     tracedApplying(this.context.telemetry, change, () => {
       const announcements = [...change.views].flatMap(([name, view]) => this.adopt(name, view, change.cause));
@@ -348,12 +357,15 @@ export class Configs {
   private async makeRef<C extends object>(definition: ConfigClassDefinition<C>): Promise<LiveConfigRef<C>> {
     const reader = this.use();
     const name = reader.ask(definition.namespace ?? '');
-    this.declarations.addClass(name, definition, reader.settings.environment);
+    const secrets = this.secrets.all.map(({ text }) => text);
+    this.declarations.addClass(name, definition, reader.settings.environment, secrets);
     // A ref reads until the client closes.
     const stopReading = this.running.open(name);
     try {
       const tracked = await reader.settled(name);
       const { value, view, reason: startReason } = this.startValue(definition, reader, tracked);
+      // The view may be a fallback from the cache, which no change announces.
+      this.secrets.remember([view], 'applied');
       let kept = view;
       const judge = (reason: string | undefined): void => {
         if (reason === undefined) kept = tracked.view ?? kept;
@@ -468,24 +480,4 @@ function unavailable(shown: string, reader: ConfigReader, tracked: TrackedNamesp
 function viewsOf(asked: readonly TrackedNamespace[]): ReadonlyMap<string, DocumentView> {
   const views = asked.map((tracked) => tracked.view).filter((view) => view !== undefined);
   return new Map(views.map((view) => [view.namespace, view]));
-}
-
-function sameViews(a: ReadonlyMap<string, DocumentView>, b: ReadonlyMap<string, DocumentView>): boolean {
-  return a.size === b.size && [...a].every(([name, view]) => b.get(name) === view);
-}
-
-function sameStatuses(
-  a: ReadonlyMap<string, NamespaceStatus>,
-  b: ReadonlyMap<string, NamespaceStatus>,
-): boolean {
-  return a.size === b.size && [...a].every(([name, status]) => sameStatus(status, b.get(name)));
-}
-
-function sameStatus(a: NamespaceStatus, b: NamespaceStatus | undefined): boolean {
-  return (
-    a.release === b?.release &&
-    a.state === b.state &&
-    a.error === b.error &&
-    a.freshness.kind === b.freshness.kind
-  );
 }

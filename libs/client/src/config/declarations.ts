@@ -38,12 +38,17 @@ export class Declarations {
     if (this.declared.get(name)?.isOpen !== true) this.add(name, { keys: [], isOpen: true });
   }
 
-  addClass(name: string, definition: Definition, environment: Environment): void {
+  addClass(
+    name: string,
+    definition: Definition,
+    environment: Environment,
+    secrets: readonly string[] = [],
+  ): void {
     this.classes.add(`${name} ${definition.name}`);
     const all = keysOf(definition);
     const keys = (all ?? []).filter(({ path }) => path.length <= declaredLimits.path);
     // An initializer such as `url = process.env.DATABASE_URL` makes a deployment's value look like a default.
-    const variables = [...Object.values(process.env), ...Object.values(environment)];
+    const variables = [...Object.values(process.env), ...Object.values(environment), ...secrets];
     const safe = keys.map(({ default: initial, ...key }) =>
       isReportable(initial) && !quotesAny(initial, variables) ? { ...key, default: initial } : key,
     );

@@ -5,7 +5,12 @@ import { type HealthCheck, HealthChecks } from './health-checks.js';
 function checking(check: HealthCheck) {
   const clock = new VirtualClock();
   const rollouts = { isActive: true, received: '' };
-  const checks = new HealthChecks({ clock, rollouts: () => ({ ...rollouts }), changed: () => undefined });
+  const checks = new HealthChecks({
+    clock,
+    rollouts: () => ({ ...rollouts }),
+    redact: (text) => text,
+    changed: () => undefined,
+  });
   checks.add(check);
   return { clock, rollouts, checks };
 }

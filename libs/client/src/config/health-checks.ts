@@ -4,7 +4,8 @@ import { type Clock, type Timer } from '../base/runtime.js';
 
 /**
  * Checks whether the application works. It fails by throwing, by returning false or `{ healthy: false }`, or by
- * taking more than 5 s. Any other result passes. A `reason` is shown to everyone who can view the app.
+ * taking more than 5 s. Any other result passes. A `reason` is shown to everyone who can view the app, after
+ * decrypted secrets are removed from it.
  */
 export type HealthCheck = () => unknown;
 
@@ -19,6 +20,8 @@ export interface RolloutPresence {
 export interface HealthDependencies {
   readonly clock: Clock;
   readonly rollouts: () => RolloutPresence;
+  /** Removes secrets from a string that the application supplied. */
+  readonly redact: (text: string) => string;
   /** Called when the report may have changed. */
   readonly changed: () => void;
 }
@@ -111,12 +114,13 @@ export class HealthChecks {
 
   /** Resolves to the reason of a failure. Never rejects. */
   private failureOf(check: HealthCheck): Promise<string | undefined> {
+    const { redact } = this.context;
     return new Promise((resolve) => {
       const timer = this.context.clock.setTimer(timeoutMs, () => resolve(`no result within ${timeoutMs} ms`));
       void Promise.resolve()
         .then(check)
-        .then(reasonOfResult)
-        .catch(reasonOfError)
+        .then((result) => reasonOfResult(result, redact))
+        .catch((error: unknown) => reasonOfError(error, redact))
         .then(resolve)
         .finally(() => timer.cancel());
     });
@@ -132,16 +136,16 @@ interface Outcome {
   readonly response?: { readonly error?: unknown };
 }
 
-function reasonOfResult(result: unknown): string | undefined {
+function reasonOfResult(result: unknown, redact: HealthDependencies['redact']): string | undefined {
   const { healthy = result, reason } = (result ?? {}) as Outcome;
   if (healthy !== false) return undefined;
-  return typeof reason === 'string' ? reason : 'the check returned false';
+  return typeof reason === 'string' ? redact(reason) : 'the check returned false';
 }
 
 /** An error's message is never reported, because it can contain a connection string with a password. */
-function reasonOfError(error: unknown): string {
+function reasonOfError(error: unknown, redact: HealthDependencies['redact']): string {
   const { name, code, response } = (error ?? {}) as Outcome;
   const indicators = typeof response?.error === 'object' ? Object.keys(response.error ?? {}) : [];
-  if (indicators.length > 0) return `down: ${indicators.join(', ')}`;
-  return `the check threw ${typeof name === 'string' ? name : 'an error'}${typeof code === 'string' ? ` (${code})` : ''}`;
+  if (indicators.length > 0) return `down: ${redact(indicators.join(', '))}`;
+  return `the check threw ${typeof name === 'string' ? redact(name) : 'an error'}${typeof code === 'string' ? ` (${redact(code)})` : ''}`;
 }

@@ -1,6 +1,13 @@
 import { type ConfigValue, isTree, mergeTrees, unflatten } from '@conclave/config-model';
+import { Buffer } from 'node:buffer';
 import { type ConfigClassDefinition } from './config-class.js';
 import { type DocumentView } from './document-view.js';
+
+/** A decrypted string, and the path of the value that contains it. */
+export interface Secret {
+  readonly path: string;
+  readonly text: string;
+}
 
 const placeholder = '[secret]';
 /** A message that shares this many consecutive characters with a secret is assumed to quote it. */
@@ -46,26 +53,47 @@ export function redactViolations(
 }
 
 /** Removes decrypted values from the messages of a validator, of which it is unknown which paths it reads. */
-export function redactMessages(
-  messages: readonly string[],
-  views: readonly DocumentView[],
-): readonly string[] {
-  const secrets = views.flatMap(({ origins, values }) =>
-    [...origins]
-      .filter(([, { secret }]) => secret === true)
-      .flatMap(([path]) => stringsIn(values.get(path)).map((text) => ({ path, text }))),
+export function redactMessages(messages: readonly string[], secrets: readonly Secret[]): readonly string[] {
+  return messages.map((message) =>
+    redactText(message, secrets, (paths) => withheld('the configuration is invalid', paths)),
   );
-  return messages.map((message) => {
-    const pieces = secrets.reduce((all, { text }) => all.flatMap((piece) => piece.split(text)), [message]);
-    const quoted = secrets.filter(({ text }) => pieces.some((piece) => quotes(piece, text)));
-    if (quoted.length === 0) return pieces.join(placeholder);
-    return withheld('the configuration is invalid', [...new Set(quoted.map(({ path }) => path))]);
-  });
 }
 
-function withheld(summary: string, paths: readonly string[]): string {
+/** Removes decrypted values from the reason of a failed health check. */
+export function redactReason(reason: string, secrets: readonly Secret[]): string {
+  return redactText(reason, secrets, (paths) => withheld('the check failed', paths, 'its reason'));
+}
+
+/** Replaces whole secrets. If a part of one remains, returns `substitute` for the paths of those secrets. */
+function redactText(
+  message: string,
+  secrets: readonly Secret[],
+  substitute: (paths: readonly string[]) => string,
+): string {
+  // Longest first, because one secret can contain another.
+  const pieces = [...secrets]
+    .sort((a, b) => b.text.length - a.text.length)
+    .reduce((all, { text }) => all.flatMap((piece) => piece.split(text)), [message]);
+  const quoted = secrets.filter(({ text }) =>
+    [text, ...passwordsIn(text)].some((part) => pieces.some((piece) => quotes(piece, part))),
+  );
+  if (quoted.length === 0) return pieces.join(placeholder);
+  return substitute([...new Set(quoted.map(({ path }) => path))]);
+}
+
+/** A driver quotes the password of a URL alone and decoded, and it may be shorter than a fragment. */
+function passwordsIn(secret: string): readonly string[] {
+  const [, password] = /:\/\/[^:/@]*:([^/]+)@/.exec(secret) ?? [];
+  if (password === undefined) return [];
+  const decoded = password.replace(/(?:%[\da-f]{2})+/gi, (escapes) =>
+    Buffer.from(escapes.replaceAll('%', ''), 'hex').toString(),
+  );
+  return [password, decoded];
+}
+
+function withheld(summary: string, paths: readonly string[], subject = "the validator's message"): string {
   const names = paths.map((path) => `'${path}'`).join(', ');
-  return `${summary} (the validator's message is hidden because it may contain the encrypted value at ${names})`;
+  return `${summary} (${subject} is hidden because it may contain the encrypted value at ${names})`;
 }
 
 /** The paths that a class reads, by the names that a validator may use: the property or the path itself. */
@@ -116,7 +144,7 @@ function maskedValue(value: ConfigValue): ConfigValue {
   return Object.fromEntries(Object.entries(value).map(([name, member]) => [name, maskedValue(member)]));
 }
 
-function stringsIn(value: ConfigValue | undefined): readonly string[] {
+export function stringsIn(value: ConfigValue | undefined): readonly string[] {
   if (typeof value === 'string') return value === '' ? [] : [value];
   if (typeof value !== 'object' || value === null) return [];
   return Object.values(value).flatMap((member) => stringsIn(member as ConfigValue));

@@ -2,6 +2,7 @@ import { abortable } from '../base/cancellation.js';
 import { type Duration, durationMs } from '../base/duration.js';
 import { type Clock } from '../base/runtime.js';
 import { type DocumentView } from './document-view.js';
+import { type KnownSecrets } from './known-secrets.js';
 import { redactMessages } from './redaction.js';
 
 export interface ValidationContext {
@@ -34,7 +35,10 @@ interface Registered {
 export class Validators {
   private readonly registered = new Set<Registered>();
 
-  constructor(private readonly clock: Clock) {}
+  constructor(
+    private readonly clock: Clock,
+    private readonly secrets: KnownSecrets,
+  ) {}
 
   get count(): number {
     return this.registered.size;
@@ -49,8 +53,15 @@ export class Validators {
 
   /** The violations of all validators, without secrets. Never rejects. */
   async run(views: readonly DocumentView[], context: ValidationContext): Promise<readonly string[]> {
+    this.secrets.remember(views, 'candidate');
     const results = await Promise.all([...this.registered].map((one) => this.runOne(one, views, context)));
     return results.flat();
+  }
+
+  /** Overlapping calls may have displaced these views from the history. */
+  private secretsFor(views: readonly DocumentView[]): KnownSecrets['all'] {
+    this.secrets.remember(views, 'candidate');
+    return this.secrets.all;
   }
 
   private async runOne(
@@ -69,11 +80,11 @@ export class Validators {
         Promise.resolve(validate(documents, { purpose, signal })),
         signal,
       );
-      if (Array.isArray(result)) return redactMessages(result.map(String), views);
+      if (Array.isArray(result)) return redactMessages(result.map(String), this.secretsFor(views));
       return ['the validator must return a list of violations, which is empty for valid documents'];
     } catch (error) {
       if (signal.aborted) return [`the validator did not finish within ${timeoutMs} ms`];
-      return redactMessages([error instanceof Error ? error.message : String(error)], views);
+      return redactMessages([error instanceof Error ? error.message : String(error)], this.secretsFor(views));
     } finally {
       timer.cancel();
       outer.removeEventListener('abort', abort);
