@@ -1,5 +1,6 @@
 import {
   Agent,
+  type ClientRequest,
   type IncomingHttpHeaders,
   type IncomingMessage,
   request as send,
@@ -7,7 +8,7 @@ import {
 } from 'node:http';
 import { type Duplex } from 'node:stream';
 import { clientAddressHeader, clientEncryptedHeader } from '@conclave/center/member';
-import { type Failure } from '@conclave/center-api';
+import { type Failure, failureStatus } from '@conclave/center-api';
 
 /** Gives the address of the config center, once it answers. */
 export interface CenterPlaceSource {
@@ -15,6 +16,16 @@ export interface CenterPlaceSource {
 }
 
 const centerPaths = /^\/(?:api|console)(?:\/|\?|$)/;
+
+const unavailable: Failure = {
+  code: 'unavailable',
+  message: "the config center is unavailable and is restarting; retry shortly, or see the member's log",
+};
+const unknownOutcome: Failure = {
+  code: 'unknown-outcome',
+  message:
+    'the config center stopped before it responded, so the outcome is unknown; check whether your change was applied before you retry',
+};
 
 /**
  * Forwards requests for the config center and its console. It adds how the client came, and changes nothing else.
@@ -31,14 +42,7 @@ export class CenterProxy {
   }
 
   forward(request: IncomingMessage, response: ServerResponse): void {
-    const failed = (): void => {
-      if (response.headersSent) return void response.destroy();
-      const failure: Failure = {
-        code: 'unavailable',
-        message: "the config center is unavailable and is restarting; retry shortly, or see the member's log",
-      };
-      response.writeHead(503, { 'content-type': 'application/json' }).end(JSON.stringify(failure));
-    };
+    const failed = (): void => fail(response, unavailable);
     this.center.ready().then((socketPath) => {
       // The client may have left while the center was starting.
       if (response.destroyed) return;
@@ -49,10 +53,17 @@ export class CenterProxy {
         answer.on('error', () => response.destroy());
         relay(answer, response);
       });
-      onward.on('error', failed);
+      const mayHaveArrived = trackDelivery(onward);
+      const isWrite = method !== 'GET' && method !== 'HEAD';
+      onward.on('error', () => fail(response, isWrite && mayHaveArrived() ? unknownOutcome : unavailable));
       response.on('close', () => onward.destroy());
       request.pipe(onward);
     }, failed);
+  }
+
+  /** Closes the HTTP connections to the center, which fails the requests that wait for it. */
+  disconnect(): void {
+    this.agent.destroy();
   }
 
   /** For a WebSocket, the client's connection is joined with one to the center. */
@@ -83,6 +94,22 @@ export class CenterProxy {
       onward.end();
     }, end);
   }
+}
+
+/** Only a request that never had a connection is known not to have reached the center. */
+function trackDelivery(request: ClientRequest): () => boolean {
+  let wasConnected = false;
+  request.once('socket', (socket) => {
+    if (socket.pending) socket.once('connect', () => (wasConnected = true));
+    else wasConnected = true;
+  });
+  return () => wasConnected;
+}
+
+function fail(response: ServerResponse, failure: Failure): void {
+  if (response.headersSent) return void response.destroy();
+  response.writeHead(failureStatus[failure.code], { 'content-type': 'application/json' });
+  response.end(JSON.stringify(failure));
 }
 
 /** Most responses arrive in one read. Sending those whole saves setting up a pipe. */
