@@ -1,7 +1,11 @@
 import { type Timer } from '@conclave/client';
 
 /** A key under one of these prefixes is work that must progress without an HTTP request. */
-export const workPrefixes: readonly string[] = ['/conclave/rollouts/', '/conclave/webhooks/'];
+export const workPrefixes: readonly string[] = [
+  '/conclave/rollouts/',
+  '/conclave/rollout-drafts/',
+  '/conclave/webhooks/',
+];
 
 const checkMs = 1_000;
 
