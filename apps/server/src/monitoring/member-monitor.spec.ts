@@ -101,3 +101,11 @@ it('counts a member of an older release as reachable', async () => {
   peerStatus = GrpcStatus.Unimplemented;
   expect(await peer()).toEqual({ id: '2', name: '', clientUrls: [], isLearner: false, isReachable: true });
 });
+
+it('reports jobs to itself and its peers only while a config center runs', async () => {
+  expect(await ownReport()).not.toHaveProperty('jobs');
+  const jobs = [{ name: 'purge', state: 'ok', lastSuccessAt: 5 }] as const;
+  monitor.centerJobs = () => jobs;
+  expect((await ownReport())?.jobs).toEqual(jobs);
+  expect(JSON.parse(new TextDecoder().decode(monitor.encodedReport()))).toMatchObject({ jobs });
+});

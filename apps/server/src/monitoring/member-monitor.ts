@@ -5,7 +5,12 @@ import {
   type ObservedCluster,
   type ObservedMember,
 } from '@conclave/center/member';
-import { type ClusterMetrics, type MemberBackup, type MemberReport } from '@conclave/center-api';
+import {
+  type ClusterMetrics,
+  type JobStatus,
+  type MemberBackup,
+  type MemberReport,
+} from '@conclave/center-api';
 import { GrpcError, type GrpcServer } from '@conclave/grpc';
 import { type etcdserverpb, GrpcStatus } from '@conclave/protocol';
 import { type Clock, type Timer } from '../engine/platform/clock.js';
@@ -37,6 +42,8 @@ export interface MemberMonitorOptions {
  */
 export class MemberMonitor implements ClusterSource {
   readonly history: MetricsHistory;
+  /** Returns the jobs of this member's config center, or undefined while none runs. */
+  centerJobs: () => readonly JobStatus[] | undefined = () => undefined;
   /** The time of the first sample without a connection, by member id. */
   private readonly disconnectedAt = new Map<string, number>();
   private readonly startedAt: number;
@@ -124,6 +131,7 @@ export class MemberMonitor implements ClusterSource {
   private report(): MemberReport {
     const { registry, version } = this.options;
     const syncP99Ms = this.history.syncP99Ms();
+    const jobs = this.centerJobs();
     return {
       version,
       commitIndex: registry.total('etcd_server_proposals_committed_total'),
@@ -132,6 +140,7 @@ export class MemberMonitor implements ClusterSource {
       quotaBytes: Math.max(0, registry.total('etcd_server_quota_backend_bytes')),
       ...(syncP99Ms === undefined ? {} : { syncP99Ms }),
       backup: this.backup(),
+      ...(jobs === undefined ? {} : { jobs }),
     };
   }
 

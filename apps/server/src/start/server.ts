@@ -271,8 +271,12 @@ class RunningServer implements Server {
       administratorLink: this.options.requireAuth ? administratorLinkOf(dataDir) : undefined,
       logger: this.parts.logger,
       takeHttp2: (pipe, head) => this.ownGrpc.serve(pipe, head),
+      clock: this.platform.clock,
+      onKilled: () => proxy.disconnect(),
     });
-    this.front.delegate(new CenterProxy(center));
+    const proxy: CenterProxy = new CenterProxy(center);
+    this.front.delegate(proxy);
+    this.monitor.centerJobs = () => center.jobs();
     this.wakeUp = wakeCenterForWork({
       hasKeys: (prefix) => this.engine.state.leader() !== 0n && this.engine.state.hasKeys(prefix),
       after: (ms, callback) => this.platform.clock.after(ms, callback),

@@ -1,8 +1,9 @@
-import { existsSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { ManualClock } from '../engine/platform/manual-clock.js';
 import { CenterSupervisor } from './center-supervisor.js';
 
 const serving = "process.on('disconnect', () => process.exit()); process.send({ kind: 'ready' });";
@@ -13,6 +14,8 @@ function supervised(source: string) {
   const [program, directory] = [join(folder, 'center.mjs'), join(folder, 'center')];
   writeFileSync(program, source);
   const warnings: string[] = [];
+  const clock = new ManualClock();
+  const onKilled = vi.fn();
   const center = new CenterSupervisor({
     version: '1',
     history: { releases: 1, auditDays: 1 },
@@ -20,6 +23,8 @@ function supervised(source: string) {
     index: undefined,
     logger: { info: () => undefined, warn: (...entry) => void warnings.push(JSON.stringify(entry)) },
     takeHttp2: (pipe) => pipe.destroy(),
+    clock,
+    onKilled,
     program: pathToFileURL(program),
   });
   onTestFinished(async () => {
@@ -27,7 +32,7 @@ function supervised(source: string) {
     rmSync(folder, { recursive: true });
   });
   const isServing = (): Promise<boolean> => center.ready().then(Boolean, () => false);
-  return { center, program, directory, warnings, isServing };
+  return { center, program, directory, warnings, isServing, clock, onKilled };
 }
 
 it('logs a folder that cannot be created, and starts once the cause is gone', async () => {
@@ -73,4 +78,45 @@ it('replaces the folder of a killed member with a private one, and removes it on
   expect(statSync(run).mode & 0o777).toBe(0o700);
   await center.stop();
   expect(existsSync(run)).toBe(false);
+});
+
+/** Records its process ID and blocks its event loop. The timeout only keeps a failed test from leaving it behind. */
+const hanging = `
+  const { renameSync, writeFileSync } = await import('node:fs');
+  writeFileSync(process.argv[1] + '.new', String(process.pid));
+  renameSync(process.argv[1] + '.new', process.argv[1] + '.pid');
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 300_000);`;
+
+it.each([
+  ['while serving', `await new Promise((sent) => process.send({ kind: 'ready' }, sent)); ${hanging}`, true],
+  ['before it is ready', hanging, false],
+])('kills and replaces a center that hangs %s', async (_, source, becomesReady) => {
+  const { center, program, warnings, isServing, clock, onKilled } = supervised(source);
+  const first = isServing();
+  if (becomesReady) await first;
+  await expect.poll(() => existsSync(`${program}.pid`), patience).toBe(true);
+  const pid = Number(readFileSync(`${program}.pid`, 'utf8'));
+  writeFileSync(program, serving);
+  clock.advance(31_000);
+  expect(await first).toBe(becomesReady);
+  await center.ready();
+  await vi.waitFor(() => expect(() => process.kill(pid, 0)).toThrow('ESRCH'), patience);
+  const event = becomesReady ? 'stopped responding' : 'failed to start';
+  expect(warnings).toEqual([expect.stringMatching(`${event}.*no response to 30 heartbeats`)]);
+  expect(onKilled).toHaveBeenCalledOnce();
+});
+
+it('keeps a center that responds, and has its jobs until it exits', async () => {
+  const { center, warnings, clock } = supervised(`
+    let pings = 0;
+    process.on('message', () => process.send({ kind: 'heartbeat', jobs: [{ lastSuccessAt: ++pings }] }));
+    ${serving}`);
+  await center.ready();
+  expect(center.jobs()).toBeUndefined();
+  for (let pings = 20; pings <= 140; pings += 20) {
+    clock.advance(20_000);
+    await expect.poll(() => center.jobs(), patience).toEqual([{ lastSuccessAt: pings }]);
+  }
+  await center.stop();
+  expect([center.jobs(), warnings, clock.pending]).toEqual([undefined, [], 0]);
 });

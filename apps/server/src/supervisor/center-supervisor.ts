@@ -3,9 +3,13 @@ import { rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type KeptHistory } from '@conclave/center/member';
+import { type JobStatus } from '@conclave/center-api';
 import { nodeRuntime, openPort, type Pipe, type Port } from '@conclave/grpc';
+import { type Clock } from '../engine/platform/clock.js';
+import { NodeClock } from '../engine/platform/node-clock.js';
 import { type CenterSockets, createCenterFolder, openCenterSockets } from './center-folder.js';
-import { placeVariable, type RunningCenter, type CenterReport } from './running-center.js';
+import { CenterProcess } from './center-process.js';
+import { placeVariable, type RunningCenter } from './running-center.js';
 
 export interface CenterSupervisorOptions {
   readonly version: string;
@@ -26,6 +30,10 @@ export interface CenterSupervisorOptions {
   };
   /** Handles the center's connections to the store. */
   readonly takeHttp2: (pipe: Pipe, head: Uint8Array) => void;
+  /** Schedules the heartbeat; default: the system's clock. */
+  readonly clock?: Pick<Clock, 'after'>;
+  /** Called after a center that hangs was killed. If it is stuck in disk I/O, its connections stay open. */
+  readonly onKilled?: () => void;
   /** The program to run; default: the config center. */
   readonly program?: URL;
 }
@@ -36,12 +44,10 @@ const firstRestartMs = 200;
 const lastRestartMs = 30_000;
 /** After running this long, the center counts as started successfully. */
 const soundAfterMs = 60_000;
-/** How long the center may take to end. */
-const stopGraceMs = 2_000;
 
 /**
  * Runs the config center of a member in a process of its own, so that parsers and diffs never delay
- * heartbeats. The process starts with the first request for it. Every failure, before or after it serves, is
+ * heartbeats. The process starts with the first request for it. Every exit or hang, before or after it serves, is
  * logged and followed by another attempt.
  *
  * Invariant: `socket` is the path of a center that serves or is starting; undefined before the first request.
@@ -51,7 +57,7 @@ export class CenterSupervisor {
   private folder: string | undefined;
   private sockets: CenterSockets | undefined;
   private port: Port | undefined;
-  private child: ChildProcess | undefined;
+  private process: CenterProcess | undefined;
   private restartMs = firstRestartMs;
   private readonly stopping = new AbortController();
 
@@ -67,9 +73,14 @@ export class CenterSupervisor {
     return this.socket;
   }
 
+  /** The background jobs as of the last heartbeat. Undefined while no center runs. */
+  jobs(): readonly JobStatus[] | undefined {
+    return this.process?.jobs;
+  }
+
   async stop(): Promise<void> {
     this.stopping.abort();
-    await this.endChild();
+    await this.process?.stop();
     await this.socket?.catch(() => undefined);
     await this.port?.close();
     this.sockets?.release();
@@ -99,27 +110,20 @@ export class CenterSupervisor {
 
   /** Resolves when the center serves. */
   private run(folder: string): Promise<void> {
+    const { clock = new NodeClock(), logger, onKilled } = this.options;
     const startedAt = performance.now();
-    const child = this.fork(folder);
-    this.child = child;
-    let isReady = false;
-    let stderr = '';
-    child.stderr?.on('data', (text: Buffer) => (stderr = (stderr + text.toString()).slice(-2_000)));
     return new Promise((resolve, reject) => {
-      child.on('message', (report: CenterReport) => {
-        if (report.kind === 'ready') {
-          isReady = true;
-          resolve();
-        } else this.options.logger.warn('internal error in the config center', { error: report.error });
-      });
-      child.on('error', reject);
-      // Unlike `exit`, this event follows the last output, and is also emitted if the process could not be created.
-      child.once('close', (code, signal) => {
-        if (this.child === child) this.child = undefined;
-        const error = [signal ?? `exit code ${code}`, stderr.trim()].filter(Boolean).join(': ');
-        if (!isReady) return reject(new Error(error));
-        if (performance.now() - startedAt > soundAfterMs) this.restartMs = firstRestartMs;
-        this.retry('the config center exited; restarting it', error);
+      this.process = new CenterProcess(this.fork(folder), clock, {
+        onReady: resolve,
+        onDefect: (error) => logger.warn('internal error in the config center', { error }),
+        onEnd: ({ wasReady, wasKilled, error }) => {
+          this.process = undefined;
+          if (wasKilled) onKilled?.();
+          if (!wasReady) return reject(new Error(error));
+          if (performance.now() - startedAt > soundAfterMs) this.restartMs = firstRestartMs;
+          const event = wasKilled ? 'stopped responding and was killed' : 'exited';
+          this.retry(`the config center ${event}; restarting it`, error);
+        },
       });
     });
   }
@@ -147,15 +151,5 @@ export class CenterSupervisor {
     this.socket = delay(this.restartMs, undefined, { signal, ref: false }).then(() => this.start());
     this.socket.catch(() => undefined);
     this.restartMs = Math.min(lastRestartMs, this.restartMs * 2);
-  }
-
-  private async endChild(): Promise<void> {
-    const { child } = this;
-    if (child === undefined) return;
-    const ended = new Promise((resolve) => child.once('close', resolve));
-    child.kill('SIGTERM');
-    const timer = setTimeout(() => child.kill('SIGKILL'), stopGraceMs);
-    await ended;
-    clearTimeout(timer);
   }
 }

@@ -27,6 +27,10 @@ process.on('disconnect', () => process.exit(0));
 // The member may have ended while this program was loaded. Then there is no such event any more.
 if (!process.connected) process.exit(0);
 
+// The main thread responds, so that a blocked event loop stops the heartbeat.
+let heartbeat = (): CenterReport => ({ kind: 'heartbeat' });
+process.on('message', () => report(heartbeat()));
+
 const sockets = openCenterSockets(folder);
 process.on('exit', () => sockets.release());
 const runtime = {
@@ -54,4 +58,5 @@ const center = await serveCenter({
   onDefect,
 });
 process.on('SIGTERM', () => void center.close().finally(() => process.exit(0)));
+heartbeat = () => ({ kind: 'heartbeat', jobs: center.jobs() });
 report({ kind: 'ready' });

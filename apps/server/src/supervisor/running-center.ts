@@ -1,4 +1,5 @@
 import { type KeptHistory } from '@conclave/center/member';
+import { type JobStatus } from '@conclave/center-api';
 
 /** The environment variable with these parameters, as JSON. */
 export const placeVariable = 'CONCLAVE_MEMBER_CENTER';
@@ -18,5 +19,12 @@ export interface RunningCenter {
   readonly administratorLink?: string;
 }
 
+/** The only message from the member to that process, which responds with a heartbeat. */
+export const pingMessage = 'ping';
+
 /** The messages from that process to the member. */
-export type CenterReport = { readonly kind: 'ready' } | { readonly kind: 'defect'; readonly error: string };
+export type CenterReport =
+  | { readonly kind: 'ready' }
+  /** `jobs` is absent until the center is ready. */
+  | { readonly kind: 'heartbeat'; readonly jobs?: readonly JobStatus[] }
+  | { readonly kind: 'defect'; readonly error: string };

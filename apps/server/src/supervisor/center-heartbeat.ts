@@ -1,0 +1,53 @@
+import { type Clock, type Timer } from '../engine/platform/clock.js';
+
+export const beatIntervalMs = 1_000;
+/** Long enough for a center that is busy with a large document or index. */
+export const missedBeatsMax = 30;
+/** A start can wait forever while its event loop still responds, so its total length is limited too. */
+export const startBeatsMax = 120;
+
+export interface HeartbeatOptions {
+  readonly clock: Pick<Clock, 'after'>;
+  readonly ping: () => void;
+  /** Called at most once, after which the heartbeat has stopped. */
+  readonly onUnresponsive: (reason: string) => void;
+}
+
+/**
+ * Detects a config center process that hangs. It counts beats and never reads the time. Each beat schedules the
+ * next one, so a pause of the member or the machine costs one beat, however long it lasts.
+ */
+export class CenterHeartbeat {
+  private missedBeats = 0;
+  /** Undefined once the center is ready. */
+  private startBeats: number | undefined = 0;
+  private timer: Timer;
+
+  constructor(private readonly options: HeartbeatOptions) {
+    this.timer = options.clock.after(beatIntervalMs, () => this.beat());
+  }
+
+  responded(): void {
+    this.missedBeats = 0;
+  }
+
+  becameReady(): void {
+    this.startBeats = undefined;
+  }
+
+  stop(): void {
+    this.timer.cancel();
+  }
+
+  private beat(): void {
+    const { clock, ping, onUnresponsive } = this.options;
+    if (this.missedBeats === missedBeatsMax)
+      return onUnresponsive(`no response to ${missedBeatsMax} heartbeats`);
+    if (this.startBeats === startBeatsMax)
+      return onUnresponsive(`not ready after ${startBeatsMax} heartbeats`);
+    this.missedBeats++;
+    if (this.startBeats !== undefined) this.startBeats++;
+    this.timer = clock.after(beatIntervalMs, () => this.beat());
+    ping();
+  }
+}
