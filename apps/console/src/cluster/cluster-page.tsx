@@ -5,8 +5,10 @@ import { Failure, Skeleton } from '../parts/failure.js';
 import { When } from '../parts/when.js';
 import { useTexts } from '../texts/texts.js';
 import { clock, exact } from '../texts/time.js';
+import { BackgroundJobs, FailingJobs } from './background-jobs.js';
 import { MemberCharts } from './charts.js';
 import { clusterQuery } from './cluster-queries.js';
+import { isFailing, type JobSummary, summarizeJobs } from './job-summaries.js';
 import { MemberCard } from './member-card.js';
 import { isOutage, Problem, problemKey, WithCode } from './problem.js';
 import { quorumText } from './quorum-text.js';
@@ -33,15 +35,12 @@ export function ClusterPage() {
 function Status({ status, isStale }: { readonly status: ClusterStatus; readonly isStale: boolean }) {
   const { say } = useTexts();
   const { connectedId, members, quorum, backup, problems } = status;
+  const jobs = summarizeJobs(status.jobs);
   const connected = members.find(({ id }) => id === connectedId);
   const { tone, headline, advice } = quorumText(quorum, say);
   return (
     <div className="cluster">
-      {problems.map((problem) => (
-        <div key={problemKey(problem)} className={`notice ${isOutage(problem) ? 'bad' : ''}`} role="status">
-          <Problem problem={problem} />
-        </div>
-      ))}
+      <Problems problems={problems} failingJobs={jobs.filter(isFailing)} />
       <div className="summary">
         <section className="panel" aria-label={say('quorum')}>
           <h2>{say('quorum')}</h2>
@@ -60,12 +59,36 @@ function Status({ status, isStale }: { readonly status: ClusterStatus; readonly 
           <MemberCard key={member.id} member={member} isConnected={member === connected} />
         ))}
       </div>
+      <BackgroundJobs jobs={jobs} />
       {connected === undefined ? (
         <p className="section dim">{say('noCharts')}</p>
       ) : (
         <MemberCharts member={connected.name} />
       )}
     </div>
+  );
+}
+
+function Problems({
+  problems,
+  failingJobs,
+}: {
+  readonly problems: ClusterStatus['problems'];
+  readonly failingJobs: readonly JobSummary[];
+}) {
+  return (
+    <>
+      {problems.map((problem) => (
+        <div key={problemKey(problem)} className={`notice ${isOutage(problem) ? 'bad' : ''}`} role="status">
+          <Problem problem={problem} />
+        </div>
+      ))}
+      {failingJobs.length > 0 && (
+        <div className="notice" role="status">
+          <FailingJobs jobs={failingJobs} />
+        </div>
+      )}
+    </>
   );
 }
 

@@ -4,7 +4,9 @@ import { Link } from '@tanstack/react-router';
 import { ApprovalLinks } from '../approval/approval-links.js';
 import { useApprovalsToWatch } from '../approval/approval-queries.js';
 import { read } from '../center.js';
+import { FailingJobs } from '../cluster/background-jobs.js';
 import { clusterQuery } from '../cluster/cluster-queries.js';
+import { isFailing, summarizeJobs } from '../cluster/job-summaries.js';
 import { isOutage, Problem, problemKey } from '../cluster/problem.js';
 import { SuspendedPurges, useSuspendedPurges } from '../lifecycle/suspended-purges.js';
 import { RolloutLinks, useRolloutsToWatch } from '../rollout/rollout-links.js';
@@ -41,12 +43,13 @@ export function NeedsSomebody({
   const links = useOpenLinks(env);
   const webhooks = useFailingWebhooks();
   const problems = cluster.data?.problems ?? [];
+  const failingJobs = summarizeJobs(cluster.data?.jobs).filter(isFailing);
   const locks = useLongHeldLocks(env);
   const isStoreHealthy = cluster.isSuccess && problems.length === 0 && locks.data?.length === 0;
   const isKnown = progress.data !== undefined && namespaces.data !== undefined;
   const hasFailed = progress.error !== null || namespaces.error !== null;
   const needs = useNeeds(progress.data ?? [], namespaces.data ?? []);
-  const lists = [needs, links, suspended, rollouts, webhooks];
+  const lists = [needs, links, suspended, rollouts, webhooks, failingJobs];
   const isEmpty = approvals.count === 0 && lists.every(({ length }) => length === 0);
   return (
     <div className="panel">
@@ -62,6 +65,12 @@ export function NeedsSomebody({
             <Problem problem={problem} />
           </Link>
         ))}
+        {failingJobs.length > 0 && (
+          <Link to="/-/cluster">
+            <span className="dot warn" />
+            <FailingJobs jobs={failingJobs} />
+          </Link>
+        )}
         <ApprovalLinks approvals={approvals} />
         <RolloutLinks rollouts={rollouts} />
         <SuspendedPurges suspended={suspended} />

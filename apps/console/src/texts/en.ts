@@ -6,6 +6,7 @@ import { compareEn } from './compare.js';
 import { coordinationEn } from './coordination.js';
 import { findingEn } from './finding.js';
 import { importEn } from './import-export.js';
+import { jobsEn } from './jobs.js';
 import { lifecycleEn } from './lifecycle.js';
 import { rolloutsEn } from './rollouts.js';
 import { secretsEn } from './secrets.js';
@@ -196,6 +197,7 @@ export const en = {
   ...sharingEn,
   ...coordinationEn,
   ...importEn,
+  ...jobsEn,
   ...loginEn,
   ...usersEn,
   ...webhooksEn,

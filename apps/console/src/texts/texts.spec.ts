@@ -7,6 +7,7 @@ import { coordinationEn } from './coordination.js';
 import { en, type TextKey } from './en.js';
 import { findingEn } from './finding.js';
 import { importEn } from './import-export.js';
+import { jobsEn } from './jobs.js';
 import { loginEn } from './login.js';
 import { approvalsEn } from './approvals.js';
 import { declaredEn } from './declared.js';
@@ -31,6 +32,7 @@ it('no text takes the place of another one', () => {
     coordinationEn,
     findingEn,
     importEn,
+    jobsEn,
     loginEn,
     approvalsEn,
     declaredEn,

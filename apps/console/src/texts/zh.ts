@@ -7,6 +7,7 @@ import { type Texts } from './en.js';
 import { coordinationZh } from './coordination.js';
 import { findingZh } from './finding.js';
 import { importZh } from './import-export.js';
+import { jobsZh } from './jobs.js';
 import { lifecycleZh } from './lifecycle.js';
 import { rolloutsZh } from './rollouts.js';
 import { secretsZh } from './secrets.js';
@@ -182,6 +183,7 @@ export const zh: Texts = {
   ...sharingZh,
   ...coordinationZh,
   ...importZh,
+  ...jobsZh,
   ...loginZh,
   ...usersZh,
   ...webhooksZh,

@@ -1,4 +1,10 @@
-import { type ClusterMember, type ClusterMetrics, type ClusterStatus } from '@conclave/center-api';
+import {
+  type ClusterMember,
+  type ClusterMetrics,
+  type ClusterStatus,
+  type JobName,
+  type JobStatus,
+} from '@conclave/center-api';
 import { type Answer } from './answers.js';
 
 const quotaBytes = 2 ** 31;
@@ -41,6 +47,37 @@ function metrics({ from, to }: ClusterMetrics, usage: number): ClusterMetrics {
   return { from, to, samples };
 }
 
+const jobNames: readonly JobName[] = [
+  'rollouts',
+  'draft-restore',
+  'trials',
+  'webhooks',
+  'purge',
+  'token-grants',
+  'build-retention',
+  'search-index',
+  'revision-samples',
+  'watches',
+];
+
+function jobsOf(number: number): JobStatus[] {
+  const member = `conclave-${number}`;
+  return jobNames.map((name, at) => {
+    if (name === 'draft-restore' || name === 'webhooks') return { name, member, state: 'idle' };
+    if (name === 'rollouts' && number !== 1) return { name, member, state: 'standby' };
+    return { name, member, state: 'ok', lastSuccessAt: Date.now() - at * 20_000 };
+  });
+}
+
+function withFailure(job: JobStatus): JobStatus {
+  const at = Date.now() - 300_000;
+  if (job.member !== 'conclave-1') return job;
+  if (job.name === 'watches') return { ...job, lastFailure: { at, kind: 'transient' } };
+  if (job.name !== 'search-index') return job;
+  const message = 'could not write /var/lib/conclave/center/index.sqlite: database or disk is full';
+  return { ...job, state: 'failing', lastFailure: { at, kind: 'permanent', message } };
+}
+
 function answering(usage: number, changes: Partial<ClusterStatus> = {}): Answer {
   const status: ClusterStatus = {
     connectedId: member(0, usage).id,
@@ -48,6 +85,7 @@ function answering(usage: number, changes: Partial<ClusterStatus> = {}): Answer 
     quorum: { voters: 3, reachable: 3, required: 2, hasLeader: true },
     backup: { state: 'completed', at: backupAt, member: 'conclave-1' },
     problems: [],
+    jobs: [0, 1, 2].flatMap(jobsOf),
     ...changes,
   };
   return (path, _, answer) =>
@@ -73,4 +111,5 @@ export const degradedCluster: Answer = answering(0.86, {
     { kind: 'unreachable', member: name },
     { kind: 'quota', member: 'conclave-0', percent: 86 },
   ],
+  jobs: [0, 1].flatMap(jobsOf).map(withFailure),
 });

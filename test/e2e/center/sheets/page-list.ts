@@ -57,6 +57,7 @@ export const pageList: readonly ShownPage[] = [
   { name: 'first-instance', path: '/', answers: withoutApps, prepare: releaseFirstValue, isAlone: true },
   { name: 'cluster', path: '/-/cluster', answers: healthyCluster },
   { name: 'cluster-degraded', path: '/-/cluster', answers: degradedCluster },
+  { name: 'cluster-jobs', path: '/-/cluster', answers: degradedCluster, prepare: scrollToJobs },
   { name: 'cluster-single', path: '/-/cluster' },
   { name: 'access', path: '/-/access' },
   { name: 'access-programs', path: '/-/access', answers: withAdministrator },
@@ -69,6 +70,10 @@ export const pageList: readonly ShownPage[] = [
 /** The view with errors has no such button. */
 async function clickIfShown(page: Page, selector: string): Promise<void> {
   if ((await page.locator(selector).count()) > 0) await page.locator(selector).first().click();
+}
+
+async function scrollToJobs(page: Page): Promise<void> {
+  await page.evaluate("document.querySelector('.jobs')?.scrollIntoView(); scrollBy(0, -96)");
 }
 
 async function search(page: Page): Promise<void> {
