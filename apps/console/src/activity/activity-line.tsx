@@ -3,7 +3,6 @@ import { type ReactNode } from 'react';
 import { When, Who } from '../parts/when.js';
 import { Deed } from './deed.js';
 import { ReleaseLine } from './release-line.js';
-import { RestoreNote } from './restore-note.js';
 
 /**
  * A line for one entry of the audit, with author, action, time and reason. Its children, such as a button,
@@ -28,9 +27,7 @@ export function ActivityLine({
     <div>
       <Who by={by} />
       <div className="grow">
-        {isRestore ? (
-          <RestoreNote backupAt={entry.backupAt} />
-        ) : releases.length === 0 ? (
+        {releases.length === 0 ? (
           <Deed env={env} entry={entry} />
         ) : (
           releases.map((release) => (

@@ -1,66 +1,51 @@
-import { type ActivityEntry } from '@conclave/center-api';
+import { type ActivityEntry, auditActions } from '@conclave/center-api';
 import { Link } from '@tanstack/react-router';
 import { type ReactNode } from 'react';
 import { ApprovalAction, isApprovalAction } from '../approval/approval-links.js';
 import { isLifecycleAction, LifecycleAction } from '../lifecycle/lifecycle-action.js';
 import { isRolloutAction, RolloutAction } from '../rollout/rollout-links.js';
-import { sharingSentence } from '../sharing/sharing-sentence.js';
+import { isSharingAction, sharingSentence } from '../sharing/sharing-sentence.js';
 import { isSecretAction, SecretAuditLine } from '../secrets/secret-audit-line.js';
-import { CoordinationAction, coordinationActions } from '../coordination/coordination-action.js';
+import { CoordinationAction, isCoordinationAction } from '../coordination/coordination-action.js';
 import { useTexts } from '../texts/texts.js';
 import { TrialDeed } from '../trial/trial-deed.js';
 import { isAccessAction } from '../users/access-actions.js';
 import { AccessActionLine } from '../users/access-action-line.js';
 import { isWebhookAction, WebhookAction } from '../webhooks/webhook-links.js';
-
-const known = [
-  'action_released',
-  'action_preflight-overridden',
-  'action_preflight-acknowledged',
-  'action_draft-discarded',
-  'action_app-created',
-  'action_env-created',
-  'action_namespace-created',
-  'action_namespace-changed',
-  'action_app-changed',
-  'action_env-changed',
-  'action_env-protected',
-  'action_env-unprotected',
-] as const;
+import { RestoreNote } from './restore-note.js';
 
 /**
  * Shows an action without releases, or one whose releases are no longer kept. It links to the changed object.
  */
 export function Deed({ env, entry }: { readonly env: string; readonly entry: ActivityEntry }) {
   const { say } = useTexts();
-  const { action, app, namespace, instance } = entry;
+  const { app, namespace } = entry;
+  const names = (entry.namespaces ?? [{ app, namespace }]).map((ref) =>
+    [ref.app, ref.namespace].filter((part) => part !== undefined).join(' / '),
+  );
+  const name = names.join(say('comma')) || (entry.env ?? '');
+  const linked = (sentence: ReactNode): ReactNode => (
+    <div className="cut">
+      <Target env={entry.env ?? env} entry={entry}>
+        {sentence}
+      </Target>
+    </div>
+  );
+  const action = auditActions.find((each) => each === entry.action);
+  // A later version can audit other actions.
+  if (action === undefined) return linked(`${entry.action} ${name}`);
+  // Each check narrows the type, so an action without a sentence does not compile in the last line.
   if (isSecretAction(action)) return <SecretAuditLine entry={entry} />;
   if (isLifecycleAction(action)) return <LifecycleAction entry={entry} />;
   if (isApprovalAction(action)) return <ApprovalAction action={action} entry={entry} />;
   if (isRolloutAction(action)) return <RolloutAction env={env} entry={entry} />;
   if (isAccessAction(action)) return <AccessActionLine action={action} entry={entry} />;
-  const onLocks = coordinationActions.find((each) => each === action);
-  if (onLocks !== undefined) return <CoordinationAction env={env} action={onLocks} entry={entry} />;
+  if (isCoordinationAction(action)) return <CoordinationAction env={env} action={action} entry={entry} />;
   if (isWebhookAction(action)) return <WebhookAction action={action} entry={entry} />;
-  const names = (entry.namespaces ?? [{ app, namespace }]).map((ref) =>
-    [ref.app, ref.namespace].filter((part) => part !== undefined).join(' / '),
-  );
-  const name = names.join(say('comma')) || (entry.env ?? '');
-  const key =
-    action === 'rolled-back' ? 'rolledBackPruned' : known.find((each) => each === `action_${action}`);
-  return (
-    <div className="cut">
-      <Target env={entry.env ?? env} entry={entry}>
-        {instance !== undefined ? (
-          <TrialDeed entry={entry} />
-        ) : key === undefined ? (
-          (sharingSentence(say, entry) ?? `${action} ${name}`)
-        ) : (
-          say(key, { name })
-        )}
-      </Target>
-    </div>
-  );
+  if (isSharingAction(action)) return linked(sharingSentence(say, action, entry));
+  if (action === 'trial-started' || action === 'trial-ended') return linked(<TrialDeed entry={entry} />);
+  if (action === 'restored') return <RestoreNote backupAt={entry.backupAt} />;
+  return linked(say(action === 'rolled-back' ? 'rolledBackPruned' : `action_${action}`, { name }));
 }
 
 function Target({

@@ -1,8 +1,10 @@
+import { auditActions } from '@conclave/center-api';
 import { useQuery } from '@tanstack/react-query';
 import { read } from '../center.js';
 import { useTexts } from '../texts/texts.js';
 import { localMinute } from '../texts/time.js';
-import { auditActions, type AuditSearch, minuteOf } from './audit-search.js';
+import { actionGroups } from './action-groups.js';
+import { type AuditSearch, minuteOf } from './audit-search.js';
 
 const hourMs = 3_600_000;
 const periods = [
@@ -81,10 +83,14 @@ function Choices({ search: { app = '', action }, go }: Filters) {
           onChange={({ target }) => go({ action: auditActions.find((each) => each === target.value) })}
         >
           <option value="">{say('auditAnyAction')}</option>
-          {auditActions.map((each) => (
-            <option key={each} value={each}>
-              {say(`kind_${each}`)}
-            </option>
+          {actionGroups.map(({ group, actions }) => (
+            <optgroup key={group} label={say(`auditGroup_${group}`)}>
+              {actions.map((each) => (
+                <option key={each} value={each}>
+                  {say(`kind_${each}`)}
+                </option>
+              ))}
+            </optgroup>
           ))}
         </select>
       </label>

@@ -81,7 +81,7 @@ function Entries({
     <div className="panel list">
       {entries.map((entry) => (
         <ActivityLine key={entry.id} env={env} entry={entry} {...(changed === undefined ? {} : { changed })}>
-          <time className="small dim num" dateTime={new Date(entry.at).toISOString()}>
+          <time className="small dim num exact-time" dateTime={new Date(entry.at).toISOString()}>
             {exact(entry.at, language)}
           </time>
         </ActivityLine>

@@ -1,3 +1,4 @@
+import { auditActions } from '@conclave/center-api';
 import { expect, it } from 'vitest';
 import { auditQuery, auditSearch } from './audit-search.js';
 
@@ -23,4 +24,12 @@ it('means the same minute in every time zone', () => {
     since: Date.UTC(2026, 2, 1, 12, 5),
     until: Date.UTC(2026, 2, 1, 14, 5),
   });
+});
+
+it('accepts every audited action', () => {
+  expect(auditActions.map((action) => auditSearch({ action }).action)).toEqual(auditActions);
+});
+
+it('finds the purge of an environment from any other', () => {
+  expect(auditQuery('prod', { action: 'env-purged' })).toEqual({ action: 'env-purged' });
 });

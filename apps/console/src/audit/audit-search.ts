@@ -1,36 +1,4 @@
-import { type AuditQuery } from '@conclave/center-api';
-import { accessActions } from '../users/access-actions.js';
-
-/** All actions in the audit. */
-export const auditActions = [
-  'released',
-  'rolled-back',
-  'draft-discarded',
-  'namespace-changed',
-  'namespace-created',
-  'app-created',
-  'env-created',
-  'namespace-deleted',
-  'app-deleted',
-  'env-deleted',
-  'secret-revealed',
-  'trial-started',
-  'trial-ended',
-  'rollout-started',
-  'rollout-promoted',
-  'rollout-aborted',
-  'approval-granted',
-  'preflight-overridden',
-  'key-rotated',
-  'lock-force-released',
-  'leader-stepped-down',
-  'key-prefix-added',
-  'key-prefix-removed',
-  'token-upgraded',
-  'restored',
-  ...accessActions,
-] as const;
-export type AuditAction = (typeof auditActions)[number];
+import { type AuditAction, auditActions, type AuditQuery } from '@conclave/center-api';
 
 /** The query parameters of the page. */
 export interface AuditSearch {
@@ -75,11 +43,13 @@ export function minuteOf(at: number): string {
   return `${new Date(at).toISOString().slice(0, 16)}Z`;
 }
 
-/** Actions that affect all environments. */
+/** Actions that affect all environments, or a deleted one, which has no audit page. */
 const everywhere: readonly (AuditAction | undefined)[] = [
   'namespace-deleted',
   'app-deleted',
   'env-deleted',
+  'env-purge-suspended',
+  'env-purged',
   'app-created',
   'namespace-created',
   'namespace-changed',

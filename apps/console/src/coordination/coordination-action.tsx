@@ -3,13 +3,17 @@ import { Link } from '@tanstack/react-router';
 import { type ReactElement } from 'react';
 import { useTexts } from '../texts/texts.js';
 
-export const coordinationActions = [
+const coordinationActions = [
   'lock-force-released',
   'leader-stepped-down',
   'key-prefix-added',
   'key-prefix-removed',
   'token-upgraded',
 ] as const;
+
+export function isCoordinationAction(action: string): action is (typeof coordinationActions)[number] {
+  return coordinationActions.some((each) => each === action);
+}
 
 interface Props {
   readonly env: string;

@@ -8,7 +8,9 @@ const actions = new Map<string, { kind: (typeof kinds)[number]; step: (typeof st
   kinds.flatMap((kind) => steps.map((step) => [`${kind}-${step}`, { kind, step }] as const)),
 );
 
-export function isLifecycleAction(action: string): boolean {
+export function isLifecycleAction(
+  action: string,
+): action is `${(typeof kinds)[number]}-${(typeof steps)[number]}` {
   return actions.has(action);
 }
 

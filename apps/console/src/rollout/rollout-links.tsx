@@ -76,7 +76,7 @@ export function RolloutNotes({
     ));
 }
 
-export function isRolloutAction(action: string): boolean {
+export function isRolloutAction(action: string): action is `rollout-${(typeof actions)[number]}` {
   return actions.some((each) => action === `rollout-${each}`);
 }
 

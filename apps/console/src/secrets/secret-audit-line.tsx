@@ -4,8 +4,9 @@ import { secretsEn } from '../texts/secrets.js';
 import { useTexts } from '../texts/texts.js';
 
 type ActionText = Extract<keyof typeof secretsEn, `secretAction_${string}`>;
+type ActionOf<Key> = Key extends `secretAction_${infer Action}` ? Action : never;
 
-export function isSecretAction(action: string): boolean {
+export function isSecretAction(action: string): action is ActionOf<ActionText> {
   return `secretAction_${action}` in secretsEn;
 }
 

@@ -2,10 +2,14 @@ import { type ActivityEntry } from '@conclave/center-api';
 import { type Say } from '../texts/texts.js';
 
 const actions = ['link-approved', 'link-rejected', 'grant-added', 'grant-revoked'] as const;
+type SharingAction = (typeof actions)[number];
 
-/** The sentence for a decision on a link or a token's grant; undefined for other actions. */
-export function sharingSentence(say: Say, entry: ActivityEntry): string | undefined {
+export function isSharingAction(action: string): action is SharingAction {
+  return actions.some((each) => each === action);
+}
+
+/** The sentence for a decision on a link or a token's grant. */
+export function sharingSentence(say: Say, action: SharingAction, entry: ActivityEntry): string {
   const { app = '', namespace = '', subject = '', detail = '' } = entry;
-  const action = actions.find((each) => each === entry.action);
-  return action && say(`action_${action}`, { name: `${app} / ${namespace}`, subject, detail });
+  return say(`action_${action}`, { name: `${app} / ${namespace}`, subject, detail });
 }

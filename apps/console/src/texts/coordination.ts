@@ -84,11 +84,6 @@ export const coordinationEn = {
   'action_key-prefix-added': 'Added the key prefix {{name}}',
   'action_key-prefix-removed': 'Removed the key prefix {{name}}',
   'action_token-upgraded': 'Upgraded the token {{name}}',
-  'kind_lock-force-released': 'Lock force released',
-  'kind_leader-stepped-down': 'Leader stepped down',
-  'kind_key-prefix-added': 'Key prefix added',
-  'kind_key-prefix-removed': 'Key prefix removed',
-  'kind_token-upgraded': 'Token upgraded',
 } as const;
 
 export const coordinationZh: Readonly<Record<keyof typeof coordinationEn, string>> = {
@@ -172,9 +167,4 @@ export const coordinationZh: Readonly<Record<keyof typeof coordinationEn, string
   'action_key-prefix-added': '添加了键前缀 {{name}}',
   'action_key-prefix-removed': '移除了键前缀 {{name}}',
   'action_token-upgraded': '升级了令牌 {{name}}',
-  'kind_lock-force-released': '强制释放锁',
-  'kind_leader-stepped-down': '强制卸任',
-  'kind_key-prefix-added': '添加键前缀',
-  'kind_key-prefix-removed': '移除键前缀',
-  'kind_token-upgraded': '升级令牌',
 };

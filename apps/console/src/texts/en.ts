@@ -1,5 +1,6 @@
 import { accessEn } from './access.js';
 import { approvalsEn } from './approvals.js';
+import { auditActionsEn } from './audit-actions.js';
 import { bringingEn } from './bringing.js';
 import { clusterEn } from './cluster.js';
 import { compareEn } from './compare.js';
@@ -191,6 +192,7 @@ export const en = {
   ...lifecycleEn,
   ...rolloutsEn,
   ...approvalsEn,
+  ...auditActionsEn,
   ...secretsEn,
   ...trialEn,
   ...restoreEn,

@@ -1,6 +1,5 @@
 /** Texts for a store that was restored. */
 export const restoreEn = {
-  kind_restored: 'Store restored',
   restoredFromBackup: 'Restored from the backup of {{time}}',
   restoredFromMember: 'Recovered from a single member',
   restoreUndid: 'Later releases, password changes and token revocations were undone.',
@@ -10,7 +9,6 @@ export const restoreEn = {
 } as const;
 
 export const restoreZh: Readonly<Record<keyof typeof restoreEn, string>> = {
-  kind_restored: '恢复存储',
   restoredFromBackup: '已从 {{time}} 的备份恢复',
   restoredFromMember: '已从单个成员恢复',
   restoreUndid: '此后的发布、密码修改和令牌吊销均已撤销。',

@@ -72,12 +72,6 @@ export const rolloutsEn = {
   rolloutAction_resumed: 'Resumed the rollout of {{name}}',
   rolloutAction_promoted: 'Promoted the rollout of {{name}}',
   rolloutAction_aborted: 'Aborted the rollout of {{name}}',
-  'kind_rollout-started': 'Rollout started',
-  'kind_rollout-promoted': 'Rollout promoted',
-  'kind_approval-granted': 'Approval granted',
-  'kind_preflight-overridden': 'Preflight overridden',
-  'kind_key-rotated': 'Key rotated',
-  'kind_rollout-aborted': 'Rollout aborted',
 } as const;
 
 export const rolloutsZh: Readonly<Record<keyof typeof rolloutsEn, string>> = {
@@ -150,10 +144,4 @@ export const rolloutsZh: Readonly<Record<keyof typeof rolloutsEn, string>> = {
   rolloutAction_resumed: '继续了 {{name}} 的灰度发布',
   rolloutAction_promoted: '全量发布了 {{name}}',
   rolloutAction_aborted: '中止了 {{name}} 的灰度发布',
-  'kind_rollout-started': '开始灰度发布',
-  'kind_rollout-promoted': '全量发布',
-  'kind_approval-granted': '批准发布',
-  'kind_preflight-overridden': '跳过预检',
-  'kind_key-rotated': '轮换密钥',
-  'kind_rollout-aborted': '中止灰度发布',
 };

@@ -54,7 +54,6 @@ export const secretsEn = {
   'secretAction_master-key-changed': 'Changed the master key to {{subject}}',
   'secretAction_missing-keys-overridden':
     'Overrode the key check for {{name}} (instances without a key: {{detail}})',
-  'kind_secret-revealed': 'Secret revealed',
 } as const;
 
 export const secretsZh: Readonly<Record<keyof typeof secretsEn, string>> = {
@@ -108,5 +107,4 @@ export const secretsZh: Readonly<Record<keyof typeof secretsEn, string>> = {
   'secretAction_key-reader-removed': '移除了 {{name}} 的读取方 {{subject}}',
   'secretAction_master-key-changed': '将主密钥更换为 {{subject}}',
   'secretAction_missing-keys-overridden': '跳过了 {{name}} 的密钥检查（{{detail}} 个实例缺少密钥）',
-  'kind_secret-revealed': '查看明文',
 };

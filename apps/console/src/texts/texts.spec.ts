@@ -10,6 +10,7 @@ import { importEn } from './import-export.js';
 import { jobsEn } from './jobs.js';
 import { loginEn } from './login.js';
 import { approvalsEn } from './approvals.js';
+import { auditActionsEn } from './audit-actions.js';
 import { declaredEn } from './declared.js';
 import { lifecycleEn } from './lifecycle.js';
 import { preflightEn } from './preflight.js';
@@ -35,6 +36,7 @@ it('no text takes the place of another one', () => {
     jobsEn,
     loginEn,
     approvalsEn,
+    auditActionsEn,
     declaredEn,
     lifecycleEn,
     preflightEn,

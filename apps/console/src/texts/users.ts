@@ -64,16 +64,6 @@ export const usersEn = {
   'access_authentication-enabled': 'Enabled authentication',
   'access_token-created': 'Created app token {{name}}',
   'access_token-deleted': 'Revoked app token {{name}}',
-  'kind_user-created': 'User created',
-  'kind_user-deleted': 'User removed',
-  'kind_role-granted': 'Role granted',
-  'kind_role-revoked': 'Role revoked',
-  'kind_password-changed': 'Password changed',
-  'kind_password-reset': 'Password reset',
-  'kind_administrator-created': 'First administrator created',
-  'kind_authentication-enabled': 'Authentication enabled',
-  'kind_token-created': 'Token created',
-  'kind_token-deleted': 'Token revoked',
 };
 
 export const usersZh: Readonly<Record<keyof typeof usersEn, string>> = {
@@ -139,14 +129,4 @@ export const usersZh: Readonly<Record<keyof typeof usersEn, string>> = {
   'access_authentication-enabled': '启用了身份认证',
   'access_token-created': '创建了应用令牌 {{name}}',
   'access_token-deleted': '吊销了应用令牌 {{name}}',
-  'kind_user-created': '创建用户',
-  'kind_user-deleted': '删除用户',
-  'kind_role-granted': '授予角色',
-  'kind_role-revoked': '撤销角色',
-  'kind_password-changed': '修改密码',
-  'kind_password-reset': '重置密码',
-  'kind_administrator-created': '创建首个管理员',
-  'kind_authentication-enabled': '启用身份认证',
-  'kind_token-created': '创建令牌',
-  'kind_token-deleted': '吊销令牌',
 };

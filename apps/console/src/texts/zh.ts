@@ -1,5 +1,6 @@
 import { accessZh } from './access.js';
 import { approvalsZh } from './approvals.js';
+import { auditActionsZh } from './audit-actions.js';
 import { bringingZh } from './bringing.js';
 import { clusterZh } from './cluster.js';
 import { compareZh } from './compare.js';
@@ -177,6 +178,7 @@ export const zh: Texts = {
   ...lifecycleZh,
   ...rolloutsZh,
   ...approvalsZh,
+  ...auditActionsZh,
   ...secretsZh,
   ...trialZh,
   ...restoreZh,

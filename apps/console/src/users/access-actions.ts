@@ -1,5 +1,5 @@
 /** The audit actions on users, roles, authentication and tokens. */
-export const accessActions = [
+const accessActions = [
   'user-created',
   'user-deleted',
   'role-granted',
