@@ -9,19 +9,22 @@ import { useQuery } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
 import { read } from '../center.js';
 import { useTexts } from '../texts/texts.js';
-import { isActive, rolloutsQuery } from './rollout-queries.js';
+import { hasFrozenContent, isActive, rolloutsQuery } from './rollout-queries.js';
 import { namesOf, reasonText, RolloutState, tones } from './rollout-state.js';
 
 const dayMs = 86_400_000;
 const actions = ['started', 'paused', 'resumed', 'promoted', 'aborted'] as const;
 
-/** Active rollouts, and failed ones until a user edits, releases or discards their restored drafts. */
+/**
+ * Active rollouts, aborted ones whose content cannot return to a draft, and failed ones until a user edits, releases
+ * or discards their restored drafts.
+ */
 export function useRolloutsToWatch(env: string): readonly Rollout[] {
   const { data = [] } = useQuery(rolloutsQuery(env));
   const { data: namespaces = [] } = useQuery(read.namespaces(env));
   return data.filter((rollout) => {
     const { state, reason, endedAt = 0, startedAt, documents } = rollout;
-    if (isActive(rollout)) return true;
+    if (isActive(rollout) || documents.some(({ frozen }) => frozen?.problem !== undefined)) return true;
     if (state !== 'aborted' || reason?.code === 'user' || Date.now() - endedAt > dayMs) return false;
     const isIn = (name: Omit<NamespaceName, 'env'>) => (each: Omit<NamespaceName, 'env'>) =>
       each.app === name.app && each.namespace === name.namespace;
@@ -42,7 +45,8 @@ export function RolloutLinks({ rollouts }: { readonly rollouts: readonly Rollout
     <Link key={rollout.id} to="/$env/-/rollouts/$id" params={{ env: rollout.env, id: rollout.id }}>
       <span className={`dot ${tones[rollout.state]}`} />
       <span className="grow rollout-wrap">
-        {say('rolloutOf', { name: namesOf(rollout, say) })} · <RolloutState rollout={rollout} />
+        {say('rolloutOf', { name: namesOf(rollout, say) })} · <RolloutState rollout={rollout} />{' '}
+        {hasFrozenContent(rollout) && <span className="chip warn">{say('rolloutFrozen')}</span>}
       </span>
     </Link>
   ));
@@ -61,14 +65,19 @@ export function RolloutNotes({
   const { say } = useTexts();
   const { data = [] } = useQuery(rolloutsQuery(env));
   return data
-    .filter(
-      (rollout) =>
-        isActive(rollout) &&
-        rollout.documents.some((each) => each.app === app && namespaces.includes(each.namespace)),
+    .filter((rollout) =>
+      rollout.documents.some(
+        (each) =>
+          each.app === app &&
+          namespaces.includes(each.namespace) &&
+          (isActive(rollout) || each.frozen !== undefined),
+      ),
     )
     .map((rollout) => (
       <div key={rollout.id} className="notice">
-        <span className="grow">{say('rolloutNote', { name: namesOf(rollout, say) })}</span>{' '}
+        <span className="grow">
+          {say(isActive(rollout) ? 'rolloutNote' : 'rolloutFrozenNote', { name: namesOf(rollout, say) })}
+        </span>{' '}
         <Link className="link" to="/$env/-/rollouts/$id" params={{ env, id: rollout.id }}>
           {say('rolloutShow')}
         </Link>

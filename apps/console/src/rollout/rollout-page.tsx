@@ -9,7 +9,8 @@ import { Failure, Skeleton } from '../parts/failure.js';
 import { When } from '../parts/when.js';
 import { useNeedsAll, WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
-import { isActive, reloadRollouts, rolloutQuery } from './rollout-queries.js';
+import { FrozenDrafts } from './frozen-drafts.js';
+import { hasFrozenContent, isActive, reloadRollouts, rolloutQuery } from './rollout-queries.js';
 import { namesOf, RolloutState, tones } from './rollout-state.js';
 
 const canaryTones = {
@@ -49,10 +50,15 @@ export function RolloutPage() {
               <RolloutState rollout={rollout} />
             </strong>
           </div>
-          {state === 'aborted' && <div className="dim">{say('rolloutRestored')}</div>}
+          {state === 'aborted' && (
+            <div className="dim">
+              {say(hasFrozenContent(rollout) ? 'rolloutNotRestored' : 'rolloutRestored')}
+            </div>
+          )}
           {isActive(rollout) && <Controls rollout={rollout} />}
         </div>
       </div>
+      <FrozenDrafts rollout={rollout} />
       <div className="rollout-panels">
         <Steps rollout={rollout} />
         {isActive(rollout) && <Canaries rollout={rollout} />}

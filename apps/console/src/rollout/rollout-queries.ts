@@ -6,19 +6,28 @@ export function isActive({ endedAt }: Rollout): boolean {
   return endedAt === undefined;
 }
 
+/** True while some content of an aborted rollout is not back in its draft. */
+export function hasFrozenContent({ documents }: Rollout): boolean {
+  return documents.some(({ frozen }) => frozen !== undefined);
+}
+
+function canChange(rollout: Rollout): boolean {
+  return isActive(rollout) || hasFrozenContent(rollout);
+}
+
 /** A start and an end change gray releases, which causes a live event. Progress in between is polled. */
 export const rolloutsQuery = (env: string) =>
   queryOptions({
     queryKey: ['config', env, '/rollouts'],
     queryFn: () => center().rollouts.list(env),
-    refetchInterval: ({ state }) => (state.data?.some(isActive) === true ? 3_000 : false),
+    refetchInterval: ({ state }) => (state.data?.some(canChange) === true ? 3_000 : false),
   });
 
 export const rolloutQuery = (env: string, id: string) =>
   queryOptions({
     queryKey: ['config', env, '/rollouts', id],
     queryFn: () => center().rollouts.get({ env, id }),
-    refetchInterval: ({ state }) => (state.data !== undefined && isActive(state.data) ? 1_000 : false),
+    refetchInterval: ({ state }) => (state.data !== undefined && canChange(state.data) ? 1_000 : false),
   });
 
 export function reloadRollouts(): Promise<void> {

@@ -2,6 +2,7 @@ import { type Page } from 'playwright-core';
 import { type Answer } from './answers.js';
 import { degradedCluster, healthyCluster } from './cluster-answers.js';
 import { exampleScope, withLongHeldLock } from './example-locks.js';
+import { abortedRollout, blockedDraft, serveRollout } from './rollout-answers.js';
 import { withAdministrator, withLogins } from './securing-answers.js';
 
 export interface ShownPage {
@@ -39,6 +40,8 @@ export const pageList: readonly ShownPage[] = [
   { name: 'instances', path: '/prod/-/instances' },
   { name: 'instance', path: '/prod/-/instances?open=shop/billing-6d5f7c9b8-12' },
   { name: 'rollouts', path: '/prod/-/rollouts' },
+  { name: 'rollouts-frozen', path: '/prod/-/rollouts', prepare: showFrozenRollout },
+  { name: 'rollout-frozen', path: '/prod/-/rollouts/example', prepare: showFrozenRollout },
   { name: 'approvals', path: '/prod/-/approvals' },
   { name: 'locks', path: '/prod/-/locks' },
   { name: 'lock', path: lock },
@@ -74,6 +77,11 @@ async function clickIfShown(page: Page, selector: string): Promise<void> {
 
 async function scrollToJobs(page: Page): Promise<void> {
   await page.evaluate("document.querySelector('.jobs')?.scrollIntoView(); scrollBy(0, -96)");
+}
+
+async function showFrozenRollout(page: Page): Promise<void> {
+  await serveRollout(page, () => abortedRollout(blockedDraft));
+  await page.reload();
 }
 
 async function search(page: Page): Promise<void> {
