@@ -5,7 +5,13 @@ import {
   type LiveEvent,
   type NamespaceName,
 } from '@conclave/center-api';
-import { infiniteQueryOptions, QueryCache, QueryClient, queryOptions } from '@tanstack/react-query';
+import {
+  infiniteQueryOptions,
+  MutationCache,
+  QueryCache,
+  QueryClient,
+  queryOptions,
+} from '@tanstack/react-query';
 import { basePath } from './base-path.js';
 
 const authorKey = 'conclave.author';
@@ -23,7 +29,18 @@ export function center(): CenterClient {
   return new CenterClient({ url: basePath, author: { kind: 'person', name: authorName() } });
 }
 
+/** True if a write may or may not have been applied. */
+export function isUnknownOutcome(error: unknown): boolean {
+  return error instanceof CenterError && error.code === 'unknown-outcome';
+}
+
 export const queries = new QueryClient({
+  mutationCache: new MutationCache({
+    // The reload is not awaited: the error must appear even while the center is unavailable.
+    onError: (error) => {
+      if (isUnknownOutcome(error)) void queries.invalidateQueries();
+    },
+  }),
   queryCache: new QueryCache({
     // The session has ended, or the store has users from now on.
     onError: (error) => {

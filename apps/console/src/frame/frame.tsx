@@ -6,6 +6,7 @@ import { authorName, follow, read } from '../center.js';
 import { KeysDialog } from '../keys/keys-dialog.js';
 import { useKeys } from '../keys/use-keys.js';
 import { useConnection } from '../parts/connection.js';
+import { UnknownOutcomeNotice } from '../parts/unknown-outcome.js';
 import { SearchDialog } from '../search/search-dialog.js';
 import { SearchField } from '../search/search-field.js';
 import { useTexts } from '../texts/texts.js';
@@ -51,6 +52,7 @@ export function Frame() {
       <TopBar env={shown} app={app} namespace={namespace} search={search} />
       <Menu env={env} isInApp={app !== undefined} help={help} />
       <main key={language} tabIndex={-1}>
+        <UnknownOutcomeNotice />
         <Outlet />
       </main>
       <div className="denial" aria-live="polite">

@@ -8,12 +8,13 @@ import { keepPreviousData, useMutation, useQuery } from '@tanstack/react-query';
 import { Link, useNavigate, useSearch } from '@tanstack/react-router';
 import { Fragment, useDeferredValue } from 'react';
 import { RestoreTitle } from '../activity/restore-note.js';
-import { center, read } from '../center.js';
+import { read } from '../center.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { Diff } from '../parts/values.js';
 import { When } from '../parts/when.js';
 import { WriteButton } from '../parts/write-button.js';
 import { RestoreAnyway } from '../preflight/restore-anyway.js';
+import { rollBack } from '../release/roll-back.js';
 import { useTexts } from '../texts/texts.js';
 
 /**
@@ -144,9 +145,11 @@ function Detail({
   const { say } = useTexts();
   const navigate = useNavigate();
   const detail = useQuery(read.release(name, release.release, against));
+  // The namespace page has loaded this before it shows the history.
+  const seenRelease = useQuery(read.namespace(name)).data?.current?.release ?? '0';
   const back = useMutation({
     mutationFn: (override?: string) =>
-      center().rollback({ ...name, to: release.release, preflight: { block: true, override } }),
+      rollBack({ ...name, to: release.release, seenRelease, preflight: { block: true, override } }),
     onSuccess: () => void navigate({ to: '/$env/$app/$namespace/released', params: { ...name } }),
   });
   return (

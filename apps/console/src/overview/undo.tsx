@@ -1,9 +1,10 @@
 import { type ActivityRelease } from '@conclave/center-api';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { type ReactElement, useState } from 'react';
-import { center, read } from '../center.js';
+import { read } from '../center.js';
 import { Ask } from '../parts/ask.js';
 import { useNeedsAll, WriteButton } from '../parts/write-button.js';
+import { rollBack } from '../release/roll-back.js';
 import { useTexts } from '../texts/texts.js';
 
 /** Restores the previous release, for all namespaces that were released together. In production it asks first. */
@@ -17,7 +18,7 @@ export function Undo({
   const { say } = useTexts();
   const [{ app, namespace, release: seenRelease }] = releases;
   const [isAsking, setIsAsking] = useState(false);
-  const undo = useMutation({ mutationFn: () => center().rollback({ env, app, namespace, seenRelease }) });
+  const undo = useMutation({ mutationFn: () => rollBack({ env, app, namespace, seenRelease }) });
   // An environment that has not loaded yet may be production.
   const isProduction = useQuery(read.envs()).data?.find(({ name }) => name === env)?.isProduction ?? true;
   const needs = useNeedsAll(

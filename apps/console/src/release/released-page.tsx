@@ -7,7 +7,7 @@ import {
 } from '@conclave/center-api';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { Link, useParams } from '@tanstack/react-router';
-import { center, read } from '../center.js';
+import { read } from '../center.js';
 import { Causes } from '../instances/instance-panel.js';
 import { byName, keyOf } from '../instances/instances-search.js';
 import { stateDots, stateWords } from '../instances/release-state.js';
@@ -17,6 +17,7 @@ import { ProgressBar } from '../parts/progress-bar.js';
 import { When } from '../parts/when.js';
 import { WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
+import { rollBack } from './roll-back.js';
 
 const shownMax = 200;
 
@@ -43,7 +44,7 @@ export function ReleasedPage() {
   });
   const changed = (detail?.changes ?? []).map(({ path }) => path);
   const back = useMutation({
-    mutationFn: () => center().rollback({ ...name, seenRelease: current?.release ?? '0' }),
+    mutationFn: () => rollBack({ ...name, seenRelease: current?.release ?? '0' }),
   });
   if (state.isPending) return <Skeleton />;
   if (state.data === undefined) {

@@ -34,6 +34,8 @@ export const en = {
   noAnswer: 'Config center unreachable',
   offline: 'Editing is disabled until the connection to the config center is restored.',
   tryAgain: 'Retry',
+  unknownOutcome:
+    'The outcome of your last change is unknown, because its response was lost. Check whether it was applied before you retry.',
   cancel: 'Cancel',
   save: 'Save',
   copy: 'Copy',

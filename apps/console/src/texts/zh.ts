@@ -34,6 +34,7 @@ export const zh: Texts = {
   noAnswer: '无法连接配置中心',
   offline: '与配置中心恢复连接前无法修改。',
   tryAgain: '重试',
+  unknownOutcome: '上一次操作的响应已丢失，结果未知。重试前请先确认它是否已生效。',
   cancel: '取消',
   save: '保存',
   copy: '复制',

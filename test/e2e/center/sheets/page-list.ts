@@ -37,6 +37,7 @@ export const pageList: readonly ShownPage[] = [
   { name: 'namespace-settings', path: `${billing}?view=settings` },
   { name: 'release', path: '/prod/shop/-/release' },
   { name: 'released', path: `${billing}/released` },
+  { name: 'unknown-outcome', path: `${billing}/released`, prepare: loseRollback },
   { name: 'instances', path: '/prod/-/instances' },
   { name: 'instance', path: '/prod/-/instances?open=shop/billing-6d5f7c9b8-12' },
   { name: 'rollouts', path: '/prod/-/rollouts' },
@@ -82,6 +83,15 @@ async function scrollToJobs(page: Page): Promise<void> {
 async function showFrozenRollout(page: Page): Promise<void> {
   await serveRollout(page, () => abortedRollout(blockedDraft));
   await page.reload();
+}
+
+async function loseRollback(page: Page): Promise<void> {
+  const json = {
+    code: 'unknown-outcome',
+    message: "the store's response was lost; check whether your change was applied",
+  };
+  await page.route(/\/rollbacks?$/, (route) => route.fulfill({ status: 502, json }));
+  await clickIfShown(page, '.title .button');
 }
 
 async function search(page: Page): Promise<void> {
