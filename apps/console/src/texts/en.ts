@@ -1,11 +1,13 @@
 import { accessEn } from './access.js';
 import { approvalsEn } from './approvals.js';
+import { auditActionsEn } from './audit-actions.js';
 import { bringingEn } from './bringing.js';
 import { clusterEn } from './cluster.js';
 import { compareEn } from './compare.js';
 import { coordinationEn } from './coordination.js';
 import { findingEn } from './finding.js';
 import { importEn } from './import-export.js';
+import { jobsEn } from './jobs.js';
 import { lifecycleEn } from './lifecycle.js';
 import { rolloutsEn } from './rollouts.js';
 import { secretsEn } from './secrets.js';
@@ -32,6 +34,8 @@ export const en = {
   noAnswer: 'Config center unreachable',
   offline: 'Editing is disabled until the connection to the config center is restored.',
   tryAgain: 'Retry',
+  unknownOutcome:
+    'The outcome of your last change is unknown, because its response was lost. Check whether it was applied before you retry.',
   cancel: 'Cancel',
   save: 'Save',
   copy: 'Copy',
@@ -190,12 +194,14 @@ export const en = {
   ...lifecycleEn,
   ...rolloutsEn,
   ...approvalsEn,
+  ...auditActionsEn,
   ...secretsEn,
   ...trialEn,
   ...restoreEn,
   ...sharingEn,
   ...coordinationEn,
   ...importEn,
+  ...jobsEn,
   ...loginEn,
   ...usersEn,
   ...webhooksEn,

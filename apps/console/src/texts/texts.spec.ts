@@ -7,8 +7,10 @@ import { coordinationEn } from './coordination.js';
 import { en, type TextKey } from './en.js';
 import { findingEn } from './finding.js';
 import { importEn } from './import-export.js';
+import { jobsEn } from './jobs.js';
 import { loginEn } from './login.js';
 import { approvalsEn } from './approvals.js';
+import { auditActionsEn } from './audit-actions.js';
 import { declaredEn } from './declared.js';
 import { lifecycleEn } from './lifecycle.js';
 import { preflightEn } from './preflight.js';
@@ -31,8 +33,10 @@ it('no text takes the place of another one', () => {
     coordinationEn,
     findingEn,
     importEn,
+    jobsEn,
     loginEn,
     approvalsEn,
+    auditActionsEn,
     declaredEn,
     lifecycleEn,
     preflightEn,

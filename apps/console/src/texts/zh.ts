@@ -1,5 +1,6 @@
 import { accessZh } from './access.js';
 import { approvalsZh } from './approvals.js';
+import { auditActionsZh } from './audit-actions.js';
 import { bringingZh } from './bringing.js';
 import { clusterZh } from './cluster.js';
 import { compareZh } from './compare.js';
@@ -7,6 +8,7 @@ import { type Texts } from './en.js';
 import { coordinationZh } from './coordination.js';
 import { findingZh } from './finding.js';
 import { importZh } from './import-export.js';
+import { jobsZh } from './jobs.js';
 import { lifecycleZh } from './lifecycle.js';
 import { rolloutsZh } from './rollouts.js';
 import { secretsZh } from './secrets.js';
@@ -32,6 +34,7 @@ export const zh: Texts = {
   noAnswer: '无法连接配置中心',
   offline: '与配置中心恢复连接前无法修改。',
   tryAgain: '重试',
+  unknownOutcome: '上一次操作的响应已丢失，结果未知。重试前请先确认它是否已生效。',
   cancel: '取消',
   save: '保存',
   copy: '复制',
@@ -176,12 +179,14 @@ export const zh: Texts = {
   ...lifecycleZh,
   ...rolloutsZh,
   ...approvalsZh,
+  ...auditActionsZh,
   ...secretsZh,
   ...trialZh,
   ...restoreZh,
   ...sharingZh,
   ...coordinationZh,
   ...importZh,
+  ...jobsZh,
   ...loginZh,
   ...usersZh,
   ...webhooksZh,

@@ -2,6 +2,7 @@ import { type Page } from 'playwright-core';
 import { type Answer } from './answers.js';
 import { degradedCluster, healthyCluster } from './cluster-answers.js';
 import { exampleScope, withLongHeldLock } from './example-locks.js';
+import { abortedRollout, blockedDraft, serveRollout } from './rollout-answers.js';
 import { withAdministrator, withLogins } from './securing-answers.js';
 
 export interface ShownPage {
@@ -36,9 +37,12 @@ export const pageList: readonly ShownPage[] = [
   { name: 'namespace-settings', path: `${billing}?view=settings` },
   { name: 'release', path: '/prod/shop/-/release' },
   { name: 'released', path: `${billing}/released` },
+  { name: 'unknown-outcome', path: `${billing}/released`, prepare: loseRollback },
   { name: 'instances', path: '/prod/-/instances' },
   { name: 'instance', path: '/prod/-/instances?open=shop/billing-6d5f7c9b8-12' },
   { name: 'rollouts', path: '/prod/-/rollouts' },
+  { name: 'rollouts-frozen', path: '/prod/-/rollouts', prepare: showFrozenRollout },
+  { name: 'rollout-frozen', path: '/prod/-/rollouts/example', prepare: showFrozenRollout },
   { name: 'approvals', path: '/prod/-/approvals' },
   { name: 'locks', path: '/prod/-/locks' },
   { name: 'lock', path: lock },
@@ -57,6 +61,7 @@ export const pageList: readonly ShownPage[] = [
   { name: 'first-instance', path: '/', answers: withoutApps, prepare: releaseFirstValue, isAlone: true },
   { name: 'cluster', path: '/-/cluster', answers: healthyCluster },
   { name: 'cluster-degraded', path: '/-/cluster', answers: degradedCluster },
+  { name: 'cluster-jobs', path: '/-/cluster', answers: degradedCluster, prepare: scrollToJobs },
   { name: 'cluster-single', path: '/-/cluster' },
   { name: 'access', path: '/-/access' },
   { name: 'access-programs', path: '/-/access', answers: withAdministrator },
@@ -69,6 +74,24 @@ export const pageList: readonly ShownPage[] = [
 /** The view with errors has no such button. */
 async function clickIfShown(page: Page, selector: string): Promise<void> {
   if ((await page.locator(selector).count()) > 0) await page.locator(selector).first().click();
+}
+
+async function scrollToJobs(page: Page): Promise<void> {
+  await page.evaluate("document.querySelector('.jobs')?.scrollIntoView(); scrollBy(0, -96)");
+}
+
+async function showFrozenRollout(page: Page): Promise<void> {
+  await serveRollout(page, () => abortedRollout(blockedDraft));
+  await page.reload();
+}
+
+async function loseRollback(page: Page): Promise<void> {
+  const json = {
+    code: 'unknown-outcome',
+    message: "the store's response was lost; check whether your change was applied",
+  };
+  await page.route(/\/rollbacks?$/, (route) => route.fulfill({ status: 502, json }));
+  await clickIfShown(page, '.title .button');
 }
 
 async function search(page: Page): Promise<void> {
