@@ -19,6 +19,8 @@ import { databaseBytes, MetricsHistory, sampleIntervalMs } from './metrics-histo
 
 /** Leaves time for a backup to finish, which matters with short intervals. */
 const backupGraceMs = 60_000;
+/** Earlier releases send an empty request. Their centers would show the jobs' messages to every viewer. */
+const withJobs = Uint8Array.of(1);
 
 export interface MemberMonitorOptions {
   readonly registry: MetricRegistry;
@@ -33,7 +35,7 @@ export interface MemberMonitorOptions {
   };
   readonly members: () => Promise<readonly etcdserverpb.Member[]>;
   /** Requests another member's {@link MemberMonitor.encodedReport}. */
-  readonly requestReport: (member: bigint, timeoutMs: number) => Promise<Uint8Array>;
+  readonly requestReport: (member: bigint, request: Uint8Array, timeoutMs: number) => Promise<Uint8Array>;
 }
 
 /**
@@ -80,8 +82,8 @@ export class MemberMonitor implements ClusterSource {
     }
   }
 
-  encodedReport(): Uint8Array {
-    return encode(this.report());
+  encodedReport(request: Uint8Array): Uint8Array {
+    return encode({ ...this.report(), ...(request[0] === withJobs[0] ? {} : { jobs: undefined }) });
   }
 
   async observe(): Promise<ObservedCluster> {
@@ -109,7 +111,7 @@ export class MemberMonitor implements ClusterSource {
     const member = { id: ID.toString(16), name, clientUrls: clientURLs, isLearner };
     if (ID === this.options.state.memberId) return { ...member, isReachable: true, report: this.report() };
     try {
-      const response = await this.options.requestReport(ID, memberTimeoutMs);
+      const response = await this.options.requestReport(ID, withJobs, memberTimeoutMs);
       return {
         ...member,
         isReachable: true,

@@ -172,8 +172,8 @@ export class GrpcPeerTransport implements PeerTransport, PeerReceiver {
   }
 
   /** Requests another member's {@link report}. An older release rejects with the gRPC status Unimplemented. */
-  requestReport(member: MemberId, timeoutMs: number): Promise<Uint8Array> {
-    return this.call(member, peerPaths.report, new Uint8Array(0), timeoutMs);
+  requestReport(member: MemberId, request: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
+    return this.call(member, peerPaths.report, request, timeoutMs);
   }
 
   private async call(

@@ -47,7 +47,7 @@ export interface PeerReceiver {
   /** Answers a member that asks for this one's clients. Undefined while this member is starting. */
   answerAboutClients(request: Uint8Array): Uint8Array | undefined;
   /** Returns this member's report for the Cluster page. Unset while this member is starting. */
-  readonly report?: (() => Uint8Array) | undefined;
+  readonly report?: ((request: Uint8Array) => Uint8Array) | undefined;
 }
 
 /**
@@ -106,7 +106,7 @@ export class PeerService {
     });
     this.server.register(peerPaths.report, {
       kind: 'unary',
-      handle: (_, call) => this.respondToMember(call, () => host.report?.()),
+      handle: (request, call) => this.respondToMember(call, () => host.report?.(request)),
     });
     this.server.register(peerPaths.members, {
       kind: 'unary',

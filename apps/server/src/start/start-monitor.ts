@@ -32,10 +32,11 @@ export function startMonitor(
       if (view === undefined) throw new Error('this member does not know its cluster yet');
       return view.members;
     },
-    requestReport: (member, timeoutMs) =>
-      peers?.requestReport(member, timeoutMs) ?? Promise.reject(new Error('this member has no peer port')),
+    requestReport: (member, request, timeoutMs) =>
+      peers?.requestReport(member, request, timeoutMs) ??
+      Promise.reject(new Error('this member has no peer port')),
   });
-  if (peers !== undefined) peers.report = () => monitor.encodedReport();
+  if (peers !== undefined) peers.report = (request) => monitor.encodedReport(request);
   monitor.start();
   return monitor;
 }
