@@ -120,3 +120,8 @@ it('keeps a center that responds, and has its jobs until it exits', async () => 
   await center.stop();
   expect([center.jobs(), warnings, clock.pending]).toEqual([undefined, [], 0]);
 });
+
+it('starts the center with a listener for SIGUSR1, so that the signal opens no debugger', async () => {
+  const { center } = supervised(`if (process.listenerCount('SIGUSR1') === 0) process.exit(1); ${serving}`);
+  await expect(center.ready()).resolves.toContain('center.sock');
+});

@@ -137,7 +137,8 @@ export class CenterSupervisor {
     const place: RunningCenter = { folder, version, history, index, keyring, publicHosts, ...link };
     return fork(program, [], {
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
-      execArgv: [],
+      // Without a listener, SIGUSR1 opens a debugger in a process that has the master keys.
+      execArgv: ['--import=data:text/javascript,process.on("SIGUSR1",()=>{})'],
       // Everybody on the machine can read a command line, and the URL of a database has a password.
       // SQLite writes large sorts and statement journals to temporary files.
       env: { SQLITE_TMPDIR: folder, ...process.env, [placeVariable]: JSON.stringify(place) },
