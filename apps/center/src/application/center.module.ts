@@ -1,7 +1,6 @@
 import { type DynamicModule, Module, type Type } from '@nestjs/common';
 import { APP_FILTER, APP_PIPE } from '@nestjs/core';
 import { ActivityModule } from '../activity/audit/activity.module.js';
-import { AuditModule } from '../activity/audit/audit.module.js';
 import { HistoryModule } from '../activity/history/history.module.js';
 import { SearchModule } from '../activity/search/search.module.js';
 import { WebhookModule } from '../activity/webhook/webhook.module.js';
@@ -15,7 +14,6 @@ import { DeclaredModule } from '../fleet/declared/declared.module.js';
 import { InstanceModule } from '../fleet/instance/instance.module.js';
 import { LiveModule } from '../fleet/live/live.module.js';
 import { TokenModule } from '../identity/token/token.module.js';
-import { SecuringModule } from '../identity/users/securing.module.js';
 import { UsersModule } from '../identity/users/users.module.js';
 import { SharingModule } from '../pipeline/sharing/sharing.module.js';
 import { AccessModule } from '../platform/access/access.module.js';
@@ -35,7 +33,6 @@ import { RequestsModule } from './requests/requests.module.js';
 const features: readonly Type[] = [
   AccessModule,
   ActivityModule,
-  AuditModule,
   CatalogueModule,
   ClusterModule,
   CoordinationModule,
@@ -53,7 +50,6 @@ const features: readonly Type[] = [
   ApprovalModule,
   SearchModule,
   SecretModule,
-  SecuringModule,
   SharingModule,
   TokenModule,
   TrialModule,

@@ -1,15 +1,16 @@
 import { Module } from '@nestjs/common';
 import { DeclaredModule } from '../../fleet/declared/declared.module.js';
+import { StoreModule } from '../../platform/store/store.module.js';
 import { HistoryModule } from '../history/history.module.js';
 import { IndexModule } from '../index/index.module.js';
-import { StoreModule } from '../../platform/store/store.module.js';
 import { ActivityController } from './activity.controller.js';
 import { ActivityService } from './activity.service.js';
+import { AuditController } from './audit.controller.js';
+import { AuditService } from './audit.service.js';
 
 @Module({
   imports: [DeclaredModule, HistoryModule, IndexModule, StoreModule],
-  controllers: [ActivityController],
-  providers: [ActivityService],
-  exports: [ActivityService],
+  controllers: [ActivityController, AuditController],
+  providers: [ActivityService, AuditService],
 })
 export class ActivityModule {}

@@ -1,12 +1,32 @@
 import { Module } from '@nestjs/common';
 import { AccessModule } from '../../platform/access/access.module.js';
 import { MemberModule } from '../../platform/member/member.module.js';
+import { type CenterOptions, centerOptionsToken } from '../../platform/runtime/center-options.js';
+import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
+import { StoreWriter } from '../../platform/store/store-writer.js';
+import { FirstAdministrator } from './first-administrator.js';
+import { SecuringController } from './securing.controller.js';
+import { SecuringService } from './securing.service.js';
 import { UsersController } from './users.controller.js';
 import { UsersService } from './users.service.js';
 
 @Module({
   imports: [AccessModule, MemberModule],
-  controllers: [UsersController],
-  providers: [UsersService],
+  controllers: [SecuringController, UsersController],
+  providers: [
+    SecuringService,
+    UsersService,
+    {
+      provide: FirstAdministrator,
+      inject: [StoreClient, StoreWriter, CenterClock, centerOptionsToken],
+      useFactory: (
+        client: StoreClient,
+        writer: StoreWriter,
+        clock: CenterClock,
+        { administratorLink: link }: CenterOptions,
+      ): FirstAdministrator | undefined =>
+        link === undefined ? undefined : new FirstAdministrator(client, writer, link, () => clock.wall()),
+    },
+  ],
 })
 export class UsersModule {}
