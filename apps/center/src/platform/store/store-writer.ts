@@ -5,7 +5,7 @@ import { type Actor } from '@conclave/config-model';
 import { audited, auditRow, type AuditWrite } from '../audit-log/audit-entry.js';
 import { type AuditEvent } from '../audit-log/audit-events.js';
 import { appliedAction, cancellationKey, openRequest, RequestReceipts } from './request-receipts.js';
-import { ContentionError, isRejection } from './store-errors.js';
+import { ContentionError, isRejection, tolerate } from './store-errors.js';
 import { applyOnce, bytesOfPuts } from './transaction.js';
 
 export type Write = Operation | AuditWrite;
@@ -100,7 +100,8 @@ export class StoreWriter {
 
   /** Precedes a change that cannot be part of a transaction, so that the request never counts as not applied. */
   async announce(): Promise<void> {
-    if (openRequest()?.key !== undefined) await this.write();
+    // A full store must not prevent revoking a token or a role.
+    if (openRequest()?.key !== undefined) await this.write().catch(tolerate('NoSpace'));
   }
 
   /** Stops a request from writing, wherever it runs, and returns what it has done. */
