@@ -9,6 +9,7 @@ import {
   type NamespaceId,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
+import { LRUCache } from 'lru-cache';
 import { notDeleted } from '../../platform/namespace/deleted.js';
 import { frozenPrefixOf } from '../../platform/namespace/frozen-keys.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
@@ -33,6 +34,9 @@ interface Pending {
  */
 @Injectable()
 export class FrozenDrafts {
+  /** By the revisions of both drafts. Every poll and every edit of any draft would otherwise repeat the merge. */
+  private readonly problems = new LRUCache<string, string>({ max: 1_000 });
+
   constructor(
     private readonly client: StoreClient,
     private readonly writer: StoreWriter,
@@ -86,12 +90,13 @@ export class FrozenDrafts {
 
   private async restoration(id: NamespaceId, frozen: Entry, newer: Entry | null): Promise<Restoration> {
     if ((await this.tombstones.read()).hides(id)) return { problem: 'its namespace is deleted; restore it' };
-    return restoredDraft(
-      this.client,
-      id,
-      decodeDraft(frozen.text),
-      newer ? decodeDraft(newer.text) : undefined,
-    );
+    const pair = `${frozen.key} ${frozen.modRevision} ${newer?.modRevision}`;
+    const problem = this.problems.get(pair);
+    if (problem !== undefined) return { problem };
+    const draft = newer === null ? undefined : decodeDraft(newer.text);
+    const restoration = await restoredDraft(this.client, id, decodeDraft(frozen.text), draft);
+    if ('problem' in restoration) this.problems.set(pair, restoration.problem);
+    return restoration;
   }
 
   private async pending(row: RolloutRow): Promise<readonly Pending[]> {

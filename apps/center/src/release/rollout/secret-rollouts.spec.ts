@@ -29,3 +29,19 @@ it('checks keys at the start of a rollout only, and keeps the key of its frozen 
   expect(await rollouts.promote(root, rollout)).toMatchObject({ state: 'promoted' });
   expect(await world.reveal(billing, 'password')).toBe('hunter2');
 });
+
+it('keeps the key of a secret that an abort has not returned to the draft yet', async () => {
+  const world = await SecretWorld.open();
+  onTestFinished(() => world.close());
+  const rollouts = world.center.app.get(RolloutService);
+  await world.set(billing, 'password', 'hunter2');
+  const plan = { steps: ['1'], manual: true };
+  const rollout = await rollouts.start(root, { env: 'prod', documents: [billing], plan });
+  await world.save(billing, 'hosts: [unclosed\n');
+  await rollouts.abort(root, rollout);
+  await world.dataKeys.rotate(root, billing);
+  expect(await world.dataKeys.retire(root, billing)).toEqual({ retired: [] });
+  await world.save(billing, 'hosts: []\n');
+  await world.conclave.advance('1s');
+  expect(await world.reveal(billing, 'password', 'draft')).toBe('hunter2');
+});
