@@ -16,10 +16,10 @@ import {
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { LRUCache } from 'lru-cache';
+import { previewedChanges } from '../../pipeline/publishing/release-changes.js';
 import { changedValues } from '../../platform/namespace/changed-values.js';
 import { settingChanges } from '../../platform/namespace/inheritance.js';
 import { readRelease } from '../../platform/namespace/stored-namespace.js';
-import { previewedChanges } from '../../pipeline/publishing/release-changes.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 
 /** A release without its large fields. */
@@ -132,10 +132,9 @@ export class ReleaseDigests {
   }
 
   private async versions(keys: readonly string[]): Promise<readonly (RowVersion | undefined)[]> {
-    const gets = keys.map((key) => op.range(key, { keysOnly: true }));
     const { results } = await this.client.kv
       .txn()
-      .do(...gets)
+      .do(...keys.map((key) => op.range(key, { keysOnly: true })))
       .commit();
     // A release whose row has a lease was never current.
     return results.map((result) =>
