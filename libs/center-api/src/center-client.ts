@@ -3,7 +3,6 @@ import { type Login, type Session } from './access.js';
 import { type ActivityEntry } from './activity.js';
 import { ApprovalClient } from './approval-client.js';
 import { type AuditPage, type AuditQuery } from './audit.js';
-import { authorHeader, formatAuthor } from './author.js';
 import {
   type App,
   type CenterInfo,
@@ -17,7 +16,6 @@ import {
 import { type ClusterMetrics, type ClusterStatus } from './cluster.js';
 import { CoordinationClient } from './coordination.js';
 import { type DeclaredKeys } from './declared.js';
-import { CenterError, type Failure } from './failure.js';
 import { type Instance, type Progress } from './instance.js';
 import { LifecycleClient } from './lifecycle-client.js';
 import {
@@ -35,6 +33,8 @@ import {
   type ReleaseOutcome,
   type ReleaseSummary,
 } from './release.js';
+import { type RequestOutcome } from './request-outcome.js';
+import { type ResolveOptions } from './resolve-options.js';
 import { RolloutClient } from './rollout-client.js';
 import { type SearchQuery, type SearchResult } from './search.js';
 import { SecretsClient } from './secrets-client.js';
@@ -49,9 +49,11 @@ import {
   type TokenUpgrade,
 } from './securing.js';
 import { type EffectiveConfig, type LinkDecision, type PrivateLink } from './sharing.js';
+import { Transport } from './transport.js';
 import { type CreateTrial, type Trial } from './trial.js';
 import { UsersClient } from './users.js';
 import { WebhookClient } from './webhook.js';
+import { isResolvable, outcomeRequest, WriteResolver } from './write-resolver.js';
 
 export interface CenterClientOptions {
   /** The address of the center, such as `http://127.0.0.1:2379`. Pages of the console use the empty text. */
@@ -62,6 +64,11 @@ export interface CenterClientOptions {
   readonly user?: { readonly name: string; readonly password: string };
   /** The function that sends requests; default: the global `fetch`. */
   readonly fetch?: typeof fetch;
+  /**
+   * Gives each write an ID, and finds out its outcome if the response is lost or takes more than 45 s. Without this
+   * option, a lost response rejects with `unknown-outcome` at once. A custom `fetch` must support `signal`.
+   */
+  readonly resolveLostResponses?: boolean | ResolveOptions;
 }
 
 type Query = Readonly<Record<string, string | number | boolean | undefined>>;
@@ -99,7 +106,21 @@ export class CenterClient {
   /** Webhooks and their delivery state. */
   readonly webhooks = new WebhookClient({ get: this.get.bind(this), send: this.send.bind(this) });
 
-  constructor(private readonly options: CenterClientOptions) {}
+  private readonly transport: Transport;
+  private readonly resolver: WriteResolver | undefined;
+
+  constructor(options: CenterClientOptions) {
+    const { resolveLostResponses: resolve = false } = options;
+    this.transport = new Transport(options);
+    this.resolver =
+      resolve === false
+        ? undefined
+        : new WriteResolver(
+            this.transport,
+            (signal) => abortable(options, signal),
+            resolve === true ? {} : resolve,
+          );
+  }
 
   /** Tells whether a login is needed, and who is logged in. */
   session(): Promise<Session> {
@@ -281,72 +302,36 @@ export class CenterClient {
     await this.send('DELETE', `/tokens/${segment(name)}`, {});
   }
 
+  /**
+   * What became of a write with this ID, for five minutes after it. A write that has not finished at another center,
+   * or has not arrived, is cancelled. An older center rejects with `not-found`.
+   */
+  requestOutcome(id: string): Promise<RequestOutcome> {
+    return this.transport.send(outcomeRequest(id));
+  }
+
   private get<T>(path: string, query: Query = {}): Promise<T> {
     const given = Object.entries(query).flatMap(([name, value]) =>
       value === undefined ? [] : [`${name}=${encodeURIComponent(value)}`],
     );
-    return this.call(path + (given.length === 0 ? '' : `?${given.join('&')}`), {});
+    return this.transport.send({
+      method: 'GET',
+      path: path + (given.length === 0 ? '' : `?${given.join('&')}`),
+    });
   }
 
   private send<T>(method: string, path: string, body: unknown): Promise<T> {
-    const { author } = this.options;
-    const headers = {
-      'content-type': 'application/json',
-      ...(author === undefined ? {} : { [authorHeader]: formatAuthor(author) }),
-    };
-    return this.call(path, { method, headers, body: JSON.stringify(body) });
-  }
-
-  private async call<T>(path: string, init: RequestInit): Promise<T> {
-    const { url, user, fetch: ask = fetch } = this.options;
-    const place = url.replace(/\/$/, '');
-    const headers = { ...init.headers, ...(user === undefined ? {} : { authorization: basicOf(user) }) };
-    let response: Response;
-    let text: string;
-    try {
-      response = await ask(`${place}/api/v1${path}`, { ...init, headers });
-      text = await response.text();
-    } catch (error) {
-      const message = `the config center at ${place || 'this address'} cannot be reached; check the URL, and that the server is running`;
-      throw new CenterError({ code: 'unavailable', message }, { cause: error });
-    }
-    try {
-      if (response.ok) return (text === '' ? undefined : JSON.parse(text)) as T;
-    } catch {
-      // A web server may respond to every path with a page, which is reported below.
-    }
-    throw new CenterError(failureOf(response.status, text));
+    const request = { method, path, body };
+    return this.resolver !== undefined && isResolvable(request)
+      ? this.resolver.send(request)
+      : this.transport.send(request);
   }
 }
 
-/** The header of HTTP's Basic authentication, with a name in UTF-8. */
-function basicOf({ name, password }: { readonly name: string; readonly password: string }): string {
-  const bytes = new TextEncoder().encode(`${name}:${password}`);
-  return `Basic ${btoa(String.fromCharCode(...bytes))}`;
-}
-
-/** Reads the error from an answer. Proxies between the client and the center may answer in another format. */
-function failureOf(status: number, text: string): Failure {
-  try {
-    const { code, message, field, reason, approval } = JSON.parse(text) as Partial<Failure>;
-    if (typeof code === 'string' && typeof message === 'string') {
-      return {
-        code,
-        message,
-        ...(field === undefined ? {} : { field }),
-        ...(reason === undefined ? {} : { reason }),
-        ...(approval === undefined ? {} : { approval }),
-      };
-    }
-  } catch {
-    // The text is no JSON, so the general message below is used.
-  }
-  const code = status === 404 ? 'not-found' : status >= 500 || status < 300 ? 'unavailable' : 'invalid';
-  return {
-    code,
-    reason: 'not-a-center',
-    message: `the response is not from a config center: HTTP ${status} ${text.slice(0, 200)}`.trim(),
-  };
+/** A client whose requests end with the signal. */
+function abortable(options: CenterClientOptions, signal: AbortSignal): CenterClient {
+  const { fetch: send = fetch } = options;
+  return new CenterClient({ ...options, fetch: (url, init) => send(url, { ...init, signal }) });
 }
 
 function segment(name: string): string {

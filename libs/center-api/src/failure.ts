@@ -12,7 +12,7 @@ export type FailureCode =
   | 'forbidden'
   /** The store cannot be reached or has no majority now. */
   | 'unavailable'
-  /** The answer of the store was lost: it may have happened. */
+  /** The response of the store or of the center was lost, so the write may have been applied. */
   | 'unknown-outcome'
   | 'defect';
 
@@ -76,9 +76,12 @@ export class CenterError extends Error {
   readonly field: string | undefined;
   readonly reason?: FailureReason | undefined;
   readonly approval?: string | undefined;
+  /** The ID of a write whose response was lost, for `CenterClient.requestOutcome`. */
+  readonly requestId?: string | undefined;
 
-  constructor(failure: Failure, options?: ErrorOptions) {
+  constructor(failure: Failure, options?: ErrorOptions & { readonly requestId?: string }) {
     super(failure.message, options);
+    this.requestId = options?.requestId;
     this.code = failure.code;
     this.field = failure.field;
     this.reason = failure.reason;

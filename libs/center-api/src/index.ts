@@ -35,6 +35,7 @@ export type * from './preflight.js';
 export * from './promotion.js';
 export * from './release.js';
 export * from './request-outcome.js';
+export type * from './resolve-options.js';
 export * from './search.js';
 export * from './securing.js';
 export * from './trial.js';

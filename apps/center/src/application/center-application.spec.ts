@@ -135,6 +135,7 @@ describe('the HTTP API', () => {
       spied.createAppToken({ app: '', env: '', rights: [] }),
       spied.deleteAppToken('~name'),
       spied.upgradeAppToken(''),
+      spied.requestOutcome('~id'),
       spied.coordination.locks({ env: '' }),
       spied.coordination.lock(''),
       spied.coordination.longHeldLocks(''),
@@ -149,7 +150,7 @@ describe('the HTTP API', () => {
     ]);
     const methods = [spied, spied.users, spied.coordination, spied.webhooks]
       .flatMap((client) => Object.getOwnPropertyNames(Object.getPrototypeOf(client)))
-      .filter((method) => !['constructor', 'get', 'send', 'call'].includes(method));
+      .filter((method) => !['constructor', 'get', 'send'].includes(method));
     expect(asked.size).toBe(methods.length);
     const { secrets } = spied;
     await Promise.all([

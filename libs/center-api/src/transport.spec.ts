@@ -1,0 +1,87 @@
+import { once } from 'node:events';
+import { type AddressInfo, createServer, type Socket } from 'node:net';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { CenterClient } from './center-client.js';
+import { type CenterError } from './failure.js';
+
+const billing = { env: 'prod', app: 'shop', namespace: 'billing' };
+
+/** The codes of a write, and of requests that change nothing. */
+async function codesOf(center: CenterClient) {
+  const [write, ...harmless] = await Promise.all(
+    [
+      center.rollback(billing),
+      center.envs(),
+      center.rollback({ ...billing, dryRun: true }),
+      center.rollouts.preview({ env: 'prod', documents: [], plan: { steps: [] } }),
+      center.logIn({ name: 'ann', password: 'secret' }),
+      center.requestOutcome('an-id'),
+    ].map((call) => call.then(String, (error: CenterError) => error.code)),
+  );
+  return [write, ...new Set(harmless)];
+}
+
+async function listen(respond: (socket: Socket) => void) {
+  const server = createServer((socket) =>
+    socket.on('error', () => undefined).once('data', () => respond(socket)),
+  );
+  onTestFinished(() => void server.close());
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  return { server, address: `127.0.0.1:${(server.address() as AddressInfo).port}` };
+}
+
+const failing = (error: Error) => new CenterClient({ url: '', fetch: () => Promise.reject(error) });
+const reply = (status: number, body: string) => `HTTP/1.1 ${status} X\r\nconnection: close\r\n\r\n${body}`;
+
+describe('only a write has an unknown outcome', () => {
+  it.each([
+    ['a closed connection', ''],
+    ['a body that is shorter than its length', 'HTTP/1.1 200 OK\r\ncontent-length: 9\r\n\r\n{'],
+    ['a truncated body without a length', reply(200, '{"env":"pr')],
+    ["a proxy's error page", reply(504, '<html>')],
+    ["a gateway's JSON error", reply(502, '{"code":"BAD_GATEWAY","message":"no upstream"}')],
+    ["the member's report of a crashed center", reply(502, '{"code":"unknown-outcome","message":"crashed"}')],
+  ])('after %s', async (_, text) => {
+    const { address } = await listen((socket) => socket.end(text));
+    expect(await codesOf(new CenterClient({ url: `http://${address}` }))).toEqual([
+      'unknown-outcome',
+      'unavailable',
+    ]);
+  });
+
+  it('after a network error in a browser', async () => {
+    const center = failing(new TypeError('Failed to fetch'));
+    expect(await codesOf(center)).toEqual(['unknown-outcome', 'unavailable']);
+    await expect(center.rollback(billing)).rejects.toThrow(/check whether the change was applied/);
+  });
+});
+
+describe('a write is unavailable', () => {
+  const allUnavailable = ['unavailable', 'unavailable'];
+
+  it('when the connection is refused', async () => {
+    const { server, address } = await listen(() => undefined);
+    await once(server.close(), 'close');
+    expect(await codesOf(new CenterClient({ url: `http://${address}` }))).toEqual(allUnavailable);
+  });
+
+  it.each(['', reply(400, '')])('when the TLS handshake ends with %j', async (text) => {
+    const { address } = await listen((socket) => socket.end(text));
+    expect(await codesOf(new CenterClient({ url: `https://${address}` }))).toEqual(allUnavailable);
+  });
+
+  it.each([
+    Object.assign(new Error('no such host'), { code: 'ENOTFOUND' }),
+    Object.assign(new Error('self-signed'), { code: 'DEPTH_ZERO_SELF_SIGNED_CERT' }),
+    new AggregateError([Object.assign(new Error(), { code: 'ETIMEDOUT', syscall: 'connect' })], 'no address'),
+  ])('after the cause %s', async (cause) => {
+    expect(await codesOf(failing(new TypeError('fetch failed', { cause })))).toEqual(allUnavailable);
+  });
+
+  it('when the center says so', async () => {
+    const { address } = await listen((socket) =>
+      socket.end(reply(503, '{"code":"unavailable","message":"no quorum"}')),
+    );
+    expect(await codesOf(new CenterClient({ url: `http://${address}` }))).toEqual(allUnavailable);
+  });
+});

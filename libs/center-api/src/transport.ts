@@ -1,0 +1,143 @@
+import { type Actor } from '@conclave/config-model';
+import { authorHeader, formatAuthor } from './author.js';
+import { CenterError, type Failure } from './failure.js';
+import { requestIdHeader } from './request-outcome.js';
+import { isUnsent } from './unsent.js';
+
+interface Credentials {
+  readonly name: string;
+  readonly password: string;
+}
+
+interface TransportOptions {
+  readonly url: string;
+  readonly author?: Pick<Actor, 'kind' | 'name'>;
+  readonly user?: Credentials;
+  readonly fetch?: typeof fetch;
+}
+
+export interface CenterRequest {
+  readonly method: string;
+  /** The part after `/api/v1`. */
+  readonly path: string;
+  readonly body?: unknown;
+}
+
+interface SendOptions {
+  readonly id?: string;
+  readonly signal?: AbortSignal;
+}
+
+/** POST routes that are harmless to lose. A login creates only a cookie, which is lost with the response. */
+const harmlessPaths = /^\/(rollouts\/preview|session|requests\/[^/]+\/outcome)$/;
+
+/** True if the request can change something, so that losing its response leaves an unknown outcome. */
+export function isWrite({ method, path, body }: CenterRequest): boolean {
+  if (method === 'GET' || (method === 'POST' && harmlessPaths.test(path))) return false;
+  return (body as { readonly dryRun?: boolean } | undefined)?.dryRun !== true;
+}
+
+/** One HTTP request and its response. A write is `unavailable` only if it is known to have changed nothing. */
+export class Transport {
+  private readonly url: string;
+
+  constructor(private readonly options: TransportOptions) {
+    this.url = options.url.replace(/\/$/, '');
+  }
+
+  /** @throws CenterError (rejects) for every failure. */
+  async send<T>(request: CenterRequest, options: SendOptions = {}): Promise<T> {
+    const { fetch: send = fetch } = this.options;
+    const init = this.initOf(request, options);
+    let response: Response | undefined;
+    let text: string;
+    try {
+      response = await send(`${this.url}/api/v1${request.path}`, init);
+      text = await response.text();
+    } catch (cause) {
+      const mayHaveArrived = response !== undefined || !isUnsent(cause);
+      throw new CenterError(this.noResponse(mayHaveArrived && isWrite(request)), { cause });
+    }
+    if (!response.ok) throw new CenterError(failureOf(response.status, text, isWrite(request)));
+    try {
+      return (text === '' ? undefined : JSON.parse(text)) as T;
+    } catch (cause) {
+      // Without a content length, truncation shows only here. Any other text is a page of some web server.
+      const isTruncated = /^[[{]/.test(text);
+      const failure = isTruncated ? this.noResponse(isWrite(request)) : notACenter(response.status, text);
+      throw new CenterError(failure, { cause });
+    }
+  }
+
+  private initOf({ method, body }: CenterRequest, { id, signal }: SendOptions): RequestInit {
+    const { author, user } = this.options;
+    const headers: Record<string, string> = user === undefined ? {} : { authorization: basicOf(user) };
+    const init = { headers, ...(signal === undefined ? {} : { signal }) };
+    if (method === 'GET') return init;
+    headers['content-type'] = 'application/json';
+    if (author !== undefined) headers[authorHeader] = formatAuthor(author);
+    if (id !== undefined) headers[requestIdHeader] = id;
+    return { ...init, method, body: JSON.stringify(body) };
+  }
+
+  private noResponse(mayBeApplied: boolean): Failure {
+    const center = `the config center at ${this.url || 'this address'}`;
+    if (mayBeApplied) return unknownOutcome(`no complete response arrived from ${center}`);
+    const message = `${center} cannot be reached; check the URL, and that the server is running`;
+    return { code: 'unavailable', message };
+  }
+}
+
+/** @param known what is known about the request. */
+export function unknownOutcome(known: string): Failure {
+  const message = `the outcome is unknown: ${known}; check whether the change was applied before you retry`;
+  return { code: 'unknown-outcome', message };
+}
+
+/** The header of HTTP's Basic authentication, with a name in UTF-8. */
+function basicOf({ name, password }: Credentials): string {
+  const bytes = new TextEncoder().encode(`${name}:${password}`);
+  return `Basic ${btoa(String.fromCharCode(...bytes))}`;
+}
+
+function failureOf(status: number, text: string, mayWrite: boolean): Failure {
+  const failure = parseFailure(text);
+  if (failure === undefined) {
+    if (status < 500 || !mayWrite) return notACenter(status, text);
+    return { ...unknownOutcome(`a proxy responded with ${excerpt(status, text)}`), reason: 'not-a-center' };
+  }
+  // A member's proxy cannot tell a dry run from a write.
+  if (failure.code !== 'unknown-outcome' || mayWrite) return failure;
+  return { code: 'unavailable', message: 'the config center did not complete the request; retry shortly' };
+}
+
+/** Undefined for another format, such as a proxy's error page. */
+function parseFailure(text: string): Failure | undefined {
+  try {
+    const { code, message, field, reason, approval } = JSON.parse(text) as Partial<Failure>;
+    if (typeof code !== 'string' || typeof message !== 'string') return undefined;
+    // API gateways use the same two fields, with codes of their own.
+    if (!/^[a-z]+(-[a-z]+)*$/.test(code)) return undefined;
+    return {
+      code,
+      message,
+      ...(field === undefined ? {} : { field }),
+      ...(reason === undefined ? {} : { reason }),
+      ...(approval === undefined ? {} : { approval }),
+    };
+  } catch {
+    return undefined;
+  }
+}
+
+function notACenter(status: number, text: string): Failure {
+  return {
+    code: status === 404 ? 'not-found' : status >= 500 || status < 300 ? 'unavailable' : 'invalid',
+    reason: 'not-a-center',
+    message: `the response is not from a config center: ${excerpt(status, text)}`,
+  };
+}
+
+function excerpt(status: number, text: string): string {
+  return `HTTP ${status} ${text.slice(0, 200)}`.trim();
+}
