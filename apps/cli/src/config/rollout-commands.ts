@@ -32,6 +32,9 @@ export interface RolloutOptions extends WaitOptions {
 /** Without any response for this long, `--wait` gives up. The rollout continues. */
 const silenceMaxMs = 5 * 60_000;
 
+/** A center returns the content of an aborted rollout to the draft within moments. */
+const restoreWaitMs = 10_000;
+
 function durationOf(flag: string, text: string | undefined): number | undefined {
   return text === undefined ? undefined : timeOf(text, flag);
 }
@@ -201,10 +204,25 @@ async function follow(session: ConfigSession, first: Rollout, timeoutMs = Infini
       line = 'waiting for the config center';
     }
   }
+  rollout = await afterRestore(session, rollout);
   const isOpen = rollout.state === 'running' || rollout.state === 'paused';
   const note = isOpen ? ['stopped waiting; the rollout has not ended'] : [];
   session.show({ ...rollout, ...checked }, () => [stateLine(rollout), ...note, ...nextLines(rollout)]);
   // An open rollout can still be promoted, and `blocked` promises that nothing was released.
   if (isOpen) return exitCodes.failed;
   return rollout.state === 'aborted' ? exitCodes.blocked : exitCodes.done;
+}
+
+/** Waits briefly until each document of an aborted rollout is back in the draft, or has a problem. */
+async function afterRestore({ center, terminal }: ConfigSession, first: Rollout): Promise<Rollout> {
+  const deadline = terminal.now() + restoreWaitMs;
+  let rollout = first;
+  const isReturning = (): boolean =>
+    rollout.documents.some(({ frozen }) => frozen !== undefined && frozen.problem === undefined);
+  while (isReturning() && terminal.now() < deadline) {
+    await terminal.wait(pollIntervalMs);
+    // The abort is final, so a failed read must not replace its exit code.
+    rollout = await center.rollouts.get(rollout).catch(() => rollout);
+  }
+  return rollout;
 }

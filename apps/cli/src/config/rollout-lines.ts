@@ -1,4 +1,10 @@
-import { type Rollout, type RolloutHold, type RolloutPreview, rolloutReasonText } from '@conclave/center-api';
+import {
+  type FrozenDraft,
+  type Rollout,
+  type RolloutHold,
+  type RolloutPreview,
+  rolloutReasonText,
+} from '@conclave/center-api';
 import { refText } from '@conclave/config-model';
 import { counted } from './changes.js';
 
@@ -54,12 +60,39 @@ export function nextLines({ id, env, state, documents, plan }: Rollout): readonl
   const command = (name: string): string => `conclave config rollout ${name} ${id} --env ${env}`;
   if (state === 'promoted')
     return documents.map((each) => `released  ${refText(each)} in '${env}' as release ${each.release}`);
-  if (state === 'aborted') return ['nothing was released; the changes are in the draft again'];
+  if (state === 'aborted') return abortedLines(documents, command('status'));
   if (state === 'paused') return [`to continue: ${command('resume')}`];
   return [
     plan.manual
       ? `to release it to all instances: ${command('promote')}`
       : `to follow it: ${command('status')} --wait`,
+  ];
+}
+
+function abortedLines(documents: Rollout['documents'], statusCommand: string): readonly string[] {
+  if (documents.every(({ frozen }) => frozen === undefined))
+    return ['nothing was released; the changes are in the draft again'];
+  return [
+    'nothing was released',
+    ...documents.flatMap(({ frozen, ...name }) =>
+      frozen === undefined
+        ? [`${refText(name)}: the changes are in the draft again`]
+        : frozenLines(refText(name), frozen),
+    ),
+    `to check again: ${statusCommand}`,
+  ];
+}
+
+function frozenLines(ref: string, { format, content, problem }: FrozenDraft): readonly string[] {
+  return [
+    problem === undefined
+      ? `${ref}: the changes have not returned to the draft yet`
+      : `${ref}: the changes cannot return to the draft yet: ${problem}`,
+    `  the rollout keeps this ${format} content:`,
+    ...content
+      .replace(/\r?\n$/, '')
+      .split(/\r?\n/)
+      .map((line) => `    ${line}`),
   ];
 }
 
