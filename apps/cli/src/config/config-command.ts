@@ -20,6 +20,7 @@ import { addSecrets } from './secret-arguments.js';
 import { type ConfigFlags, ConfigSession } from './session.js';
 import { history, instances, watch } from './status-commands.js';
 import { tryOn } from './try-command.js';
+import { nextStepLines } from './unknown-outcome.js';
 import { addUserCommands } from './user-commands.js';
 import { addWebhookCommands } from './webhook-commands.js';
 
@@ -94,7 +95,8 @@ export function centerCommands(
           const exitCode = await (run as unknown as Run<readonly unknown[]>)(session, ...words);
           done(exitCode ?? 0);
         } catch (error) {
-          for (const line of errorLines(error)) terminal.tell(line);
+          for (const line of [...errorLines(error), ...nextStepLines(error, given.at(-1) as Command)])
+            terminal.tell(line);
           done(exitCodeOf(error));
         }
       });
@@ -169,7 +171,8 @@ function addReleasing(make: MakeCommand): void {
     .option('--rollback-on-failure', 'roll back this release if --wait fails; implies --check');
   waiting(make('rollback', 'roll back the current release and all namespaces released with it', rollback))
     .argument('<namespace>', namespaceHelp)
-    .option('--to <release>', 'restore this release number instead, in this namespace only');
+    .option('--to <release>', 'restore this release number instead, in this namespace only')
+    .option('--if-current <release>', 'exit with 3 and change nothing unless this release is current');
 }
 
 function waiting(command: Command): Command {

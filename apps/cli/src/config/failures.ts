@@ -28,6 +28,7 @@ export function errorLines(error: unknown): readonly string[] {
   // Only the CLI's own errors have several lines. Any other newline comes from a name, and is escaped.
   if (error instanceof UsageError) return error.message.split('\n');
   if (!(error instanceof CenterError)) return [error.message];
+  if (error.code === 'unknown-outcome') return [error.message];
   if (error.reason === 'preflight-rejected') return [`${error.message}: --override-check REASON`];
   if (error.reason === 'preflight-unacknowledged') return [`${error.message}: --acknowledge APP`];
   if (error.approval !== undefined)

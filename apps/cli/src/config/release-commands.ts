@@ -2,6 +2,7 @@ import {
   CenterError,
   type CreateRollback,
   type FailureReason,
+  type NamespaceName,
   type Progress,
   type ReleaseOutcome,
 } from '@conclave/center-api';
@@ -13,6 +14,7 @@ import { type PreflightFlags, preflightOptions, reportPreflight, withPreflight }
 import { hasApplied, progressLines, waitForInstances, type WaitTarget } from './release-progress.js';
 import { planOf, type RolloutOptions, startRollout, warnOfRollouts } from './rollout-commands.js';
 import { type ConfigSession } from './session.js';
+import { isUnknownOutcome, withPinnedRollback } from './unknown-outcome.js';
 import { namespaceOf, positiveInteger, shareOf, timeOf } from './words.js';
 
 interface PublishOptions extends PreflightFlags {
@@ -30,6 +32,7 @@ interface ReleaseOptions extends PublishOptions, RolloutOptions {
 
 interface RollbackOptions extends PublishOptions {
   readonly to?: string;
+  readonly ifCurrent?: string;
 }
 
 /** `conclave config release`: releases those of the namespaces that changed. Returns the exit code. */
@@ -81,22 +84,41 @@ export async function rollback(
   ref: string,
   options: RollbackOptions,
 ): Promise<number> {
-  const { to, message: comment = '', dryRun = false } = options;
+  const { to, ifCurrent, message: comment = '', dryRun = false } = options;
   const target = targetOf(options);
   const preflight = preflightOptions(options);
+  const name = namespaceOf(ref, session.env);
+  const restored = to === undefined ? {} : { to: positiveInteger('--to', to) };
+  const seenRelease =
+    ifCurrent === undefined
+      ? await currentRelease(session, name)
+      : positiveInteger('--if-current', ifCurrent);
   const request = {
-    ...namespaceOf(ref, session.env),
-    ...(to === undefined ? {} : { to: positiveInteger('--to', to) }),
+    ...name,
+    ...restored,
+    ...(seenRelease === undefined ? {} : { seenRelease }),
     comment,
     dryRun,
   };
   await warnOfRollouts(session, [request]);
   const outcome = await withPreflight(session.terminal, preflight, (field) =>
     session.center.rollback({ ...request, ...field }),
-  );
+  ).catch((error: unknown) => {
+    throw withPinnedRollback(error, request);
+  });
   reportPreflight(session.terminal, outcome, preflight);
   session.showLines(rollbackLines(outcome, dryRun ? 'would roll back' : 'rolled back'));
   return conclude(session, outcome, target, false);
+}
+
+/** Undefined if the rollback is going to be rejected. Its own error then names what is missing. */
+async function currentRelease({ center }: ConfigSession, name: NamespaceName): Promise<string | undefined> {
+  try {
+    return (await center.namespace(name)).current?.release;
+  } catch (error) {
+    if (error instanceof CenterError && error.code === 'forbidden') return undefined;
+    throw error;
+  }
 }
 
 function targetOf({ wait, timeout = '60s' }: PublishOptions): WaitTarget | undefined {
@@ -169,9 +191,11 @@ async function rollBackOwnRelease(
     } catch (error) {
       if (error instanceof CenterError && error.code === 'conflict') continue;
       terminal.tell(
-        'the automatic rollback failed; check the current release with `conclave config history`',
+        isUnknownOutcome(error)
+          ? 'the release was published, and its automatic rollback was not confirmed'
+          : 'the automatic rollback failed; check the current release with `conclave config history`',
       );
-      throw error;
+      throw withPinnedRollback(error, request);
     }
   }
   return undefined;

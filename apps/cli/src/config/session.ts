@@ -36,6 +36,7 @@ export class ConfigSession {
       author: { kind: 'person', name: flags.author ?? terminal.userName },
       ...(user === undefined ? {} : { user }),
       ...(tls === undefined ? {} : { fetch: httpsFetch(tls) }),
+      resolveLostResponses: { onProgress: ({ message }) => terminal.tell(message) },
     });
     return new ConfigSession(terminal, flags, center, user);
   }

@@ -57,7 +57,9 @@ export function describeFailure(error: unknown, outage?: string): string {
   const tls = tlsRemedy(error);
   if (tls !== undefined) return `cannot connect to ${endpoint}: ${tls}`;
   if (code === 'maybe-applied' && reason !== 'Unhealthy')
-    return [message, 'check the result before you retry', outage ?? []].flat().join('; ');
+    return [`the outcome is unknown: ${message}`, 'check the result before you retry', outage ?? []]
+      .flat()
+      .join('; ');
   if (outage !== undefined) return outage;
   if (reason?.startsWith('Timeout'))
     return `${message}; the cluster may have no quorum; check \`conclave endpoint health --cluster\``;
