@@ -80,6 +80,8 @@ export class MemberProcess {
   private text = '';
   /** The program of our own members. Another release can take over between two starts. */
   program = conclaveProgram;
+  /** Receives all output, also after a restart. */
+  onOutput: ((chunk: Buffer) => void) | undefined;
 
   private constructor(
     readonly kind: MemberKind,
@@ -233,6 +235,7 @@ export class MemberProcess {
     this.child = child;
     const read = (chunk: Buffer): void => {
       this.text = (this.text + chunk.toString('utf8')).slice(-200_000);
+      this.onOutput?.(chunk);
     };
     child.stdout.on('data', read);
     child.stderr.on('data', read);
