@@ -1,9 +1,7 @@
 import { type ApprovalRequest, CenterClient } from '@conclave/center-api';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { browserPath, obstacles } from './browser.js';
 import { CenterFixture } from './center-fixture.js';
 import { CenterProcess } from './center-process.js';
-import { usePage } from './use-page.js';
 
 const password = 'first password';
 const author = { kind: 'person', name: 'Ann' } as const;
@@ -69,41 +67,5 @@ describe('approvals in the CLI', { timeout: 180_000 }, () => {
     } finally {
       await center.end();
     }
-  });
-});
-
-describe.skipIf(browserPath === undefined)('approvals in the console', { timeout: 180_000 }, () => {
-  const openedPage = usePage((complaint) => /status of 40[13]|WebSocket/.test(complaint));
-
-  it('requests from the release page, and approves from "Needs attention"', async () => {
-    const page = openedPage();
-    const button = (label: string) => page.getByRole('button', { name: label, exact: true });
-    const logIn = async (user: string, path: string): Promise<void> => {
-      await page.context().clearCookies();
-      await page.goto(`${fixture.url}/console/${path}`);
-      await page.getByLabel('Username').fill(user);
-      await page.getByLabel('Password').fill(password);
-      await button('Log in').click();
-    };
-    await root.approvals.setProtected('prod', true);
-    await root.editDraft(name, { set: { max: 3 } });
-    await logIn('root', 'prod/shop/-/release');
-    await button('Request approval or release').click();
-    expect(await button('Approve').getAttribute('aria-description')).toContain('another releaser');
-    await page.goto(`${fixture.url}/console/-/environments`);
-    expect(await page.getByLabel('Protected', { exact: true }).isChecked()).toBe(true);
-    await logIn('bob', 'prod');
-    await page.getByRole('link', { name: /Release of shop \/ main · Awaits approval/ }).click();
-    await page.getByText('+ 3').waitFor();
-    expect(await obstacles(page)).toEqual([]);
-    await button('Approve').click();
-    await button('Apply').click();
-    await page.waitForURL(/released$/);
-    expect((await newest()).state).toBe('used');
-    await page.goto(`${fixture.url}/console/prod/-/approvals`);
-    await page
-      .getByText(/Applied/)
-      .first()
-      .waitFor();
   });
 });

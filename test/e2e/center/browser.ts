@@ -22,17 +22,22 @@ export function openBrowser(options: LaunchOptions = {}): Promise<Browser> {
   return chromium.launch({ executablePath: browserPath ?? '', ...options, args });
 }
 
-/** Opens a page for a user who has used the console before. Every error on the page is a failure. */
+/**
+ * Opens a page. Every error on it is added to `complaints`.
+ *
+ * @param author the name that the console remembers from an earlier visit; empty for a first visit.
+ */
 export async function openPage(browser: Browser, author: string, complaints: string[]): Promise<Page> {
   const context = await browser.newContext({ viewport: { width: 1_440, height: 860 }, locale: 'en' });
   await context.addInitScript({ path: createRequire(import.meta.url).resolve('axe-core') });
-  await context.addInitScript(`localStorage.setItem('conclave.author', ${JSON.stringify(author)})`);
+  if (author !== '')
+    await context.addInitScript(`localStorage.setItem('conclave.author', ${JSON.stringify(author)})`);
   const page = await context.newPage();
   page.on('pageerror', (error) => complaints.push(error.message));
   page.on('console', (message) => {
     // When two users save at once, one gets the status 409, which the browser logs as an error.
-    if (message.type() === 'error' && !message.text().includes('409 (Conflict)'))
-      complaints.push(message.text());
+    if (message.type() === 'error' && !message.text().includes('status of 409'))
+      complaints.push(`${message.text()} ${message.location().url}`);
   });
   return page;
 }

@@ -1,9 +1,7 @@
 import { CenterClient } from '@conclave/center-api';
 import { configClass } from '@conclave/client';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { browserPath, obstacles } from './browser.js';
 import { CenterFixture } from './center-fixture.js';
-import { usePage } from './use-page.js';
 
 const Billing = configClass({
   name: 'Billing',
@@ -69,40 +67,5 @@ describe('declared keys in the CLI', { timeout: 120_000 }, () => {
     expect(await output('get', 'shop/billing', 'db.password', '--draft', '--env', 'prod')).toBe(
       'hunter-dev\n',
     );
-  });
-});
-
-describe.skipIf(browserPath === undefined)('declared keys in the console', { timeout: 120_000 }, () => {
-  const openedPage = usePage();
-
-  it('flags a typo, masks the secret on every page, and completes keys', async () => {
-    const page = openedPage();
-    const visit = async (path: string, text: string): Promise<void> => {
-      await page.goto(`${fixture.url}/console/dev${path}`);
-      await page.getByText(text).first().waitFor();
-      expect(await page.content()).not.toContain('hunter');
-    };
-    await fixture.config('set', 'shop/billing', 'retry.maxx=7');
-    await visit('/shop/billing', 'Did you mean retry.max?');
-    await page.getByText('stored in cleartext: db.password').waitFor();
-    await page.getByRole('button', { name: /Add key/ }).click();
-    expect(await page.locator('datalist option[value="retry.delay"]').count()).toBe(1);
-    await visit('/shop/-/release', 'Did you mean retry.max?');
-    expect(await obstacles(page)).toEqual([]);
-    await visit('/shop/billing?view=history', 'retry.max');
-    await visit('/shop/billing?view=compare', '••••••••');
-    await visit('/shop/billing?view=text', 'Secrets in this text are hidden.');
-    await page.getByRole('button', { name: 'Show secrets and edit' }).click();
-    await page.getByText('hunter-dev').waitFor();
-    await page.getByRole('textbox', { name: 'billing' }).click();
-    await page.keyboard.press('ControlOrMeta+End');
-    await page.keyboard.type('retry.de');
-    await page.getByRole('option', { name: /retry\.delay/ }).waitFor();
-    await page.getByRole('option', { name: /retry\.delay/ }).click();
-    await page.keyboard.type(': soon');
-    await page.getByRole('status').getByText('retry.delay').waitFor();
-    await expect
-      .poll(() => output('get', 'shop/billing', '--draft'), { timeout: 60_000, interval: 1_000 })
-      .toMatch(/hunter-dev\nretry\.delay: soon/);
   });
 });

@@ -4,10 +4,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { conclaveProgram } from '../../members/member-process.js';
 import { quickTargets } from '../client/targets.js';
 import { runCommand } from '../server/command.js';
-import { browserPath, obstacles } from './browser.js';
 import { CenterFixture } from './center-fixture.js';
 import { Retries } from './retries.js';
-import { usePage } from './use-page.js';
 
 const author = { kind: 'person', name: 'Ann' } as const;
 const password = 'a-password-for-everybody';
@@ -103,47 +101,6 @@ describe('a center with authentication', () => {
     root = new CenterClient({ url: fixture.url, author, user: { name: 'root', password } });
   }, 120_000);
   afterAll(() => fixture.end());
-
-  describe.skipIf(browserPath === undefined)('in a browser', () => {
-    const pageOf = usePage((complaint) => complaint.includes('401'));
-
-    it('lets a non-root owner clone a namespace, and delete and restore an app', async () => {
-      const page = pageOf();
-      const button = (name: string): ReturnType<typeof page.getByRole> =>
-        page.getByRole('button', { name, exact: true });
-      await page.goto(`${fixture.url}/console/prod/pay`);
-      await page.getByLabel('Username').fill('ann');
-      await page.getByLabel('Password').fill(password);
-      await page.keyboard.press('Enter');
-      await expect.poll(() => button('Delete app').getAttribute('title')).toContain('*/pay/*');
-      expect(await button('Delete app').isDisabled()).toBe(true);
-
-      await page.goto(`${fixture.url}/console/prod/shop/billing?view=settings`);
-      await button('Clone namespace').click();
-      await page.getByLabel('Name of the clone').fill('invoices');
-      await button('Clone').click();
-      await button('Open the clone').click();
-      await page.getByRole('heading', { name: 'invoices' }).waitFor();
-
-      await page.getByRole('link', { name: 'shop', exact: true }).click();
-      await button('Delete app').click();
-      expect(await button('Delete').isDisabled()).toBe(true);
-      await page.getByLabel('Type shop to confirm').fill('shop');
-      expect(await obstacles(page)).toEqual([]);
-      await button('Delete').click();
-      await page.getByText('Purge after').waitFor();
-      expect(await obstacles(page)).toEqual([]);
-      expect((await root.apps()).map(({ name }) => name)).toEqual(['pay']);
-      await button('Restore').click();
-      await page.getByText('There are no deleted items.').waitFor();
-      expect((await root.namespace(billing)).current?.content).toBe('rate: 1\n');
-
-      await page.getByRole('link', { name: 'Environments' }).click();
-      await page.getByRole('region', { name: 'prod' }).waitFor();
-      expect(await button('New environment').isDisabled()).toBe(true);
-      expect(await obstacles(page)).toEqual([]);
-    }, 120_000);
-  });
 
   it("purges an app's tokens and roles, and other tokens' access to it", async () => {
     const prefix = '/conclave/config/prod/shop/billing/';

@@ -1,9 +1,7 @@
 import { CenterClient } from '@conclave/center-api';
-import { type ConclaveClient, memoryFencingGate } from '@conclave/client';
+import { type ConclaveClient } from '@conclave/client';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { browserPath, obstacles } from './browser.js';
 import { CenterFixture } from './center-fixture.js';
-import { usePage } from './use-page.js';
 
 const patiently = { timeout: 30_000 };
 const author = { kind: 'person', name: 'Ann' } as const;
@@ -45,62 +43,6 @@ async function olderToken(): Promise<{ readonly name: string; readonly token: st
   ).not.toMatch(/^exit/);
   return created;
 }
-
-describe.skipIf(browserPath === undefined)('the console', () => {
-  const openedPage = usePage();
-
-  it('finds a stuck holder and force releases it, and the gate then rejects its write', async () => {
-    const page = openedPage();
-    const gate = memoryFencingGate();
-    const written: string[] = [];
-    const stuck = await pod('pod-1').locks.mutex('invoice/7').acquire();
-    const fence = stuck.fence();
-    const write = (text: string, by = fence) =>
-      gate.run('invoice', by, () => Promise.resolve(written.push(text)));
-    await write('first');
-    await pod('pod-3').locks.mutex('uncontended').acquire();
-    const waiter = pod('pod-2').locks.mutex('invoice/7').acquire();
-
-    await page.goto(`${fixture.url}/console/dev`);
-    await page.getByRole('link', { name: 'Locks' }).click();
-    await page.getByRole('link', { name: 'uncontended' }).waitFor();
-    await page.getByRole('button', { name: 'With waiters' }).click();
-    await page.getByRole('link', { name: 'uncontended' }).waitFor({ state: 'detached' });
-    await page.getByRole('link', { name: 'invoice/7' }).click();
-    const panel = page.getByRole('complementary', { name: 'invoice/7' });
-    await panel.getByText('/conclave/scopes/dev/shop/locks/invoice%2F7').waitFor();
-    await panel.getByRole('link', { name: 'pod-1' }).waitFor();
-    await panel.getByRole('listitem').getByRole('link', { name: 'pod-2' }).waitFor();
-    expect(await obstacles(page)).toEqual([]);
-
-    await panel.getByRole('button', { name: 'Force release' }).click();
-    const dialog = page.getByRole('dialog');
-    const confirm = dialog.getByRole('button', { name: 'Force release' });
-    await dialog.getByText('pod-1 may still be running').waitFor();
-    await dialog.getByLabel('Type invoice/7 to confirm').fill('invoice/7');
-    expect(await confirm.isDisabled()).toBe(true);
-    await dialog.getByLabel('Reason').fill('hangs on a dead socket');
-    await confirm.click();
-
-    await write('next', (await waiter).fence());
-    await expect(write('late')).rejects.toMatchObject({ code: 'fenced-off' });
-    expect(written).toEqual(['first', 'next']);
-    await panel.locator('dd').getByRole('link', { name: 'pod-2' }).click();
-    await page.getByRole('complementary', { name: 'pod-2' }).waitFor();
-    await page.getByRole('link', { name: 'Overview' }).click();
-    await page.getByText(`Force released the lock shop / invoice/7 (token ${stuck.token})`).waitFor();
-    await page.getByText('hangs on a dead socket').waitFor();
-  });
-
-  it('marks an older token and upgrades it', async () => {
-    const page = openedPage();
-    const { name } = await olderToken();
-    await page.goto(`${fixture.url}/console/-/access?open=${name}`);
-    await page.getByText('needs upgrade').waitFor();
-    await page.getByRole('button', { name: 'Upgrade', exact: true }).click();
-    await page.getByText('needs upgrade').waitFor({ state: 'detached' });
-  });
-});
 
 describe('the CLI', () => {
   it('shows and removes the holder of a lock that another etcd client took', async () => {

@@ -1,9 +1,7 @@
 import { CenterClient } from '@conclave/center-api';
 import { configClass } from '@conclave/client';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { browserPath, obstacles } from './browser.js';
 import { CenterFixture } from './center-fixture.js';
-import { usePage } from './use-page.js';
 
 const Retries = configClass<{ max: number }>({
   name: 'Retries',
@@ -56,28 +54,5 @@ describe('preflight in the CLI', { timeout: 120_000 }, () => {
     expect((await fixture.config('release', 'shop/billing', '--override-check', ' ')).code).toBe(2);
     expect((await fixture.config('release', 'shop/billing', '--override-check', 'v2 needs it')).code).toBe(0);
     expect((await fixture.config('rollback', 'shop/billing')).code).toBe(0);
-  });
-});
-
-describe.skipIf(browserPath === undefined)('preflight in the console', { timeout: 120_000 }, () => {
-  const openedPage = usePage();
-
-  it('shows the message under the cell, and blocks the release until a reason is given', async () => {
-    const page = openedPage();
-    await fixture.config('env', 'edit', 'dev', '--no-enforce-preflight');
-    await fixture.config('set', 'shop/billing', 'retry.max=eight');
-    await page.goto(`${fixture.url}/console/dev/shop/billing`);
-    await page.getByRole('cell').getByText('must be a number, is "eight"').waitFor();
-    await page.getByRole('link', { name: /Release 1 change/ }).click();
-    await page.getByRole('region', { name: 'Preflight' }).getByText('is "eight"').waitFor();
-    const button = page.getByRole('button', { name: /Release to/ });
-    expect(await button.isDisabled()).toBe(true);
-    expect(await obstacles(page)).toEqual([]);
-    await page.getByLabel('Reason for overriding preflight').fill('v2 needs it');
-    await button.click();
-    await page.waitForURL(/released$/);
-    expect(await current()).toBe('eight');
-    await page.goto(`${fixture.url}/console/dev`);
-    await page.getByText('Overrode preflight for shop / billing').first().waitFor();
   });
 });

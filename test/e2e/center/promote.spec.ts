@@ -5,11 +5,8 @@ import {
   readEnvironments,
   type SaveDraft,
 } from '@conclave/center-api';
-import { type Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { browserPath, obstacles } from './browser.js';
 import { CenterFixture } from './center-fixture.js';
-import { usePage } from './use-page.js';
 
 const password = 'a-password-for-tests';
 const app = 'shop';
@@ -115,7 +112,6 @@ it('rejects a plan when the target draft changed after it was read', async () =>
 describe('with authentication', () => {
   const roles = {
     root: ['root'],
-    editor: ['config:viewer:dev/shop/*', 'config:editor:prod/shop/*'],
     viewer: ['config:viewer:*/shop/*'],
     developer: ['config:editor:dev/shop/*'],
   };
@@ -134,11 +130,6 @@ describe('with authentication', () => {
       }
     }
     await post('enable', {});
-    api = new CenterClient({
-      url: fixture.url,
-      author: { kind: 'person', name: 'root' },
-      user: { name: 'root', password },
-    });
   });
 
   it.each([
@@ -147,47 +138,5 @@ describe('with authentication', () => {
   ])('the CLI names the role that a %s lacks', async (user, role) => {
     const result = await config(`promote shop/web --to prod --user ${user}:${password}`);
     expect(result).toEqual({ code: 1, text: expect.stringMatching(role) as string });
-  });
-
-  describe.skipIf(browserPath === undefined)('the console', () => {
-    const openedPage = usePage((complaint) => complaint.includes('403 (Forbidden)'));
-
-    async function openAs(name: string): Promise<Page> {
-      const page = openedPage();
-      const headers = { 'conclave-author': `person ${name}` };
-      await page.request.post(`${fixture.url}/api/v1/session`, { headers, data: { name, password } });
-      await page.goto(`${fixture.url}/console/dev/shop/web?view=compare&with=prod`);
-      return page;
-    }
-
-    it('names the role that is missing to view or to edit the target', async () => {
-      await (await openAs('developer')).getByText(/cannot view.*config:viewer:prod\/shop\/web/).waitFor();
-      const page = await openAs('viewer');
-      await page.getByText(/cannot edit.*config:editor:prod\/shop\/web/).waitFor();
-      expect(await page.getByRole('checkbox', { name: 'retries' }).isDisabled()).toBe(true);
-    });
-
-    it('promotes values and extends, and asks before it overwrites a draft', async () => {
-      const page = await openAs('editor');
-      await page.getByRole('row', { name: /hosts.*\+ "b"/ }).waitFor();
-      await page.getByRole('checkbox', { name: 'Select all' }).check();
-      await api.editDraft(prod('web'), { set: { retries: 4 } });
-      const promote = page.getByRole('button', { name: 'Promote 3 changes to prod draft' });
-      await promote.click();
-      await page.getByRole('alert').getByText('changed after you loaded it').waitFor();
-      await page.getByRole('row', { name: /retries.*Conflicts with prod draft/ }).waitFor();
-      expect(await promote.isDisabled()).toBe(true);
-      expect(await obstacles(page)).toEqual([]);
-      await page.getByRole('checkbox', { name: 'Overwrite 1 conflicting change' }).check();
-      await promote.click();
-      await page.getByRole('row', { name: /Extends.*In prod draft/ }).waitFor();
-      expect(await api.namespace(prod('web'))).toMatchObject({
-        current: { release: '1' },
-        draft: { content: 'retries: 5 # agreed\nhosts: [a, "b", c]\nreplicas: 9\n', extends: ['shop/base'] },
-      });
-      await page.goto(`${fixture.url}/console/prod/shop/-/release`);
-      await page.locator('.plus', { hasText: '+ "b"' }).first().waitFor();
-      await page.getByText(/web · Extends.*shop\/base/).waitFor();
-    });
   });
 });

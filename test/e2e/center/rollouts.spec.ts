@@ -5,10 +5,8 @@ import { type ConclaveClient, createClient } from '@conclave/client';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { MemberCluster } from '../../members/member-cluster.js';
 import { quickTargets } from '../client/targets.js';
-import { browserPath, obstacles } from './browser.js';
 import { CenterFixture } from './center-fixture.js';
 import { Retries } from './retries.js';
-import { usePage } from './use-page.js';
 
 const author = { kind: 'person', name: 'Ann' } as const;
 const billing = { env: 'prod', app: 'shop', namespace: 'billing' };
@@ -90,36 +88,6 @@ describe.each(quickTargets)('rollout commands on %s', (kind) => {
     expect(await run('release shop/billing')).toContain(warning);
     await expect.poll(() => center.rollouts.get(started), patience).toMatchObject({ state: 'aborted' });
     expect(await run('rollback shop/billing')).not.toContain('warning: rollout');
-  });
-});
-
-describe.skipIf(browserPath === undefined)('rollouts in the console', () => {
-  const page = usePage();
-
-  it('previews, starts, and shows why a rollout was aborted', { timeout: 240_000 }, async () => {
-    const fixture = await CenterFixture.start('conclave');
-    onTestFinished(async () => {
-      await page().goto('about:blank');
-      await fixture.end();
-    });
-    const center = new CenterClient({ url: fixture.url, author });
-    const values = await startFleet(center, (config) => fixture.client({ config }));
-    await center.editDraft(billing, { set: { 'retry.max': harmful } });
-    await page().goto(`${fixture.url}/console/prod/shop/-/release`);
-    await page().getByRole('button', { name: 'Roll out gradually' }).click();
-    // Enter must not submit the release form around the dialog.
-    await page().getByLabel('Labels (optional)').fill('zone=b');
-    await page().keyboard.press('Enter');
-    await page().getByText('1 of 3 instances can be selected').waitFor();
-    expect(await obstacles(page())).toEqual([]);
-    await page().getByRole('button', { name: 'Start rollout' }).click();
-    await page().getByText('Aborted: pod-3 failed its health check').waitFor(patience);
-    expect(await obstacles(page())).toEqual([]);
-    await expect.poll(values, patience).toEqual([3, 3, 3]);
-    await page().getByRole('link', { name: 'Overview' }).click();
-    await page()
-      .getByRole('link', { name: /Rollout of shop \/ billing · Aborted/ })
-      .waitFor();
   });
 });
 

@@ -1,8 +1,6 @@
 import { CenterClient } from '@conclave/center-api';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { browserPath, obstacles } from './browser.js';
 import { CenterFixture } from './center-fixture.js';
-import { usePage } from './use-page.js';
 
 const env = 'dev';
 const password = 'a-password-for-tests';
@@ -49,69 +47,6 @@ beforeAll(async () => {
   await post('enable', {});
 });
 afterAll(() => fixture.end());
-
-describe.skipIf(browserPath === undefined)('two teams in the console', () => {
-  const openedPage = usePage((complaint) => complaint.includes('401 (Unauthorized)'));
-
-  async function openAs(name: string, path: string): Promise<void> {
-    const page = openedPage();
-    await page.context().clearCookies();
-    await page.goto(`${fixture.url}/console/${env}${path}`);
-    await page.getByLabel('Username').fill(name);
-    await page.getByLabel('Password').fill(password);
-    await page.keyboard.press('Enter');
-  }
-
-  it('see inherited values and public namespaces, but cannot edit those', async () => {
-    const page = openedPage();
-    await openAs('ann', '/shop/main');
-    await page.getByRole('row', { name: /level.*pay\/Logs/ }).waitFor();
-    await page.getByText('Values from pay/db are inherited but not shown').waitFor();
-    await page.getByRole('link', { name: 'Config', exact: true }).click();
-    await page.getByRole('link', { name: /Logs/ }).click();
-    await page.getByText('This public namespace belongs to pay').waitFor();
-    expect(await page.getByRole('button', { name: 'Add key' }).isDisabled()).toBe(true);
-    expect(await obstacles(page)).toEqual([]);
-  });
-
-  it('let the owner approve a private link under "Needs attention"', async () => {
-    const page = openedPage();
-    await openAs('bob', '');
-    await page.getByText('shop extends the private namespace pay / db').waitFor();
-    expect(await obstacles(page)).toEqual([]);
-    await page.getByRole('button', { name: 'Approve' }).click();
-    await page.getByRole('button', { name: 'Approve' }).waitFor({ state: 'detached' });
-    await page.goto(`${fixture.url}/console/${env}/pay/db?view=settings`);
-    await page.getByText('shop is approved to extend').waitFor();
-  });
-
-  it('can choose an approved private base again', async () => {
-    const page = openedPage();
-    await openAs('ann', '/shop/main?view=settings');
-    const base = page.getByRole('listitem').filter({ hasText: 'pay/db' });
-    await base
-      .getByRole('button', { name: /pay\/db/ })
-      .last()
-      .click();
-    await page.getByRole('combobox', { name: 'Extend another namespace' }).selectOption('pay/db');
-    await base.waitFor();
-  });
-
-  it('confirm before a namespace becomes public in all environments', async () => {
-    const page = openedPage();
-    await openAs('bob', '/pay/db?view=settings');
-    const checkbox = page.getByRole('checkbox', { name: /^Public/ });
-    const dialog = page.getByRole('dialog', { name: 'Make pay / db public in all environments?' });
-    await checkbox.click();
-    await dialog.getByText('from before it was shared').waitFor();
-    await dialog.getByRole('button', { name: 'Cancel' }).click();
-    expect((await config('ann', 'get', 'pay/db')).code).not.toBe(0);
-    await checkbox.click();
-    await dialog.getByRole('button', { name: 'Make public' }).click();
-    await page.getByRole('checkbox', { name: /^Public/, checked: true }).click();
-    await page.getByRole('checkbox', { name: /^Public/, checked: false }).waitFor();
-  });
-});
 
 describe('two teams in the shell', () => {
   it('read inherited values, while the stored document stays as it is', async () => {

@@ -1,27 +1,10 @@
-import { once } from 'node:events';
-import { createServer } from 'node:http';
-import { type AddressInfo } from 'node:net';
 import { CenterClient } from '@conclave/center-api';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { quickTargets } from '../client/targets.js';
-import { browserPath, obstacles } from './browser.js';
 import { CenterFixture } from './center-fixture.js';
-import { usePage } from './use-page.js';
+import { startReceiver } from './webhook-receiver.js';
 
 const patience = { timeout: 60_000 };
-
-/** A receiver that responds with `status`, and records the IDs of the messages. */
-async function startReceiver() {
-  const receiver = { url: '', status: 503, ids: [] as unknown[] };
-  const server = createServer(({ headers }, response) => {
-    receiver.ids.push(headers['webhook-id']);
-    response.writeHead(receiver.status).end('private response');
-  });
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  onTestFinished(() => void server.close());
-  receiver.url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/hook`;
-  return receiver;
-}
 
 /** Creates `prod` and `shop/billing`. Returns a function that releases it. */
 async function prepare({ url }: CenterFixture) {
@@ -59,42 +42,5 @@ describe.each(quickTargets)('webhook commands on %s', (kind) => {
     await expect.poll(() => receiver.ids, patience).toEqual([failed]);
     await expect.poll(() => run('list'), patience).toMatch(/^ci +ok +1 +0 +HTTP 200 .* prod +shop/m);
     expect(await run('delete ci')).toContain('deleted');
-  });
-});
-
-describe.skipIf(browserPath === undefined)('webhooks in the console', () => {
-  const page = usePage();
-
-  it('adds, reports, tests and removes a webhook', { timeout: 240_000 }, async () => {
-    const fixture = await CenterFixture.start('conclave');
-    onTestFinished(async () => {
-      await page().goto('about:blank');
-      await fixture.end();
-    });
-    const [receiver, release] = await Promise.all([startReceiver(), prepare(fixture)]);
-    const dialog = page().getByRole('dialog');
-    await page().goto(`${fixture.url}/console/-/webhooks`);
-    await page().getByRole('button', { name: 'Add webhook' }).click();
-    await dialog.getByLabel('Name', { exact: true }).fill('ci');
-    await dialog.getByLabel('Receiver URL').fill(receiver.url);
-    await dialog.getByLabel('Environments').fill('prod');
-    expect(await obstacles(page())).toEqual([]);
-    await dialog.getByRole('button', { name: 'Add webhook' }).click();
-    await dialog.getByText(/^whsec_/).waitFor();
-    await dialog.getByRole('button', { name: 'Done' }).click();
-
-    await release();
-    await page().getByText('Retrying').waitFor();
-    await page().getByRole('link', { name: 'Overview' }).click();
-    await page().getByRole('link', { name: 'Webhook ci is failing: HTTP 503' }).click();
-    receiver.status = 200;
-    await page().getByRole('button', { name: 'Send test' }).click();
-    await page().getByText('Test delivered: HTTP 200').waitFor();
-    await page().getByText('1 delivered, 0 dropped').waitFor();
-    expect(await obstacles(page())).toEqual([]);
-    expect(await page().content()).not.toMatch(/whsec_|private response/);
-    await page().getByRole('button', { name: 'Remove' }).click();
-    await dialog.getByRole('button', { name: 'Remove' }).click();
-    await page().getByText('No webhooks yet.').waitFor();
   });
 });

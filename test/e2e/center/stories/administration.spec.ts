@@ -1,0 +1,380 @@
+import { memoryFencingGate } from '@conclave/client';
+import { beforeAll, describe, expect, it } from 'vitest';
+import { password } from '../../../production/team.js';
+import { browserPath, obstacles } from '../browser.js';
+import { startReceiver } from '../webhook-receiver.js';
+import { addBilling, type Billing } from './billing.js';
+import { ProductionConsole } from './production-console.js';
+
+describe.skipIf(browserPath === undefined)('administration in the console', () => {
+  const ui = ProductionConsole.use();
+  const submitButton = () => ui.dialog.locator('[type=submit]');
+  const dialogClosed = (): Promise<void> => ui.dialog.waitFor({ state: 'detached' });
+
+  async function submit(): Promise<void> {
+    await submitButton().click();
+    await dialogClosed();
+  }
+
+  describe('users and roles', () => {
+    let billing: Billing;
+    beforeAll(async () => {
+      billing = await addBilling(ui.fixture, 'cart', 'prod');
+      for (const max of [1, 2]) await billing.release({ max });
+    });
+
+    it('lets root add a user, change their roles and password, and read it in the audit log', async () => {
+      const { page, dialog } = ui;
+      await ui.openAs('root', '/prod');
+      await page.getByRole('link', { name: 'Users' }).click();
+      await ui.button('Add user').click();
+      await dialog.getByLabel('Username').fill('trainee');
+      await dialog.getByLabel('Password', { exact: true }).fill('temporary');
+      await dialog.getByLabel('App', { exact: true }).fill('cart');
+      expect(await obstacles(page)).toEqual([]);
+      await submit();
+      const row = page.getByRole('row').filter({ hasText: 'trainee' });
+      await row.getByRole('button', { name: 'Grant role' }).click();
+      await dialog.locator('select').selectOption('releaser');
+      await dialog.getByLabel('Environment').fill('prod');
+      await dialog.getByLabel('App', { exact: true }).fill('cart');
+      await submit();
+      await ui.button('Revoke releaser prod/cart/* from trainee').click();
+      await ui.deleteWith(submitButton(), '/users/trainee/roles');
+      await dialogClosed();
+      await row.getByRole('button', { name: 'Reset password' }).click();
+      await dialog.getByLabel('New password').fill(password);
+      await submit();
+      const users = await ui.fixture.root.users.list();
+      expect(users).toContainEqual({ name: 'trainee', roles: ['config:viewer:*/cart/*'] });
+      expect(await ui.button('Revoke root from root').getAttribute('aria-description')).toContain('requires');
+      expect(await obstacles(page)).toEqual([]);
+
+      await page.getByRole('link', { name: 'Audit' }).click();
+      await page.getByRole('link', { name: 'Granted releaser prod/cart/* to trainee' }).waitFor();
+      for (const [action, name] of [
+        ['authentication-enabled', 'Enabled authentication'],
+        ['administrator-created', 'first administrator, root'],
+      ] as const) {
+        await ui.open(`/prod/-/audit?action=${action}`);
+        await page.getByRole('link', { name }).waitFor();
+      }
+    });
+
+    it('disables what a viewer cannot use, and gives the reason to the keyboard', async () => {
+      const { page } = ui;
+      await ui.openAs('trainee', '/prod');
+      const rollBack = ui.button('Roll back');
+      await rollBack.press('Enter');
+      expect(await ui.dialog.count()).toBe(0);
+      const shown = await page.evaluate(`getComputedStyle(document.activeElement, '::after').content`);
+      expect(shown).toContain('Requires the releaser role for prod/cart/billing');
+      expect(await page.getByRole('link', { name: 'Users' }).getAttribute('aria-disabled')).toBe('true');
+      expect(await obstacles(page)).toEqual([]);
+      await rollBack.blur();
+      await page.keyboard.type('gu');
+      await ui.text('Requires the root role.').waitFor();
+      await page.keyboard.press('Control+k');
+      await page.keyboard.type('import');
+      await ui.dialog.getByText('Requires the editor role').waitFor();
+      await page.keyboard.press('Enter');
+      expect(new URL(page.url()).pathname).toBe('/console/prod');
+      await page.keyboard.press('Escape');
+    });
+
+    it('applies a new role to the open page, and confirms a rollback in production', async () => {
+      const { root } = ui.fixture;
+      await root.users.grantRole('trainee', 'config:releaser:prod/cart/*');
+      await ui.button('Roll back').click();
+      await ui.page.getByRole('heading', { name: 'Roll back cart/billing in prod?' }).waitFor();
+      expect(await root.releases(billing.name)).toHaveLength(2);
+      await ui.dialog.getByRole('button', { name: 'Roll back' }).click();
+      await expect.poll(() => root.releases(billing.name)).toHaveLength(3);
+    });
+
+    it('helps a user without roles, who can change their password and stays logged in', async () => {
+      const { root } = ui.fixture;
+      // Requests that are under way during the change carry the cookie of the ended session.
+      ui.expectErrors(/status of 401|WebSocket/);
+      await root.users.create({ name: 'newcomer', password });
+      await ui.openAs('newcomer', '/prod');
+      await ui.page.getByRole('heading', { name: 'You have no roles yet' }).waitFor();
+      await ui.button('My account').click();
+      await ui.button('Change password').click();
+      await ui.dialog.getByLabel('Current password').fill(password);
+      await ui.dialog.getByLabel('New password').fill('second password');
+      await submitButton().click();
+      await expect
+        .poll(async () => (await root.audit({ action: 'password-changed' })).entries)
+        .toMatchObject([{ subject: 'newcomer' }]);
+      await root.users.grantRole('newcomer', 'config:viewer:*/cart/*');
+      await ui.text('Recent changes').waitFor();
+    });
+
+    it('logs out, which ends the session on the server', async () => {
+      const { page } = ui;
+      ui.expectErrors(/status of 401|WebSocket/);
+      await ui.openAs('cart-viewer', '/prod');
+      const cookies = await page.context().cookies();
+      expect(cookies).toMatchObject([{ secure: true, httpOnly: true }]);
+      await ui.button('cart-viewer').click();
+      await ui.deleteWith(ui.button('Log out'), '/session');
+      await page.getByRole('heading', { name: 'Log in' }).waitFor();
+      await page.context().addCookies(cookies);
+      await page.reload();
+      await page.getByRole('heading', { name: 'Log in' }).waitFor();
+    });
+
+    it('removes a user', async () => {
+      await ui.openAs('root', '/-/users');
+      const row = ui.page.getByRole('row').filter({ hasText: 'cart-viewer' });
+      await row.getByRole('button', { name: 'Remove', exact: true }).click();
+      await ui.deleteWith(submitButton(), '/users/cart-viewer');
+      await row.waitFor({ state: 'detached' });
+      await expect(billing.team.viewer.apps()).rejects.toMatchObject({ code: 'login-needed' });
+    });
+  });
+
+  describe('app tokens', () => {
+    it('marks a token without its app scope, and upgrades it', async () => {
+      const { fixture } = ui;
+      const { name } = await fixture.root.createAppToken({ app: 'shop', env: 'dev', rights: [] });
+      const words = ['role', 'revoke-permission', name, '--prefix', '/conclave/scopes/dev/shop/'];
+      expect(await fixture.cli('root', ...words)).toMatchObject({ code: 0 });
+      await ui.openAs('root', `/-/access?open=${name}`);
+      await ui.page.getByText('needs upgrade').waitFor();
+      await ui.button('Upgrade').click();
+      await ui.page.getByText('needs upgrade').waitFor({ state: 'detached' });
+    });
+
+    it('revokes a token that instances use', async () => {
+      const { page, fixture } = ui;
+      const { deployment } = fixture.instances.find(({ id }) => id === 'pay-prod-1')!;
+      await ui.open('/-/access');
+      const row = page.getByRole('region', { name: 'App tokens' }).getByRole('row', { name: /pay prod/ });
+      await row.getByRole('button', { name: 'Revoke' }).click();
+      await ui.text('2 clients use this token and will lose access immediately.').waitFor();
+      await page.getByLabel('Type pay to confirm').fill('pay');
+      await ui.deleteWith(submitButton(), `/tokens/${deployment.token.split(':')[0]}`);
+      await row.waitFor({ state: 'detached' });
+      const { locks } = fixture.instance(deployment, { onWarning: () => undefined });
+      await expect(locks.mutex('any').acquire()).rejects.toMatchObject({ code: 'unauthorized' });
+    });
+  });
+
+  it('adds, reports, tests and removes a webhook', async () => {
+    const { page, dialog } = ui;
+    const [receiver, billing] = await Promise.all([startReceiver(), addBilling(ui.fixture, 'mail')]);
+    await ui.openAs('root', '/-/webhooks');
+    await ui.button('Add webhook').click();
+    await dialog.getByLabel('Name', { exact: true }).fill('ci');
+    await dialog.getByLabel('Receiver URL').fill(receiver.url);
+    await dialog.getByLabel('Environments').fill('dev');
+    expect(await obstacles(page)).toEqual([]);
+    await dialog.getByRole('button', { name: 'Add webhook' }).click();
+    await dialog.getByText(/^whsec_/).waitFor();
+    await dialog.getByRole('button', { name: 'Done' }).click();
+
+    await billing.release({ 'retry.max': 3 });
+    await ui.text('Retrying').waitFor();
+    await page.getByRole('link', { name: 'Overview' }).click();
+    await page.getByRole('link', { name: 'Webhook ci is failing: HTTP 503' }).click();
+    receiver.status = 200;
+    await ui.button('Send test').click();
+    await ui.text('Test delivered: HTTP 200').waitFor();
+    await ui.text('1 delivered, 0 dropped').waitFor();
+    expect(await obstacles(page)).toEqual([]);
+    expect(await page.content()).not.toMatch(/whsec_|private response/);
+    await page.getByRole('button', { name: 'Remove' }).click();
+    await ui.deleteWith(dialog.getByRole('button', { name: 'Remove' }), '/webhooks/ci');
+    await ui.text('No webhooks yet.').waitFor();
+  });
+
+  describe('locks', () => {
+    it('finds a stuck holder and force releases it, and the gate then rejects its write', async () => {
+      const { page, dialog, fixture } = ui;
+      const deployment = await fixture.deploy('dev', 'shop');
+      const locksOf = (instanceId: string) =>
+        fixture.instance(deployment, { config: { instanceId }, onWarning: () => undefined }).locks;
+      const gate = memoryFencingGate();
+      const written: string[] = [];
+      const stuck = await locksOf('pod-1').mutex('invoice/7').acquire();
+      const fence = stuck.fence();
+      const write = (text: string, by = fence) =>
+        gate.run('invoice', by, () => Promise.resolve(written.push(text)));
+      await write('first');
+      await locksOf('pod-3').mutex('uncontended').acquire();
+      const waiter = locksOf('pod-2').mutex('invoice/7').acquire();
+
+      await ui.openAs('shop-releaser', '/dev');
+      await page.getByRole('link', { name: 'Locks' }).click();
+      await page.getByRole('link', { name: 'uncontended' }).waitFor();
+      await page.getByRole('button', { name: 'With waiters' }).click();
+      await page.getByRole('link', { name: 'uncontended' }).waitFor({ state: 'detached' });
+      await page.getByRole('link', { name: 'invoice/7' }).click();
+      const panel = page.getByRole('complementary', { name: 'invoice/7' });
+      await panel.getByText('/conclave/scopes/dev/shop/locks/invoice%2F7').waitFor();
+      await panel.getByRole('link', { name: 'pod-1' }).waitFor();
+      await panel.getByRole('listitem').getByRole('link', { name: 'pod-2' }).waitFor();
+      expect(await obstacles(page)).toEqual([]);
+
+      await panel.getByRole('button', { name: 'Force release' }).click();
+      const confirm = dialog.getByRole('button', { name: 'Force release' });
+      await dialog.getByText('pod-1 may still be running').waitFor();
+      await dialog.getByLabel('Type invoice/7 to confirm').fill('invoice/7');
+      expect(await confirm.isDisabled()).toBe(true);
+      await dialog.getByLabel('Reason').fill('hangs on a dead socket');
+      await confirm.click();
+
+      await write('next', (await waiter).fence());
+      await expect(write('late')).rejects.toMatchObject({ code: 'fenced-off' });
+      expect(written).toEqual(['first', 'next']);
+      await panel.locator('dd').getByRole('link', { name: 'pod-2' }).click();
+      await page.getByRole('complementary', { name: 'pod-2' }).waitFor();
+      await page.getByRole('link', { name: 'Overview' }).click();
+      await ui.text(`Force released the lock shop / invoice/7 (token ${stuck.token})`).waitFor();
+      await ui.text('hangs on a dead socket').waitFor();
+    });
+
+    it('removes a key prefix', async () => {
+      const { coordination } = ui.fixture.root;
+      await coordination.addKeyPrefix('go/');
+      await ui.openAs('root', '/dev/-/locks');
+      await ui.button('Key prefixes').click();
+      await ui.deleteWith(ui.dialog.getByRole('button', { name: 'Remove' }), '/key-prefixes');
+      await ui.text('No prefixes are configured.').waitFor();
+      expect((await coordination.keyPrefixes()).configured).toEqual([]);
+    });
+  });
+
+  describe('lifecycle', () => {
+    async function confirmDeletion(name: string, path: string): Promise<void> {
+      expect(await ui.button('Delete').isDisabled()).toBe(true);
+      await ui.page.getByLabel(`Type ${name} to confirm`).fill(name);
+      expect(await obstacles(ui.page)).toEqual([]);
+      await ui.deleteWith(ui.button('Delete'), path);
+      await ui.text('Purge after').waitFor();
+    }
+
+    it('lets a non-root owner clone a namespace, and delete and restore an app', async () => {
+      const { page } = ui;
+      const { root } = ui.fixture;
+      const apps = async (): Promise<string[]> => (await root.apps()).map(({ name }) => name);
+      const { name, release } = await addBilling(ui.fixture, 'blog', 'prod');
+      await release({ rate: 1 });
+      await root.users.grantRole('blog-admin', 'config:viewer:*/pay/*');
+      await ui.openAs('blog-admin', '/prod/pay');
+      await expect.poll(() => ui.button('Delete app').getAttribute('title')).toContain('*/pay/*');
+      expect(await ui.button('Delete app').isDisabled()).toBe(true);
+
+      await ui.open('/prod/blog/billing?view=settings');
+      await ui.button('Clone namespace').click();
+      await page.getByLabel('Name of the clone').fill('invoices');
+      await ui.button('Clone').click();
+      await ui.button('Open the clone').click();
+      await page.getByRole('heading', { name: 'invoices' }).waitFor();
+
+      const others = (await apps()).filter((app) => app !== 'blog');
+      await page.getByRole('link', { name: 'blog', exact: true }).click();
+      await ui.button('Delete app').click();
+      await confirmDeletion('blog', '/apps/blog');
+      expect(await obstacles(page)).toEqual([]);
+      expect(await apps()).toEqual(others);
+      await ui.button('Restore').click();
+      await ui.text('There are no deleted items.').waitFor();
+      expect((await root.namespace(name)).current?.content).toBe('rate: 1\n');
+
+      await page.getByRole('link', { name: 'Environments' }).click();
+      await page.getByRole('region', { name: 'prod' }).waitFor();
+      expect(await ui.button('New environment').isDisabled()).toBe(true);
+      expect(await obstacles(page)).toEqual([]);
+    });
+
+    it('deletes a namespace and an environment', async () => {
+      const { root, pay } = ui.fixture;
+      await pay.admin.createNamespace('pay', { name: 'unused' });
+      await root.createEnv({ name: 'staging' });
+      await root.users.grantRole('pay-admin', 'config:admin:staging/*/*');
+      // A live event can make the open page reload the namespace before the console navigates away.
+      ui.expectErrors(/status of 404 .*\/namespaces\/unused/);
+      await ui.openAs('pay-admin', '/dev/pay/unused?view=settings');
+      await ui.button('Delete namespace').click();
+      await confirmDeletion('pay/unused', '/apps/pay/namespaces/unused');
+      await ui.open('/-/environments');
+      const staging = ui.page.getByRole('region', { name: 'staging' });
+      await staging.getByRole('button', { name: 'Delete environment' }).click();
+      await confirmDeletion('staging', '/envs/staging');
+      expect((await root.envs()).map(({ name }) => name)).toEqual(['dev', 'prod']);
+      expect((await root.namespaces('dev', 'pay')).map(({ namespace }) => namespace)).toEqual(['main']);
+    });
+  });
+
+  describe('sharing between two teams', () => {
+    const db = { env: 'dev', app: 'bank', namespace: 'db' };
+    beforeAll(async () => {
+      const [bank, news] = [await ui.fixture.addTeam('bank'), await ui.fixture.addTeam('news')];
+      for (const [team, namespace, content, bases] of [
+        [bank, 'Logs', 'level: info\nport: 1\n', []],
+        [bank, 'db', 'password: only-for-bank\n', []],
+        [news, 'main', '# own\nport: 2\n', ['bank/Logs', 'bank/db']],
+      ] as const) {
+        const { app, admin } = team;
+        await admin.createNamespace(app, { name: namespace, isPublic: team === bank, isImported: true });
+        await admin.saveDraft({ env: 'dev', app, namespace }, { content, extends: bases, seen: '0' });
+        await team.release('dev', namespace);
+      }
+      await bank.admin.changeNamespace('bank', 'db', { isPublic: false });
+    });
+
+    it('shows inherited values and public namespaces, which cannot be edited', async () => {
+      const { page } = ui;
+      await ui.openAs('news-admin', '/dev/news/main');
+      await page.getByRole('row', { name: /level.*bank\/Logs/ }).waitFor();
+      await ui.text('Values from bank/db are inherited but not shown').waitFor();
+      await page.getByRole('link', { name: 'Config', exact: true }).click();
+      await page.getByRole('link', { name: /Logs/ }).click();
+      await ui.text('This public namespace belongs to bank').waitFor();
+      expect(await ui.button(/Add key/).isDisabled()).toBe(true);
+      expect(await obstacles(page)).toEqual([]);
+    });
+
+    it('lets the owner approve a private link under "Needs attention"', async () => {
+      await ui.openAs('bank-admin', '/dev');
+      await ui.text('news extends the private namespace bank / db').waitFor();
+      expect(await obstacles(ui.page)).toEqual([]);
+      await ui.button(/Approve/).click();
+      await ui.button(/Approve/).waitFor({ state: 'detached' });
+      await ui.open('/dev/bank/db?view=settings');
+      await ui.text('news is approved to extend').waitFor();
+    });
+
+    it('offers an approved private base again', async () => {
+      const { page } = ui;
+      await ui.openAs('news-editor', '/dev/news/main?view=settings');
+      const base = page.getByRole('listitem').filter({ hasText: 'bank/db' });
+      await base
+        .getByRole('button', { name: /bank\/db/ })
+        .last()
+        .click();
+      await page.getByRole('combobox', { name: 'Extend another namespace' }).selectOption('bank/db');
+      await base.waitFor();
+    });
+
+    it('confirms before a namespace becomes public in all environments', async () => {
+      const { page } = ui;
+      await ui.openAs('bank-admin', '/dev/bank/db?view=settings');
+      const checkbox = page.getByRole('checkbox', { name: /^Public/ });
+      const dialog = page.getByRole('dialog', { name: 'Make bank / db public in all environments?' });
+      await checkbox.click();
+      await dialog.getByText('from before it was shared').waitFor();
+      await dialog.getByRole('button', { name: 'Cancel' }).click();
+      await expect(ui.fixture.center('news-admin').namespace(db)).rejects.toMatchObject({
+        code: 'forbidden',
+      });
+      await checkbox.click();
+      await dialog.getByRole('button', { name: 'Make public' }).click();
+      await page.getByRole('checkbox', { name: /^Public/, checked: true }).click();
+      await page.getByRole('checkbox', { name: /^Public/, checked: false }).waitFor();
+    });
+  });
+});

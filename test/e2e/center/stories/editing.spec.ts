@@ -1,0 +1,344 @@
+import { type SearchResult } from '@conclave/center-api';
+import { configClass } from '@conclave/client';
+import { strToU8, zipSync } from 'fflate';
+import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { password, type Team } from '../../../production/team.js';
+import { browserPath, obstacles } from '../browser.js';
+import { addBilling, type Billing } from './billing.js';
+import { ProductionConsole } from './production-console.js';
+
+describe.skipIf(browserPath === undefined)('editing in the console', () => {
+  const ui = ProductionConsole.use();
+
+  describe('a draft', () => {
+    let billing: Billing;
+    beforeAll(async () => {
+      billing = await addBilling(ui.fixture, 'cart');
+      await billing.release({ 'retry.max': 3 });
+    });
+
+    it('is discarded', async () => {
+      await billing.edit({ 'retry.max': 4 });
+      await ui.openAs('cart-editor', '/dev/cart/billing');
+      await ui.deleteWith(ui.button('Discard draft'), '/envs/dev/apps/cart/namespaces/billing/draft');
+      await ui.button('Discard draft').waitFor({ state: 'detached' });
+      expect((await billing.team.viewer.namespace(billing.name)).draft).toBeNull();
+    });
+
+    it('merges the edits of two users', async () => {
+      const { page } = ui;
+      await ui.openAs('cart-editor', '/dev/cart/billing?view=text');
+      const editor = page.getByRole('textbox', { name: 'billing' });
+      await editor.click();
+      await billing.team.releaser.editDraft(billing.name, { set: { theirs: 1 } });
+      await page.keyboard.press('Control+End');
+      await page.keyboard.type('mine: 2');
+      await expect.poll(() => editor.innerText()).toMatch(/mine: 2[\s\S]*theirs: 1/);
+    });
+
+    it('becomes history, which shows who deleted a value and compares any two releases', async () => {
+      const { page } = ui;
+      await billing.release({ old: 1 });
+      await billing.team.admin.editDraft(billing.name, { remove: ['old'] });
+      await billing.team.release('dev', 'billing');
+      await billing.release({ 'retry.max': 4 });
+      await ui.openAs('cart-viewer', '/dev/cart/billing?view=history');
+      await page.getByRole('searchbox', { name: 'Filter by changed key' }).fill('old');
+      const found = page.getByRole('navigation', { name: 'History' }).getByRole('link');
+      await expect.poll(() => found.count()).toBe(2);
+      await ui.text('old · cart-admin').waitFor();
+      await page.getByRole('combobox', { name: 'Compare with' }).selectOption('release 1');
+      await ui.text('theirs').waitFor();
+      expect(await obstacles(page)).toEqual([]);
+    });
+  });
+
+  describe('values from elsewhere', () => {
+    let billing: Billing;
+    beforeAll(async () => {
+      billing = await addBilling(ui.fixture, 'mail');
+      await billing.release({ 'retry.max': 3 });
+      await billing.team.editor.editDraft({ ...billing.name, env: 'prod' }, { set: { 'retry.max': 5 } });
+    });
+
+    const drafted = async (ref: string, ...flags: readonly string[]): Promise<string> =>
+      (await ui.fixture.cli('root', 'config', 'diff', ref, ...flags)).stdout.toString();
+    const choose = (name: string, bytes: Uint8Array): Promise<void> =>
+      ui.page.locator('input[type=file]').setInputFiles({ name, mimeType: '', buffer: Buffer.from(bytes) });
+    async function draftOneDocument(): Promise<void> {
+      await ui.button('Draft 1 document').click();
+      await ui.text('1 document is drafted').waitFor();
+    }
+
+    it('are pasted in their own notation', async () => {
+      await ui.openAs('mail-editor', '/dev/mail/billing');
+      await ui.button(/Paste/).click();
+      await ui.page.locator('textarea').fill('export GREETING="a b"\nVERSION=1.10 # the newest');
+      await ui.button('Add 2 values to draft').click();
+      await ui.page.getByRole('link', { name: 'Release 2 changes' }).waitFor();
+      expect(await drafted('mail/billing')).toMatch(/GREETING {2}"a b"[^]*VERSION {2}"1\.10"/);
+    });
+
+    it('are copied from one environment to the draft of another', async () => {
+      const { page } = ui;
+      await ui.open('/dev/mail/billing?view=compare');
+      await page.getByRole('checkbox', { name: 'retry.max' }).check();
+      await page.getByRole('checkbox', { name: 'Overwrite 1 conflicting change' }).check();
+      await ui.button('Promote 1 change to prod draft').click();
+      await page.getByRole('row', { name: /retry\.max.*In prod draft/ }).waitFor();
+      expect(await drafted('mail/billing', '--env', 'prod')).toMatch(/retry\.max {2}3/);
+    });
+
+    it('are inherited from a base until they are overridden', async () => {
+      const { page } = ui;
+      const { team, name } = billing;
+      await team.admin.createNamespace('mail', { name: 'defaults' });
+      await team.editor.editDraft({ ...name, namespace: 'defaults' }, { set: { timeout: '5s' } });
+      await team.release('dev', 'defaults');
+      await ui.open('/dev/mail/billing?view=settings');
+      await page.getByRole('combobox', { name: 'Extend another namespace' }).selectOption('mail/defaults');
+      await ui.button('Remove mail/defaults').waitFor();
+      expect(await drafted('mail/billing')).toMatch(/extends {2}none → mail\/defaults/);
+      await ui.open('/dev/mail/billing');
+      await page.getByRole('row', { name: /timeout.*from mail\/defaults/ }).waitFor();
+      await ui.button('Override timeout').click();
+      await page.keyboard.type('9s');
+      await page.keyboard.press('Enter');
+      await page.getByRole('row', { name: /timeout.*mail-editor/ }).waitFor();
+    });
+
+    it('keep their format when the draft cannot be parsed', async () => {
+      const { page } = ui;
+      await billing.team.admin.createNamespace('mail', { name: 'broken' });
+      await billing.team.editor.editDraft({ ...billing.name, namespace: 'broken' }, { set: { a: 1 } });
+      await ui.open('/dev/mail/broken?view=text');
+      await page.getByRole('textbox', { name: 'broken' }).click();
+      await page.keyboard.press('Control+End');
+      await page.keyboard.type('a: 2');
+      await ui.text(/cannot be released|line \d/).waitFor();
+      await ui.open('/dev/mail/broken?view=settings');
+      const format = page.getByRole('combobox', { name: 'Format' });
+      await format.selectOption('json');
+      await page
+        .getByRole('alert')
+        .getByText(/line \d/)
+        .waitFor();
+      expect(await format.inputValue()).toBe('yaml');
+    });
+
+    it('come with the archive of another config center', async () => {
+      await ui.fixture.root.users.grantRole('mail-admin', 'config:admin:*/OrderService/*');
+      const items = [{ key: 'retry.max', value: '4', lineNum: 1 }];
+      const file = 'OrderService/DEV/OrderService+default+application';
+      await ui.openAs('mail-admin', '/dev/-/config');
+      await ui.button('Import').click();
+      await choose('apollo.zip', zipSync({ [file]: strToU8(JSON.stringify(items)) }));
+      await draftOneDocument();
+      expect(await drafted('OrderService/application')).toMatch(/retry\.max/);
+      await choose('apollo.zip', zipSync({ 'mail/sender.yaml': strToU8('from: a@example.com') }));
+      await draftOneDocument();
+      expect(await drafted('mail/sender')).toMatch(/a@example\.com/);
+    });
+
+    it('come from a single file in another encoding, and a bad file is listed with its reason', async () => {
+      const { page } = ui;
+      await ui.open('/dev/-/config?open=import');
+      await choose('port.properties', Uint8Array.of(0x61, 0x3d, 0xb6, 0xcb));
+      await ui.text('No documents were found').waitFor();
+      await page.getByRole('textbox', { name: 'App' }).fill('mail');
+      await page.keyboard.press('Enter');
+      await page.getByRole('row', { name: /Rejected.*port\.properties.*not UTF-8/ }).waitFor();
+      await page.getByRole('combobox', { name: 'Encoding' }).selectOption('GBK');
+      await draftOneDocument();
+      expect(await drafted('mail/port')).toMatch(/端/);
+      await choose('unit.properties', Uint8Array.of(0x61, 0x3d, 0xc3, 0xab));
+      await page.getByRole('row', { name: /unit.*also valid as GBK/ }).waitFor();
+      await page.getByRole('checkbox', { name: 'Force encoding' }).check();
+      await page.getByRole('row', { name: /unit.*converted from GBK/ }).waitFor();
+      expect(await obstacles(page)).toEqual([]);
+    });
+  });
+
+  describe('declared keys', () => {
+    const Declared = configClass({
+      name: 'Billing',
+      namespace: 'billing',
+      declare: () => [
+        { path: 'retry.max', type: 'number', default: 3 },
+        { path: 'retry.delay', type: 'number' },
+        { path: 'db.password', type: 'string', secret: true },
+      ],
+      validate: (value) => ({ value }),
+    });
+    let billing: Billing;
+    beforeAll(async () => {
+      billing = await addBilling(ui.fixture, 'tax');
+      const { team, name } = billing;
+      for (const env of ['dev', 'prod']) {
+        const set = { 'retry.max': 3, 'db.password': `hunter-${env}` };
+        await team.editor.editDraft({ ...name, env }, { set });
+        await team.release(env, 'billing');
+      }
+      const client = ui.fixture.instance(await ui.fixture.deploy('dev', 'tax'));
+      await client.config.ref(Declared);
+      await vi.waitFor(async () => expect(await team.viewer.instances('dev')).toHaveLength(1));
+      await client.close();
+    });
+
+    async function visit(path: string, text: string): Promise<void> {
+      await ui.open(`/dev/tax${path}`);
+      await ui.text(text).waitFor();
+      expect(await ui.page.content()).not.toContain('hunter');
+    }
+
+    it('flag a typo, mask the secret on every page, and complete keys', async () => {
+      const { page } = ui;
+      await billing.edit({ 'retry.maxx': 7 });
+      await ui.openAs('tax-releaser', '/dev');
+      await visit('/billing', 'Did you mean retry.max?');
+      await ui.text('stored in cleartext: db.password').waitFor();
+      await ui.button(/Add key/).click();
+      expect(await page.locator('datalist option[value="retry.delay"]').count()).toBe(1);
+      await visit('/-/release', 'Did you mean retry.max?');
+      expect(await obstacles(page)).toEqual([]);
+      await visit('/billing?view=history', 'retry.max');
+      await visit('/billing?view=compare', '••••••••');
+      await visit('/billing?view=text', 'Secrets in this text are hidden.');
+      await ui.button('Show secrets and edit').click();
+      await ui.text('hunter-dev').waitFor();
+      await page.getByRole('textbox', { name: 'billing' }).click();
+      await page.keyboard.press('ControlOrMeta+End');
+      await page.keyboard.type('retry.de');
+      await page.getByRole('option', { name: /retry\.delay/ }).click();
+      await page.keyboard.type(': soon');
+      await page.getByRole('status').getByText('retry.delay').waitFor();
+      await expect
+        .poll(async () => (await billing.team.viewer.namespace(billing.name)).draft?.content)
+        .toMatch(/hunter-dev\nretry\.delay: soon/);
+    });
+  });
+
+  describe('promotion', () => {
+    const web = { env: 'prod', app: 'news', namespace: 'web' };
+    const compare = '/dev/news/web?view=compare&with=prod';
+    let team: Team;
+    beforeAll(async () => {
+      team = await ui.fixture.addTeam('news');
+      for (const name of ['base', 'web']) await team.admin.createNamespace('news', { name });
+      for (const [env, namespace, content, bases] of [
+        ['dev', 'base', 'timeout: 5s\n', []],
+        ['prod', 'base', 'timeout: 5s\n', []],
+        ['dev', 'web', 'retries: 5\nhosts: [a, b, c]\n', ['news/base']],
+        ['prod', 'web', 'retries: 3 # agreed\nhosts: [a, c]\nreplicas: 9\n', []],
+      ] as const) {
+        await team.editor.saveDraft({ ...web, env, namespace }, { content, extends: bases, seen: '0' });
+        await team.release(env, namespace);
+      }
+      for (const [name, roles] of [
+        ['news-developer', ['config:editor:dev/news/*']],
+        ['news-promoter', ['config:viewer:dev/news/*', 'config:editor:prod/news/*']],
+      ] as const)
+        await ui.fixture.root.users.create({ name, password, roles });
+    });
+
+    it('names the role that is missing to view or to edit the target', async () => {
+      ui.expectErrors(/status of 403/);
+      await ui.openAs('news-developer', compare);
+      await ui.text(/cannot view.*config:viewer:prod\/news\/web/).waitFor();
+      await ui.openAs('news-viewer', compare);
+      await ui.text(/cannot edit.*config:editor:prod\/news\/web/).waitFor();
+      expect(await ui.page.getByRole('checkbox', { name: 'retries' }).isDisabled()).toBe(true);
+    });
+
+    it('promotes values and extends, and asks before it overwrites a draft', async () => {
+      const { page } = ui;
+      await ui.openAs('news-promoter', compare);
+      await page.getByRole('row', { name: /hosts.*\+ "b"/ }).waitFor();
+      await page.getByRole('checkbox', { name: 'Select all' }).check();
+      await team.editor.editDraft(web, { set: { retries: 4 } });
+      const promote = ui.button('Promote 3 changes to prod draft');
+      await promote.click();
+      await page.getByRole('alert').getByText('changed after you loaded it').waitFor();
+      await page.getByRole('row', { name: /retries.*Conflicts with prod draft/ }).waitFor();
+      expect(await promote.isDisabled()).toBe(true);
+      expect(await obstacles(page)).toEqual([]);
+      await page.getByRole('checkbox', { name: 'Overwrite 1 conflicting change' }).check();
+      await promote.click();
+      await page.getByRole('row', { name: /Extends.*In prod draft/ }).waitFor();
+      expect(await team.viewer.namespace(web)).toMatchObject({
+        current: { release: '1' },
+        draft: { content: 'retries: 5 # agreed\nhosts: [a, "b", c]\nreplicas: 9\n', extends: ['news/base'] },
+      });
+      await ui.open('/prod/news/-/release');
+      await page.locator('.plus', { hasText: '+ "b"' }).first().waitFor();
+      await ui.text(/web · Extends.*news\/base/).waitFor();
+    });
+  });
+
+  describe('search and keyboard', () => {
+    beforeAll(async () => {
+      const { team, name, release } = await addBilling(ui.fixture, 'blog');
+      await release({ 'retry.max': 3, 'old.key': 1 });
+      await team.admin.editDraft(name, { remove: ['old.key'] });
+      await team.release('dev', 'billing');
+    });
+
+    const hasFocus = (name: string): Promise<void> =>
+      expect.poll(() => ui.page.evaluate('document.activeElement.ariaLabel')).toBe(name);
+
+    it('finds a value while typing, and edits it without the mouse', async () => {
+      const { page } = ui;
+      await ui.openAs('blog-editor', '/dev');
+      await ui.text('Recent changes').waitFor();
+      await page.keyboard.press('Control+K');
+      await page.keyboard.type('retry');
+      await page.getByRole('option', { name: /retry\.max/, selected: true }).waitFor();
+      expect(await obstacles(page)).toEqual([]);
+      await page.keyboard.press('Enter');
+      await hasFocus('Edit retry.max');
+      expect(page.url()).toMatch(/\/dev\/blog\/billing\?key=retry\.max$/);
+      await page.keyboard.press('e');
+      // In an input field these characters are no shortcuts.
+      await page.keyboard.type('gar?');
+      await page.keyboard.press('Escape');
+      await hasFocus('Edit retry.max');
+    });
+
+    it('finds names without an index, and reports what is missing', async () => {
+      const { page } = ui;
+      const json: SearchResult = { found: [], isIndexing: false, missing: 'the database is locked' };
+      await page.route('**/api/v1/search?*', (route) => route.fulfill({ json }));
+      onTestFinished(() => page.unrouteAll());
+      await ui.open('/dev');
+      await ui.button(/Search/).click();
+      await page.getByRole('combobox', { name: /^App, namespace/ }).fill('bill');
+      await ui.text(/Could not search keys, values and releases: the database is locked/).waitFor();
+      await page.getByRole('option', { name: 'blog / billing' }).click();
+      await page.waitForURL(/\/dev\/blog\/billing$/);
+    });
+
+    it('shows in two steps who deleted a key', async () => {
+      const { page } = ui;
+      await page.keyboard.press('g');
+      await page.keyboard.press('a');
+      await page.getByRole('searchbox', { name: 'Changed key' }).fill('old.key');
+      await ui.text(/old\.key 1 deleted/).waitFor();
+      expect(page.url()).toMatch(/\/dev\/-\/audit\?changed=old\.key$/);
+      expect(await obstacles(page)).toEqual([]);
+      await page.getByRole('link', { name: 'blog / billing' }).first().click();
+      await ui.text('old.key · blog-admin').waitFor();
+    });
+  });
+
+  it('switches to Chinese and to the dark theme', async () => {
+    const page = await ui.newPage();
+    onTestFinished(() => page.close());
+    await ui.openAs('shop-viewer', '/dev', page);
+    await page.getByText('Recent changes').waitFor();
+    await page.getByRole('button', { name: 'Toggle dark mode' }).click();
+    await page.getByRole('button', { name: '中文' }).click();
+    await page.getByText('最近变更').first().waitFor();
+    expect(await obstacles(page)).toEqual([]);
+    expect(await page.evaluate('document.documentElement.dataset.theme')).toBe('dark');
+  });
+});

@@ -1,0 +1,104 @@
+import { type Browser, type Locator, type Page } from 'playwright-core';
+import { afterAll, afterEach, beforeAll, expect } from 'vitest';
+import { ProductionFixture } from '../../../production/production-fixture.js';
+import { password } from '../../../production/team.js';
+import { openBrowser, openPage } from '../browser.js';
+
+interface Options {
+  /** Further flags for every member. */
+  readonly flags?: readonly string[];
+}
+
+/** The console of the production fixture, in a browser. Its fields are set from `beforeAll` on. */
+export class ProductionConsole {
+  fixture!: ProductionFixture;
+  page!: Page;
+  private browser: Browser | undefined;
+  private readonly complaints: string[] = [];
+  private readonly expectedErrors: RegExp[] = [];
+  /** The protocols of all responses from a member. */
+  private readonly protocols = new Set<string>();
+
+  /**
+   * Starts one fixture and one browser for the stories of a file. A story fails if the page reports an error, or
+   * if the browser used a protocol other than HTTP/2.
+   */
+  static use({ flags = [] }: Options = {}): ProductionConsole {
+    const ui = new ProductionConsole();
+    beforeAll(async () => {
+      // Every team has five passwords to hash.
+      ui.fixture = await ProductionFixture.start({ flags: ['--bcrypt-cost=4', ...flags] });
+      ui.browser = await openBrowser({ args: [ui.fixture.cluster.credentials.chromiumFlag] });
+      ui.page = await ui.newPage();
+    });
+    afterEach(() => ui.checkStory());
+    afterAll(async () => {
+      await ui.browser?.close();
+      await ui.fixture?.end();
+    });
+    return ui;
+  }
+
+  /** Tolerates matching errors on the page until the current story ends. */
+  expectErrors(pattern: RegExp): void {
+    this.expectedErrors.push(pattern);
+  }
+
+  /** A page with its own cookies, in a browser that has never seen the console. */
+  async newPage(): Promise<Page> {
+    const page = await openPage(this.browser!, '', this.complaints);
+    const devtools = await page.context().newCDPSession(page);
+    devtools.on('Network.responseReceived', ({ response }) => {
+      // A response that a story fakes has no remote address.
+      if (response.remoteIPAddress) this.protocols.add(response.protocol ?? 'unknown');
+    });
+    await devtools.send('Network.enable');
+    return page;
+  }
+
+  /** @param path below `/console` */
+  async open(path: string, page = this.page): Promise<void> {
+    await page.goto(`${this.fixture.url}/console${path}`);
+  }
+
+  /** Opens a path without a session, and logs in. */
+  async openAs(user: string, path: string, page = this.page): Promise<void> {
+    // The previous page would keep sending requests without its cookie.
+    await page.goto('about:blank');
+    await page.context().clearCookies();
+    await this.open(path, page);
+    await page.getByLabel('Username').fill(user);
+    await page.getByLabel('Password').fill(password);
+    await page.keyboard.press('Enter');
+    await page.getByRole('heading', { name: 'Log in' }).waitFor({ state: 'detached' });
+  }
+
+  /** Clicks, and checks that the console sends a DELETE to this API path and that it succeeds. */
+  async deleteWith(control: Locator, path: string | RegExp): Promise<void> {
+    const [response] = await Promise.all([
+      control.page().waitForResponse((each) => each.request().method() === 'DELETE'),
+      control.click(),
+    ]);
+    const sent = decodeURIComponent(new URL(response.url()).pathname).replace('/api/v1', '');
+    expect(sent).toEqual(typeof path === 'string' ? path : expect.stringMatching(path));
+    expect(response.ok(), `DELETE ${sent}: ${response.status()}`).toBe(true);
+  }
+
+  button(name: string | RegExp): Locator {
+    return this.page.getByRole('button', { name, exact: true });
+  }
+
+  text(words: string | RegExp): Locator {
+    return this.page.getByText(words).first();
+  }
+
+  get dialog(): Locator {
+    return this.page.getByRole('dialog');
+  }
+
+  private checkStory(): void {
+    const expected = this.expectedErrors.splice(0);
+    const errors = this.complaints.splice(0).filter((text) => !expected.some((each) => each.test(text)));
+    expect({ errors, protocols: [...this.protocols] }).toEqual({ errors: [], protocols: ['h2'] });
+  }
+}

@@ -1,0 +1,294 @@
+import { configClass, type ConfigRef } from '@conclave/client';
+import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { browserPath, obstacles } from '../browser.js';
+import { Retries } from '../retries.js';
+import { addBilling, type Billing } from './billing.js';
+import { ProductionConsole } from './production-console.js';
+
+describe.skipIf(browserPath === undefined)('releasing in the console', () => {
+  const ui = ProductionConsole.use();
+
+  /** Starts `pod-1`, `pod-2`, … in these zones. Returns a function that reads their values. */
+  async function startPods(
+    { team, name: { env, app } }: Billing,
+    zones: readonly string[],
+    isHealthy?: (value: Retries) => boolean,
+  ): Promise<() => number[]> {
+    const deployment = await ui.fixture.deploy(env, app);
+    const refs: ConfigRef<Retries>[] = [];
+    for (const [at, zone] of zones.entries()) {
+      const identity = { instanceId: `pod-${at + 1}`, labels: { zone } };
+      const { config } = ui.fixture.instance(deployment, { config: identity, onWarning: () => undefined });
+      const ref = await config.ref(Retries);
+      if (isHealthy !== undefined) config.addHealthCheck(() => isHealthy(ref.value));
+      refs.push(ref);
+    }
+    await vi.waitFor(async () => expect(await team.viewer.instances(env, app)).toHaveLength(zones.length));
+    return () => refs.map(({ value }) => value.max);
+  }
+
+  describe('a release', () => {
+    let billing: Billing;
+    beforeAll(async () => {
+      billing = await addBilling(ui.fixture, 'cart');
+      await billing.release({ 'retry.max': 3 });
+      await startPods(billing, ['a']);
+    });
+
+    it('shows who rejects it and is rolled back, by keyboard alone', async () => {
+      const { page } = ui;
+      await ui.openAs('cart-releaser', '/dev/cart/billing');
+      await ui.button('Edit retry.max').focus();
+      await page.keyboard.press('Enter');
+      await page.keyboard.press('Control+A');
+      await page.keyboard.type('50');
+      await page.keyboard.press('Enter');
+      await page.getByRole('link', { name: 'Release 1 change' }).press('Enter');
+      await page.getByLabel('Reason for overriding preflight').focus();
+      await page.keyboard.type('to see the rejection');
+      await page.getByLabel('Release comment').press('Enter');
+      await ui.text(/rejected.*must not be greater/).waitFor();
+      expect(await obstacles(page)).toEqual([]);
+      await page.getByRole('button', { name: 'Roll back' }).press('Enter');
+      await ui.text('1 of 1 applied').waitFor();
+    });
+
+    it('of several namespaces is rolled back as a whole', async () => {
+      const { team, name } = billing;
+      const together = ['billing', 'limits'].map((namespace) => ({ ...name, namespace }));
+      const values = async (): Promise<readonly unknown[]> => {
+        const states = await Promise.all(together.map((each) => team.viewer.namespace(each)));
+        return states.map(({ current }) => /^shared: (.*)$/m.exec(current?.content ?? '')?.[1]);
+      };
+      await team.admin.createNamespace('cart', { name: 'limits' });
+      for (const shared of ['old', 'new']) {
+        for (const each of together) await team.editor.editDraft(each, { set: { shared } });
+        await team.release('dev', 'billing', 'limits');
+      }
+      expect(await values()).toEqual(['new', 'new']);
+      await ui.open('/dev');
+      await ui.page.getByRole('button', { name: 'Roll back' }).first().click();
+      await expect.poll(values).toEqual(['old', 'old']);
+    });
+  });
+
+  it('shows the preflight message under the cell, and blocks the release until a reason is given', async () => {
+    const { page, fixture } = ui;
+    const Numeric = configClass<{ max: number }>({
+      name: 'Retries',
+      namespace: 'billing',
+      properties: { max: { path: 'retry.max' } },
+      validate: ({ max }) =>
+        typeof max === 'number'
+          ? { value: { max } }
+          : { violations: [`retry.max: must be a number, is ${JSON.stringify(max)}`] },
+    });
+    const { team, name, edit, release } = await addBilling(fixture, 'tax');
+    await release({ 'retry.max': 3 });
+    const client = fixture.instance(await fixture.deploy('dev', 'tax'), { onWarning: () => undefined });
+    await client.config.ref(Numeric);
+    await expect.poll(() => team.viewer.instances('dev', 'tax')).toHaveLength(1);
+    await edit({ 'retry.max': 'eight' });
+    await ui.openAs('tax-releaser', '/dev/tax/billing');
+    await page.getByRole('cell').getByText('must be a number, is "eight"').waitFor();
+    await page.getByRole('link', { name: /Release 1 change/ }).click();
+    await page.getByRole('region', { name: 'Preflight' }).getByText('is "eight"').waitFor();
+    expect(await ui.button(/Release to/).isDisabled()).toBe(true);
+    expect(await obstacles(page)).toEqual([]);
+    await page.getByLabel('Reason for overriding preflight').fill('v2 needs it');
+    await ui.button(/Release to/).click();
+    await page.waitForURL(/released$/);
+    expect((await team.viewer.namespace(name)).current?.content).toMatch(/max: eight$/m);
+    await ui.open('/dev');
+    await ui.text('Overrode preflight for tax / billing').waitFor();
+  });
+
+  describe('a trial', () => {
+    const trialPath = /^\/envs\/dev\/trials\/[^/]+$/;
+    let billing: Billing;
+    let running: () => number[];
+    beforeAll(async () => {
+      billing = await addBilling(ui.fixture, 'mail');
+      await billing.release({ 'retry.max': 3 });
+      running = await startPods(billing, ['a', 'a']);
+    });
+
+    async function tryOn(instance: string): Promise<void> {
+      await ui.button(/Try on one/).click();
+      await ui.dialog.getByRole('button', { name: instance }).click();
+    }
+
+    it('runs a draft on one instance, is canceled, and is released to all', async () => {
+      await billing.edit({ 'retry.max': 5 });
+      await ui.openAs('mail-releaser', '/dev/mail/-/release');
+      // The console recognizes your own trial by the name that the browser remembers, not by the session.
+      await ui.page.evaluate(`localStorage.setItem('conclave.author', 'mail-releaser')`);
+      await tryOn('pod-1');
+      await ui.text('You started a trial on pod-1').waitFor();
+      await ui.page.getByRole('status').getByText('applied').waitFor();
+      expect(running()).toEqual([5, 3]);
+      await ui.deleteWith(ui.button('Cancel trial'), trialPath);
+      await expect.poll(running).toEqual([3, 3]);
+      await ui.text('You started a trial on pod-1').waitFor({ state: 'detached' });
+      await tryOn('pod-2');
+      await ui.text('pod-2 accepted this draft').waitFor();
+      await ui.button('Release to all 2 instances').click();
+      await ui.text('2 of 2 applied').waitFor();
+      expect(running()).toEqual([5, 5]);
+      await ui.open('/dev');
+      await ui.text(/Trial of mail \/ billing on pod-2 ended: released/).waitFor();
+    });
+
+    it('shows who rejects a draft and why, and another releaser can cancel it', async () => {
+      await billing.edit({ 'retry.max': 50 });
+      await ui.open('/dev/mail/-/release');
+      await tryOn('pod-1');
+      await ui.text(/rejected: Retries: must not be greater than 10/).waitFor();
+      const other = await ui.newPage();
+      onTestFinished(() => other.close());
+      await ui.openAs('mail-approver', '/dev/mail/billing', other);
+      const note = other.getByText('mail-releaser started a trial on pod-1');
+      await note.waitFor();
+      await ui.deleteWith(other.getByRole('button', { name: 'Cancel trial' }), trialPath);
+      await note.waitFor({ state: 'detached' });
+      expect(running()).toEqual([5, 5]);
+    });
+
+    it('leaves the instances listed, each with its details next to the list', async () => {
+      const { page } = ui;
+      await ui.openAs('mail-viewer', '/dev/-/instances');
+      await page.getByRole('link', { name: 'pod-1' }).click();
+      await page.getByRole('complementary', { name: 'pod-1' }).getByText('zone=a').waitFor();
+      await page.keyboard.press('ArrowDown');
+      await page.getByRole('complementary', { name: 'pod-2' }).waitFor();
+      expect(page.url()).toMatch(/open=mail(%2F|\/)pod-2/);
+      await page.getByRole('button', { name: 'Outdated 0' }).click();
+      await ui.text('No instances match the filter.').waitFor();
+      await page.goBack();
+      await page.getByRole('link', { name: 'pod-1' }).waitFor();
+    });
+  });
+
+  it('previews and starts a rollout, and shows why it was aborted', async () => {
+    const { page } = ui;
+    /** A valid value with which the application does not work. */
+    const harmful = 9;
+    const billing = await addBilling(ui.fixture, 'news');
+    await billing.release({ 'retry.max': 3 });
+    const running = await startPods(billing, ['a', 'a', 'b'], ({ max }) => max !== harmful);
+    const rollout = {
+      env: 'dev',
+      documents: [{ app: 'news', namespace: 'billing' }],
+      plan: { steps: ['1'] },
+    };
+    await expect
+      .poll(() => billing.team.releaser.rollouts.preview(rollout))
+      .toMatchObject({ eligible: 3, unchecked: 0 });
+    await billing.edit({ 'retry.max': harmful });
+    await ui.openAs('news-releaser', '/dev/news/-/release');
+    await ui.button(/Roll out gradually/).click();
+    // Enter must not submit the release form around the dialog.
+    await page.getByLabel('Labels (optional)').fill('zone=b');
+    await page.keyboard.press('Enter');
+    await ui.text('1 of 3 instances can be selected').waitFor();
+    expect(await obstacles(page)).toEqual([]);
+    await ui.button('Start rollout').click();
+    await ui.text('Aborted: pod-3 failed its health check').waitFor({ timeout: 60_000 });
+    expect(await obstacles(page)).toEqual([]);
+    await expect.poll(running).toEqual([3, 3, 3]);
+    await page.getByRole('link', { name: 'Overview' }).click();
+    await page.getByRole('link', { name: /Rollout of news \/ billing · Aborted/ }).waitFor();
+  });
+
+  it('requests approval in the protected environment, and a second releaser approves and applies', async () => {
+    const { page } = ui;
+    const { shop, instances } = ui.fixture;
+    const inProd = instances.filter(({ id }) => id.startsWith('shop-prod-'));
+    const running = (): number[] => inProd.map(({ config }) => config.value.maxRetries);
+    ui.expectErrors(/status of 403/);
+    await shop.editor.editDraft({ env: 'prod', app: 'shop', namespace: 'main' }, { set: { 'retry.max': 7 } });
+    await ui.openAs('shop-releaser', '/prod/shop/-/release');
+    await ui.button('Request approval or release').click();
+    expect(await ui.button('Approve').getAttribute('aria-description')).toContain('another releaser');
+    await ui.open('/-/environments');
+    const prod = page.getByRole('region', { name: 'prod' });
+    await expect.poll(() => prod.getByLabel('Protected', { exact: true }).isChecked()).toBe(true);
+    await ui.openAs('shop-approver', '/prod');
+    await page.getByRole('link', { name: /Release of shop \/ main · Awaits approval/ }).click();
+    await ui.text('+ 7').waitFor();
+    expect(await obstacles(page)).toEqual([]);
+    await ui.button('Approve').click();
+    await ui.button('Apply').waitFor();
+    expect(running()).toEqual([3, 3]);
+    await ui.button('Apply').click();
+    await page.waitForURL(/released$/);
+    await expect.poll(running).toEqual([7, 7]);
+    expect((await shop.viewer.approvals.list('prod')).requests[0]).toMatchObject({
+      state: 'used',
+      requested: { by: { name: 'shop-releaser' } },
+      decided: { by: { name: 'shop-approver' } },
+    });
+    await ui.open('/prod/-/approvals');
+    await ui.text(/Applied/).waitFor();
+  });
+
+  it('adds, encrypts, reveals, releases, purges and promotes secrets', async () => {
+    const { page, fixture } = ui;
+    const click = (name: string | RegExp): Promise<void> => ui.button(name).click();
+    const { team, name, release } = await addBilling(fixture, 'bank');
+    await release({ 'api.token': 'was-cleartext', 'retry.max': 3 });
+    const options = { config: { appKey: undefined }, onWarning: () => undefined };
+    fixture
+      .instance(await fixture.deploy('dev', 'bank'), options)
+      .config.document$('billing')
+      .subscribe();
+    await expect.poll(() => team.viewer.instances('dev', 'bank')).toHaveLength(1);
+    // The first attempt to release is rejected, because the instance has no key.
+    ui.expectErrors(/status of 400/);
+
+    await ui.openAs('bank-admin', '/dev/bank/billing');
+    await click('+ Add secret');
+    await ui.dialog.getByLabel('Key').fill('db.password');
+    await page.getByLabel('New value').fill('hunter2');
+    expect(await obstacles(page)).toEqual([]);
+    await click('Encrypt and save');
+    await click('Encrypt api.token');
+    await click('Encrypt and save');
+    await ui.text('so change the credential').waitFor();
+    await click('Done');
+    expect(await page.content()).not.toMatch(/hunter2|was-cleartext/);
+    await click('Reveal db.password');
+    await ui.text('hunter2').waitFor();
+    await click('Done');
+    await expect.poll(() => page.content()).not.toContain('hunter2');
+
+    await ui.open('/dev/bank/-/release');
+    await page.getByLabel('Reason for overriding preflight').fill('it has no key');
+    await click(/^Release to/);
+    await page.getByLabel('Reason for releasing without the key').fill('being replaced');
+    await click('Release anyway');
+    await page.waitForURL(/released/);
+
+    await ui.open('/dev/bank/billing?view=settings');
+    await click('Show app key');
+    await ui.text((await team.admin.secrets.revealAppKey(name)).value).waitFor();
+    await click('Done');
+    await click('Find cleartext releases');
+    await ui.text('Releases with cleartext: 1 (at api.token)').waitFor();
+    expect(await obstacles(page)).toEqual([]);
+    await click('Purge these releases');
+    await ui.text('The releases were purged.').waitFor();
+
+    await ui.open('/dev/bank/billing?view=compare');
+    await page.getByLabel('db.password').check();
+    await click('Promote 1 change to prod draft');
+    await page.getByRole('link', { name: 'Open prod draft' }).waitFor();
+    // Another member decrypts it, which needs the shared keyring.
+    const { secrets } = fixture.center('bank-admin', fixture.cluster.urls[1]);
+    const promoted = await secrets.reveal({ ...name, env: 'prod' }, { path: 'db.password', from: 'draft' });
+    expect(promoted.value).toBe('hunter2');
+
+    await ui.open('/dev');
+    await ui.text('Revealed db.password in bank/billing').waitFor();
+  });
+});
