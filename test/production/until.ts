@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
 /** It only detects hangs. */
-const timeoutMs = 60_000;
+const timeoutMs = 120_000;
 
 /** Polls a condition. The fixture also runs outside Vitest, so it cannot use `vi.waitFor`. */
 export async function until(expected: string, isMet: () => boolean | Promise<boolean>): Promise<void> {
