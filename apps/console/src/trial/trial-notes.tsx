@@ -44,7 +44,8 @@ function Note({ trial, states }: { readonly trial: Trial; readonly states: reado
     'releaser',
     documents.map(({ app, namespace }) => ({ env: trial.env, app, namespace })),
   );
-  const isMine = by.kind === 'person' && by.name === authorName();
+  const me = useQuery(read.session()).data?.user ?? authorName();
+  const isMine = by.kind === 'person' && by.name === me;
   const hasMoved = documents.some((tried) => isOutdated(tried, states));
   return (
     <div className="panel" style={{ marginBottom: 16 }} role="status">

@@ -121,8 +121,6 @@ describe.skipIf(browserPath === undefined)('releasing in the console', () => {
     it('runs a draft on one instance, is canceled, and is released to all', async () => {
       await billing.edit({ 'retry.max': 5 });
       await ui.openAs('mail-releaser', '/dev/mail/-/release');
-      // The console recognizes your own trial by the name that the browser remembers, not by the session.
-      await ui.page.evaluate(`localStorage.setItem('conclave.author', 'mail-releaser')`);
       await tryOn('pod-1');
       await ui.text('You started a trial on pod-1').waitFor();
       await ui.page.getByRole('status').getByText('applied').waitFor();
