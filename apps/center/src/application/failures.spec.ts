@@ -7,6 +7,6 @@ it('names the remedy for a missing permission, but not for wrong credentials', (
   expect(missing).toMatchObject({ code: 'forbidden' });
   expect(missing.message).toMatch(/conclave role grant-permission ROLE readwrite --prefix \/conclave\/$/);
   expect(failureOf(new UnauthorizedError('wrong password', { reason: 'AuthFailed' })).message).toMatch(
-    /wrong password$/,
+    /wrong password; nothing was changed$/,
   );
 });

@@ -103,9 +103,10 @@ export function storeUnavailable(cause?: unknown): CenterError {
  * @param effect what a permanent error has left behind.
  */
 export function storeFailure(error: unknown, effect = unchanged): CenterError | undefined {
-  if (!isConclaveError(error)) return undefined;
   const failure = (code: FailureCode, message: string): CenterError =>
     new CenterError({ code, message }, { cause: error });
+  if (error instanceof RejectedCallError) return failure(error.code, `${error.message}; ${effect}`);
+  if (!isConclaveError(error)) return undefined;
   const kind = classify(error);
   if (kind === 'unknown-outcome')
     return failure(kind, "the store's response was lost; check whether your change was applied");
@@ -115,7 +116,10 @@ export function storeFailure(error: unknown, effect = unchanged): CenterError | 
     // Wrong credentials need another remedy.
     const remedy =
       error.reason === 'PermissionDenied' ? `; grant its user's role the permission: ${grant}` : '';
-    return failure('forbidden', `the store denied the config center access: ${error.message}${remedy}`);
+    return failure(
+      'forbidden',
+      `the store denied the config center access: ${error.message}; ${effect}${remedy}`,
+    );
   }
   const message = `${error.message}; ${effect}`;
   if (error.reason === 'NoSpace')
