@@ -88,7 +88,7 @@ export class PurgeSteps {
     // The record's time covers the audit entry.
     const purgeAt = this.clock.wall();
     const entry = audited(centerActor, event, purgeAt);
-    const record = op.put(purgedKey(object), encodeTombstone({ ...row, purgeAt }));
+    const record = op.put(purgedKey(object), encodeTombstone({ ...row, purgeAt, isPurging: false }));
     const ended = await this.commit(
       object,
       revision,
