@@ -26,7 +26,7 @@ export interface Users {
 
 /** Starts a real member with authentication. It holds the users and roles, and the center calls it as root. */
 export async function startUsers(): Promise<Users> {
-  const embedded = await startEmbedded();
+  const embedded = await startEmbedded({ options: { bcryptCost: '4' } });
   const runtime = { ...nodeRuntime, connect: () => embedded.connect() };
   const channel = new GrpcChannel({ target: { host: 'member', port: 2379 } }, runtime);
   const client = createClient({
@@ -43,23 +43,27 @@ export async function startUsers(): Promise<Users> {
       if (path === clusterSourcePaths.observe) return Buffer.from(JSON.stringify(await cluster.observe()));
       if (path === clusterSourcePaths.metrics) return Buffer.from(JSON.stringify(await cluster.metrics()));
       try {
-        return (await channel.unary(path, request, { timeoutMs: 60_000, metadata })).message;
+        const { message } = await channel.unary(path, request, { timeoutMs: 60_000, metadata });
+        // A real center's connection is privileged whether or not authentication is enabled.
+        if (path.endsWith('/AuthDisable')) metadata = {};
+        if (path.endsWith('/AuthEnable')) metadata = { token: await rootToken(member) };
+        return message;
       } catch (error) {
         throw error instanceof GrpcError ? failureOfCall(error) : error;
       }
     },
   };
   await createUsers(new StoreUsers(member, new StoreWriter(client, () => 0)));
-  const login = pb.AuthenticateRequest.encode({ name: 'root', password }).finish();
-  const { token } = pb.AuthenticateResponse.decode(
-    await member.call('/etcdserverpb.Auth/Authenticate', login),
-  );
-  metadata = { token };
   const close = async (): Promise<void> => {
     await Promise.all([client.close(), channel.close()]);
     await embedded.stop();
   };
   return { member, close };
+}
+
+async function rootToken(member: Member): Promise<string> {
+  const login = pb.AuthenticateRequest.encode({ name: 'root', password }).finish();
+  return pb.AuthenticateResponse.decode(await member.call('/etcdserverpb.Auth/Authenticate', login)).token;
 }
 
 async function createUsers(users: StoreUsers): Promise<void> {

@@ -13,7 +13,7 @@ import { createKeyringFile } from '../../apps/center/src/pipeline/keys/keyring-f
 import { MemberAccounts } from '../../apps/center/src/platform/member/accounts.js';
 import { type Member } from '../../apps/center/src/platform/runtime/runtime.js';
 import { openTestCenter, person, type TestCenter } from '../../apps/center/src/testing/test-center.js';
-import { WebhookReceiver } from '../../apps/center/src/testing/webhook-receiver.js';
+import { type ReceivedMessage, WebhookReceiver } from '../../apps/center/src/testing/webhook-receiver.js';
 import { type Example, type Request } from './example.js';
 
 export interface Response {
@@ -29,6 +29,16 @@ export const common = { env: 'prod', app: 'platform', namespace: 'common' };
 /** An environment in which releases need approval. */
 export const protectedEnv = 'regulated';
 
+const keyringName = 'master.keys';
+
+export interface WorldOptions {
+  readonly fake?: FakeConclave;
+  /** The center's client of `fake`, which closes with the world. Default: `World.store`. */
+  readonly client?: ConclaveClient;
+  /** Default: true. */
+  readonly hasIndex?: boolean;
+}
+
 /** A real center on a store in memory, whose clock moves only between steps. */
 export class World {
   private readonly logins = new Map<string, Headers>();
@@ -42,45 +52,35 @@ export class World {
     private readonly member: Member,
     readonly defects: readonly unknown[],
     private readonly folder: string,
-    private readonly clients = [store],
+    private readonly clients: ConclaveClient[],
   ) {}
 
-  static async open(member: Member): Promise<World> {
-    const fake = fakeConclave();
+  static async open(member: Member, worldOptions: WorldOptions = {}): Promise<World> {
+    const { fake = fakeConclave(), hasIndex = true } = worldOptions;
     const { clock } = fake;
     const store = fake.client();
+    const { client = store } = worldOptions;
     const defects: unknown[] = [];
     const onDefect = (error: unknown): void => void defects.push(error);
     const folder = mkdtempSync(join(tmpdir(), 'conclave-isolation-'));
-    const keyring = { file: join(folder, 'master.keys') };
+    const keyring = { file: join(folder, keyringName) };
     await createKeyringFile(keyring.file);
     const options = {
       wall: () => clock.wall(),
       clock,
       member,
-      index: join(folder, 'index.sqlite'),
+      ...(hasIndex ? { index: join(folder, 'index.sqlite') } : {}),
       keyring,
       onDefect,
     };
-    const center = await openTestCenter(store, options);
+    const center = await openTestCenter(client, options);
     await center.app.listen(0, '127.0.0.1');
-    const root = person('root');
-    const { catalogue, drafts, releases } = center;
-    for (const action of [
-      () => catalogue.createEnv(root, { name: 'dev' }),
-      () => catalogue.createEnv(root, { name: common.env }),
-      () => catalogue.createEnv(root, { name: protectedEnv }),
-      () =>
-        center.app.get(ProtectionService).set(new Principal('root', root.grants, true), protectedEnv, true),
-      () => catalogue.createApp(root, { name: common.app }),
-      () => catalogue.createNamespace(root, common.app, { name: common.namespace, isPublic: true }),
-      () => drafts.save(root, common, { content: 'region: north\n', seen: '0' }),
-      () => releases.release(root, { env: common.env, documents: [common] }),
-    ]) {
-      await action();
-      await fake.advance('1s');
-    }
-    return new World(fake, store, center, member, defects, folder);
+    await createCatalogue(center, fake);
+    return new World(fake, store, center, member, defects, folder, [...new Set([store, client])]);
+  }
+
+  get keyringFile(): string {
+    return join(this.folder, keyringName);
   }
 
   /** A client of the store, which closes with the world. */
@@ -93,6 +93,10 @@ export class World {
   async webhookUrl(): Promise<string> {
     this.receiver ??= await WebhookReceiver.start();
     return this.receiver.url;
+  }
+
+  get webhookMessages(): readonly ReceivedMessage[] {
+    return this.receiver?.messages ?? [];
   }
 
   /** The login with which a team sends a request. */
@@ -148,5 +152,23 @@ export class World {
     this.receiver?.close();
     await Promise.all(this.clients.map((client) => client.close()));
     rmSync(this.folder, { recursive: true });
+  }
+}
+
+async function createCatalogue(center: TestCenter, fake: FakeConclave): Promise<void> {
+  const root = person('root');
+  const { catalogue, drafts, releases } = center;
+  for (const action of [
+    () => catalogue.createEnv(root, { name: 'dev' }),
+    () => catalogue.createEnv(root, { name: common.env }),
+    () => catalogue.createEnv(root, { name: protectedEnv }),
+    () => center.app.get(ProtectionService).set(new Principal('root', root.grants, true), protectedEnv, true),
+    () => catalogue.createApp(root, { name: common.app }),
+    () => catalogue.createNamespace(root, common.app, { name: common.namespace, isPublic: true }),
+    () => drafts.save(root, common, { content: 'region: north\n', seen: '0' }),
+    () => releases.release(root, { env: common.env, documents: [common] }),
+  ]) {
+    await action();
+    await fake.advance('1s');
   }
 }
