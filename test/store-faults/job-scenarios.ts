@@ -1,0 +1,204 @@
+import { type JobName, type NamespaceState, type Rollout } from '@conclave/center-api';
+import { declaredRowKey, encodeDeclared, encodeInstance, instanceKey } from '@conclave/config-model';
+import { Purger } from '../../apps/center/src/editing/lifecycle/purger.js';
+import { RevisionTimes } from '../../apps/center/src/fleet/coordination/revision-times.js';
+import { LiveRows } from '../../apps/center/src/platform/store/live-rows.js';
+import { centerActor } from '../../apps/center/src/platform/audit-log/audit-entry.js';
+import { RolloutEndings } from '../../apps/center/src/release/rollout/rollout-endings.js';
+import { RolloutRows } from '../../apps/center/src/release/rollout/rollout-rows.js';
+import {
+  declareKeys,
+  startInstance,
+  startWebhookReceiver,
+  writePrivateLink,
+} from '../isolation/activities.js';
+import { type Activity, example, ns, root } from '../isolation/example.js';
+import { asRequest, type FaultyWorld, type Preparation, type Step } from './faulty-world.js';
+import { borrowed, createToken, releaseWithGrant } from './story.js';
+
+export interface JobScenario {
+  readonly title: string;
+  /** These steps run without a fault. */
+  readonly before: readonly Step[];
+  /** These steps make the work due. The fault does not affect their requests. */
+  readonly trigger: readonly Step[];
+  /** The simulated time that the work needs. */
+  readonly seconds: number;
+  /** For a job that does not write: the calls to deny. */
+  readonly denied?: readonly ('reads' | 'watches')[];
+  readonly hasIndex?: true;
+  /** Describes the part of the result that is not in the store. */
+  readonly observe?: (stage: FaultyWorld) => Promise<readonly string[]> | readonly string[];
+}
+
+const dayMs = 86_400_000;
+
+const edit = (value: number) => example(`PATCH ${ns}/draft`, () => ({ body: { set: { value } } }));
+const release = example('POST /releases', (t) => ({ body: { env: t.env, documents: [t.ref] } }));
+const createApp = example('POST /apps', (t) => ({ body: { name: t.app } }));
+const released = [
+  createApp,
+  example('POST /apps/{app}/namespaces', (t) => ({ body: { name: t.namespace } })),
+  edit(1),
+  release,
+];
+const withInstance = [...released, startInstance('0'), edit(2)];
+
+const startRollout = example('POST /rollouts', (t) => ({
+  body: { env: t.env, documents: [t.ref], plan: { steps: ['1', '100%'], bakeMs: 1_000 } },
+}));
+const startTrial = example('POST /trials', (t) => ({
+  body: { env: t.env, app: t.app, instance: `${t.instance}0`, documents: [t.ref] },
+}));
+
+/** The route would also restore the draft. As a request, this step gets no fault. */
+const abortRollout: Preparation = {
+  title: 'make the first step of an abort',
+  prepare: ({ world: { center }, team }) =>
+    asRequest(async () => {
+      const { env, id } = team.last<Rollout>(startRollout.route)!;
+      const stored = await center.app.get(RolloutRows).get({ env, id });
+      await center.app.get(RolloutEndings).abort(stored!, { code: 'user' }, centerActor);
+    }),
+};
+
+function wait(seconds: number): Preparation {
+  return { title: `wait ${seconds} s`, prepare: (stage) => stage.advance(seconds * 1_000) };
+}
+
+const skipMonth: Preparation = {
+  title: 'skip 31 days',
+  prepare: ({ memory }) => memory.clock.jumpWall(31 * dayMs),
+};
+
+const startNewBuild: Activity = {
+  title: 'start an instance of a new build',
+  run: async ({ store, fake }, { env, app, instance }) => {
+    const declared = encodeDeclared({ reportedAt: fake.clock.wall(), namespaces: new Map() });
+    await store.kv.put(declaredRowKey(env, app, 'new-build'), declared);
+    const report = { sdk: '1', labels: {}, address: undefined, namespaces: new Map(), build: 'new-build' };
+    await store.kv.put(instanceKey({ env, app, instance }), encodeInstance(report));
+  },
+};
+
+const removeLink = [
+  example(`GET ${ns}`, (t) => ({ params: borrowed(t) })),
+  example(`PUT ${ns}/draft`, (t) => ({
+    params: borrowed(t),
+    body: {
+      content: 'own: 1\n',
+      extends: [],
+      seen: t.last<NamespaceState>(`GET ${ns}`)?.draft?.revision ?? '0',
+    },
+  })),
+  example('POST /releases', (t) => ({ body: { env: t.env, documents: [borrowed(t)] } })),
+];
+
+const writing = {
+  rollouts: [
+    { title: 'promote a healthy rollout', before: withInstance, trigger: [startRollout], seconds: 15 },
+  ],
+  'draft-restore': [
+    {
+      title: 'return the content of an aborted rollout',
+      before: [...released, edit(2), startRollout],
+      trigger: [abortRollout],
+      seconds: 1,
+    },
+  ],
+  trials: [
+    {
+      title: 'end a trial after a release',
+      before: [...withInstance, startTrial],
+      trigger: [release],
+      seconds: 1,
+    },
+    {
+      title: 'end a trial after its time',
+      before: [...withInstance, startTrial, wait(595)],
+      trigger: [],
+      seconds: 6,
+    },
+  ],
+  webhooks: [
+    {
+      title: 'deliver a release',
+      before: [...released, edit(2), startWebhookReceiver],
+      trigger: [
+        example('POST /webhooks', (t) => ({ body: { name: 'hook', url: t.webhookUrl } }), root),
+        release,
+      ],
+      seconds: 2,
+      observe: ({ world }) => world.webhookMessages.map(({ payload }) => `delivered ${payload.type}`),
+    },
+  ],
+  purge: [
+    {
+      title: 'purge an app with its token',
+      before: [...released, createToken, example('DELETE /apps/{app}')],
+      trigger: [
+        skipMonth,
+        { title: 'start a pass', prepare: ({ world }) => void world.center.app.get(Purger).run() },
+      ],
+      seconds: 1,
+    },
+  ],
+  'token-grants': [
+    {
+      title: 'revoke an unused grant',
+      before: [createApp, createToken, ...releaseWithGrant, ...removeLink],
+      trigger: [],
+      seconds: 90,
+    },
+  ],
+  'build-retention': [
+    {
+      title: 'delete an old build',
+      before: [...released, declareKeys, skipMonth],
+      trigger: [startNewBuild],
+      seconds: 1,
+    },
+  ],
+} satisfies Partial<Record<JobName, readonly JobScenario[]>>;
+
+const foreignRelease = { before: [], trigger: [writePrivateLink], seconds: 6 };
+
+/** The type makes a new job need a scenario. */
+export const jobScenarios: Readonly<Record<JobName, readonly JobScenario[]>> = {
+  ...writing,
+  'search-index': [
+    {
+      ...foreignRelease,
+      title: 'index a release',
+      denied: ['reads', 'watches'],
+      hasIndex: true,
+      observe: async ({ world, team }) => {
+        const request = { method: 'GET', url: `/api/v1/search?text=${team.name}`, body: {} } as const;
+        const { body } = await world.send(await world.login('root'), request);
+        return JSON.stringify(body).match(/"old"/g) ?? [];
+      },
+    },
+  ],
+  'revision-samples': [
+    {
+      ...foreignRelease,
+      title: 'sample the revision',
+      denied: ['reads'],
+      observe: ({ world, memory }) =>
+        world.center.app.get(RevisionTimes).samples.at(-1)?.revision === memory.store.revision
+          ? ['sampled']
+          : [],
+    },
+  ],
+  watches: [
+    {
+      ...foreignRelease,
+      title: 'follow a release',
+      denied: ['reads', 'watches'],
+      observe: async ({ world, team }) => {
+        const { entries } = await world.center.app.get(LiveRows).view('config');
+        return [...entries.keys()].filter((key) => key.includes(team.name));
+      },
+    },
+  ],
+};
