@@ -106,8 +106,13 @@ export class TokenService {
   async delete(principal: Principal, name: string): Promise<void> {
     principal.checkAdministrator();
     const place = await this.existingPlace(name);
-    await this.remove(name);
-    await this.writer.recordApplied(principal.actor, { action: 'token-deleted', ...place, subject: name });
+    await this.users.deleteUser(name);
+    try {
+      await this.users.deleteRole(name);
+    } finally {
+      // Without its user the token is revoked, and a second request would not find it.
+      await this.writer.recordApplied(principal.actor, { action: 'token-deleted', ...place, subject: name });
+    }
   }
 
   private async existingPlace(name: string): Promise<AppPlace> {
