@@ -213,3 +213,18 @@ describe('an interrupted write', () => {
     expect(ids).toHaveLength(1);
   });
 });
+
+describe('a full store', () => {
+  const full = json({ code: 'invalid', reason: 'store-full', message: 'no space' }, 400);
+
+  it('does not prevent a revocation, which is sent again without an ID', async () => {
+    const { center, ids, paths } = scripted(full, json({}));
+    await center.deleteAppToken('shop@prod/abc');
+    expect([ids.length, paths.length]).toEqual([1, 2]);
+  });
+
+  it('rejects any other write', async () => {
+    const { center } = scripted(full, json({}));
+    await expect(center.createEnv({ name: 'dev' })).rejects.toMatchObject({ reason: 'store-full' });
+  });
+});

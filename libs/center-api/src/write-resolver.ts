@@ -35,6 +35,13 @@ export function isResolvable(request: CenterRequest): boolean {
   return isWrite(request) && !identityPaths.test(request.path);
 }
 
+function isRevocation({ method, path }: CenterRequest): boolean {
+  return (
+    (method === 'DELETE' && /^\/(tokens|users)\//.test(path)) ||
+    /^\/(session|users\/[^/]+)\/password$/.test(path)
+  );
+}
+
 export function outcomeRequest(id: string): CenterRequest {
   return { method: 'POST', path: `/requests/${encodeURIComponent(id)}/outcome`, body: {} };
 }
@@ -64,7 +71,10 @@ export class WriteResolver {
         this.transport.send<T>(request, { id, signal }),
       );
     } catch (cause) {
-      if (!(cause instanceof CenterError) || cause.code !== 'unknown-outcome') throw cause;
+      if (!(cause instanceof CenterError)) throw cause;
+      // A full store has no room for the record of an ID, which must not keep anyone's access alive.
+      if (cause.reason === 'store-full' && isRevocation(request)) return this.transport.send<T>(request);
+      if (cause.code !== 'unknown-outcome') throw cause;
       return this.recover(request, { id, sentAt, cause }, sends - 1);
     }
   }
