@@ -3,11 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { requestIdHeader, type RequestOutcome } from '@conclave/center-api';
 import { bodyBytesMax } from '../../apps/center/src/application/body-limit.js';
 import { type Member } from '../../apps/center/src/platform/runtime/runtime.js';
-import {
-  openRequest,
-  receiptKey,
-  type RequestReceipts,
-} from '../../apps/center/src/platform/store/request-receipts.js';
+import { openRequest, type RequestReceipts } from '../../apps/center/src/platform/store/request-receipts.js';
 import { StoreWriter } from '../../apps/center/src/platform/store/store-writer.js';
 import { type Example } from '../isolation/example.js';
 import { password } from '../isolation/users.js';
@@ -148,8 +144,7 @@ export class RouteRun {
     const { stage } = this;
     const { isEnabled } = await stage.users.read();
     const user = isEnabled ? stage.userOf(example) : undefined;
-    if (isEnabled && example.access === 'anonymous')
-      return [await this.writer.cancel(receiptKey(undefined, id))];
+    if (isEnabled && example.access === 'anonymous') return [await this.writer.cancel(undefined, id)];
     // The request may have ended its session, and a new one would be an effect.
     const login =
       example.isAboutLogin || example.isReview
@@ -161,7 +156,7 @@ export class RouteRun {
       body: {},
     });
     if (status !== 200) throw new Error(`the outcome route failed: ${JSON.stringify(body)}`);
-    return [body as RequestOutcome, await this.writer.cancel(receiptKey(user, id))];
+    return [body as RequestOutcome, await this.writer.cancel(user, id)];
   }
 
   private get writer(): StoreWriter {

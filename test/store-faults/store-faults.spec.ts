@@ -10,7 +10,7 @@ import { jobScenarios } from './job-scenarios.js';
 import { isFull, type Report, seeded } from './matrix.js';
 import { jobThatSwallows, routePlants } from './planted-bugs.js';
 import { RouteRun } from './route-run.js';
-import { knownViolations, routesWithoutWrites, story } from './story.js';
+import { routesWithoutWrites, story } from './story.js';
 
 const isWriteRoute = (route: string): boolean => !route.startsWith('GET ');
 
@@ -81,14 +81,8 @@ describe('a write request under faults of the store', () => {
   });
   afterAll(() => run.stage.world.close());
 
-  it.for(steps)('%s (step %i) completes once or shows an error', async ([route, at]) => {
-    const known = knownViolations.get(story[at]);
-    const violations = counted(await run.check(at, isFull || known !== undefined));
-    const unknown = violations.filter((each) => known === undefined || !each.includes(known));
-    expect(unknown.join('\n')).toBe('');
-    expect(violations.length > 0, `${route} is fixed; remove it from knownViolations`).toBe(
-      known !== undefined,
-    );
+  it.for(steps)('%s (step %i) completes once or shows an error', async ([, at]) => {
+    expect(counted(await run.check(at, isFull)).join('\n')).toBe('');
   });
 
   it('reaches a write on every route of the OpenAPI document, except those listed without writes', async () => {

@@ -64,13 +64,6 @@ const masterKeyRotation: readonly Step[] = [
   example('POST /keyring/rewrap', none, root),
 ];
 
-const enableAuthentication = example('POST /securing', () => ({ body: { mayShutOut: 100 } }));
-
-/** Faults of the center that need a change of its design. Each must still occur, and README.md describes it. */
-export const knownViolations: ReadonlyMap<Step, string> = new Map([
-  [enableAuthentication, 'its outcome is not-applied, but it had an effect'],
-]);
-
 /** Comes last, because it replaces the administrator. */
 const securing: readonly Step[] = [
   {
@@ -81,7 +74,7 @@ const securing: readonly Step[] = [
     },
   },
   example('POST /securing/administrator', () => ({ body: { password } })),
-  enableAuthentication,
+  example('POST /securing', () => ({ body: { mayShutOut: 100 } })),
 ];
 
 /** The isolation test's story, then variants of the requests that write nothing there, or take a shorter path. */

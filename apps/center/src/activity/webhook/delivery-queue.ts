@@ -2,7 +2,7 @@ import { type WebhookPayload } from '@conclave/center-api';
 import { compare, op } from '@conclave/client';
 import { type Term } from '../../platform/jobs/job.js';
 import { type CenterClock, type StoreClient } from '../../platform/runtime/runtime.js';
-import { StoreWriter } from '../../platform/store/store-writer.js';
+import { type StoreWriter } from '../../platform/store/store-writer.js';
 import { type AuditFeed, type FeedPage } from './audit-feed.js';
 import { filtered, messageOf } from './payload.js';
 import { retryDelayMs } from './retry-policy.js';

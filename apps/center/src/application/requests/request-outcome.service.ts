@@ -15,9 +15,8 @@ export class RequestOutcomeService {
 
   /** Waits for a request that runs in this center. Any other one is cancelled, so that the outcome is final. */
   async resolve(principal: Principal, id: string): Promise<RequestOutcome> {
-    const key = receiptKey(principal.user, id);
-    const kept = await this.responses.get(key);
+    const kept = await this.responses.get(receiptKey(principal.user, id));
     const isUnknown = kept?.state === 'failed' && kept.failure.code === 'unknown-outcome';
-    return kept === undefined || isUnknown ? this.writer.cancel(key) : kept;
+    return kept === undefined || isUnknown ? this.writer.cancel(principal.user, id) : kept;
   }
 }

@@ -2,6 +2,7 @@ import { authorHeader, requestIdHeader } from '@conclave/center-api';
 import { UnavailableError } from '@conclave/client';
 import { fakeConclave } from '@conclave/client/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { receiptKey, requestProgress } from '../../platform/store/request-receipts.js';
 import { type Interception, interceptWrites } from '../../testing/intercepted-writes.js';
 import { openTestCenter, person, userWith } from '../../testing/test-center.js';
 import { RequestOutcomeService } from './request-outcome.service.js';
@@ -65,10 +66,20 @@ describe('the outcome of a request', () => {
   });
 
   it('is hidden from other users', async () => {
+    const { first } = await twoCenters();
+    const { app, catalogue } = first.center;
+    const progress = { key: receiptKey('Ann', id), actions: [], hasWritten: false, isOver: false };
+    await requestProgress.run(progress, () => catalogue.createEnv(ann, { name: 'dev' }));
+    const stateFor = async (user: string) =>
+      (await app.get(RequestOutcomeService).resolve(userWith(user), id)).state;
+    expect([await stateFor('Bob'), await stateFor('Ann')]).toEqual(['not-applied', 'interrupted']);
+  });
+
+  it('is known after a login if it was sent without one, but its response is not', async () => {
     const { first, rollBack } = await twoCenters();
     await rollBack();
-    const service = first.center.app.get(RequestOutcomeService);
-    expect(await service.resolve(userWith('other'), id)).toEqual({ state: 'not-applied' });
+    const outcome = await first.center.app.get(RequestOutcomeService).resolve(userWith('root'), id);
+    expect(outcome).toMatchObject({ state: 'interrupted', actions: [{ action: 'rolled-back' }] });
   });
 
   it('expires, and its lease does not break later requests', async () => {

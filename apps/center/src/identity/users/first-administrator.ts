@@ -2,7 +2,7 @@ import { createHash, randomBytes, timingSafeEqual } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { CenterError } from '@conclave/center-api';
 import { compare, type ConclaveClient, op } from '@conclave/client';
-import { StoreWriter } from '../../platform/store/store-writer.js';
+import { type StoreWriter } from '../../platform/store/store-writer.js';
 import { readLink } from './link-file.js';
 
 /** Present while somebody uses a link. */

@@ -1,6 +1,5 @@
 import { Buffer } from 'node:buffer';
 import { authpb, etcdserverpb as pb } from '@conclave/protocol';
-import { of } from 'rxjs';
 import { type Member } from '../runtime/runtime.js';
 import { isRejection } from '../store/store-errors.js';
 

@@ -72,9 +72,10 @@ export class RequestReceipts {
     return [compare.missing(cancellationKey(key)), op.put(key, row, { lease: await this.lease() })];
   }
 
-  /** The write that cancels a request. Commit it before {@link read}. */
-  async cancellation(key: string): Promise<Operation> {
-    return op.put(cancellationKey(key), '', { lease: await this.lease() });
+  /** The writes that cancel requests. Commit them before {@link read}. */
+  async cancellations(keys: readonly string[]): Promise<readonly Operation[]> {
+    const lease = await this.lease();
+    return keys.map((key) => op.put(cancellationKey(key), '', { lease }));
   }
 
   async read(key: string): Promise<RequestOutcome> {

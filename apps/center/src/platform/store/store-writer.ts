@@ -4,8 +4,14 @@ import { type Comparison, type ConclaveClient, op, type Operation, type Revision
 import { type Actor } from '@conclave/config-model';
 import { audited, auditRow, type AuditWrite } from '../audit-log/audit-entry.js';
 import { type AuditEvent } from '../audit-log/audit-events.js';
-import { appliedAction, cancellationKey, openRequest, RequestReceipts } from './request-receipts.js';
-import { ContentionError, isRejection, tolerate } from './store-errors.js';
+import {
+  appliedAction,
+  cancellationKey,
+  openRequest,
+  receiptKey,
+  RequestReceipts,
+} from './request-receipts.js';
+import { ContentionError, isRejection } from './store-errors.js';
 import { applyOnce, bytesOfPuts } from './transaction.js';
 
 export type Write = Operation | AuditWrite;
@@ -100,14 +106,16 @@ export class StoreWriter {
 
   /** Precedes a change that cannot be part of a transaction, so that the request never counts as not applied. */
   async announce(): Promise<void> {
-    // A full store must not prevent revoking a token or a role.
-    if (openRequest()?.key !== undefined) await this.write().catch(tolerate('NoSpace'));
+    if (openRequest()?.key !== undefined) await this.write();
   }
 
   /** Stops a request from writing, wherever it runs, and returns what it has done. */
-  async cancel(receipt: string): Promise<RequestOutcome> {
-    await this.withReceiptLease(async () => this.write(await this.receipts.cancellation(receipt)));
-    return this.receipts.read(receipt);
+  async cancel(user: string | undefined, id: string): Promise<RequestOutcome> {
+    // The request may have been sent without a login, and have enabled authentication.
+    const keys = [...new Set([user, undefined])].map((sender) => receiptKey(sender, id));
+    await this.withReceiptLease(async () => this.write(...(await this.receipts.cancellations(keys))));
+    const outcomes = await Promise.all(keys.map((key) => this.receipts.read(key)));
+    return outcomes.find(({ state }) => state !== 'not-applied') ?? { state: 'not-applied' };
   }
 
   private async checkNotCancelled(receipt: string): Promise<undefined> {

@@ -18,7 +18,7 @@ import {
 import { type InForce } from '../../pipeline/publishing/in-force.js';
 import { type DocumentToRelease, ReleaseRefusedError } from '../../pipeline/publishing/release-request.js';
 import { audited, type AuditWrite } from '../../platform/audit-log/audit-entry.js';
-import { StoreWriter } from '../../platform/store/store-writer.js';
+import { type StoreWriter } from '../../platform/store/store-writer.js';
 
 /** Higher than the priority of every other rule. */
 const trialPriority = Number.MAX_SAFE_INTEGER;
