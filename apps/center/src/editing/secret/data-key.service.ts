@@ -28,7 +28,7 @@ import { isSharedWith } from '../../platform/namespace/sharing.js';
 import { readNamespace, releasesPrefix } from '../../platform/namespace/stored-namespace.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
-import { DraftService } from '../draft/draft.service.js';
+import { DraftService, problemOf } from '../draft/draft.service.js';
 import { entriesUnder } from './entries-under.js';
 
 /** The keys that encrypt a namespace's values, and the apps that receive them. */
@@ -63,6 +63,7 @@ export class DataKeyService {
 
   async rotate(principal: Principal, id: NamespaceId): Promise<RotatedDataKey> {
     principal.check('admin', [id]);
+    await this.checkReencryptable(principal, id);
     const operations = [audited(principal.actor, { action: 'key-rotated', ...id })];
     await this.writer.retry('the keys', async () =>
       this.keys.change(await this.existing(principal, id), { addsKey: true, operations }),
@@ -115,6 +116,7 @@ export class DataKeyService {
 
   async removeReader(principal: Principal, id: NamespaceId, app: string): Promise<RotatedDataKey> {
     principal.check('admin', [id]);
+    await this.checkReencryptable(principal, id);
     await this.writer.retry('the keys', async () => {
       const stored = await this.existing(principal, id);
       if (!stored.readers.includes(app)) {
@@ -130,6 +132,20 @@ export class DataKeyService {
     });
     await this.writer.recordApplied(principal.actor, { action: 'key-reader-removed', ...id, subject: app });
     return this.reencrypt(principal, id);
+  }
+
+  /** The new key is added before the draft is rewritten, so an invalid draft must be found first. */
+  private async checkReencryptable(principal: Principal, id: NamespaceId): Promise<void> {
+    await this.existing(principal, id);
+    const stored = await readNamespace(this.client, id);
+    const problem = stored.draft && problemOf(stored.draft.row);
+    if (
+      problem === undefined ||
+      secretsOf(stored.draft?.row).length + secretsOf(currentText(stored)).length === 0
+    )
+      return;
+    const message = `the draft is invalid (${problem}); nothing was changed; correct or discard it first`;
+    throw new CenterError({ code: 'invalid', message });
   }
 
   private async reencrypt(principal: Principal, id: NamespaceId): Promise<RotatedDataKey> {

@@ -4,10 +4,10 @@ import { fileCache } from '@conclave/client';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { KeyReaders } from '../../pipeline/keys/key-readers.js';
 import { KeyStore } from '../../pipeline/keys/key-store.js';
-import { PurgeSteps } from '../lifecycle/purge-steps.js';
-import { DeletionService } from '../lifecycle/deletion.service.js';
 import { Tombstones } from '../../platform/store/tombstones.js';
 import { billing, pay, root, SecretWorld, shared } from '../../testing/secret-world.js';
+import { DeletionService } from '../lifecycle/deletion.service.js';
+import { PurgeSteps } from '../lifecycle/purge-steps.js';
 import { KeyringService } from './keyring.service.js';
 import { SecretService } from './secret.service.js';
 
@@ -43,6 +43,12 @@ it.each(['rollback', 'trial'])('a key rotation during the checks of a %s is not 
   await world.conclave.advance('2s');
   expect(await dataKeyIds()).toHaveLength(2);
   expect(pod.value('p')).toBe(kind === 'rollback' ? 'private' : 'second');
+});
+
+it('a rotation that an invalid draft prevents adds no key', async () => {
+  await world.save(billing, 'hosts: [unclosed\n');
+  await expect(world.dataKeys.rotate(root, billing)).rejects.toThrow('nothing was changed');
+  expect(await dataKeyIds()).toHaveLength(1);
 });
 
 describe('the master keyring', () => {
