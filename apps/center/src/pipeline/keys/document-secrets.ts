@@ -70,6 +70,30 @@ export class DocumentSecrets {
     return (await this.forEncrypting(stored.id)).protect(former, secrets);
   }
 
+  /**
+   * The content of `edited`, with the ciphertext of `base` wherever a key rotation is their only difference and
+   * `other` has changed the secret. A merge would otherwise take the rotation for a competing edit.
+   */
+  async withoutRotation(
+    id: NamespaceId,
+    base: DocumentText,
+    edited: DocumentText,
+    other: DocumentText,
+  ): Promise<string> {
+    const replaced = newSecrets(base, other);
+    const pairs = newSecrets(edited, base).flatMap((secret) =>
+      replaced.filter(({ path }) => path === secret.path).map((before) => [before, secret] as const),
+    );
+    if (pairs.length === 0) return edited.content;
+    const cipher = await this.forDecrypting(id);
+    return pairs
+      .filter(
+        ([before, after]) =>
+          cipher.decrypt(before) !== undefined && cipher.decrypt(before) === cipher.decrypt(after),
+      )
+      .reduce((content, [before, after]) => content.replaceAll(after.text, before.text), edited.content);
+  }
+
   /** Encrypts for the target the secrets that a document has from the source's current release. */
   async copied(
     principal: Principal,

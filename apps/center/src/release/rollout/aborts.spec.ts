@@ -61,7 +61,15 @@ describe('an abort', () => {
     const rollout = await world.rollOut(gray);
     await save(`version: 1\n${large('new', 450)}`);
     const { documents } = await world.any.rollouts.abort(ann, rollout);
-    expect(documents[0].frozen?.problem).toContain('too large');
+    expect(documents[0].frozen?.problem).toContain('newer draft it is too large');
+    await world.whileTimePasses(
+      world.any.center.releases.release(ann, { env: 'prod', documents: [billing] }),
+    );
+    await world.conclave.advance('1s');
+    expect((await frozenOf(rollout))[0]?.problem).toContain('current release it is too large');
+    await world.whileTimePasses(world.any.center.rollbacks.rollback(ann, billing));
+    await world.conclave.advance('1s');
+    expect((await draftOf())?.content).toContain('old0:');
   });
 
   it('keeps blocked content beyond the retention of results', async () => {

@@ -29,10 +29,10 @@ export class DraftRestorer implements OnModuleInit {
     });
   }
 
-  /** Emits `<env>/<id>` of the ended rollouts with frozen content, and again when a draft or a deletion changes. */
+  /** Emits `<env>/<id>` of the ended rollouts with frozen content, and again when a draft, release or deletion changes. */
   private ended$(): Observable<readonly string[]> {
     const frozen$ = this.client.watch.state(frozenRoot, { codec: { decode: () => true } });
-    const obstacles = [this.rows.views$('drafts'), this.rows.views$('catalogue')];
+    const obstacles = (['drafts', 'config', 'catalogue'] as const).map((family) => this.rows.views$(family));
     return combineLatest([frozen$, this.rollouts.active$, ...obstacles]).pipe(
       map(([frozen, active]) => {
         const names = [...frozen.entries.keys()].map((key) =>

@@ -10,7 +10,9 @@ import {
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { LRUCache } from 'lru-cache';
-import { notDeleted } from '../../platform/namespace/deleted.js';
+import { DocumentSecrets } from '../../pipeline/keys/document-secrets.js';
+import { isSecretsDisabled } from '../../pipeline/keys/master-keyring.js';
+import { checkNotDeleted, notDeleted } from '../../platform/namespace/deleted.js';
 import { frozenPrefixOf } from '../../platform/namespace/frozen-keys.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
@@ -23,8 +25,14 @@ interface Pending {
   readonly at: number;
   readonly id: NamespaceId;
   readonly entry: Entry;
-  /** Its name may have a new owner, who must not get the content. */
-  readonly isPurged: boolean;
+  /** From one view of the catalogue. A purged name may have a new owner, who must not get the content. */
+  readonly namespace: 'present' | 'deleted' | 'purged';
+}
+
+interface ReadRow {
+  readonly key: string;
+  readonly revision: bigint;
+  readonly text: string | undefined;
 }
 
 /**
@@ -34,13 +42,14 @@ interface Pending {
  */
 @Injectable()
 export class FrozenDrafts {
-  /** By the revisions of both drafts. Every poll and every edit of any draft would otherwise repeat the merge. */
+  /** By the revisions of both drafts and the release. Every poll and every edit of any draft would otherwise repeat the merge. */
   private readonly problems = new LRUCache<string, string>({ max: 1_000 });
 
   constructor(
     private readonly client: StoreClient,
     private readonly writer: StoreWriter,
     private readonly tombstones: Tombstones,
+    private readonly secrets: DocumentSecrets,
   ) {}
 
   /** One entry per document; undefined after it has been released or restored. */
@@ -58,45 +67,73 @@ export class FrozenDrafts {
   /** What an aborted rollout has not returned yet, by the index of the document. */
   async shown(row: RolloutRow): Promise<ReadonlyMap<number, FrozenDraft>> {
     const shown = new Map<number, FrozenDraft>();
-    for (const { at, id, entry, isPurged } of await this.pending(row)) {
-      if (isPurged) continue;
+    for (const { at, id, entry, namespace } of await this.pending(row)) {
+      if (namespace === 'purged') continue;
       const { format, content } = decodeDraft(entry.text);
-      const restoration = await this.restoration(id, entry, await this.client.kv.get(draftKey(id)));
-      shown.set(at, { format, content, ...('problem' in restoration ? restoration : {}) });
+      const restoration =
+        namespace === 'deleted'
+          ? { problem: 'its namespace is deleted; restore it' }
+          : await this.restoration(id, await this.read(id, entry.key));
+      shown.set(at, {
+        format,
+        content,
+        ...(restoration !== undefined && 'problem' in restoration ? restoration : {}),
+      });
     }
     return shown;
   }
 
   /** The second step of an abort: one commit per document. A document that cannot return yet stays frozen. */
   async restore(row: RolloutRow): Promise<void> {
-    for (const { id, entry, isPurged } of await this.pending(row)) {
-      if (isPurged) await this.writer.write(op.delete(entry.key));
-      else await this.writer.retry('the draft', () => this.moveBack(id, entry.key));
+    for (const { id, entry, namespace } of await this.pending(row)) {
+      if (namespace === 'purged') await this.writer.write(op.delete(entry.key));
+      if (namespace === 'present') await this.writer.retry('the draft', () => this.moveBack(id, entry.key));
     }
   }
 
   private async moveBack(id: NamespaceId, frozenKey: string): Promise<unknown> {
-    const keys = [frozenKey, draftKey(id), currentKey(id)];
-    const entries = await Promise.all(keys.map((key) => this.client.kv.get(key)));
-    const [frozen, newer] = entries;
-    const restoration = frozen && (await this.restoration(id, frozen, newer));
-    if (restoration === null || 'problem' in restoration) return true;
-    const unchanged = keys.map((key, at) => compare.modRevision(key).equals(entries[at]?.modRevision ?? 0n));
+    await checkNotDeleted(this.client, [id]);
+    const rows = await this.read(id, frozenKey);
+    const restoration = await this.restoration(id, rows);
+    if (restoration === undefined || 'problem' in restoration) return true;
+    const unchanged = rows.map(({ key, revision }) => compare.modRevision(key).equals(revision));
     return this.writer.commit(
       [...unchanged, ...notDeleted(id)],
       [op.delete(frozenKey), op.put(draftKey(id), encodeDraft(restoration.draft))],
     );
   }
 
-  private async restoration(id: NamespaceId, frozen: Entry, newer: Entry | null): Promise<Restoration> {
-    if ((await this.tombstones.read()).hides(id)) return { problem: 'its namespace is deleted; restore it' };
-    const pair = `${frozen.key} ${frozen.modRevision} ${newer?.modRevision}`;
-    const problem = this.problems.get(pair);
+  /** The frozen row, the draft and the current release. */
+  private read(id: NamespaceId, frozenKey: string): Promise<readonly ReadRow[]> {
+    const rows = [frozenKey, draftKey(id), currentKey(id)].map(async (key) => {
+      const entry = await this.client.kv.get(key);
+      return { key, revision: entry?.modRevision ?? 0n, text: entry?.text };
+    });
+    return Promise.all(rows);
+  }
+
+  /** Undefined when the content has already returned. */
+  private async restoration(id: NamespaceId, rows: readonly ReadRow[]): Promise<Restoration | undefined> {
+    const version = rows.map(({ key, revision }) => `${key}@${revision}`).join();
+    const problem = this.problems.get(version);
     if (problem !== undefined) return { problem };
-    const draft = newer === null ? undefined : decodeDraft(newer.text);
-    const restoration = await restoredDraft(this.client, id, decodeDraft(frozen.text), draft);
-    if ('problem' in restoration) this.problems.set(pair, restoration.problem);
-    return restoration;
+    const [frozen, newer] = rows
+      .slice(0, 2)
+      .map(({ text }) => (text === undefined ? undefined : decodeDraft(text)));
+    if (frozen === undefined) return undefined;
+    try {
+      const restoration = await restoredDraft(
+        { client: this.client, secrets: this.secrets },
+        id,
+        frozen,
+        newer,
+      );
+      if ('problem' in restoration) this.problems.set(version, restoration.problem);
+      return restoration;
+    } catch (error) {
+      if (!isSecretsDisabled(error)) throw error;
+      return { problem: 'merging its secrets needs the keyring; repair it, then abort the rollout again' };
+    }
   }
 
   private async pending(row: RolloutRow): Promise<readonly Pending[]> {
@@ -105,9 +142,9 @@ export class FrozenDrafts {
     const deletions = await this.tombstones.read();
     return namespacesOf(row).flatMap((id, at) => {
       const entry = entries[at];
-      return entry === undefined
-        ? []
-        : [{ at, id, entry, isPurged: deletions.lastPurge(id) > row.startedAt }];
+      const state = deletions.hides(id) ? 'deleted' : 'present';
+      const namespace = deletions.lastPurge(id) > row.startedAt ? 'purged' : state;
+      return entry === undefined ? [] : [{ at, id, entry, namespace }];
     });
   }
 

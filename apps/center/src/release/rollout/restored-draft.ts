@@ -13,38 +13,50 @@ import {
   mergeDrafts,
   type NamespaceId,
 } from '@conclave/config-model';
+import { problemOf } from '../../editing/draft/draft.service.js';
 import { sameExtends } from '../../editing/draft/effective-draft.js';
+import { type DocumentSecrets } from '../../pipeline/keys/document-secrets.js';
 import { readRelease } from '../../platform/namespace/stored-namespace.js';
 import { type StoreClient } from '../../platform/runtime/runtime.js';
 
 /** The draft that results from restoring frozen content, or the reason why there is none yet. */
 export type Restoration = { readonly draft: DraftRow } | { readonly problem: string };
 
+export interface RestoreContext {
+  readonly client: Pick<StoreClient, 'kv'>;
+  readonly secrets: DocumentSecrets;
+}
+
 /**
  * Combines an aborted rollout's content with the draft that users have started meanwhile. Where they overlap, a
- * newer edit or release takes precedence. If they cannot be merged, neither is dropped.
+ * newer edit or release takes precedence, but a key rotation does not. If they cannot be merged, neither is dropped.
  */
 export async function restoredDraft(
-  client: Pick<StoreClient, 'kv'>,
+  context: RestoreContext,
   id: NamespaceId,
   aborted: DraftRow,
   newer: DraftRow | undefined,
 ): Promise<Restoration> {
-  const frozen = await rebased(client, id, aborted);
-  if (newer === undefined) return { draft: frozen };
-  const draft = await merged(client, id, frozen, newer);
+  if (newer !== undefined && problemOf(newer) !== undefined)
+    return { problem: 'the newer draft has a syntax error; correct or discard that draft' };
+  const frozen = await rebased(context, id, aborted);
+  const draft = newer === undefined ? frozen : await merged(context, id, frozen, newer);
   if (draft === undefined)
-    return { problem: 'the newer draft cannot be merged with it; correct, release or discard that draft' };
+    return { problem: 'the newer draft has another format or base release; release or discard that draft' };
   const row = { key: draftKey(id), value: encodeDraft(draft) };
-  const fits = byteLength(draft.content) <= documentBytesMax && bytesOf([row]) <= draftBytesMax;
-  return fits
-    ? { draft }
+  if (draft === aborted || (byteLength(draft.content) <= documentBytesMax && bytesOf([row]) <= draftBytesMax))
+    return { draft };
+  return newer === undefined
+    ? {
+        problem:
+          'together with the current release it is too large; release a shorter document, or roll back',
+      }
     : { problem: 'together with the newer draft it is too large; shorten or discard that draft' };
 }
 
 /** Without this, the draft would keep its own value at a path that a hotfix changed, and the next release would undo the hotfix. */
 async function rebased(
-  client: Pick<StoreClient, 'kv'>,
+  { client, secrets }: RestoreContext,
   id: NamespaceId,
   frozen: DraftRow,
 ): Promise<DraftRow> {
@@ -54,7 +66,8 @@ async function rebased(
   const [base, current] = await Promise.all([baseOf(client, id, frozen), readRelease(client, id, basedOn)]);
   if (base === undefined || current?.format !== frozen.format) return frozen;
   try {
-    const { content, conflicts } = mergeDrafts(base, current, frozen);
+    const released = { ...current, content: await secrets.withoutRotation(id, base, current, frozen) };
+    const { content, conflicts } = mergeDrafts(base, released, frozen);
     const dropped = new Set(conflicts.map(({ path }) => path));
     const changes = new Map([...frozen.changes].filter(([path]) => !dropped.has(path)));
     const bases = sameExtends(current, base) ? frozen.extends : current.extends;
@@ -76,7 +89,7 @@ async function baseOf(
 }
 
 async function merged(
-  client: Pick<StoreClient, 'kv'>,
+  { client, secrets }: RestoreContext,
   id: NamespaceId,
   frozen: DraftRow,
   newer: DraftRow,
@@ -84,9 +97,10 @@ async function merged(
   const base = await baseOf(client, id, frozen);
   if (base === undefined || newer.format !== frozen.format) return undefined;
   try {
+    const edited = { ...newer, content: await secrets.withoutRotation(id, base, newer, frozen) };
     return {
       ...newer,
-      content: mergeDrafts(base, newer, frozen).content,
+      content: mergeDrafts(base, edited, frozen).content,
       extends: sameExtends(newer, base) ? frozen.extends : newer.extends,
       changes: new Map([...frozen.changes, ...newer.changes]),
       earlierEditors: [...new Set([...editorsOf(frozen), ...editorsOf(newer)])],

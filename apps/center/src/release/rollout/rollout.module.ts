@@ -1,5 +1,6 @@
 import { Module } from '@nestjs/common';
 import { InstanceModule } from '../../fleet/instance/instance.module.js';
+import { KeysModule } from '../../pipeline/keys/keys.module.js';
 import { StoreModule } from '../../platform/store/store.module.js';
 import { PipelineModule } from '../direct/pipeline.module.js';
 import { DraftRestorer } from './draft-restorer.js';
@@ -13,7 +14,7 @@ import { RolloutController } from './rollout.controller.js';
 import { RolloutService } from './rollout.service.js';
 
 @Module({
-  imports: [InstanceModule, PipelineModule, StoreModule],
+  imports: [InstanceModule, KeysModule, PipelineModule, StoreModule],
   controllers: [RolloutController],
   providers: [
     DraftRestorer,

@@ -45,3 +45,23 @@ it('keeps the key of a secret that an abort has not returned to the draft yet', 
   await world.conclave.advance('1s');
   expect(await world.reveal(billing, 'password', 'draft')).toBe('hunter2');
 });
+
+it.each([
+  ['in the draft', undefined, false, 'new'],
+  ['that is released', undefined, true, 'new'],
+  ['followed by a new value', 'newest', false, 'newest'],
+])('merges an aborted secret with a key rotation %s', async (_, value, isReleased, expected) => {
+  const world = await SecretWorld.open();
+  onTestFinished(() => world.close());
+  const rollouts = world.center.app.get(RolloutService);
+  await world.set(billing, 'password', 'old');
+  await world.release(billing);
+  await world.set(billing, 'password', 'new');
+  const plan = { steps: ['1'], manual: true };
+  const rollout = await rollouts.start(root, { env: 'prod', documents: [billing], plan });
+  await world.dataKeys.rotate(root, billing);
+  if (value !== undefined) await world.set(billing, 'password', value);
+  if (isReleased) await world.release(billing);
+  await rollouts.abort(root, rollout);
+  expect(await world.reveal(billing, 'password', 'draft')).toBe(expected);
+});
