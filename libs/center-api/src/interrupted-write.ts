@@ -24,7 +24,7 @@ type TryRead = <T>(read: (center: CenterReads) => Promise<T>) => Promise<T | und
 
 /** A second request has the same effect and response as the first, apart from another audit entry. */
 const repeatablePaths =
-  /\/(rollouts\/[^/]+\/(promote|abort|pause|resume)|(secrets|keys)\/reveal|keys\/export)$/;
+  /\/(rollouts\/[^/]+\/(promote|abort|pause|resume)|(secrets|keys)\/reveal|keys\/export|namespaces\/[^/]+\/secrets)$/;
 const draftPath = /^\/envs\/([^/]+)\/apps\/([^/]+)\/namespaces\/([^/]+)\/draft$/;
 
 export function isRelease({ path }: CenterRequest): boolean {

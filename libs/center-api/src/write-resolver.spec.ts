@@ -205,6 +205,12 @@ describe('an interrupted write', () => {
     await expect(edit('10')).rejects.toMatchObject({ code: 'unknown-outcome' });
   });
 
+  it('is repeated if it sets a secret', async () => {
+    const { center, ids } = scripted(lost, interrupted(), json({ wasReleasedInCleartext: false }));
+    await center.secrets.set(billing, [{ path: 'password', value: 'p' }]);
+    expect(new Set(ids).size).toBe(2);
+  });
+
   it('otherwise reports its actions, and is not repeated', async () => {
     const { center, ids } = scripted(lost, interrupted({ action: 'env-created' }));
     await expect(center.createEnv({ name: 'prod' })).rejects.toThrow(
