@@ -5,6 +5,7 @@ import {
   type Rollout,
   type RolloutReasonCode,
 } from '@conclave/center-api';
+import { parseRef } from '@conclave/config-model';
 import { useQuery } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
 import { read } from '../center.js';
@@ -94,7 +95,7 @@ export function RolloutAction({ env, entry }: { readonly env: string; readonly e
   const { say } = useTexts();
   const { app, namespace, reason, detail: id = '' } = entry;
   const action = actions.find((each) => entry.action === `rollout-${each}`)!;
-  const name = (entry.namespaces ?? [{ app, namespace }])
+  const name = (entry.drafts?.map(parseRef) ?? [{ app, namespace }])
     .map((ref) => `${ref.app} / ${ref.namespace}`)
     .join(say('comma'));
   const why =

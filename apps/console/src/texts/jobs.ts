@@ -13,7 +13,7 @@ export const jobsEn = {
   jobState_failing: 'Failing',
   jobFailure_transient: 'The store was unavailable.',
   'jobFailure_unknown-outcome': 'The store’s response was lost.',
-  jobFailure_permanent: 'A retry cannot fix this. An administrator can see the cause here.',
+  jobFailure_permanent: 'It fails until the cause is removed. Log in as root to see the cause here.',
   jobsFailing_one: 'A background job is failing: {{jobs}}',
   jobsFailing_other: '{{count, number}} background jobs are failing: {{jobs}}',
   jobsFailingRemedy:
@@ -54,7 +54,7 @@ export const jobsZh: Readonly<Record<keyof typeof jobsEn, string>> = {
   jobState_failing: '失败',
   jobFailure_transient: '存储不可用。',
   'jobFailure_unknown-outcome': '存储的响应已丢失。',
-  jobFailure_permanent: '重试无法解决，管理员可在此查看原因。',
+  jobFailure_permanent: '消除原因之前会持续失败。以 root 登录可在此查看原因。',
   jobsFailing_one: '后台任务失败：{{jobs}}',
   jobsFailing_other: '{{count, number}} 个后台任务失败：{{jobs}}',
   jobsFailingRemedy: '失败的任务会自动重试。若持续失败，请在集群页的“后台任务”中查看原因。',

@@ -115,7 +115,7 @@ export class CenterSupervisor {
     return new Promise((resolve, reject) => {
       this.process = new CenterProcess(this.fork(folder), clock, {
         onReady: resolve,
-        onDefect: (error) => logger.warn('internal error in the config center', { error }),
+        onDefect: (error) => logger.warn('error in the config center', { error }),
         onEnd: ({ wasReady, wasKilled, error }) => {
           this.process = undefined;
           if (wasKilled) onKilled?.();

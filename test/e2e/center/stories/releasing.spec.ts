@@ -198,6 +198,22 @@ describe.skipIf(browserPath === undefined)('releasing in the console', () => {
     await page.getByRole('link', { name: /Rollout of news \/ billing · Aborted/ }).waitFor();
   });
 
+  it('names all namespaces of a rollout, and shows what its abort could not return to a draft', async () => {
+    const { team, name, edit } = await addBilling(ui.fixture, 'maps');
+    const limits = { ...name, namespace: 'limits' };
+    await team.admin.createNamespace('maps', { name: 'limits' });
+    await edit({ gateway: 'frozen-gateway' });
+    await team.editor.editDraft(limits, { set: { max: 1 } });
+    const documents = [name, limits].map(({ app, namespace }) => ({ app, namespace }));
+    const rollout = await team.releaser.rollouts.start({ env: 'dev', documents, plan: { steps: ['1'] } });
+    await team.editor.saveDraft(name, { content: 'hosts: [unclosed\n', seen: '0' });
+    await team.releaser.rollouts.abort(rollout);
+    await ui.openAs('maps-viewer', '/dev/-/audit?action=rollout-started');
+    await ui.page.getByRole('link', { name: 'Started a rollout of maps / billing, maps / limits' }).click();
+    await ui.page.getByText('the newer draft has a syntax error').waitFor();
+    await ui.page.getByText('frozen-gateway').waitFor();
+  });
+
   it('requests approval in the protected environment, and a second releaser approves and applies', async () => {
     const { page } = ui;
     const { shop, instances } = ui.fixture;
