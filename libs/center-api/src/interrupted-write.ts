@@ -24,8 +24,8 @@ type TryRead = <T>(read: (center: CenterReads) => Promise<T>) => Promise<T | und
 
 /** A second request has the same effect and response as the first, apart from another audit entry. */
 const repeatablePaths =
-  /\/(rollouts\/[^/]+\/(promote|abort|pause|resume)|(secrets|keys)\/reveal|keys\/export|namespaces\/[^/]+\/secrets)$/;
-const draftPath = /^\/envs\/([^/]+)\/apps\/([^/]+)\/namespaces\/([^/]+)\/draft$/;
+  /\/(rollouts\/[^/]+\/(promote|abort|pause|resume)|(secrets|keys)\/reveal|keys\/export)$/;
+const draftPath = /^\/envs\/([^/]+)\/apps\/([^/]+)\/namespaces\/([^/]+)\/(?:draft|secrets)$/;
 
 export function isRelease({ path }: CenterRequest): boolean {
   return path === '/releases' || path === '/rollbacks';
@@ -40,7 +40,9 @@ export async function concludeInterrupted(
     return concludeRelease(request.body as CreateRelease | CreateRollback, outcome, tryRead);
   if (request.method === 'POST' && repeatablePaths.test(request.path)) return { state: 'repeatable' };
   const draft = await savedDraft(request, outcome, tryRead);
-  return draft === undefined ? { state: 'unknown' } : { state: 'applied', result: draft };
+  if (draft === undefined) return { state: 'unknown' };
+  // Setting a secret again keeps its ciphertext, and returns the warning about released cleartext.
+  return request.path.endsWith('/secrets') ? { state: 'repeatable' } : { state: 'applied', result: draft };
 }
 
 /** A release and its audit entry are one transaction, so the actions are a definite answer. */

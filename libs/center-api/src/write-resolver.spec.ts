@@ -205,10 +205,18 @@ describe('an interrupted write', () => {
     await expect(edit('10')).rejects.toMatchObject({ code: 'unknown-outcome' });
   });
 
-  it('is repeated if it sets a secret', async () => {
-    const { center, ids } = scripted(lost, interrupted(), json({ wasReleasedInCleartext: false }));
-    await center.secrets.set(billing, [{ path: 'password', value: 'p' }]);
-    expect(new Set(ids).size).toBe(2);
+  it.each([
+    ['9', 'saved'],
+    ['10', 'unknown-outcome'],
+  ])('sets a secret again only if the draft is still its own (revision %s)', async (revision, outcome) => {
+    const { center } = scripted(lost, interrupted(), json({ draft: { revision } }), json({}));
+    const saving = center.secrets.set(billing, [{ path: 'password', value: 'p' }]);
+    expect(
+      await saving.then(
+        () => 'saved',
+        ({ code }: { code: string }) => code,
+      ),
+    ).toBe(outcome);
   });
 
   it('otherwise reports its actions, and is not repeated', async () => {
