@@ -20,6 +20,8 @@ import { Tombstones } from '../../platform/store/tombstones.js';
 import { type Restoration, restoredDraft } from './restored-draft.js';
 import { frozenPrefix, namespacesOf, type RolloutRow } from './rollout-row.js';
 
+const warning = 'the aborted changes then return to the draft, so review it before your next release';
+
 /** One document of an aborted rollout that is not back in the draft. */
 interface Pending {
   readonly at: number;
@@ -74,10 +76,11 @@ export class FrozenDrafts {
         namespace === 'deleted'
           ? { problem: 'its namespace is deleted; restore it' }
           : await this.restoration(id, await this.read(id, entry.key));
+      const isBlocked = restoration !== undefined && 'problem' in restoration;
       shown.set(at, {
         format,
         content,
-        ...(restoration !== undefined && 'problem' in restoration ? restoration : {}),
+        ...(isBlocked ? { problem: `${restoration.problem}; ${warning}` } : {}),
       });
     }
     return shown;

@@ -49,7 +49,7 @@ export async function restoredDraft(
   return newer === undefined
     ? {
         problem:
-          'together with the current release it is too large; release a shorter document, or roll back',
+          'together with the current release it is too large; release a shorter document, or roll back to a smaller release',
       }
     : { problem: 'together with the newer draft it is too large; shorten or discard that draft' };
 }
