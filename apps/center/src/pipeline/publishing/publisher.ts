@@ -133,7 +133,19 @@ export class Publisher {
       operations: [...own, ...optional],
     };
     const revision = await this.write(plan, rows);
-    return revision === undefined ? undefined : { revision, at, numbers };
+    if (revision !== undefined) return { revision, at, numbers };
+    await this.checkStillHolds(also.conditions);
+    return undefined;
+  }
+
+  /** Another attempt would have the caller's same conditions, so only the caller can recover from their failure. */
+  private async checkStillHolds(conditions: readonly Comparison[]): Promise<void> {
+    if (conditions.length === 0) return;
+    const { succeeded } = await this.client.kv
+      .txn()
+      .if(...conditions)
+      .commit();
+    if (!succeeded) throw new ReleaseConflictError([]);
   }
 
   private auditPruning(): Operation {

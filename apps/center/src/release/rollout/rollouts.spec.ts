@@ -3,9 +3,13 @@ import { op } from '@conclave/client';
 import { decodeInstance, encodeInstance, grayKey, instanceKey } from '@conclave/config-model';
 import { afterEach, describe, expect, it } from 'vitest';
 import { DeletionService } from '../../editing/lifecycle/deletion.service.js';
+import { StoreClient } from '../../platform/runtime/runtime.js';
+import { interceptWrites } from '../../testing/intercepted-writes.js';
 import { ann, billing, limits, RolloutWorld } from '../../testing/rollout-world.js';
 import { userWith } from '../../testing/test-center.js';
+import { RolloutEndings } from './rollout-endings.js';
 import { decodeRollout, encodeRollout, endedKey } from './rollout-row.js';
+import { RolloutRows } from './rollout-rows.js';
 
 const staged = { steps: ['1', '50%', '100%'], bakeMs: 20_000 };
 const gray = { steps: ['1'], bakeMs: 20_000, manual: true };
@@ -273,4 +277,15 @@ describe('a gray release', () => {
     expect((await listedFor('shop')).map(({ id }) => id)).toEqual([rollout.id]);
     expect(await listedFor('cart')).toHaveLength(50);
   });
+});
+
+it('a promotion that is based on an outdated rollout ends after one attempt', async () => {
+  world = await RolloutWorld.open(1);
+  const rollout = await world.rollOut(gray);
+  const { app } = world.any.center;
+  const outdated = await app.get(RolloutRows).get(rollout);
+  await world.any.rollouts.pause(ann, rollout);
+  let writes = 0;
+  interceptWrites(app.get(StoreClient), (send) => ((writes += 1), send()));
+  expect([await app.get(RolloutEndings).promote(outdated!, ann, ann.actor), writes]).toEqual([false, 1]);
 });
