@@ -1,6 +1,6 @@
 import { type StateView } from '@conclave/client';
 import { centerPrefixes } from '@conclave/config-model';
-import { Injectable, type OnModuleDestroy, type OnModuleInit } from '@nestjs/common';
+import { Injectable, type OnApplicationShutdown, type OnModuleInit } from '@nestjs/common';
 import { map } from 'rxjs';
 import { type JobQueue, Jobs } from '../../platform/jobs/jobs.js';
 import { CenterClock } from '../../platform/runtime/runtime.js';
@@ -17,7 +17,7 @@ export const purgeIntervalMs = 5 * 60_000;
  * conditional. Without a pending purge it has no timer and no watch, and writes nothing.
  */
 @Injectable()
-export class Purger implements OnModuleInit, OnModuleDestroy {
+export class Purger implements OnModuleInit, OnApplicationShutdown {
   private queue: JobQueue<void> | undefined;
 
   constructor(
@@ -30,17 +30,20 @@ export class Purger implements OnModuleInit, OnModuleDestroy {
   ) {}
 
   onModuleInit(): void {
-    const isAboutDeletion = ({ changed }: StateView<LiveRow>): boolean =>
-      [...changed].some((key) => key.startsWith(centerPrefixes.deleted));
+    const isAboutDeletion = ({ entries, changed }: StateView<LiveRow>, isFirst: boolean): boolean =>
+      [...(isFirst ? entries.keys() : changed)].some((key) => key.startsWith(centerPrefixes.deleted));
     this.queue = this.jobs.add({
       name: 'purge',
       trigger: () =>
-        this.rows.views$('catalogue').pipe(map((view) => (isAboutDeletion(view) ? [undefined] : []))),
+        this.rows
+          .views$('catalogue')
+          .pipe(map((view, at) => (isAboutDeletion(view, at === 0) ? [undefined] : []))),
       run: () => this.pass(),
     });
   }
 
-  onModuleDestroy(): void {
+  /** This follows the end of all jobs, so a pass that it interrupts does not count as failed. */
+  onApplicationShutdown(): void {
     this.readers.stop();
   }
 

@@ -33,7 +33,7 @@ export function openRequest(): RequestProgress | undefined {
   return progress?.isOver === false ? progress : undefined;
 }
 
-/** The key includes the user, so nobody can read or cancel another user's request. */
+/** The key includes the user, so a user cannot read or cancel another user's request. */
 export function receiptKey(user: string | undefined, id: string): string {
   return (
     root +
