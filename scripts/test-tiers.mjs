@@ -20,6 +20,10 @@ export const overrides = {
     'apps/server/src/http-api/gateway-etcd.spec.ts',
     'apps/server/src/options/identity.spec.ts',
     'libs/client/src/remote/tls/tls-source.spec.ts',
+    // These take too much of the quick tier's budget.
+    'apps/center/src/application/requests/requests.spec.ts',
+    'apps/center/src/release/rollout/seeded-rollouts.spec.ts',
+    'apps/server/src/supervisor/center-supervisor.spec.ts',
   ],
   // These keep whole clusters under load, so they do not share the cores with other specs.
   faults: [
