@@ -1,6 +1,7 @@
-import { accountspb, etcdserverpb } from '@conclave/protocol';
+import { GrpcError } from '@conclave/grpc';
+import { accountspb, etcdserverpb, GrpcStatus } from '@conclave/protocol';
 import { type Member } from '../runtime/runtime.js';
-import { isRejection, RejectedCallError } from '../store/store-errors.js';
+import { RejectedCallError } from '../store/store-errors.js';
 
 /** A user, as the store has it now. */
 export interface Account {
@@ -54,7 +55,9 @@ export class MemberAccounts implements Accounts {
       await this.member.call('/etcdserverpb.Auth/Authenticate', request, address);
       return true;
     } catch (error) {
-      if (error instanceof RejectedCallError && !isRejection(error, 'AuthNotEnabled')) return false;
+      // Any other rejection, such as that of a full store, says nothing about the password.
+      const cause = error instanceof RejectedCallError ? error.cause : undefined;
+      if (cause instanceof GrpcError && cause.code === GrpcStatus.InvalidArgument) return false;
       throw error;
     }
   }
