@@ -11,6 +11,8 @@ const features = readSources().filter(
 const timers = /^(?:setTimer|setTimeout|setInterval|setImmediate)$/;
 const rxjsTiming = /^(?:timer|interval|timeout|delay|delayWhen|retry|retryWhen|repeat|catchError|\w+Time)$/;
 const sdkErrors = /^(?:isConclaveError|\w+Error)$/;
+/** Their random values are never stored in the store or sent to a client. */
+const unseededFiles = /(?:keyring-file|reader-logins)\.ts$/;
 
 function nodesOf(node: ts.Node): ts.Node[] {
   const found = [node];
@@ -107,6 +109,13 @@ const rules: Readonly<
     "this.client.kv.put('a', 'b');",
     "kv.txn().do(op.get('a'), op.delete('a')).commit();",
     'kv.txn().do(...operations).commit();',
+  ],
+  'takes its IDs, tokens and keys from CenterRandom': [
+    (node) =>
+      (imports(node, /^node:crypto$/, /^random/) && !unseededFiles.test(node.getSourceFile().fileName)) ||
+      (ts.isPropertyAccessExpression(node) && node.getText() === 'Math.random'),
+    "import { randomUUID } from 'node:crypto';",
+    'const jitter = Math.random();',
   ],
   'drops no error of a watch; use a job': [dropsWatchError, 'rows$.subscribe({ error: () => undefined });'],
 };

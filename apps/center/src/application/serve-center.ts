@@ -6,6 +6,7 @@ import { Jobs } from '../platform/jobs/jobs.js';
 import { clientAddressHeader } from '../platform/member/client-address.js';
 import { noMember } from '../platform/member/member-calls.js';
 import { type CenterOptions } from '../platform/runtime/center-options.js';
+import { systemRandom } from '../platform/runtime/random.js';
 import { type CenterClock, type Member } from '../platform/runtime/runtime.js';
 import { createCenterApplication } from './center-application.js';
 import { serveConsole } from './console-files.js';
@@ -40,7 +41,13 @@ export async function serveCenter(serving: CenterServing): Promise<RunningCenter
   // Parsing documents makes much garbage, and by default the heap grows to four times its live size before a collection.
   setFlagsFromString('--heap-growing-percent=30');
   const { client, listen, onDefect, member, ...options } = serving;
-  const runtime = { client, clock, defects: { report: onDefect }, member: member ?? noMember };
+  const runtime = {
+    client,
+    clock,
+    random: systemRandom,
+    defects: { report: onDefect },
+    member: member ?? noMember,
+  };
   const { app } = await createCenterApplication(runtime, options);
   await serveConsole(app.getHttpAdapter().getInstance(), options.version);
   if (member?.remote !== undefined) setClientAddresses(app.getHttpServer());

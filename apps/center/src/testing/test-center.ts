@@ -1,25 +1,27 @@
 import { parseGrant } from '@conclave/center-api';
 import { nodeRuntime } from '@conclave/client';
-import { Principal } from '../platform/access/principal.js';
 import { ActivityService } from '../activity/audit/activity.service.js';
-import { type CenterApplication, createCenterApplication } from '../application/center-application.js';
 import { AuditService } from '../activity/audit/audit.service.js';
-import { CatalogueService } from '../catalogue/catalogue.service.js';
-import { DraftService } from '../editing/draft/draft.service.js';
 import { HistoryService } from '../activity/history/history.service.js';
 import { CenterIndex } from '../activity/index/center-index.js';
+import { SearchService } from '../activity/search/search.service.js';
+import { type CenterApplication, createCenterApplication } from '../application/center-application.js';
+import { CatalogueService } from '../catalogue/catalogue.service.js';
+import { DraftService } from '../editing/draft/draft.service.js';
 import { InstanceService } from '../fleet/instance/instance.service.js';
+import { Principal } from '../platform/access/principal.js';
 import { noMember } from '../platform/member/member-calls.js';
+import { type CenterOptions } from '../platform/runtime/center-options.js';
+import { CenterRandom, systemRandom } from '../platform/runtime/random.js';
+import { type CenterClock, type Member, type StoreClient } from '../platform/runtime/runtime.js';
 import { ReleaseService } from '../release/direct/release.service.js';
 import { RollbackService } from '../release/direct/rollback.service.js';
-import { type CenterOptions } from '../platform/runtime/center-options.js';
-import { type CenterClock, type Member, type StoreClient } from '../platform/runtime/runtime.js';
-import { SearchService } from '../activity/search/search.service.js';
 import { TrialService } from '../release/trial/trial.service.js';
 
 export interface TestCenterOptions extends Partial<CenterOptions> {
   readonly wall: () => number;
   readonly clock?: Pick<CenterClock, 'setTimer'>;
+  readonly random?: CenterRandom;
   readonly member?: Member;
   readonly onDefect?: (error: unknown) => void;
 }
@@ -61,12 +63,13 @@ export async function openTestCenter(
   const {
     wall,
     clock: timers = nodeRuntime.clock,
+    random = systemRandom,
     member = noMember,
     onDefect = () => undefined,
     ...options
   } = testOptions;
   const clock: CenterClock = { wall, setTimer: (ms, callback) => timers.setTimer(ms, callback) };
-  const runtime = { client, clock, member, defects: { report: onDefect } };
+  const runtime = { client, clock, random, member, defects: { report: onDefect } };
   const { app, openApi } = await createCenterApplication(runtime, { version: '1', ...options });
   await app.init();
   return {

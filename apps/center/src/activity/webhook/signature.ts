@@ -1,5 +1,6 @@
 import { Buffer } from 'node:buffer';
-import { createHmac, randomBytes } from 'node:crypto';
+import { createHmac } from 'node:crypto';
+import { CenterRandom } from '../../platform/runtime/random.js';
 
 const secretPrefix = 'whsec_';
 
@@ -9,8 +10,8 @@ export interface Message {
   readonly body: string;
 }
 
-export function newSecret(): string {
-  return secretPrefix + randomBytes(32).toString('base64');
+export function newSecret(random: CenterRandom): string {
+  return secretPrefix + random.bytes(32).toString('base64');
 }
 
 /** The Standard Webhooks headers. @param now the time of this attempt, in milliseconds since the Unix epoch. */

@@ -1,4 +1,3 @@
-import { randomUUID } from 'node:crypto';
 import {
   CenterError,
   type CreatedWebhook,
@@ -13,6 +12,7 @@ import { Injectable } from '@nestjs/common';
 import { Catalogue } from '../../catalogue/catalogue.js';
 import { type Principal } from '../../platform/access/principal.js';
 import { audited } from '../../platform/audit-log/audit-entry.js';
+import { CenterRandom } from '../../platform/runtime/random.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { messageOf } from './payload.js';
@@ -40,6 +40,7 @@ export class WebhookService {
     private readonly sender: WebhookSender,
     private readonly clock: CenterClock,
     private readonly catalogue: Catalogue,
+    private readonly random: CenterRandom,
   ) {}
 
   async list(principal: Principal): Promise<readonly Webhook[]> {
@@ -86,7 +87,7 @@ export class WebhookService {
     const data = { namespaces: [], by: principal.actor };
     const attempt = await this.sender.send(
       row,
-      messageOf(row, randomUUID(), { type: 'webhook.test', timestamp, data }),
+      messageOf(row, this.random.bytes(16).toString('hex'), { type: 'webhook.test', timestamp, data }),
     );
     const { state, lastAttempt } = deliveryOf(row, (await kv.get(progressRoot + name)) ?? undefined);
     if (attempt.delivered && (state === 'retrying' || state === 'failed')) {
@@ -130,7 +131,13 @@ export class WebhookService {
     const { count } = await kv.range(webhookRoot, { prefix: true, countOnly: true });
     if (count >= webhooksMax)
       throw invalid('name', `the limit of ${webhooksMax} webhooks is reached; delete one first`);
-    return { name, url: new URL(url).href, ...filter, secret: newSecret(), createdAt: this.clock.wall() };
+    return {
+      name,
+      url: new URL(url).href,
+      ...filter,
+      secret: newSecret(this.random),
+      createdAt: this.clock.wall(),
+    };
   }
 }
 

@@ -1,4 +1,3 @@
-import { randomBytes, randomInt } from 'node:crypto';
 import {
   type AppRights,
   type AppToken,
@@ -14,6 +13,7 @@ import { type Principal } from '../../platform/access/principal.js';
 import { StoreClients } from '../../platform/member/store-clients.js';
 import { StoreUsers } from '../../platform/member/store-users.js';
 import { checkNotDeleted } from '../../platform/namespace/deleted.js';
+import { CenterRandom } from '../../platform/runtime/random.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { type AppPlace, AppRightsFinder, appScopeRight } from './app-rights.js';
@@ -38,6 +38,7 @@ export class TokenService {
     private readonly clients: StoreClients,
     private readonly writer: StoreWriter,
     private readonly client: StoreClient,
+    private readonly random: CenterRandom,
   ) {}
 
   async list(principal: Principal): Promise<readonly AppToken[]> {
@@ -71,9 +72,12 @@ export class TokenService {
     principal.checkAdministrator();
     await checkNotDeleted(this.client, [{ env, app }]);
     const place = `${encodeSegment(app, 'app')}@${encodeSegment(env, 'env')}`;
-    const suffix = Array.from({ length: suffixLetters }, () => letters[randomInt(letters.length)]).join('');
+    const suffix = Array.from(
+      this.random.bytes(suffixLetters),
+      (byte) => letters[byte % letters.length],
+    ).join('');
     const name = `${place}/${suffix}`;
-    const password = randomBytes(passwordBytes).toString('base64url');
+    const password = this.random.bytes(passwordBytes).toString('base64url');
     const all = withCededKeys([...(await this.rights.always({ app, env })), ...rights]);
     await this.users.addRole(name);
     try {

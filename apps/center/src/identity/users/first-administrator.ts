@@ -1,7 +1,8 @@
-import { createHash, randomBytes, timingSafeEqual } from 'node:crypto';
+import { createHash, timingSafeEqual } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { CenterError } from '@conclave/center-api';
 import { compare, type ConclaveClient, op } from '@conclave/client';
+import { CenterRandom } from '../../platform/runtime/random.js';
 import { type StoreWriter } from '../../platform/store/store-writer.js';
 import { readLink } from './link-file.js';
 
@@ -24,6 +25,7 @@ export class FirstAdministrator {
     /** The file with the link of this member. */
     private readonly file: string,
     private readonly wall: () => number,
+    private readonly random: CenterRandom,
   ) {}
 
   /** Calls `make` when the secret is that of the link. @throws CenterError (rejects) `forbidden`, `conflict` */
@@ -37,7 +39,7 @@ export class FirstAdministrator {
     const lease = await this.client.leases.grantOnce(useTtl);
     const revision = await this.writer.commit(
       [compare.createRevision(useKey).equals(0n)],
-      [op.put(useKey, randomBytes(8).toString('hex'), { lease })],
+      [op.put(useKey, this.random.bytes(8).toString('hex'), { lease })],
     );
     if (revision === undefined) {
       const message = 'another user is creating the first administrator; retry in 30 seconds';

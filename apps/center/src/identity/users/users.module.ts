@@ -2,6 +2,7 @@ import { Module } from '@nestjs/common';
 import { AccessModule } from '../../platform/access/access.module.js';
 import { MemberModule } from '../../platform/member/member.module.js';
 import { type CenterOptions, centerOptionsToken } from '../../platform/runtime/center-options.js';
+import { CenterRandom } from '../../platform/runtime/random.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { FirstAdministrator } from './first-administrator.js';
@@ -18,14 +19,17 @@ import { UsersService } from './users.service.js';
     UsersService,
     {
       provide: FirstAdministrator,
-      inject: [StoreClient, StoreWriter, CenterClock, centerOptionsToken],
+      inject: [StoreClient, StoreWriter, CenterClock, CenterRandom, centerOptionsToken],
       useFactory: (
         client: StoreClient,
         writer: StoreWriter,
         clock: CenterClock,
+        random: CenterRandom,
         { administratorLink: link }: CenterOptions,
       ): FirstAdministrator | undefined =>
-        link === undefined ? undefined : new FirstAdministrator(client, writer, link, () => clock.wall()),
+        link === undefined
+          ? undefined
+          : new FirstAdministrator(client, writer, link, () => clock.wall(), random),
     },
   ],
 })

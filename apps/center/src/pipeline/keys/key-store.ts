@@ -1,4 +1,3 @@
-import { randomBytes } from 'node:crypto';
 import { CenterError } from '@conclave/center-api';
 import {
   compare,
@@ -23,6 +22,7 @@ import {
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { checkNotDeleted, notDeleted } from '../../platform/namespace/deleted.js';
+import { CenterRandom } from '../../platform/runtime/random.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter, type Write } from '../../platform/store/store-writer.js';
 import { keyBytes } from './keyring-file.js';
@@ -56,6 +56,7 @@ export class KeyStore {
     private readonly writer: StoreWriter,
     private readonly keyring: MasterKeyring,
     private readonly clock: CenterClock,
+    private readonly random: CenterRandom,
   ) {}
 
   async read(owner: KeyOwner): Promise<StoredKeys> {
@@ -115,8 +116,8 @@ export class KeyStore {
   }
 
   private newKey(owner: KeyOwner, { active }: OpenKeyring): StoredKey {
-    const id = ('namespace' in owner ? dataKeyPrefix : 'ak-') + randomBytes(8).toString('hex');
-    const wrapped = encryptSealed(active, storedKeyPlace(keysRowKey(owner), id), randomBytes(keyBytes));
+    const id = ('namespace' in owner ? dataKeyPrefix : 'ak-') + this.random.bytes(8).toString('hex');
+    const wrapped = encryptSealed(active, storedKeyPlace(keysRowKey(owner), id), this.random.bytes(keyBytes));
     return { id, wrapped, createdAt: this.clock.wall() };
   }
 }

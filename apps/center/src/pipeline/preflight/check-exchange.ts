@@ -1,4 +1,4 @@
-import { createHash, randomBytes } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { type LeaseId, op } from '@conclave/client';
 import {
   candidatesPrefix,
@@ -13,6 +13,7 @@ import {
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { lastValueFrom, takeUntil, takeWhile, tap } from 'rxjs';
+import { CenterRandom } from '../../platform/runtime/random.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { after } from '../../platform/runtime/timing.js';
 import { isStoreError } from '../../platform/store/store-errors.js';
@@ -47,6 +48,7 @@ export class CheckExchange {
     private readonly client: StoreClient,
     private readonly writer: StoreWriter,
     private readonly clock: CenterClock,
+    private readonly random: CenterRandom,
   ) {}
 
   /** Undefined when the store failed. It leaves no keys behind. */
@@ -54,7 +56,7 @@ export class CheckExchange {
     const grants = [this.client.leases.grantOnce(leaseTtl), this.client.leases.grantOnce(leaseTtl)] as const;
     try {
       const [lease, verdictLease] = await Promise.all(grants);
-      const id = { env: request.env, app: request.app, check: randomBytes(8).toString('hex') };
+      const id = { env: request.env, app: request.app, check: this.random.bytes(8).toString('hex') };
       const hash = await this.write(id, request, lease, verdictLease);
       return await this.collect(id, request.targets, hash);
     } catch (error) {

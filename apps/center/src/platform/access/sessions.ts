@@ -1,6 +1,7 @@
-import { createHash, randomBytes } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { op } from '@conclave/client';
 import { Injectable } from '@nestjs/common';
+import { CenterRandom } from '../runtime/random.js';
 import { StoreClient } from '../runtime/runtime.js';
 import { isRejection } from '../store/store-errors.js';
 import { StoreWriter } from '../store/store-writer.js';
@@ -39,11 +40,12 @@ export class Sessions {
   constructor(
     private readonly client: StoreClient,
     private readonly writer: StoreWriter,
+    private readonly random: CenterRandom,
   ) {}
 
   /** Returns the id of a new session. */
   async begin({ user, authRevision, password }: LoggedIn): Promise<string> {
-    const id = randomBytes(32).toString('base64url');
+    const id = this.random.bytes(32).toString('base64url');
     const row: SessionRow = {
       version: 1,
       user,

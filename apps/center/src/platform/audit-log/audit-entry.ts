@@ -1,5 +1,5 @@
-import { randomBytes } from 'node:crypto';
 import { type Actor, auditKey, encodeAudit, type Row } from '@conclave/config-model';
+import { CenterRandom, systemRandom } from '../runtime/random.js';
 import { type AuditEvent } from './audit-events.js';
 
 /** The author of what background jobs do. */
@@ -19,10 +19,14 @@ export function audited(by: Actor, event: AuditEvent, at?: number): AuditWrite {
 }
 
 /** The only place that encodes an audit entry. */
-export function auditRow({ event, by, at }: AuditWrite, now: number): Row {
+export function auditRow(
+  { event, by, at }: AuditWrite,
+  now: number,
+  random: CenterRandom = systemRandom,
+): Row {
   const time = at ?? now;
   return {
-    key: auditKey(time, randomBytes(4).toString('hex')),
+    key: auditKey(time, random.bytes(4).toString('hex')),
     value: encodeAudit({ at: time, by, ...event }),
   };
 }

@@ -3,6 +3,7 @@ import { ConfigModule, registerAs } from '@nestjs/config';
 import { Jobs } from '../jobs/jobs.js';
 import { StoreWriter } from '../store/store-writer.js';
 import { type CenterOptions, centerOptionsNamespace } from './center-options.js';
+import { CenterRandom } from './random.js';
 import { CenterClock, type CenterRuntime, DefectLog, Member, StoreClient } from './runtime.js';
 
 /** Provides the options, the I/O, the writer and the job runner to every feature. */
@@ -12,9 +13,13 @@ export class RuntimeModule {
     const providers = [
       { provide: StoreClient, useValue: runtime.client },
       { provide: CenterClock, useValue: runtime.clock },
+      { provide: CenterRandom, useValue: runtime.random },
       { provide: DefectLog, useValue: runtime.defects },
       { provide: Member, useValue: runtime.member },
-      { provide: StoreWriter, useValue: new StoreWriter(runtime.client, () => runtime.clock.wall()) },
+      {
+        provide: StoreWriter,
+        useValue: new StoreWriter(runtime.client, () => runtime.clock.wall(), runtime.random),
+      },
       Jobs,
     ];
     // The command line has already merged flags and variables, so a stray .env file must not change them.

@@ -1,4 +1,5 @@
 import { type ClientOptions, type ConclaveClient, type Timer } from '@conclave/client';
+import { type CenterRandom } from './random.js';
 
 // The center's I/O. The classes are abstract so that each is both a type and an injection token.
 
@@ -44,6 +45,7 @@ export abstract class Member {
 export interface CenterRuntime {
   readonly client: StoreClient;
   readonly clock: CenterClock;
+  readonly random: CenterRandom;
   readonly defects: DefectLog;
   readonly member: Member;
 }

@@ -4,6 +4,7 @@ import { type Comparison, type ConclaveClient, op, type Operation, type Revision
 import { type Actor } from '@conclave/config-model';
 import { audited, auditRow, type AuditWrite } from '../audit-log/audit-entry.js';
 import { type AuditEvent } from '../audit-log/audit-events.js';
+import { CenterRandom, systemRandom } from '../runtime/random.js';
 import {
   appliedAction,
   cancellationKey,
@@ -31,6 +32,7 @@ export class StoreWriter {
   constructor(
     private readonly client: Pick<ConclaveClient, 'kv' | 'leases'>,
     private readonly wall: () => number,
+    private readonly random: CenterRandom = systemRandom,
   ) {
     this.receipts = new RequestReceipts(client, wall);
   }
@@ -45,7 +47,7 @@ export class StoreWriter {
   async commit(conditions: readonly Comparison[], writes: readonly Write[]): Promise<Revision | undefined> {
     const request = writes.length > 0 && writes.every(isTemporary) ? undefined : openRequest();
     const actions = writes.flatMap((write) => (write.kind === 'audit' ? [appliedAction(write.event)] : []));
-    const { operations, auditKey } = encoded(writes, this.wall());
+    const { operations, auditKey } = encoded(writes, this.wall(), this.random);
     const revision = await this.withReceiptLease(async () => {
       if (request?.key === undefined)
         return applyOnce(this.client, { conditions, operations, auditKey }, this.wall);
@@ -135,7 +137,7 @@ export class StoreWriter {
 
 /** The size of the rows that these writes put. */
 export function bytesOfWrites(writes: readonly Write[]): number {
-  return bytesOfPuts(encoded(writes, 0).operations);
+  return bytesOfPuts(encoded(writes, 0, systemRandom).operations);
 }
 
 /** A row with a lease, such as a preflight check, is no lasting effect of a request. */
@@ -146,11 +148,12 @@ function isTemporary(write: Write): boolean {
 function encoded(
   writes: readonly Write[],
   now: number,
+  random: CenterRandom,
 ): { readonly operations: readonly Operation[]; readonly auditKey: string | undefined } {
   let auditKey: string | undefined;
   const operations = writes.map((write) => {
     if (write.kind !== 'audit') return write;
-    const { key, value } = auditRow(write, now);
+    const { key, value } = auditRow(write, now, random);
     auditKey = key;
     return op.put(key, value);
   });

@@ -1,4 +1,4 @@
-import { createHash, randomBytes } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { CenterError, type RolloutPlan } from '@conclave/center-api';
 import { compare, type Comparison, op } from '@conclave/client';
 import {
@@ -20,6 +20,7 @@ import { readInForce } from '../../pipeline/publishing/in-force.js';
 import { type Admission, type DocumentToRelease } from '../../pipeline/publishing/release-request.js';
 import { changedValues } from '../../platform/namespace/changed-values.js';
 import { type StoredNamespace } from '../../platform/namespace/stored-namespace.js';
+import { CenterRandom } from '../../platform/runtime/random.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { additions } from './cohort.js';
@@ -51,6 +52,7 @@ export class RolloutStarts {
     private readonly writer: StoreWriter,
     private readonly instances: Instances,
     private readonly clock: CenterClock,
+    private readonly random: CenterRandom,
   ) {}
 
   /** @throws CenterError `conflict` (rejects) when one of the namespaces is in a rollout. */
@@ -120,7 +122,7 @@ export class RolloutStarts {
     const startedAt = this.clock.wall();
     return {
       ...about,
-      id: idPrefixAt(startedAt) + randomBytes(3).toString('hex'),
+      id: idPrefixAt(startedAt) + this.random.bytes(3).toString('hex'),
       documents: drafts.map((draft, at) => documentOf(draft, heads[at]!)),
       startedAt,
       progress: { step: 0, cohort: [], bakedMs: 0, replacements: 0 },

@@ -1,4 +1,3 @@
-import { randomBytes } from 'node:crypto';
 import { CenterError } from '@conclave/center-api';
 import { compare, op, type Revision } from '@conclave/client';
 import {
@@ -15,6 +14,7 @@ import {
 import { Injectable } from '@nestjs/common';
 import { readInForce } from '../../pipeline/publishing/in-force.js';
 import { type Admission, type DocumentToRelease } from '../../pipeline/publishing/release-request.js';
+import { CenterRandom } from '../../platform/runtime/random.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { type Ending, TrialEndings } from './trial-endings.js';
@@ -45,6 +45,7 @@ export class TrialStarts {
     private readonly writer: StoreWriter,
     private readonly endings: TrialEndings,
     private readonly clock: CenterClock,
+    private readonly random: CenterRandom,
   ) {}
 
   /**
@@ -74,7 +75,7 @@ export class TrialStarts {
       until: startedAt + forMs,
       by,
     };
-    const trial = randomBytes(8).toString('hex');
+    const trial = this.random.bytes(8).toString('hex');
     const inForce = await readInForce(this.client, ids);
     const puts = await writeTried(this.writer, { trial, row, documents, inForce }, lease);
     const gone = endings.flatMap((ending) => ending.keys).filter((key) => !keys.includes(key));
