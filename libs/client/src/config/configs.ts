@@ -81,6 +81,7 @@ export class Configs {
   private readonly running = new RunningReleases({
     reader: () => this.reader,
     variablePaths: (name, view) => this.refsOf(name).flatMap((ref) => ref.environmentPaths(view)),
+    hasValidators: () => this.validators.count > 0,
     changed: () => this.report?.due(),
   });
   private readonly refs = new Map<object, Promise<AnyRef>>();

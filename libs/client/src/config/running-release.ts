@@ -17,10 +17,14 @@ export interface ReleaseContext {
   readonly variablePaths: (view: DocumentView) => readonly string[];
   /** The reason why a config class could not start with the current view. */
   readonly failedStart: string | undefined;
+  /** True when the application has a validator of all namespaces. */
+  readonly hasValidators: boolean;
 }
 
 /** The maximum number of paths that a report names for one namespace. */
 const pathsMax = 200;
+/** The store rejects a report that is too large, and the instance would then look pending. */
+const messageMax = 1_000;
 
 const sources: Readonly<Partial<Record<ConfigSource, ReleaseSource>>> = {
   server: 'live',
@@ -58,11 +62,16 @@ export function runningRelease(
     release,
     sha256,
     ...(gray === undefined ? {} : { gray }),
-    error,
+    error: shortened(error),
+    ...(context.hasValidators && tracked.refusal !== undefined ? { isSharedError: true } : {}),
     ...details,
     ...causesOf(tracked),
     ...(isKept ? { running: { ...identityOf(inputs?.release), ...basesOf(inputs, () => undefined) } } : {}),
   };
+}
+
+function shortened(message: string): string {
+  return message.length <= messageMax ? message : `${message.slice(0, messageMax - 1)}…`;
 }
 
 function identityOf(loaded: LoadedRelease | undefined): KeptRelease {
@@ -81,7 +90,7 @@ function basesOf(
     const base = find(name);
     const absence = inputs?.source === 'cache' ? 'it is not in the cache' : 'it has no release';
     const error = base === undefined ? undefined : (problemOf(base) ?? (loaded ? undefined : absence));
-    return [name, { ...identityOf(loaded), ...(error === undefined ? {} : { error }) }];
+    return [name, { ...identityOf(loaded), ...(error === undefined ? {} : { error: shortened(error) }) }];
   });
   return bases.length === 0 ? {} : { extends: new Map(bases) };
 }
@@ -97,7 +106,7 @@ function incompleteness(bases: KeptRelease['extends']): Pick<AppliedRelease, 'er
       ? []
       : [`values inherited from ${name} are ${release === 0n ? 'missing' : 'out of date'}, because ${error}`],
   );
-  return problems.length === 0 ? {} : { error: problems.join('; ') };
+  return problems.length === 0 ? {} : { error: shortened(problems.join('; ')) };
 }
 
 /**

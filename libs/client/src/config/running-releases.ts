@@ -9,6 +9,7 @@ export interface RunningDependencies {
   readonly reader: () => ConfigReader | undefined;
   /** The paths of a view whose values come from environment variables. */
   readonly variablePaths: (name: string, view: DocumentView) => readonly string[];
+  readonly hasValidators: () => boolean;
   readonly changed: () => void;
 }
 
@@ -81,6 +82,7 @@ export class RunningReleases {
     return runningRelease(tracked, {
       find: (name) => this.context.reader()?.find(name),
       variablePaths: (view) => this.context.variablePaths(tracked.name, view),
+      hasValidators: this.context.hasValidators(),
       failedStart: isCurrent ? `${failed.configClass.name}: ${failed.reason}` : undefined,
     });
   }

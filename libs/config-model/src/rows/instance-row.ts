@@ -35,6 +35,8 @@ export interface AppliedRelease {
   readonly gray?: string;
   /** The reason of a rejection. In the state `applied`, it names the inherited values that are missing. */
   readonly error?: string;
+  /** Set when the error can come from a validator of all requested namespaces, and so quote any of them. */
+  readonly isSharedError?: true;
   /**
    * What the instance runs instead of a rejected release; the oldest one if its config classes differ. Absent
    * when it runs nothing, and for older SDKs.
@@ -188,6 +190,7 @@ function detailsOf(name: string, applied: ConfigTree): Partial<AppliedRelease> {
   const { source, causes, overridden, running = null } = applied;
   return {
     ...(source === 'live' || source === 'cache' || source === 'pinned' ? { source } : {}),
+    ...(applied['isSharedError'] === true ? { isSharedError: true } : {}),
     ...extendsOf(applied),
     ...(isTree(running) ? { running: { ...releaseOf(name, running), ...extendsOf(running) } } : {}),
     ...(isTexts(causes) ? { causes: causes.filter(isRef) } : {}),

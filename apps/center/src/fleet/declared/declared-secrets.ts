@@ -1,17 +1,11 @@
 import { type ChangedValue, maskedChanges } from '@conclave/center-api';
 import { compare, op } from '@conclave/client';
-import {
-  ConfigModelError,
-  currentKey,
-  type NamespaceId,
-  type NamespaceRef,
-  parseRef,
-  SecretPaths,
-} from '@conclave/config-model';
+import { currentKey, type NamespaceId, SecretPaths } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { LiveRows } from '../../platform/store/live-rows.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
+import { refOf } from '../instance/report-messages.js';
 import { type AppId, type Build, DeclaredBuilds } from './declared-builds.js';
 import { decodeFlags, encodeFlags, secretFlagsKey } from './secret-flags.js';
 
@@ -88,15 +82,5 @@ export class DeclaredSecrets {
       }
     }
     return [...flags.values()];
-  }
-}
-
-/** Undefined for a malformed name in a report. */
-export function refOf(name: string): NamespaceRef | undefined {
-  try {
-    return parseRef(name);
-  } catch (error) {
-    if (error instanceof ConfigModelError) return undefined;
-    throw error;
   }
 }

@@ -20,12 +20,13 @@ import {
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../../platform/access/principal.js';
 import { Instances } from '../instance/instances.js';
+import { refOf } from '../instance/report-messages.js';
 import { type Report } from '../instance/taken-releases.js';
 import { type StoredNamespace } from '../../platform/namespace/stored-namespace.js';
 import { LiveRows } from '../../platform/store/live-rows.js';
 import { buildKey } from './build-retention.js';
 import { DeclaredBuilds } from './declared-builds.js';
-import { DeclaredSecrets, refOf } from './declared-secrets.js';
+import { DeclaredSecrets } from './declared-secrets.js';
 
 const keysMax = 2_000;
 const otherAppsMax = 10;

@@ -1,12 +1,13 @@
-import { type Instance, type InstanceNamespace, type Progress } from '@conclave/center-api';
-import { formatRef, type NamespaceId, type NamespaceRef } from '@conclave/config-model';
+import { type Instance, type Progress } from '@conclave/center-api';
+import { type NamespaceId, type NamespaceRef } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../../platform/access/principal.js';
 import { deletedError } from '../../platform/namespace/deleted.js';
-import { canViewReleased } from '../../platform/namespace/sharing.js';
 import { PublicNamespaces } from '../../platform/store/public-namespaces.js';
 import { Tombstones } from '../../platform/store/tombstones.js';
 import { Instances } from './instances.js';
+import { type InstanceScope } from './progress.js';
+import { viewFilter } from './report-messages.js';
 
 /** The instances and release progress that a caller can view. */
 @Injectable()
@@ -25,25 +26,15 @@ export class InstanceService {
       (app === undefined || name === app) &&
       !deletions.hides({ env, app: name }) &&
       principal.may('viewer', { env, app: name });
-    const instances = await this.instances.list(env, isListed);
-    if (principal.may('viewer', { env, app: '*', namespace: '*' })) return instances;
-    const canView = ({ app: owner, namespace }: NamespaceRef): boolean =>
-      canViewReleased(
-        principal,
-        { env, app: owner, namespace },
-        publics.has(formatRef({ app: owner, namespace })),
-      );
-    return instances.map((instance) => ({
-      ...instance,
-      namespaces: instance.namespaces.filter(canView).map((running) => withVisibleBases(running, canView)),
-    }));
+    const viewsAll = principal.may('viewer', { env, app: '*', namespace: '*' });
+    return this.instances.list(env, isListed, viewsAll ? undefined : viewFilter(principal, env, publics));
   }
 
   async progress(principal: Principal, id: NamespaceId): Promise<Progress> {
     principal.check('viewer', [id]);
     const [deleted] = (await this.tombstones.read()).around(id);
     if (deleted !== undefined) throw deletedError(deleted.object, deleted.row);
-    return this.instances.progress(id, (app) => principal.may('viewer', { env: id.env, app }));
+    return this.instances.progress(id, await this.scopeOf(principal, id.env));
   }
 
   /** @param app default: all apps. */
@@ -54,19 +45,13 @@ export class InstanceService {
       (app === undefined || ref.app === app) &&
       principal.may('viewer', { env, ...ref }) &&
       !deletions.hides({ env, ...ref });
-    return this.instances.allProgress(env, isListed, (name) => principal.may('viewer', { env, app: name }));
+    return this.instances.allProgress(env, isListed, await this.scopeOf(principal, env));
   }
-}
 
-/** The state of a base reveals its releases, so it is shown only for bases that the caller can view. */
-function withVisibleBases(
-  running: InstanceNamespace,
-  canView: (ref: NamespaceRef) => boolean,
-): InstanceNamespace {
-  const { extends: bases, causes } = running;
-  return {
-    ...running,
-    ...(bases === undefined ? {} : { extends: bases.filter(canView) }),
-    ...(causes === undefined ? {} : { causes: causes.filter(canView) }),
-  };
+  private async scopeOf(principal: Principal, env: string): Promise<InstanceScope> {
+    return {
+      isNamed: (app) => principal.may('viewer', { env, app }),
+      canView: viewFilter(principal, env, await this.publics.read()),
+    };
+  }
 }

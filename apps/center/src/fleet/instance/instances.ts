@@ -1,32 +1,41 @@
-import { type Instance, type Progress } from '@conclave/center-api';
+import { type Instance, type InstanceNamespace, type Progress } from '@conclave/center-api';
 import {
   type CurrentRow,
   formatRef,
   type GrayRow,
   type InstanceId,
+  type InstanceRow,
   type NamespaceId,
   type NamespaceRef,
   parseRef,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
+import { append } from '../../platform/namespace/link-graph.js';
 import { LastResults } from '../../platform/store/last-results.js';
 import { type LiveRow, LiveRows, ofKind } from '../../platform/store/live-rows.js';
+import { Readership } from '../../platform/store/readership.js';
+import { type InstanceScope, progressOf } from './progress.js';
+import { messageSources, type NamespaceFilter, shownMessage } from './report-messages.js';
 import { stateOfReport } from './report-states.js';
-import { type InForceByName, isTaker, type Report, type TakenRelease } from './taken-releases.js';
+import {
+  hasReceived,
+  type InForceByName,
+  isTaker,
+  type Report,
+  type TakenRelease,
+} from './taken-releases.js';
 
-/** The maximum number of instances that an answer names as laggards. */
-const laggardsMax = 100;
-
-/** The state of a namespace on one instance that uses it. */
-interface Taker {
-  readonly id: InstanceId;
-  readonly taken: TakenRelease;
+/** An instance that uses namespaces, directly or because another one extends them. */
+export interface ReaderReport extends Report {
+  /**
+   * Those of the namespaces that its app may read. It has received the others anyway: authentication is disabled,
+   * root has extended its token, or they were shared before.
+   */
+  readonly shared: readonly string[];
 }
 
 /** Selects apps by name. */
 type AppFilter = (app: string) => boolean;
-
-const everyApp: AppFilter = () => true;
 
 /** The running instances, with the releases that they report. */
 @Injectable()
@@ -35,65 +44,96 @@ export class Instances {
   private readonly inForceByView = new WeakMap<object, ReadonlyMap<string, InForceByName>>();
   private readonly reported = new LastResults<readonly Report[]>();
   private readonly listed = new LastResults<readonly Instance[]>();
-  private readonly subscribers = new LastResults<ReadonlyMap<string, readonly Taker[]>>();
+  private readonly subscribers = new LastResults<ReadonlyMap<string, readonly Report[]>>();
 
-  constructor(private readonly rows: LiveRows) {}
+  constructor(
+    private readonly rows: LiveRows,
+    private readonly readership: Readership,
+  ) {}
 
-  async list(env: string, isListed = everyApp): Promise<readonly Instance[]> {
+  /** @param canView default: all namespaces. */
+  async list(env: string, isListed: AppFilter, canView?: NamespaceFilter): Promise<readonly Instance[]> {
     const reports = await this.reports(env);
     const inForce = await this.inForce(env);
     return this.listed
       .of(env, [reports, inForce], () => reports.map((report) => stateOfReport(report, inForce).instance))
-      .filter(({ app }) => isListed(app));
+      .flatMap((instance, at) => {
+        if (!isListed(instance.app)) return [];
+        return canView === undefined ? instance : scopedInstance(instance, reports[at]!.row, canView);
+      });
   }
 
-  /** The instances that use one of these namespaces, directly or because another one extends it. */
-  async takers(env: string, refs: readonly NamespaceRef[]): Promise<readonly InstanceId[]> {
-    return (await this.readers(env, refs)).map(({ id }) => id);
-  }
-
-  /** The reports of the {@link takers}. */
-  async readers(env: string, refs: readonly NamespaceRef[]): Promise<readonly Report[]> {
+  /**
+   * The instances that a release of these namespaces affects. One that was denied them is not among them.
+   *
+   * @param reports default: those of all running instances.
+   */
+  async readers(
+    env: string,
+    refs: readonly NamespaceRef[],
+    reports?: readonly Report[],
+  ): Promise<readonly ReaderReport[]> {
+    const all = reports ?? (await this.reports(env));
     const inForce = await this.inForce(env);
-    const names = refs.map(formatRef);
-    return (await this.reports(env)).filter((report) => names.some((name) => isTaker(report, name, inForce)));
+    const found = new Map<Report, string[]>();
+    for (const { app, namespace } of refs) {
+      const name = formatRef({ app, namespace });
+      const users = all.filter((report) => isTaker(report, name, inForce));
+      const allowed = await this.readership.among(
+        { env, app, namespace },
+        users.map(({ id }) => id.app),
+      );
+      const isReleased = inForce.get(name)?.current !== undefined;
+      for (const report of users) {
+        const isAllowed = allowed.has(report.id.app);
+        // Before the first release, nothing shows whether another app's token has the permission.
+        const isWaiting = report.id.app === app || (isAllowed && !isReleased);
+        if (!isWaiting && !hasReceived(report.row, name)) continue;
+        found.set(report, [...(found.get(report) ?? []), ...(isAllowed ? [name] : [])]);
+      }
+    }
+    return [...found].map(([report, shared]) => ({ ...report, shared }));
   }
 
-  /** All namespaces that an instance uses, by `app/namespace`; undefined when the instance is not running. */
-  async taken({ env, app, instance }: InstanceId): Promise<ReadonlyMap<string, TakenRelease> | undefined> {
+  /**
+   * All namespaces that an instance uses, by `app/namespace`; undefined when the instance is not running.
+   *
+   * @param canView without it, errors are left out.
+   */
+  async taken(
+    { env, app, instance }: InstanceId,
+    canView?: NamespaceFilter,
+  ): Promise<ReadonlyMap<string, TakenRelease> | undefined> {
     const reports = await this.reports(env);
     const report = reports.find(({ id }) => id.app === app && id.instance === instance);
-    return report && stateOfReport(report, await this.inForce(env)).taken;
+    if (report === undefined) return undefined;
+    const { taken } = stateOfReport(report, await this.inForce(env));
+    const scoped = ({ error, errorOf = '', ...rest }: TakenRelease): TakenRelease =>
+      error === undefined || canView === undefined
+        ? rest
+        : { ...rest, error: shownMessage(error, messageSources(report.row, errorOf), canView) };
+    return new Map([...taken].map(([name, release]) => [name, scoped(release)]));
   }
 
-  /** @param isNamed the apps whose lagging instances are named. The others only count toward the totals. */
-  async progress(id: NamespaceId, isNamed = everyApp): Promise<Progress> {
-    const name = formatRef(id);
-    const inForce = await this.inForce(id.env);
-    const takers = (await this.reports(id.env))
-      .filter((report) => isTaker(report, name, inForce))
-      .flatMap((report): readonly Taker[] => {
-        const taken = stateOfReport(report, inForce).taken.get(name);
-        return taken === undefined ? [] : [{ id: report.id, taken }];
-      });
-    return progressOf(id, inForce.get(name)?.current, takers, isNamed);
+  /** @param reports default: those of all running instances. */
+  async progress(id: NamespaceId, scope: InstanceScope, reports?: readonly Report[]): Promise<Progress> {
+    const readers = await this.readers(id.env, [id], reports);
+    return progressOf(id, await this.inForce(id.env), readers, scope);
   }
 
-  /** The progress for every namespace with a release in force. */
+  /** The progress of every namespace with a current release. */
   async allProgress(
     env: string,
     isListed: (ref: NamespaceRef) => boolean,
-    isNamed: AppFilter,
+    scope: InstanceScope,
   ): Promise<readonly Progress[]> {
     const inForce = await this.inForce(env);
     const reports = await this.reports(env);
-    const takers = this.subscribers.of(env, [reports, inForce], () => takersByName(reports, inForce));
-    const progress: Progress[] = [];
-    for (const [name, { current }] of inForce) {
-      const ref = parseRef(name);
-      if (isListed(ref)) progress.push(progressOf(ref, current, takers.get(name) ?? [], isNamed));
-    }
-    return progress;
+    const users = this.subscribers.of(env, [reports, inForce], () => reportsByName(reports, inForce));
+    const refs = [...inForce.keys()].map(parseRef).filter(isListed);
+    return Promise.all(
+      refs.map((ref) => this.progress({ env, ...ref }, scope, users.get(formatRef(ref)) ?? [])),
+    );
   }
 
   /** The last report of every running instance. */
@@ -114,19 +154,30 @@ export class Instances {
   }
 }
 
-function takersByName(
+function reportsByName(
   reports: readonly Report[],
   inForce: InForceByName,
-): ReadonlyMap<string, readonly Taker[]> {
-  const takers = new Map<string, Taker[]>();
-  for (const report of reports) {
-    for (const [name, taken] of stateOfReport(report, inForce).taken) {
-      const known = takers.get(name) ?? [];
-      takers.set(name, known);
-      known.push({ id: report.id, taken });
-    }
-  }
-  return takers;
+): ReadonlyMap<string, readonly Report[]> {
+  const byName = new Map<string, Report[]>();
+  for (const report of reports)
+    for (const name of stateOfReport(report, inForce).taken.keys()) append(byName, name, report);
+  return byName;
+}
+
+/** The state of a base reveals its releases, so it is shown only for bases that the caller can view. */
+function scopedInstance(instance: Instance, row: InstanceRow, canView: NamespaceFilter): Instance {
+  const isVisible = (ref: NamespaceRef): boolean => canView(formatRef(ref));
+  const namespaces = instance.namespaces.filter(isVisible).map((running): InstanceNamespace => {
+    const { extends: bases, causes, error } = running;
+    const sources = error === undefined ? [] : messageSources(row, formatRef(running));
+    return {
+      ...running,
+      ...(error === undefined ? {} : { error: shownMessage(error, sources, canView) }),
+      ...(bases === undefined ? {} : { extends: bases.filter(isVisible) }),
+      ...(causes === undefined ? {} : { causes: causes.filter(isVisible) }),
+    };
+  });
+  return { ...instance, namespaces };
 }
 
 function inForceByEnv(entries: Iterable<{ readonly value: LiveRow }>): ReadonlyMap<string, InForceByName> {
@@ -147,40 +198,4 @@ function inForceByEnv(entries: Iterable<{ readonly value: LiveRow }>): ReadonlyM
     else rows.gray.set(key.rule, row as GrayRow);
   }
   return byEnv;
-}
-
-function progressOf(
-  ref: NamespaceRef,
-  current: CurrentRow | undefined,
-  readers: readonly Taker[],
-  isNamed: AppFilter,
-): Progress {
-  // Any app can ask for any namespace. One that was denied it must not show up in the owner's numbers.
-  const takers = readers.filter(({ id, taken }) => id.app === ref.app || taken.state !== 'missing');
-  const counts = { applied: 0, pending: 0, missing: 0, rejected: 0, unknown: 0 };
-  for (const { taken } of takers) counts[taken.state] += 1;
-  const { applied, pending, missing, rejected, unknown } = counts;
-  return {
-    app: ref.app,
-    namespace: ref.namespace,
-    release: (current?.release ?? 0n).toString(),
-    applied,
-    pending: pending + missing,
-    rejected,
-    ...(unknown === 0 ? {} : { unknown }),
-    laggards: takers
-      .filter(({ id, taken }) => taken.state !== 'applied' && (id.app === ref.app || isNamed(id.app)))
-      .flatMap((taker) => laggardOf(ref, taker))
-      .slice(0, laggardsMax),
-  };
-}
-
-function laggardOf(
-  ref: NamespaceRef,
-  { id: { app, instance }, taken: { state, error } }: Taker,
-): Progress['laggards'] {
-  if (state === 'applied' || state === 'unknown') return [];
-  const told = state === 'rejected' ? state : 'pending';
-  const of = app === ref.app ? {} : { app };
-  return [{ ...of, instance, state: told, ...(error === undefined ? {} : { error }) }];
 }

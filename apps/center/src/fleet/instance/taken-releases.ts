@@ -96,6 +96,14 @@ export function isTaker(report: Report, name: string, inForce: InForceByName): b
   return false;
 }
 
+/** True when a release of the namespace has reached the instance. Any app can request any namespace, and be denied. */
+export function hasReceived({ namespaces, startedAt }: InstanceRow, name: string): boolean {
+  if (namespaces.has(name) && namespaces.get(name)?.state !== 'missing') return true;
+  // An older SDK does not report its bases.
+  if (startedAt === undefined) return !namespaces.has(name);
+  return [...namespaces.values()].some((running) => (running.extends?.get(name)?.release ?? 0n) > 0n);
+}
+
 function extendedNamespaces(
   report: Report,
   name: string,
@@ -155,6 +163,8 @@ function expectedFor(
 export interface TakenRelease {
   readonly state: InstanceNamespace['state'] | ExtendedNamespace['state'];
   readonly error?: string;
+  /** The requested namespace that has the error. */
+  readonly errorOf?: string;
   /** The trial whose draft the instance runs, or should run. */
   readonly trial?: string;
 }
@@ -175,7 +185,7 @@ export function takenReleases(namespaces: readonly InstanceNamespace[]): Readonl
     }
   };
   for (const running of namespaces) {
-    const why = running.error === undefined ? {} : { error: running.error };
+    const why = running.error === undefined ? {} : { error: running.error, errorOf: formatRef(running) };
     for (const { app, namespace, trial } of [running, ...(running.extends ?? [])]) {
       const ref = { app, namespace };
       const state = stateOfRelease(running, ref);

@@ -2,6 +2,7 @@ import { type Comparison } from '@conclave/client';
 import {
   type Actor,
   dataKeyIdOf,
+  dataKeyIdsIn,
   type DocumentText,
   type FoundSecret,
   type NamespaceId,
@@ -63,11 +64,34 @@ export class DocumentSecrets {
     }
   }
 
-  /** The content for a rollback: what is a secret now does not return as cleartext. */
+  /** The content for a rollback: what is a secret now does not return as cleartext, and no replaced key returns. */
   async restored(stored: StoredNamespace, former: DocumentText): Promise<string> {
     const secrets = secretsOf(currentText(stored));
-    if (secrets.length === 0 || cleartextAt(former, secrets).size === 0) return former.content;
-    return (await this.forEncrypting(stored.id)).protect(former, secrets);
+    const document = { format: former.format, content: await this.withNewestKey(stored, former) };
+    if (secrets.length === 0 || cleartextAt(document, secrets).size === 0) return document.content;
+    return (await this.forEncrypting(stored.id)).protect(document, secrets);
+  }
+
+  /**
+   * Keeps the ciphertext while the newest key is not released yet, because instances may lack that key and a rollback
+   * skips the key check. It also keeps it without the master key, so that a rollback always works.
+   */
+  private async withNewestKey(stored: StoredNamespace, former: DocumentText): Promise<string> {
+    const used = dataKeyIdsIn(former.content);
+    if (used.length === 0) return former.content;
+    const keys = await this.keys.read(stored.id);
+    const newest = keys.keys.at(-1)?.id;
+    const current = secretsOf(currentText(stored)).filter(({ text }) => dataKeyIdOf(text) === newest);
+    if (current.length === 0 || used.every((id) => id === newest)) return former.content;
+    try {
+      const cipher = new NamespaceCipher(stored.id, await this.keys.unwrap(keys));
+      const cleartextOf = (text: string, path: string): string | undefined =>
+        dataKeyIdOf(text) === newest ? undefined : cipher.decrypt({ path, text });
+      return cipher.replace(former, cleartextOf, current);
+    } catch (error) {
+      if (!isSecretsDisabled(error)) throw error;
+      return former.content;
+    }
   }
 
   /**

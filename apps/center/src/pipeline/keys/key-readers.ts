@@ -1,16 +1,20 @@
 import { compare, type Revision } from '@conclave/client';
 import {
   type AppId,
+  dataKeyIdsIn,
   encodeSegment,
   formatRef,
   type InstanceRow,
   type NamespaceId,
+  namespacePrefix,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { dependentsOf } from '../../platform/namespace/dependents.js';
-import { isSharedWith } from '../../platform/namespace/sharing.js';
+import { readAccess } from '../../platform/namespace/sharing.js';
+import { readNamespace } from '../../platform/namespace/stored-namespace.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { LiveRows, ofKind } from '../../platform/store/live-rows.js';
+import { Readership } from '../../platform/store/readership.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { Tombstones } from '../../platform/store/tombstones.js';
 import { ReadSet } from '../publishing/read-set.js';
@@ -28,7 +32,7 @@ export interface Users {
 const nobody: Users = { linked: [], direct: [] };
 
 /**
- * Decides which apps get a namespace's data keys: its owner, and the apps that use it and that it is shared with.
+ * Decides which apps get a namespace's data keys: its owner, and the apps that use it and may read it.
  *
  * Invariant: an app is recorded as a reader before it gets a copy, so a former reader is always noticed.
  */
@@ -39,6 +43,7 @@ export class KeyReaders {
     private readonly writer: StoreWriter,
     private readonly rows: LiveRows,
     private readonly tombstones: Tombstones,
+    private readonly readership: Readership,
     private readonly keys: KeyStore,
     private readonly copies: KeyCopies,
   ) {}
@@ -68,9 +73,10 @@ export class KeyReaders {
         stored.readers.filter((app) => !linked.includes(app) && !direct.includes(app)),
       );
       if (gone === undefined) return true;
-      return (await this.remove(stored, gone, users.revision)) !== undefined && more === undefined
-        ? true
-        : undefined;
+      const using = [...users.linked, ...users.direct, ...stored.directReaders];
+      const kept = { apps: using, keyIds: await this.releasedKeyIds(id) };
+      const next = await this.remove(stored, gone, users.revision, kept);
+      return next !== undefined && more === undefined ? true : undefined;
     });
     return this.distribute(id);
   }
@@ -79,8 +85,14 @@ export class KeyReaders {
    * Removes readers and adds a data key. Resolves with undefined after a concurrent change.
    *
    * @param seen the revision at which the apps did not use the namespace.
+   * @param kept the copies that stay, so that an edit of the draft cannot stop an app from starting.
    */
-  async remove(stored: StoredKeys, apps: readonly string[], seen: Revision): Promise<StoredKeys | undefined> {
+  async remove(
+    stored: StoredKeys,
+    apps: readonly string[],
+    seen: Revision,
+    kept?: { readonly apps: readonly string[]; readonly keyIds: readonly string[] },
+  ): Promise<StoredKeys | undefined> {
     const { env } = stored.owner;
     const stays = (app: string): boolean => !apps.includes(app);
     const next = await this.keys.change(stored, {
@@ -90,13 +102,20 @@ export class KeyReaders {
         compare.modRevision(configPrefix({ env, app }), { prefix: true }).lessThan(seen + 1n),
       ),
     });
-    if (next !== undefined)
-      await this.copies.delete(
-        next,
-        apps,
-        stored.keys.map((key) => key.id),
-      );
+    if (next === undefined) return undefined;
+    const all = stored.keys.map((key) => key.id);
+    for (const app of apps) {
+      const unused = kept?.apps.includes(app) === true ? all.filter((id) => !kept.keyIds.includes(id)) : all;
+      await this.copies.delete(next, [app], unused);
+    }
     return next;
+  }
+
+  /** The keys of the current and gray releases. */
+  private async releasedKeyIds(id: NamespaceId): Promise<readonly string[]> {
+    const { entries } = await this.client.kv.range(`${namespacePrefix(id)}gray/`, { prefix: true });
+    const { current } = await readNamespace(this.client, id, { includesDeleted: true });
+    return [current?.content ?? '', ...entries.map(({ text }) => text)].flatMap(dataKeyIdsIn);
   }
 
   /** The apps that use a namespace now, whether or not it is shared with them. */
@@ -110,15 +129,17 @@ export class KeyReaders {
     return { linked: distinct(dependents.map((each) => each.id.app)), direct: distinct(direct), revision };
   }
 
-  /** An instance writes its own report, so using a namespace is never enough. */
+  /** A link to a private namespace keeps its keys, but only the owner's approval gives it the first one. */
   private async authorized(id: NamespaceId, stored: StoredKeys, users: Users): Promise<Users> {
     const reads = new ReadSet(this.client);
     const deletions = await this.tombstones.read();
+    const graph = await this.readership.graph(id.env);
     const shared = async (apps: readonly string[]): Promise<readonly string[]> => {
       const found: string[] = [];
       for (const app of distinct(apps)) {
-        if (app !== id.app && !deletions.hides({ app }) && (await isSharedWith(reads, id, app)))
-          found.push(app);
+        if (app === id.app || deletions.hides({ app })) continue;
+        const access = await readAccess(reads, graph, id, app);
+        if (access === 'shared' || (access === 'linked' && stored.readers.includes(app))) found.push(app);
       }
       return found;
     };

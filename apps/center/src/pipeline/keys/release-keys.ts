@@ -4,7 +4,6 @@ import {
   type DocumentText,
   formatRef,
   type InstanceId,
-  type InstanceRow,
   keysRowKey,
   type NamespaceId,
   refText,
@@ -12,18 +11,17 @@ import {
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { Instances } from '../../fleet/instance/instances.js';
+import { type Report } from '../../fleet/instance/taken-releases.js';
 import { includesRef } from '../../platform/namespace/dependents.js';
+import { decisionOn } from '../../platform/namespace/sharing.js';
 import { readNamespace } from '../../platform/namespace/stored-namespace.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
-import { LiveRows, ofKind } from '../../platform/store/live-rows.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { type Candidate, type Proposal } from '../publishing/candidate.js';
 import { type DocumentToRelease, StaleCheckError } from '../publishing/release-request.js';
 import { currentText, DocumentSecrets } from './document-secrets.js';
 import { KeyReaders } from './key-readers.js';
 import { KeyStore, type StoredKeys } from './key-store.js';
-
-type Report = InstanceId & Pick<InstanceRow, 'keyIds' | 'namespaces'>;
 
 /** A document whose secrets the readers of a proposed document receive: that one, or a base that it adds. */
 interface Source {
@@ -33,8 +31,8 @@ interface Source {
 }
 
 const namedMax = 5;
-/** A rollback is urgent, a trial shows a missing key by itself, and a rollout is checked when it starts. */
-const blockedKinds: readonly string[] = ['release', 'rollout'];
+/** A rollback is urgent, and a trial shows a missing key by itself. */
+const blockedKinds: readonly string[] = ['release', 'rollout', 'promotion'];
 
 /** The release check for secrets: they belong to their location, and every reader can decrypt them. */
 @Injectable()
@@ -44,7 +42,6 @@ export class ReleaseKeys {
 
   constructor(
     private readonly client: StoreClient,
-    private readonly rows: LiveRows,
     private readonly instances: Instances,
     private readonly keys: KeyStore,
     private readonly readers: KeyReaders,
@@ -59,27 +56,27 @@ export class ReleaseKeys {
     if (sources.length === 0) return;
     const takers = new Map<DocumentToRelease, readonly Report[]>();
     for (const { document } of sources)
-      takers.set(document, takers.get(document) ?? (await this.takers(document.id)));
+      takers.set(document, takers.get(document) ?? (await this.affected(document.id)));
     const distributed = new Map<string, StoredKeys>();
     for (const { id, document } of sources) {
       const requesting = takers
         .get(document)!
-        .filter(({ namespaces }) => namespaces.has(formatRef(document.id)));
-      const direct = requesting.map(({ app }) => app).filter((app) => app !== document.id.app);
+        .filter(({ row }) => row.namespaces.has(formatRef(document.id)));
+      const direct = requesting.map((report) => report.id.app).filter((app) => app !== document.id.app);
       distributed.set(
         formatRef(id),
         await this.readers.distribute(id, { linked: [document.id.app], direct }),
       );
     }
-    const lacking = new Set<string>();
+    const lacking = new Map<string, InstanceId>();
     for (const source of sources) {
       const stored = distributed.get(formatRef(source.id))!;
       await this.pin(candidate, source, stored);
-      for (const name of await this.withoutKey(source, stored, takers.get(source.document)!))
-        lacking.add(name);
+      for (const { id } of await this.withoutKey(source, stored, takers.get(source.document)!))
+        lacking.set(`${id.app}/${id.instance}`, id);
     }
     if (lacking.size === 0 || !blockedKinds.includes(proposal.kind)) return;
-    if ((proposal.allowMissingKeys ?? '').trim() === '') throw missingKeys(proposal, [...lacking]);
+    if ((proposal.allowMissingKeys ?? '').trim() === '') throw missingKeys(proposal, [...lacking.values()]);
     this.overridden.set(proposal, String(lacking.size));
   }
 
@@ -130,27 +127,28 @@ export class ReleaseKeys {
     { id, keyIds }: Source,
     stored: StoredKeys,
     takers: readonly Report[],
-  ): Promise<readonly string[]> {
+  ): Promise<readonly Report[]> {
     const appKeys = new Map<string, readonly string[]>();
-    for (const app of new Set(keyIds.length === 0 ? [] : takers.map((taker) => taker.app))) {
+    for (const app of new Set(keyIds.length === 0 ? [] : takers.map((taker) => taker.id.app))) {
       if (app !== id.app && !stored.readers.includes(app)) continue;
       appKeys.set(
         app,
         (await this.keys.read({ env: id.env, app })).keys.map((key) => key.id),
       );
     }
-    const canDecrypt = ({ app, keyIds: has = [] }: Report): boolean =>
+    const canDecrypt = ({ id: { app }, row: { keyIds: has = [] } }: Report): boolean =>
       keyIds.every((keyId) => has.includes(keyId)) ||
       (appKeys.get(app) ?? []).some((keyId) => has.includes(keyId));
-    return takers.filter((taker) => !canDecrypt(taker)).map(({ app, instance }) => `${app}/${instance}`);
+    return takers.filter((taker) => !canDecrypt(taker));
   }
 
-  private async takers(id: NamespaceId): Promise<readonly Report[]> {
-    const nameOf = ({ env, app, instance }: InstanceId): string => JSON.stringify([env, app, instance]);
-    const names = new Set((await this.instances.takers(id.env, [id])).map(nameOf));
-    return ofKind(await this.rows.read('instances'), 'instance')
-      .filter(({ key }) => names.has(nameOf(key.id)))
-      .map(({ key, row }) => ({ ...row, ...key.id }));
+  /** An owner who has rejected an app's link has accepted that its instances get no new secrets. */
+  private async affected(id: NamespaceId): Promise<readonly Report[]> {
+    const readers = await this.instances.readers(id.env, [id]);
+    const rejected = new Set<string>();
+    for (const app of new Set(readers.flatMap((each) => (each.shared.length === 0 ? each.id.app : []))))
+      if ((await decisionOn(this.client.kv, id, app)) === 'rejected') rejected.add(app);
+    return readers.filter((each) => !rejected.has(each.id.app));
   }
 
   private async released(id: NamespaceId): Promise<DocumentText | undefined> {
@@ -162,7 +160,11 @@ function keyIdsOf(document: DocumentText | undefined): readonly string[] {
   return [...new Set(secretsOf(document).flatMap(({ text }) => dataKeyIdOf(text) ?? []))];
 }
 
-function missingKeys({ env, documents }: Proposal, lacking: readonly string[]): CenterError {
+function missingKeys({ env, documents, caller }: Proposal, instances: readonly InstanceId[]): CenterError {
+  const names = instances.map(({ app, instance }) =>
+    caller.may('viewer', { env, app }) ? `${app}/${instance}` : `instances of ${app}`,
+  );
+  const lacking = [...new Set(names)];
   const more = lacking.length > namedMax ? ` and ${lacking.length - namedMax} more` : '';
   const message =
     `these instances have not reported a key for the secrets of ${documents.map(({ id }) => refText(id)).join(', ')}, ` +

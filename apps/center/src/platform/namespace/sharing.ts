@@ -11,6 +11,7 @@ import {
   refText,
 } from '@conclave/config-model';
 import { distinctRefs, includesRef } from './dependents.js';
+import { type LinkGraph } from './link-graph.js';
 
 /** `client.kv`, or the read set of a release. */
 export interface RowSource {
@@ -61,6 +62,21 @@ export async function decisionOn(
 export async function isSharedWith(rows: RowSource, base: NamespaceId, app: string): Promise<boolean> {
   if (base.app === app || (await isPublic(rows, base))) return true;
   return (await decisionOn(rows, base, app)) === 'approved';
+}
+
+/**
+ * Who may read a namespace now; undefined for an app that may not. `linked`: the namespace is private, but a release
+ * of the app already extends it, and the owner has not decided on that link. Reports never grant access.
+ */
+export async function readAccess(
+  rows: RowSource,
+  graph: LinkGraph,
+  base: NamespaceId,
+  app: string,
+): Promise<'shared' | 'linked' | undefined> {
+  if (await isSharedWith(rows, base, app)) return 'shared';
+  const isLinked = graph.namespaces(app).some((ref) => includesRef(graph.basesOf(ref), base));
+  return isLinked && (await decisionOn(rows, base, app)) === undefined ? 'linked' : undefined;
 }
 
 /**

@@ -2,10 +2,11 @@ import { Module } from '@nestjs/common';
 import { LiveRows } from './live-rows.js';
 import { ParsedDocuments } from './parsed-documents.js';
 import { PublicNamespaces } from './public-namespaces.js';
+import { Readership } from './readership.js';
 import { Tombstones } from './tombstones.js';
 
 @Module({
-  providers: [LiveRows, ParsedDocuments, PublicNamespaces, Tombstones],
-  exports: [LiveRows, PublicNamespaces, Tombstones],
+  providers: [LiveRows, ParsedDocuments, PublicNamespaces, Readership, Tombstones],
+  exports: [LiveRows, PublicNamespaces, Readership, Tombstones],
 })
 export class StoreModule {}

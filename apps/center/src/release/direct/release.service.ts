@@ -72,7 +72,7 @@ export class ReleaseService {
       if (documents.length > 0) await this.pipeline.validate(proposal);
       return { env, documents: withWarnings(shown, warnings, checked.preflight), ...skipped, ...checked };
     }
-    const takers = await this.instances.takers(
+    const takers = await this.instances.readers(
       env,
       documents.map(({ id }) => id),
     );
@@ -105,7 +105,7 @@ export class ReleaseService {
       release: ((current?.row.release ?? 0n) + 1n).toString(),
       changes: changedValues(inForce, document, document.changes),
       ...settingChanges(current?.row, document),
-      instances: (await this.instances.takers(id.env, [id])).length,
+      instances: (await this.instances.readers(id.env, [id])).length,
     });
   }
 }

@@ -85,7 +85,7 @@ export class RollbackService {
       if (documents.length > 0) await this.pipeline.validate(proposal);
       return { env, documents: shown, ...untouched, ...checked };
     }
-    const takers = await this.instances.takers(
+    const takers = await this.instances.readers(
       env,
       documents.map((document) => document.id),
     );
@@ -145,7 +145,7 @@ export class RollbackService {
       release: ((current?.row.release ?? 0n) + 1n).toString(),
       changes: changedValues(inForce, former),
       ...settingChanges(current?.row, former),
-      instances: (await this.instances.takers(id.env, [id])).length,
+      instances: (await this.instances.readers(id.env, [id])).length,
     };
     return { shown: await this.declaredSecrets.masked(id, shown), document: documentOf(id, current, former) };
   }

@@ -97,7 +97,7 @@ export class RolloutEndings {
         ],
       };
     };
-    const instances = (await this.instances.takers(env, ids)).length;
+    const instances = (await this.instances.readers(env, ids)).length;
     try {
       // The driver promotes without storing the end of the last bake.
       const isBaked = by === centerActor || row.progress.bakedMs >= plan.bakeMs;

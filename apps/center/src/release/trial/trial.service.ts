@@ -2,6 +2,7 @@ import { CenterError, type CreateTrial, type Scope, type Trial, type TriedDraft 
 import { decodeTrial, formatRef, parseRef, refText, trialKey, type TrialRow } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { Instances } from '../../fleet/instance/instances.js';
+import { viewFilter } from '../../fleet/instance/report-messages.js';
 import { type TakenRelease } from '../../fleet/instance/taken-releases.js';
 import { documentsPerRelease } from '../../pipeline/publishing/publisher.js';
 import { ReleasePipeline } from '../../pipeline/publishing/release-pipeline.js';
@@ -128,11 +129,13 @@ export class TrialService {
       const read = [...taken.keys()].map(parseRef).filter(canView).map(refText).join(', ');
       throw invalid(`${instance} reads none of these namespaces${read === '' ? '' : `; it reads ${read}`}`);
     }
-    const takers = await this.instances.takers(
+    const takers = await this.instances.readers(
       env,
       there.map(({ id }) => id),
     );
-    const namesake = takers.find((other) => other.instance === instance && other.app !== app);
+    const namesake = takers
+      .map(({ id }) => id)
+      .find((other) => other.instance === instance && other.app !== app);
     if (namesake !== undefined) {
       const remedy = 'give each its own config.instanceId';
       const owner = canView({ app: namesake.app }) ? namesake.app : 'another app';
@@ -145,7 +148,7 @@ export class TrialService {
 
   private async shown(principal: Principal, env: string, id: string, row: TrialRow): Promise<Trial> {
     const { app, instance, drafts, by, startedAt, until } = row;
-    const taken = await this.instances.taken({ env, app, instance });
+    const taken = await this.instances.taken({ env, app, instance }, viewFilter(principal, env));
     const visible = [...drafts].filter(([name]) => principal.may('viewer', { env, ...parseRef(name) }));
     const documents = visible.map(([name, draft]): TriedDraft => {
       const ref = { ...parseRef(name), draft: draft.toString() };

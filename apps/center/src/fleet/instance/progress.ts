@@ -1,0 +1,50 @@
+import { type Progress } from '@conclave/center-api';
+import { formatRef, type NamespaceRef } from '@conclave/config-model';
+import { messageSources, type NamespaceFilter, shownMessage } from './report-messages.js';
+import { stateOfReport } from './report-states.js';
+import { type InForceByName, type Report } from './taken-releases.js';
+
+const laggardsMax = 100;
+
+/** What a caller may know about instances. */
+export interface InstanceScope {
+  /** The other apps whose instances are named. The rest only count toward the totals. */
+  readonly isNamed: (app: string) => boolean;
+  readonly canView: NamespaceFilter;
+}
+
+export function progressOf(
+  { app, namespace }: NamespaceRef,
+  inForce: InForceByName,
+  readers: readonly Report[],
+  { isNamed, canView }: InstanceScope,
+): Progress {
+  const name = formatRef({ app, namespace });
+  const counts = { applied: 0, pending: 0, missing: 0, rejected: 0, unknown: 0 };
+  const laggards: Progress['laggards'][number][] = [];
+  for (const { id, row } of readers) {
+    const taken = stateOfReport({ id, row }, inForce).taken.get(name);
+    if (taken === undefined) continue;
+    const { state, error, errorOf = name } = taken;
+    counts[state] += 1;
+    if (state === 'applied' || state === 'unknown' || laggards.length === laggardsMax) continue;
+    if (id.app !== app && !isNamed(id.app)) continue;
+    laggards.push({
+      ...(id.app === app ? {} : { app: id.app }),
+      instance: id.instance,
+      state: state === 'rejected' ? state : 'pending',
+      ...(error === undefined ? {} : { error: shownMessage(error, messageSources(row, errorOf), canView) }),
+    });
+  }
+  const { applied, pending, missing, rejected, unknown } = counts;
+  return {
+    app,
+    namespace,
+    release: (inForce.get(name)?.current?.release ?? 0n).toString(),
+    applied,
+    pending: pending + missing,
+    rejected,
+    ...(unknown === 0 ? {} : { unknown }),
+    laggards,
+  };
+}

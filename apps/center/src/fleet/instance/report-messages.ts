@@ -1,0 +1,45 @@
+import { ConfigModelError, type InstanceRow, type NamespaceRef, parseRef } from '@conclave/config-model';
+import { canViewReleased, type RoleHolder } from '../../platform/namespace/sharing.js';
+import { type PublicRefs } from '../../platform/store/public-namespaces.js';
+
+/** Tests whether a caller may view a namespace, given as `app/namespace`. */
+export type NamespaceFilter = (name: string) => boolean;
+
+const hiddenMessage = 'the message can quote a namespace that you cannot view';
+/** Older SDKs do not limit their messages. */
+const messageMax = 2_000;
+/** Every SDK begins the copy of a sibling's message like this. */
+const siblingPattern = /it was released together with (\S+\/\S+), which was rejected: /g;
+
+/** The namespaces whose values the error of a requested namespace can quote. */
+export function messageSources({ namespaces }: InstanceRow, name: string): readonly string[] {
+  const { error = '', causes = [], isSharedError } = namespaces.get(name) ?? {};
+  const siblings = Array.from(
+    error.slice(0, messageMax).matchAll(siblingPattern),
+    ([, sibling = '']) => sibling,
+  );
+  const own = isSharedError === true ? [...namespaces.keys()] : [name, ...siblings];
+  return [...new Set([...own, ...causes, ...own.flatMap((each) => namespaces.get(each)?.causes ?? [])])];
+}
+
+export function shownMessage(message: string, sources: readonly string[], canView: NamespaceFilter): string {
+  return sources.every(canView) ? message.slice(0, messageMax) : hiddenMessage;
+}
+
+/** Names come from reports, so a malformed one counts as hidden. */
+export function viewFilter(caller: RoleHolder, env: string, publics?: PublicRefs): NamespaceFilter {
+  return (name) => {
+    const ref = refOf(name);
+    return ref !== undefined && canViewReleased(caller, { ...ref, env }, publics?.has(name) === true);
+  };
+}
+
+/** Undefined for a malformed name in a report. */
+export function refOf(name: string): NamespaceRef | undefined {
+  try {
+    return parseRef(name);
+  } catch (error) {
+    if (error instanceof ConfigModelError) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,40 @@
+import { formatRef, type NamespaceId } from '@conclave/config-model';
+import { Injectable } from '@nestjs/common';
+import { LinkGraph } from '../namespace/link-graph.js';
+import { readAccess } from '../namespace/sharing.js';
+import { StoreClient } from '../runtime/runtime.js';
+import { LastResults } from './last-results.js';
+import { LiveRows, ofKind } from './live-rows.js';
+import { PublicNamespaces } from './public-namespaces.js';
+
+/** Applies `readAccess` to the rows in memory. It does not authorize. */
+@Injectable()
+export class Readership {
+  private readonly graphs = new LastResults<LinkGraph>();
+
+  constructor(
+    private readonly client: StoreClient,
+    private readonly rows: LiveRows,
+    private readonly publics: PublicNamespaces,
+  ) {}
+
+  async graph(env: string): Promise<LinkGraph> {
+    const rows = await this.rows.read('config');
+    return this.graphs.of(
+      env,
+      [rows],
+      () => new LinkGraph([...ofKind(rows, 'current'), ...ofKind(rows, 'gray')], env),
+    );
+  }
+
+  /** Those of the apps that may read the namespace. Only another app's private namespace costs a read of the store. */
+  async among(id: NamespaceId, apps: readonly string[]): Promise<ReadonlySet<string>> {
+    const readers = new Set(apps);
+    const others = [...readers].filter((app) => app !== id.app);
+    if (others.length === 0 || (await this.publics.read()).has(formatRef(id))) return readers;
+    const graph = await this.graph(id.env);
+    const access = await Promise.all(others.map((app) => readAccess(this.client.kv, graph, id, app)));
+    for (const [at, app] of others.entries()) if (access[at] === undefined) readers.delete(app);
+    return readers;
+  }
+}
