@@ -53,8 +53,19 @@ export class ApprovalClient {
 
   /** Repeats the call that created an approved request. */
   async apply(name: RequestName): Promise<ReleaseOutcome | Rollout | Trial> {
-    const { env, id, kind, state, documents, plan, target, preflight, allowMissingKeys, requested } =
-      await this.get(name);
+    const {
+      env,
+      id,
+      kind,
+      state,
+      documents,
+      plan,
+      target,
+      preflight,
+      allowMissingKeys,
+      includeAborted,
+      requested,
+    } = await this.get(name);
     if (state !== 'approved') {
       const message = `request ${id} is ${state}, and only an approved one can be applied; nothing was changed`;
       throw new CenterError(
@@ -66,7 +77,7 @@ export class ApprovalClient {
     const common = { env, comment: requested.comment, preflight };
     const { app, namespace, restores: to } = documents[0]!;
     const bodies = {
-      release: { ...common, allowMissingKeys, documents },
+      release: { ...common, allowMissingKeys, includeAborted, documents },
       rollout: { ...common, allowMissingKeys, documents, plan },
       rollback: { ...common, app, namespace, to },
       trial: { env, documents, ...target },

@@ -1,7 +1,7 @@
 import { type Actor } from '@conclave/config-model';
 import { type ChangedSetting } from './draft-changes.js';
-import { type ChangedValue, type Int64 } from './namespace.js';
-import { type PreflightOptions } from './preflight.js';
+import { type ChangedValue, type EffectiveChange, type Int64 } from './namespace.js';
+import { type Preflight, type PreflightOptions } from './preflight.js';
 import { type RolloutInstance, type RolloutPlan } from './rollout.js';
 
 /** Whether changes in an environment need a second user's approval. */
@@ -49,6 +49,8 @@ export interface ApprovalRequest {
   readonly preflight?: PreflightOptions;
   /** The requester's reason for releasing secrets whose key instances have not reported. */
   readonly allowMissingKeys?: string;
+  /** Set when the release includes changes from an aborted rollout. */
+  readonly includeAborted?: true;
   /** The users who edited the drafts. They cannot approve. */
   readonly editors: readonly string[];
   readonly requested: ApprovalStep;
@@ -64,11 +66,17 @@ export interface ApprovalDiff {
   readonly namespace: string;
   readonly changes: readonly ChangedValue[];
   readonly settings: readonly ChangedSetting[];
+  /** The number of instances that use the namespace now. Absent from older centers. */
+  readonly instances?: number;
 }
 
 export interface ApprovalReview extends ApprovalRequest {
   /** Empty once the drafts or releases differ from what was requested. */
   readonly diffs: readonly ApprovalDiff[];
+  /** For each affected namespace that you can view. */
+  readonly effective?: readonly EffectiveChange[];
+  /** The result of preflight when the change was requested, with the messages that you and the requester can view. */
+  readonly preflightResult?: Preflight;
 }
 
 /** A current release that bypassed approval, through an older config center or a direct write. */

@@ -1,6 +1,6 @@
 import { type DeclaredKey, type KeyWarning, secretMask, SecretPaths } from '@conclave/config-model';
 import { type ComparedValue, type EnvironmentPair } from './comparison.js';
-import { type ChangedValue, type NamespaceState } from './namespace.js';
+import { type NamespaceState } from './namespace.js';
 import { type Preflight } from './preflight.js';
 
 /** The keys that config classes read from a namespace, according to the builds that ran in its environment. */
@@ -9,17 +9,6 @@ export interface DeclaredKeys {
   readonly keys: readonly DeclaredKey[];
   /** True when a reader may use other keys too. Unknown keys then get no warning. */
   readonly isOpen: boolean;
-}
-
-/** Leaves out the values of changes that have cleartext at a secret path. */
-export function maskedChanges(
-  changes: readonly ChangedValue[],
-  secrets: SecretPaths,
-): readonly ChangedValue[] {
-  return changes.map((change) => {
-    const { before, after, ...rest } = change;
-    return secrets.hides(change.path, before, after) ? { ...rest, isSecret: true } : change;
-  });
 }
 
 /** The paths that are secret in any of these environments. */

@@ -30,7 +30,9 @@ export type FailureReason =
   | 'deleted'
   /** Instances or other namespaces use what was to be deleted. */
   | 'in-use'
-  /** Instances of a released app reject the values. `preflight.override` releases them anyway. */
+  /** The drafts have only changes from an aborted rollout. `includeAborted` releases them anyway. */
+  | 'aborted-changes'
+  /** Instances of a released app reject the values, or an enforced check has no result. `preflight.override` releases them anyway. */
   | 'preflight-rejected'
   /** Instances of other apps reject the values. `preflight.acknowledge` releases them anyway. */
   | 'preflight-unacknowledged'

@@ -38,6 +38,7 @@ export * from './request-outcome.js';
 export type * from './resolve-options.js';
 export * from './search.js';
 export * from './securing.js';
+export * from './shown-changes.js';
 export * from './trial.js';
 export * from './sharing.js';
 export type * from './approval.js';
@@ -48,11 +49,5 @@ export * from './rollout-plan.js';
 export type * from './secrets.js';
 export { type SecretsClient } from './secrets-client.js';
 export * from './users.js';
-export {
-  type DeclaredKeys,
-  maskedChanges,
-  maskedComparison,
-  secretPathsOf,
-  warningsAfter,
-} from './declared.js';
+export { type DeclaredKeys, maskedComparison, secretPathsOf, warningsAfter } from './declared.js';
 export * from './webhook.js';

@@ -1,4 +1,4 @@
-import { type ReleaseSource } from '@conclave/config-model';
+import { type InstanceHealth, type ReleaseSource } from '@conclave/config-model';
 import { type Int64 } from './namespace.js';
 
 /** A release of a namespace, by its number. */
@@ -67,6 +67,23 @@ export function stateOfRelease(
   return running.state === 'rejected' && !isCause ? 'applied' : running.state;
 }
 
+/** The most urgent thing to know about an instance. Later versions may add states. */
+export type InstanceState = 'rejected' | 'unhealthy' | 'from-cache' | 'pending' | 'up-to-date';
+
+/** An instance is up to date only if nothing else applies. One failed health check counts as unhealthy. */
+export function instanceState({
+  namespaces,
+  health,
+}: Pick<Instance, 'namespaces' | 'health'>): InstanceState {
+  const states = namespaces
+    .flatMap((running) => [running, ...(running.extends ?? [])])
+    .map(({ state }) => state);
+  if (states.includes('rejected')) return 'rejected';
+  if (health?.state === 'failing' || health?.state === 'unhealthy') return 'unhealthy';
+  if (namespaces.some(({ source }) => source === 'cache')) return 'from-cache';
+  return states.includes('pending') ? 'pending' : 'up-to-date';
+}
+
 /** A running process of an app. */
 export interface Instance {
   readonly env: string;
@@ -84,6 +101,10 @@ export interface Instance {
   readonly capabilities?: readonly string[];
   /** Identifies the application's code. Absent for older SDKs. */
   readonly build?: string;
+  /** Absent without a health check. */
+  readonly health?: InstanceHealth | undefined;
+  /** For the namespaces that you can view. Absent from older centers. */
+  readonly state?: InstanceState;
   readonly namespaces: readonly InstanceNamespace[];
 }
 

@@ -1,4 +1,9 @@
-import { type Actor, type ConfigValue, type DocumentFormat } from '@conclave/config-model';
+import {
+  type AbortedChanges,
+  type Actor,
+  type ConfigValue,
+  type DocumentFormat,
+} from '@conclave/config-model';
 
 /** A 64-bit number as decimal text. */
 export type Int64 = string;
@@ -10,17 +15,39 @@ export interface NamespaceName {
   readonly namespace: string;
 }
 
-/** The change of one path. The values of secrets are left out; only `isSecret` tells that they changed. */
-export interface ChangedValue {
+/** `reencrypted`: only the key has changed. Where the center does not decrypt, as in lists of releases, that is `changed`. */
+export type SecretChange = 'added' | 'changed' | 'removed' | 'encrypted' | 'decrypted' | 'reencrypted';
+
+/** The change of one value. The values of secrets are left out. */
+export interface LeafChange {
   readonly path: string;
   /** The old value; absent when the path is new. */
   readonly before?: ConfigValue;
   /** The new value; absent when the path was removed. */
   readonly after?: ConfigValue;
   readonly isSecret?: true;
+  /** What happens to a secret. Absent for a list with `items`, and in what older centers have stored. */
+  readonly secretChange?: SecretChange;
+}
+
+/** The change of one path of a document. A list is one path. */
+export interface ChangedValue extends LeafChange {
+  /** For a list that contains a secret: its changes item by item, with paths such as `replicas.0.host`. */
+  readonly items?: readonly LeafChange[];
   /** The author of the last change and its time (milliseconds since the Unix epoch), if known. */
   readonly by?: Actor;
   readonly at?: number;
+}
+
+/** How the values that instances get from one namespace change, after inheritance. Lists are compared item by item. */
+export interface EffectiveChange {
+  readonly app: string;
+  readonly namespace: string;
+  readonly changes: readonly LeafChange[];
+  /** Set when the namespace has or had bases. Otherwise these are the changes of its own document. */
+  readonly inherits?: true;
+  /** Set when changes are left out: they come from a base that you cannot view, or there are too many. */
+  readonly isPartial?: true;
 }
 
 /** A changed setting of a document. The values that differ because of it are listed separately. */
@@ -71,6 +98,8 @@ export interface DraftDocument {
    * Paths that were released with other values after the draft began. Saving the draft confirms its values.
    */
   readonly conflicts?: readonly ChangedValue[];
+  /** The changes that an aborted rollout has returned. A release leaves them out, unless it has `includeAborted`. */
+  readonly aborted?: AbortedChanges;
 }
 
 /** A namespace in one environment, with everything that an editor shows. */

@@ -2,7 +2,7 @@
 export interface PreflightOptions {
   /** Rejects the release when an instance rejects it. Default: only in environments that enforce preflight. */
   readonly block?: boolean;
-  /** Releases despite all rejections. The value is the reason, which the audit log records. */
+  /** Releases despite all rejections and missing responses. The value is the reason, which the audit log records. */
   readonly override?: string;
   /** Other apps whose rejections you accept. The audit log records them. */
   readonly acknowledge?: readonly string[];
@@ -25,14 +25,17 @@ export interface PreflightViolation {
 export type NotCheckedReason =
   'unsupported' | 'no-response' | 'no-validators' | 'not-shared' | 'limit' | 'failed';
 
-/** Instances of one app with the same build, namespaces and overridden paths. Up to two of them are asked. */
+/** Instances of one app with the same build, namespaces and overridden paths. Two are asked, and more if those are silent. */
 export interface PreflightGroup {
   readonly app: string;
   /** True when the release has no namespace of this app. Its rejection needs only an acknowledgement. */
   readonly isOtherApp: boolean;
+  /** 0 for the declared types of a build that does not run, or cannot be asked. */
   readonly instances: number;
   readonly state: 'passed' | 'rejected' | 'not-checked';
   readonly reason?: NotCheckedReason;
+  /** Set when the group did not respond in an environment that enforces preflight. That blocks like a rejection. */
+  readonly isRequired?: true;
   /** Absent for older SDKs, and for apps that you cannot view. */
   readonly build?: string;
   /** The instances that responded; empty for apps that you cannot view. */

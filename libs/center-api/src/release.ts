@@ -1,6 +1,11 @@
-import { type Actor, type DocumentFormat, type KeyWarning } from '@conclave/config-model';
+import {
+  type AbortedChanges,
+  type Actor,
+  type DocumentFormat,
+  type KeyWarning,
+} from '@conclave/config-model';
 import { type ChangedSetting } from './draft-changes.js';
-import { type ChangedValue, type Int64, type NamespaceName } from './namespace.js';
+import { type ChangedValue, type EffectiveChange, type Int64, type NamespaceName } from './namespace.js';
 import { type Preflight, type PreflightOptions } from './preflight.js';
 
 /** A draft to release, identified by what its author saw. */
@@ -28,6 +33,8 @@ export interface CreateRelease {
   readonly preflight?: PreflightOptions;
   /** The reason for releasing secrets whose key running instances have not reported. It is audited. */
   readonly allowMissingKeys?: string;
+  /** Also releases the changes that an aborted rollout has returned to the drafts. */
+  readonly includeAborted?: boolean;
 }
 
 /** The outcome of a release for one namespace. */
@@ -45,11 +52,20 @@ export interface ReleasedDocument {
   readonly warnings?: readonly KeyWarning[];
 }
 
+/** Changes that stay in a draft, because they were part of an aborted rollout. */
+export interface WithheldChanges extends AbortedChanges {
+  readonly app: string;
+  readonly namespace: string;
+}
+
 export interface ReleaseOutcome {
   readonly env: string;
   /** The revision of the release; absent for a dry run, and when nothing was released. */
   readonly revision?: Int64;
   readonly documents: readonly ReleasedDocument[];
+  /** For each affected namespace that you can view. Absent from older centers. */
+  readonly effective?: readonly EffectiveChange[];
+  readonly withheld?: readonly WithheldChanges[];
   /** What running instances responded, also for a dry run. Absent when preflight was skipped, and from older centers. */
   readonly preflight?: Preflight;
   /**
@@ -72,7 +88,7 @@ export interface CreateRollback extends NamespaceName {
   readonly seenRelease?: Int64;
   /** Rolls back the rest of the group when a namespace has no earlier release. By default that is an error. */
   readonly skipFirstReleases?: boolean;
-  /** Applies only to an older release: undoing the latest one skips preflight. */
+  /** An undo runs preflight only where it is enforced, and only while the instances are healthy. */
   readonly preflight?: PreflightOptions;
   readonly comment?: string;
   readonly dryRun?: boolean;
@@ -114,4 +130,6 @@ export interface ReleaseDetail extends ReleaseSummary {
   readonly changes: readonly ChangedValue[];
   /** Changes of the format and the extended namespaces; absent when there are none. */
   readonly settings?: readonly ChangedSetting[];
+  /** For this namespace and its dependents at that time. Absent in a comparison with a requested release. */
+  readonly effective?: readonly EffectiveChange[];
 }

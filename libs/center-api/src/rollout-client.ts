@@ -1,4 +1,10 @@
-import { type CreateRollout, type PreviewRollout, type Rollout, type RolloutPreview } from './rollout.js';
+import {
+  type CreateRollout,
+  type PreviewRollout,
+  type PromoteRollout,
+  type Rollout,
+  type RolloutPreview,
+} from './rollout.js';
 
 interface Requests {
   get<T>(path: string): Promise<T>;
@@ -39,9 +45,9 @@ export class RolloutClient {
     return this.requests.send('POST', `${pathOf(name)}/resume`, {});
   }
 
-  /** Releases the content to all instances now. */
-  promote(name: RolloutName): Promise<Rollout> {
-    return this.requests.send('POST', `${pathOf(name)}/promote`, {});
+  /** Releases the content to all instances now, if it passes preflight and the key check again. */
+  promote(name: RolloutName, overrides: PromoteRollout = {}): Promise<Rollout> {
+    return this.requests.send('POST', `${pathOf(name)}/promote`, overrides);
   }
 
   /** Returns the canaries to the current release, and restores the drafts. */

@@ -88,7 +88,7 @@ function invalid(field: string, message: string): CenterError {
 
 const reasons: Readonly<Record<RolloutReasonCode, (who: string) => string>> = {
   user: (who) => `requested by ${who}`,
-  superseded: () => 'one of its namespaces was released or rolled back',
+  superseded: () => 'one of its namespaces was released or rolled back, or the store was restored',
   rejected: (who) => `${who} rejected the change`,
   unhealthy: (who) => `${who} failed its health check`,
   restarted: (who) => `${who} restarted without a clean shutdown`,
@@ -98,6 +98,10 @@ const reasons: Readonly<Record<RolloutReasonCode, (who: string) => string>> = {
   'not-applied': (who) => `${who} was not healthy with the change before the deadline`,
   lost: (who) => `${who} disappeared, and it has an older SDK or belongs to another app`,
   unstable: () => 'canaries keep stopping',
+  'no-replacement': () =>
+    'a canary stopped, and no new instance has started to replace it; resume to use a running one',
+  'preflight-failed': () => 'preflight blocks the promotion; promote it yourself to see why',
+  'missing-keys': () => 'instances lack the key for its secrets; promote it yourself to see which',
   'too-large': () => 'the cohort no longer fits into one transaction',
   'promotion-failed': () => 'the automatic promotion was rejected; promote it yourself to see why',
 };

@@ -1,6 +1,6 @@
 import { type Actor, type DocumentFormat } from '@conclave/config-model';
-import { type Int64 } from './namespace.js';
-import { type Preflight } from './preflight.js';
+import { type ChangedSetting, type ChangedValue, type EffectiveChange, type Int64 } from './namespace.js';
+import { type Preflight, type PreflightOptions } from './preflight.js';
 import { type CreateRelease } from './release.js';
 
 /** How a rollout advances. */
@@ -17,14 +17,19 @@ export interface RolloutPlan {
   readonly manual?: boolean;
 }
 
-export interface CreateRollout extends Omit<CreateRelease, 'dryRun' | 'skipUnchanged'> {
+export interface CreateRollout extends Omit<CreateRelease, 'dryRun' | 'skipUnchanged' | 'includeAborted'> {
   readonly plan: RolloutPlan;
 }
+
+/** A promotion repeats preflight and the key check. These apply in addition to the overrides of the start. */
+export type PromoteRollout = Pick<CreateRelease, 'preflight' | 'allowMissingKeys'>;
 
 export interface PreviewRollout {
   readonly env: string;
   readonly documents: readonly { readonly app: string; readonly namespace: string }[];
   readonly plan: RolloutPlan;
+  /** Acknowledged apps provide no canaries. */
+  readonly preflight?: PreflightOptions;
 }
 
 export interface RolloutInstance {
@@ -61,7 +66,10 @@ export type RolloutReasonCode =
   | 'not-applied'
   | 'lost'
   | 'unstable'
+  | 'no-replacement'
   | 'too-large'
+  | 'preflight-failed'
+  | 'missing-keys'
   | 'promotion-failed';
 
 export interface RolloutReason {
@@ -100,9 +108,14 @@ export interface Rollout {
     readonly release: Int64;
     /** At most 50 changed paths. */
     readonly paths: readonly string[];
+    /** The differences from the current release. Only an active rollout has them, and not in lists. */
+    readonly changes?: readonly ChangedValue[];
+    readonly settings?: readonly ChangedSetting[];
     /** The content of an aborted rollout, until it is back in the draft. */
     readonly frozen?: FrozenDraft;
   }[];
+  /** For each affected namespace that you can view. Only an active rollout has it, and not in lists. */
+  readonly effective?: readonly EffectiveChange[];
   readonly plan: Required<RolloutPlan>;
   readonly comment: string;
   readonly by: Actor;
@@ -118,6 +131,8 @@ export interface Rollout {
   /** The index of the current step in `plan.steps`. */
   readonly step: number;
   readonly bakedMs: number;
+  /** Set while the bake time is over, and the step waits for a sign of life from each canary. */
+  readonly isConfirming?: true;
   /** The cohort's size, and how many of its instances are healthy with the new content. */
   readonly selected: number;
   readonly healthy: number;

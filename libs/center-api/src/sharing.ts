@@ -37,4 +37,6 @@ export interface EffectiveConfig {
   readonly inherited: readonly InheritedValue[];
   /** Extended namespaces whose values are left out because the caller cannot view them. */
   readonly hiddenBases: readonly { readonly app: string; readonly namespace: string }[];
+  /** For a draft: what its release would change in each affected namespace that you can view. */
+  readonly effective?: readonly EffectiveChange[];
 }

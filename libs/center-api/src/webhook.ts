@@ -79,6 +79,8 @@ export interface WebhookPayload {
       readonly namespace: string;
       readonly release?: string;
     }[];
+    /** For releases and rollbacks: the other namespaces of the webhook's apps whose inherited values change. */
+    readonly affected?: readonly { readonly app: string; readonly namespace: string }[];
     readonly rolloutId?: string;
     /** The reason code of an aborted rollout. */
     readonly reason?: string;

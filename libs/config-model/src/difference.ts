@@ -1,3 +1,4 @@
+import { pathSegment } from './formats/path.js';
 import { type ConfigValue, sameValue } from './value.js';
 
 /** The change of one path. At least one of the two values is defined. */
@@ -26,4 +27,28 @@ export function differenceOf(before: Values, after: Values): readonly ValueChang
     if (!after.has(path)) changes.push({ path, before: value, after: undefined });
   }
   return changes;
+}
+
+/** Splits the change of a list into the changes of its items' leaves, with paths such as `replicas.0.host`. */
+export function leafChanges(change: ValueChange): readonly ValueChange[] {
+  const { path, before, after } = change;
+  if (!Array.isArray(before) && !Array.isArray(after)) return [change];
+  const [from, to] = [leavesOf(path, before), leavesOf(path, after)];
+  // The items say everything about a list that gains its first one or loses its last one.
+  if (Array.isArray(before) && Array.isArray(after)) for (const leaves of [from, to]) leaves.delete(path);
+  const changes = differenceOf(from, to);
+  return changes.length === 0 ? [change] : changes;
+}
+
+function leavesOf(
+  path: string,
+  value: ConfigValue | undefined,
+  leaves = new Map<string, ConfigValue>(),
+): Map<string, ConfigValue> {
+  if (value === undefined) return leaves;
+  const members = typeof value === 'object' && value !== null ? Object.entries(value) : [];
+  if (members.length === 0) return leaves.set(path, value);
+  for (const [name, member] of members)
+    leavesOf(`${path}.${pathSegment(name)}`, member as ConfigValue, leaves);
+  return leaves;
 }

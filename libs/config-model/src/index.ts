@@ -1,4 +1,4 @@
-export { differenceOf, type ValueChange } from './difference.js';
+export { differenceOf, leafChanges, type ValueChange } from './difference.js';
 export { type DocumentText, notesAfter, valuesOf, wholeDocument } from './drafts/change-notes.js';
 export { type MergeConflict, mergeDrafts, type MergedDraft } from './drafts/merge-drafts.js';
 export { type PartialDraft, withoutChanges } from './drafts/without-changes.js';
@@ -78,6 +78,7 @@ export {
   encodeCheck,
   encodeVerdict,
   preflightCapability,
+  probeCapability,
   type VerdictRow,
   type Violation,
 } from './rows/check-rows.js';
@@ -133,7 +134,8 @@ export { decodeTombstone, encodeTombstone, type TombstoneRow, type Usage } from 
 export { type Coordination, type DeclaredName } from './rows/coordination.js';
 export { type CurrentRow, decodeCurrent, encodeCurrent } from './rows/current-row.js';
 export { type DocumentHead } from './rows/document-head.js';
-export { decodeDraft, type DraftRow, editorsOf, encodeDraft } from './rows/draft-row.js';
+export { abortedAfter, abortedIn } from './drafts/aborted-changes.js';
+export { type AbortedChanges, decodeDraft, type DraftRow, editorsOf, encodeDraft } from './rows/draft-row.js';
 export { decodeGray, encodeGray, type GrayRow } from './rows/gray-row.js';
 export {
   type AppliedRelease,

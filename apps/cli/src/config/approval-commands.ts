@@ -2,10 +2,10 @@ import { type ApprovalRequest, type ApprovalReview, type ApprovalStep } from '@c
 import { refText } from '@conclave/config-model';
 import { type Command } from 'commander';
 import { tableLines } from '../table.js';
-import { changedSettingLines, changeLines } from './changes.js';
+import { changedSettingLines, changeLines, counted, effectiveLines } from './changes.js';
 import { type MakeCommand } from './config-command.js';
 import { requireEnv } from './known-names.js';
-import { enforcementWarning } from './preflight-flags.js';
+import { enforcementWarning, preflightLines } from './preflight-flags.js';
 import { type ConfigSession } from './session.js';
 import { utcTime } from './status-commands.js';
 
@@ -112,12 +112,14 @@ function reviewLines(review: ApprovalReview): readonly string[] {
     ...(editors.length === 0 ? [] : [`edited by ${editors.join(', ')}`]),
     ...(decided === undefined ? [] : [`decided by ${stepText(decided)}`]),
     ...termLines(review),
-    ...diffs.flatMap(({ changes, settings, ...name }) => [
-      refText(name),
+    ...diffs.flatMap(({ changes, settings, instances, ...name }) => [
+      `${refText(name)}${instances === undefined ? '' : `, for ${counted(instances, 'instance')}`}`,
       ...changeLines(changes, Infinity),
       ...changedSettingLines(settings),
       ...(changes.length + settings.length === 0 ? ['  no value changes'] : []),
     ]),
+    ...effectiveLines(review.effective, Infinity),
+    ...(review.preflightResult === undefined ? [] : preflightLines(review.preflightResult)),
   ];
 }
 
@@ -127,6 +129,7 @@ function termLines({
   target,
   preflight,
   allowMissingKeys,
+  includeAborted,
 }: ApprovalRequest): readonly string[] {
   const labels = Object.entries(plan?.labels ?? {}).map(([name, values]) => `; ${name}=${values.join('|')}`);
   return [
@@ -136,6 +139,7 @@ function termLines({
       `steps ${plan.steps.join(',')}; bake ${plan.bakeMs / 1_000}s; step deadline ${plan.deadlineMs / 1_000}s${labels.join('')}${plan.manual ? '; manual promotion' : ''}`,
     preflight?.override && `overrides preflight: ${preflight.override}`,
     preflight?.acknowledge?.join(', ').replace(/^(?=.)/, 'accepts rejections by '),
+    includeAborted && 'includes changes from an aborted rollout',
     allowMissingKeys && `allows missing secret keys: ${allowMissingKeys}`,
   ].filter((line): line is string => Boolean(line));
 }

@@ -1,15 +1,26 @@
 import {
   type ChangedSetting,
-  type ChangedValue,
   changedSettings,
+  type ChangedValue,
   type DiffLine,
+  type EffectiveChange,
   lineDiff,
   type NamespaceState,
+  type SecretChange,
 } from '@conclave/center-api';
-import { type ConfigValue } from '@conclave/config-model';
+import { type AbortedChanges, type ConfigValue, refText } from '@conclave/config-model';
 import { visible } from '../table.js';
 
 const signs = { added: '+', removed: '-', unchanged: ' ' } as const;
+
+const secretTexts: Readonly<Record<SecretChange, readonly [sign: string, text: string]>> = {
+  added: ['+', 'secret added'],
+  changed: ['~', 'secret changed'],
+  removed: ['-', 'secret removed'],
+  encrypted: ['~', 'cleartext replaced by a secret'],
+  decrypted: ['!', 'secret replaced by cleartext, which every viewer can read'],
+  reencrypted: ['~', 'secret encrypted with a new key; same value'],
+};
 
 /**
  * Formats each change as a line: `~ retry.max  3 → 5  (Ann)`. Lists and long values get a line diff below it.
@@ -18,15 +29,54 @@ const signs = { added: '+', removed: '-', unchanged: ' ' } as const;
  */
 export function changeLines(changes: readonly ChangedValue[], linesMax = 20): readonly string[] {
   return changes.flatMap((change) => {
-    const { path, before, after, isSecret, by } = change;
+    const { path, before, after, isSecret, secretChange = 'changed', items, by } = change;
     const who = by === undefined ? '' : `  (${visible(by.name)})`;
-    if (isSecret === true) return [`  ~ ${pathName(path)}  secret changed${who}`];
+    if (items !== undefined)
+      return changeLines(
+        items.map((item) => ({ ...item, ...(by && { by }) })),
+        linesMax,
+      );
+    if (isSecret === true) {
+      const [sign, text] = secretTexts[secretChange] ?? secretTexts.changed;
+      return [`  ${sign} ${pathName(path)}  ${text}${who}`];
+    }
     const head = `  ${before === undefined ? '+' : after === undefined ? '-' : '~'} ${pathName(path)}`;
     const lines = lineDiff(change);
     if (lines !== undefined) return [head + who, ...diffLines(lines, linesMax)];
     const values = [before, after].filter((value) => value !== undefined);
     return [`${head}  ${values.map(shown).join(' → ')}${who}`];
   });
+}
+
+/**
+ * The changes of the namespaces that inherit. Those of the others equal the changes of their own documents.
+ *
+ * @param changesMax limits the changes of each namespace, for commands that only confirm a change.
+ */
+export function effectiveLines(
+  effective: readonly EffectiveChange[] = [],
+  changesMax = 20,
+): readonly string[] {
+  return effective
+    .filter(({ inherits }) => inherits === true)
+    .flatMap(({ changes, isPartial, ...name }) => [
+      `effective values of ${refText(name)}, after inheritance`,
+      ...changeLines(changes.slice(0, changesMax), changesMax),
+      ...(changes.length > changesMax ? [`  … ${counted(changes.length - changesMax, 'more change')}`] : []),
+      ...(isPartial === true
+        ? ['  … other changes come from a base that you cannot view, or exceed the limit']
+        : []),
+    ]);
+}
+
+/** Names the changes that an aborted rollout has returned to a draft. */
+export function abortedText({ rollout, paths, extends: hasBases }: AbortedChanges): string {
+  const names = [
+    ...paths.map((path) => visible(path) || 'the whole document'),
+    ...(hasBases ? ['its bases'] : []),
+  ];
+  const more = names.length > 10 ? ` and ${names.length - 10} more` : '';
+  return `${names.slice(0, 10).join(', ')}${more}, from the aborted rollout ${rollout}`;
 }
 
 function diffLines(lines: readonly DiffLine[], linesMax: number): readonly string[] {

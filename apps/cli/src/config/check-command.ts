@@ -3,6 +3,7 @@ import { exitCodes } from '../exit-codes.js';
 import { warnOfRelease } from './declared-command.js';
 import { preflightLines, withPreflight } from './preflight-flags.js';
 import { type ConfigSession } from './session.js';
+import { isBlocked, withheldLines } from './withheld-changes.js';
 import { namespaceOf } from './words.js';
 
 /** `conclave config check`: validates drafts on running instances without releasing. Returns the exit code. */
@@ -20,8 +21,9 @@ export async function check(session: ConfigSession, refs: readonly string[]): Pr
   const { preflight, skipped = [] } = outcome;
   session.show(outcome, () => [
     ...skipped.map((name) => `unchanged  ${refText(name)} in '${env}': nothing to check`),
+    ...withheldLines(outcome),
     ...(preflight === undefined ? [] : preflightLines(preflight)),
   ]);
   warnOfRelease(session, outcome);
-  return preflight?.isBlocked === true ? exitCodes.blocked : exitCodes.done;
+  return isBlocked(outcome) ? exitCodes.blocked : exitCodes.done;
 }

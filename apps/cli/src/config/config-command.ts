@@ -120,7 +120,8 @@ function addReading(make: MakeCommand): void {
   make('history', 'list the releases of a namespace, newest first', history)
     .argument('<namespace>', namespaceHelp)
     .option('--limit <number>', 'maximum number of releases', '20')
-    .option('--changed <path>', 'list only releases that changed this path');
+    .option('--changed <path>', 'list only releases that changed this path')
+    .option('--release <number>', 'show what this release changed, including inherited values');
   make('instances', 'list running instances and their releases', instances).argument(
     '[app]',
     'list only the instances of this app',
@@ -168,6 +169,7 @@ function addReleasing(make: MakeCommand): void {
     .argument('<namespace...>', namespaceHelp)
     .option('--without <path...>', 'keep the changes at these paths in the draft')
     .option('--allow-missing-keys <reason>', 'release secrets although instances have not reported their key')
+    .option('--include-aborted', 'also release the changes that an aborted rollout returned to the draft')
     .option('--rollback-on-failure', 'roll back this release if --wait fails; implies --check');
   waiting(make('rollback', 'roll back the current release and all namespaces released with it', rollback))
     .argument('<namespace>', namespaceHelp)

@@ -23,7 +23,7 @@ export const enforcementWarning =
 
 const reasons: Readonly<Record<NotCheckedReason, string>> = {
   unsupported: "the SDK is older, or may not read its app's whole prefix",
-  'no-response': 'no response within 2 s',
+  'no-response': 'no instance responded in time',
   'no-validators': 'no config class or validator reads these namespaces',
   'not-shared': 'the app may not read these namespaces',
   limit: 'too many apps read these namespaces',
@@ -31,9 +31,17 @@ const reasons: Readonly<Record<NotCheckedReason, string>> = {
 };
 
 export function preflightArguments(command: Command): Command {
+  return overrideArguments(
+    command.option('--check', 'exit with 5 and change nothing if a running instance rejects the values'),
+  );
+}
+
+export function overrideArguments(command: Command): Command {
   return command
-    .option('--check', 'exit with 5 and change nothing if a running instance rejects the values')
-    .option('--override-check <reason>', 'continue despite rejections; the audit log records the reason')
+    .option(
+      '--override-check <reason>',
+      'continue despite rejections or silence; the audit log records the reason',
+    )
     .option(
       '--acknowledge <app>',
       'continue despite rejections by this other app; repeatable',
@@ -74,11 +82,20 @@ export function preflightLines({ state, groups }: Preflight): readonly string[] 
   return [`preflight: ${state.replace('-', ' ')}`, ...groups.flatMap(groupLines)];
 }
 
-function groupLines({ app, build, instances, state, reason, violations }: PreflightGroup): readonly string[] {
+function groupLines({
+  app,
+  build,
+  instances,
+  state,
+  reason,
+  isRequired,
+  violations,
+}: PreflightGroup): readonly string[] {
   const name = build === undefined ? app : `${app}, build ${build}`;
   const isHidden = state === 'rejected' && !violations.some(({ isNew }) => isNew);
   return [
-    `  ${state.replace('-', ' ')}  ${name}, ${counted(instances, 'instance')}${reason ? `: ${reasons[reason]}` : ''}`,
+    `  ${state.replace('-', ' ')}  ${name}, ${instances === 0 ? 'declared types' : counted(instances, 'instance')}${reason ? `: ${reasons[reason]}` : ''}`,
+    ...(isRequired === true ? ['    preflight is enforced, so this needs an override'] : []),
     ...violations.map(
       ({ namespace, message, isNew }) =>
         `    ${namespace === undefined ? '' : `${namespace}: `}${message}${isNew ? '' : ' (also in the current release)'}`,
@@ -93,7 +110,11 @@ export function reportPreflight(
   { preflight }: Pick<ReleaseOutcome, 'preflight'>,
   options: PreflightOptions | undefined,
 ): void {
-  if (preflight === undefined || (options === undefined && preflight.state !== 'rejected')) return;
+  if (
+    preflight === undefined ||
+    (options === undefined && preflight.state !== 'rejected' && !preflight.isBlocked)
+  )
+    return;
   for (const line of preflightLines(preflight)) terminal.tell(line);
   if (options === undefined && !preflight.isBlocked) {
     terminal.tell('warning: these instances keep their previous values; add --check to stop such a release');

@@ -8,13 +8,14 @@ import {
 } from '@conclave/center-api';
 import { refText } from '@conclave/config-model';
 import { exitCodes, UsageError } from '../exit-codes.js';
-import { changedSettingLines, changeLines, counted } from './changes.js';
+import { changedSettingLines, changeLines, counted, effectiveLines } from './changes.js';
 import { warnOfRelease } from './declared-command.js';
 import { type PreflightFlags, preflightOptions, reportPreflight, withPreflight } from './preflight-flags.js';
 import { hasApplied, progressLines, waitForInstances, type WaitTarget } from './release-progress.js';
 import { planOf, type RolloutOptions, startRollout, warnOfRollouts } from './rollout-commands.js';
 import { type ConfigSession } from './session.js';
 import { isUnknownOutcome, withPinnedRollback } from './unknown-outcome.js';
+import { isBlocked, withheldLines } from './withheld-changes.js';
 import { namespaceOf, positiveInteger, shareOf, timeOf } from './words.js';
 
 interface PublishOptions extends PreflightFlags {
@@ -28,6 +29,7 @@ interface ReleaseOptions extends PublishOptions, RolloutOptions {
   readonly without?: readonly string[];
   readonly rollbackOnFailure?: boolean;
   readonly allowMissingKeys?: string;
+  readonly includeAborted?: boolean;
 }
 
 interface RollbackOptions extends PublishOptions {
@@ -43,6 +45,7 @@ export async function release(
 ): Promise<number> {
   const { center, env } = session;
   const { message: comment = '', dryRun = false, without = [], rollbackOnFailure = false } = options;
+  const { allowMissingKeys, includeAborted } = options;
   const plan = planOf(options);
   const target = plan === undefined ? targetOf(options) : undefined;
   if (rollbackOnFailure && target === undefined) {
@@ -56,16 +59,11 @@ export async function release(
     return { app, namespace, ...(without.length === 0 ? {} : { without }) };
   });
   if (plan !== undefined)
-    return startRollout(
-      session,
-      { env, documents, comment, dryRun, allowMissingKeys: options.allowMissingKeys },
-      plan,
-      options,
-    );
+    return startRollout(session, { env, documents, comment, dryRun, allowMissingKeys }, plan, options);
   await warnOfRollouts(session, documents);
   const preflight = preflightOptions(rollbackOnFailure ? { ...options, check: true } : options);
   const outcome = await withPreflight(session.terminal, preflight, (field) => {
-    const request = { env, documents, comment, dryRun, allowMissingKeys: options.allowMissingKeys, ...field };
+    const request = { env, documents, comment, dryRun, allowMissingKeys, includeAborted, ...field };
     const retry = () => center.release({ ...request, skipUnchanged: true });
     return center.release(request).catch(onReason(['nothing-to-release', 'partly-unchanged'], retry));
   });
@@ -74,6 +72,7 @@ export async function release(
   session.showLines([
     ...documentLines(outcome, dryRun ? 'would release' : 'released'),
     ...(outcome.skipped ?? []).map((name) => `unchanged  ${refText(name)} in '${env}': nothing to release`),
+    ...withheldLines(outcome),
   ]);
   return conclude(session, outcome, target, rollbackOnFailure);
 }
@@ -147,7 +146,7 @@ async function conclude(
 ): Promise<number> {
   const result: { progress?: readonly Progress[]; rollback?: ReleaseOutcome } = {};
   try {
-    if (outcome.preflight?.isBlocked === true) return exitCodes.blocked;
+    if (isBlocked(outcome)) return exitCodes.blocked;
     if (target === undefined || outcome.revision === undefined) return exitCodes.done;
     result.progress = await waitForInstances(session, outcome, target);
     session.showLines(result.progress.flatMap(progressLines));
@@ -201,12 +200,13 @@ async function rollBackOwnRelease(
   return undefined;
 }
 
-function documentLines({ env, documents }: ReleaseOutcome, verb: string): readonly string[] {
-  return documents.flatMap((document) => [
+function documentLines({ env, documents, effective }: ReleaseOutcome, verb: string): readonly string[] {
+  const own = documents.flatMap((document) => [
     `${verb}  ${refText(document)} in '${env}' as release ${document.release}, for ${counted(document.instances, 'instance')}`,
     ...changeLines(document.changes),
     ...changedSettingLines(document.settings),
   ]);
+  return [...own, ...effectiveLines(effective)];
 }
 
 function rollbackLines(outcome: ReleaseOutcome, verb: string): readonly string[] {

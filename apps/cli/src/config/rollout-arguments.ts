@@ -1,5 +1,6 @@
 import { type Command, Option } from 'commander';
-import { controlRollout, listRollouts, rolloutStatus } from './rollout-commands.js';
+import { overrideArguments } from './preflight-flags.js';
+import { controlRollout, listRollouts, promoteRollout, rolloutStatus } from './rollout-commands.js';
 import { type ConfigSession } from './session.js';
 
 type Make = <Arguments extends readonly unknown[]>(
@@ -50,9 +51,18 @@ export function addRollouts(config: Command, make: Make, withEnv: (command: Comm
   const actions = {
     pause: 'stop advancing; a failing canary still aborts the rollout',
     resume: 'continue a paused rollout',
-    promote: 'release the content to all instances now',
     abort: 'return the canaries to the current release, and restore the drafts',
   } as const;
-  for (const action of ['pause', 'resume', 'promote', 'abort'] as const)
+  for (const action of ['pause', 'resume', 'abort'] as const)
     withEnv(make(action, actions[action], controlRollout(action), group)).argument('<rollout>', nameHelp);
+  const promote = make(
+    'promote',
+    'repeat preflight, and release the content to all instances',
+    promoteRollout,
+    group,
+  );
+  overrideArguments(withEnv(promote).argument('<rollout>', nameHelp)).option(
+    '--allow-missing-keys <reason>',
+    'promote although instances have not reported a key for its secrets',
+  );
 }

@@ -3,13 +3,14 @@ import {
   completePlan,
   type CreateRelease,
   parseLabels,
+  type PromoteRollout,
   type Rollout,
   type RolloutPlan,
 } from '@conclave/center-api';
 import { type NamespaceRef, refText } from '@conclave/config-model';
 import { exitCodes, UsageError } from '../exit-codes.js';
 import { warnOfRelease, warnOfSet } from './declared-command.js';
-import { changeLines } from './changes.js';
+import { changeLines, effectiveLines } from './changes.js';
 import { type PreflightFlags, preflightOptions, reportPreflight } from './preflight-flags.js';
 import { pollIntervalMs } from './release-progress.js';
 import { nextLines, previewLines, stateLine, statusLines, summaryLine } from './rollout-lines.js';
@@ -78,13 +79,21 @@ export async function startRollout(
   const { center, env } = session;
   const timeoutMs = durationOf('--timeout', options.timeout);
   const release = { ...request, preflight: preflightOptions({ ...options, check: true }) };
-  const preview = await center.rollouts.preview({ env, documents: release.documents, plan });
+  const acknowledged = options.acknowledge && { preflight: { acknowledge: options.acknowledge } };
+  const preview = await center.rollouts.preview({ env, documents: release.documents, plan, ...acknowledged });
   if (dryRun === true) {
-    const outcome = await center.release({ ...release, dryRun, skipUnchanged: true });
-    const changes = outcome.documents.flatMap((each) => [
-      `would roll out  ${refText(each)} in '${env}'`,
-      ...changeLines(each.changes),
-    ]);
+    const check = { ...release, dryRun, skipUnchanged: true };
+    const first = await center.release(check);
+    // A rollout takes whole drafts. Older centers withhold nothing, and reject the option.
+    const outcome =
+      first.withheld === undefined ? first : await center.release({ ...check, includeAborted: true });
+    const changes = [
+      ...outcome.documents.flatMap((each) => [
+        `would roll out  ${refText(each)} in '${env}'`,
+        ...changeLines(each.changes),
+      ]),
+      ...effectiveLines(outcome.effective),
+    ];
     session.show({ ...outcome, preview }, () => [...changes, ...previewLines(preview)]);
     warnOfRelease(session, outcome);
     reportPreflight(session.terminal, outcome, release.preflight);
@@ -103,6 +112,7 @@ export async function startRollout(
   session.showLines([
     `started rollout ${rollout.id} of ${rollout.documents.map(refText).join(', ')} in '${env}'`,
     ...changes,
+    ...effectiveLines(rollout.effective),
     ...previewLines(preview),
   ]);
   reportPreflight(session.terminal, rollout, release.preflight);
@@ -130,11 +140,21 @@ export async function rolloutStatus(
   return exitCodes.done;
 }
 
-export function controlRollout(action: 'pause' | 'resume' | 'promote' | 'abort') {
+export function controlRollout(action: 'pause' | 'resume' | 'abort') {
   return async (session: ConfigSession, name: string): Promise<void> => {
     const rollout = await session.center.rollouts[action](await find(session, name));
     session.show(rollout, () => [summaryLine(rollout), ...nextLines(rollout)]);
   };
+}
+
+export async function promoteRollout(
+  session: ConfigSession,
+  name: string,
+  { allowMissingKeys, ...flags }: PreflightFlags & Pick<PromoteRollout, 'allowMissingKeys'>,
+): Promise<void> {
+  const overrides = { preflight: preflightOptions(flags), allowMissingKeys };
+  const rollout = await session.center.rollouts.promote(await find(session, name), overrides);
+  session.show(rollout, () => [summaryLine(rollout), ...nextLines(rollout)]);
 }
 
 /** The changes that a rollout is about to take from the drafts. It also warns of unknown keys. */
@@ -177,7 +197,7 @@ async function find({ center, env }: ConfigSession, name: string): Promise<Rollo
   const found = (await center.rollouts.list(env)).find(({ documents }) =>
     documents.map(refText).includes(wanted),
   );
-  if (found !== undefined) return found;
+  if (found !== undefined) return center.rollouts.get(found);
   throw new UsageError(
     `${wanted} has no recent rollout in '${env}'; to list rollouts, run: conclave config rollout list`,
   );

@@ -6,7 +6,7 @@ import {
   rolloutReasonText,
 } from '@conclave/center-api';
 import { refText } from '@conclave/config-model';
-import { counted } from './changes.js';
+import { changedSettingLines, changeLines, counted, effectiveLines } from './changes.js';
 
 const namedMax = 10;
 
@@ -22,7 +22,17 @@ function durationText(ms: number): string {
 }
 
 /** One line about the state of a rollout. */
-export function stateLine({ state, reason, hold, plan, step, bakedMs, selected, healthy }: Rollout): string {
+export function stateLine({
+  state,
+  reason,
+  hold,
+  plan,
+  step,
+  bakedMs,
+  selected,
+  healthy,
+  isConfirming,
+}: Rollout): string {
   const place = `step ${step + 1} of ${plan.steps.length} (${plan.steps[step]})`;
   const why = reason === undefined ? '' : `: ${rolloutReasonText(reason)}`;
   if (state === 'promoted') return 'promoted';
@@ -31,6 +41,7 @@ export function stateLine({ state, reason, hold, plan, step, bakedMs, selected, 
   if (state === 'waiting') return `waiting for promotion: ${cohort}`;
   if (hold !== undefined) return `${place}: waiting 30s ${holds[hold]}`;
   if (selected === 0) return `${place}: waiting for a matching instance`;
+  if (isConfirming === true) return `${place}: ${cohort}, baked; waiting for a sign of life from each`;
   return `${place}: ${cohort}, baked ${durationText(bakedMs)} of ${durationText(plan.bakeMs)}`;
 }
 
@@ -45,9 +56,8 @@ export function statusLines(rollout: Rollout): readonly string[] {
   const others = rollout.endedAt === undefined ? selected - listed.length : 0;
   return [
     `rollout ${id} in '${env}' by ${by.name}: steps ${plan.steps.join(',')}, bake ${durationText(plan.bakeMs)}${labels.join('')}`,
-    ...documents.map(
-      (document) => `  ${refText(document)}: ${document.paths.join(', ') || 'no value changes'}`,
-    ),
+    ...documents.flatMap(documentLines),
+    ...effectiveLines(rollout.effective, Infinity),
     stateLine(rollout),
     ...listed.map(({ app, instance, state }) => `  ${state}  ${app}/${instance}`),
     ...(others > 0 ? [`  and ${others} more`] : []),
@@ -55,12 +65,31 @@ export function statusLines(rollout: Rollout): readonly string[] {
   ];
 }
 
+function documentLines({
+  paths,
+  changes,
+  settings,
+  ...name
+}: Rollout['documents'][number]): readonly string[] {
+  const lines = [...changeLines(changes ?? [], Infinity), ...changedSettingLines(settings)];
+  return [
+    `  ${refText(name)}: ${paths.join(', ') || 'no value changes'}`,
+    ...lines.map((line) => `  ${line}`),
+  ];
+}
+
 /** What the user can do now. */
-export function nextLines({ id, env, state, documents, plan }: Rollout): readonly string[] {
+export function nextLines({ id, env, state, reason, documents, plan }: Rollout): readonly string[] {
   const command = (name: string): string => `conclave config rollout ${name} ${id} --env ${env}`;
   if (state === 'promoted')
     return documents.map((each) => `released  ${refText(each)} in '${env}' as release ${each.release}`);
-  if (state === 'aborted') return abortedLines(documents, command('status'));
+  if (state === 'aborted') {
+    const advice =
+      'releases leave them out until you set them again, start another rollout, or add --include-aborted';
+    return [...abortedLines(documents, command('status')), ...(reason?.code === 'user' ? [] : [advice])];
+  }
+  if (reason?.code === 'preflight-failed' || reason?.code === 'missing-keys')
+    return [`to see the result, and to override it: ${command('promote')}`];
   if (state === 'paused') return [`to continue: ${command('resume')}`];
   return [
     plan.manual

@@ -11,8 +11,9 @@ import { namespaceOf, positiveInteger } from './words.js';
 export async function history(
   session: ConfigSession,
   ref: string,
-  { limit, changed }: { readonly limit: string; readonly changed?: string },
+  { limit, changed, release }: { readonly limit: string; readonly changed?: string; readonly release?: string },
 ): Promise<void> {
+  if (release !== undefined) return showRelease(session, ref, positiveInteger('--release', release));
   const only = changed === undefined ? {} : { changed };
   const name = namespaceOf(ref, session.env);
   const releases = await session.center.releases(name, {
@@ -53,6 +54,17 @@ export async function history(
   );
 }
 
+async function showRelease(session: ConfigSession, ref: string, number: string): Promise<void> {
+  const detail = await session.center.releaseDetail(namespaceOf(ref, session.env), number);
+  const { releasedBy, releasedAt, comment, changes, settings, effective } = detail;
+  session.show(detail, () => [
+    `release ${number} of ${refText(detail)} by ${releasedBy.name}, ${utcTime(releasedAt)} UTC${comment && `: ${comment}`}`,
+    ...changeLines(changes, Infinity),
+    ...changedSettingLines(settings),
+    ...effectiveLines(effective, Infinity),
+  ]);
+}
+
 function restoreRow({ at, backupAt }: StoreRestore): string[] {
   const note =
     backupAt === undefined
@@ -78,12 +90,13 @@ export async function instances(session: ConfigSession, app: string | undefined)
   }
   session.show(found, () =>
     tableLines(
-      ['INSTANCE', 'APP', 'ADDRESS', 'NAMESPACES'],
-      found.map(({ instance, app: of, address = '', namespaces }) => [
+      ['INSTANCE', 'APP', 'ADDRESS', 'NAMESPACES', 'STATE'],
+      found.map(({ instance, app: of, address = '', namespaces, state = '', health }) => [
         instance,
         of,
         address,
         namespaces.map(runningText).join(', '),
+        `${state.replaceAll('-', ' ')}${health?.reason === undefined ? '' : ` (${health.reason})`}`,
       ]),
     ),
   );

@@ -20,6 +20,7 @@ export interface LoadedCandidate {
   readonly release: LoadedRelease;
 }
 
+export type Verdict = Omit<VerdictRow, 'hash'>;
 type Finding = Omit<Violation, 'isNew'>;
 type FindRelease = (name: string) => LoadedRelease | undefined;
 
@@ -35,12 +36,15 @@ export function* loadCandidate(row: CandidateRow): Steps<LoadedCandidate> {
 /**
  * Validates the candidates and the current releases with the application's classes, validators and overrides.
  * It changes nothing: no view is stored, emitted, cached or reported.
+ *
+ * @param sendEarly receives a rejection before validators, which may be slow, run again for the current releases.
  */
 export async function checkCandidates(
   candidates: readonly LoadedCandidate[],
   context: CheckContext,
   signal: AbortSignal,
-): Promise<Omit<VerdictRow, 'hash'>> {
+  sendEarly?: (verdict: Verdict) => Promise<void>,
+): Promise<Verdict> {
   const { reader } = context;
   // Data keys are written before the check, but its watch can be faster than theirs.
   if (candidates.some(({ release }) => reader.dataKeys.lacks(release.text)))
@@ -56,6 +60,10 @@ export async function checkCandidates(
     .filter((name) => documentsOf(reader.partsWith(name, proposed)).some((one) => changed.has(one.name)));
   if (affected.length === 0) return { validators: 0, violations: [] };
   const after = await findings(affected, proposed, context, signal);
+  if (after.found.length > 0 && context.validators.count > 0) {
+    const violations = after.found.map((finding) => ({ ...finding, isNew: true }));
+    await sendEarly?.({ validators: after.validators, violations, isProvisional: true });
+  }
   // Valid candidates are the common case, and need no second run of slow validators.
   const before = after.found.length === 0 ? [] : (await findings(affected, current, context, signal)).found;
   const isKnown = ({ namespace, message }: Finding): boolean =>
@@ -79,9 +87,11 @@ async function findings(
     found.push(...[...new Set(results.flat())].map((message) => ({ namespace, message })));
   }
   if (validators.count === 0) return { validators: count, found };
-  const views = reader.asked.flatMap(
-    ({ name, parts, view }) => made.get(name)?.view ?? (parts && documentOrRefusal(parts).view) ?? view ?? [],
-  );
+  const views = reader.asked.flatMap(({ name, parts, view, live }) => {
+    // `parts` lags behind the store while a release is being validated.
+    const newest = live === undefined || parts?.pinned !== undefined ? parts : reader.partsWith(name, find);
+    return made.get(name)?.view ?? (newest && documentOrRefusal(newest).view) ?? view ?? [];
+  });
   const messages = await validators.run(views, { purpose: 'preflight', signal });
   return { validators: count, found: [...found, ...messages.map((message) => ({ message }))] };
 }

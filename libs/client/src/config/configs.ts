@@ -297,7 +297,8 @@ export class Configs {
           reader,
           validators,
           classViolations: (name, view) => this.refsOf(name).map((ref) => ref.violations(view)),
-          instance: () => report.instance,
+          report,
+          passesHealthCheck: () => this.healthChecks.passesNow(),
           failed: () => report.due(),
         });
       }),

@@ -37,7 +37,8 @@ const reasonMax = 200;
 /**
  * Runs the application's health checks for its instance report.
  *
- * Invariant: at most one round runs at a time. A result counts only for the content with which its round began.
+ * Invariant: at most one round runs at a time. A result counts only for the content and the checks with which its
+ * round began.
  */
 export class HealthChecks {
   private readonly checks = new Set<HealthCheck>();
@@ -45,6 +46,10 @@ export class HealthChecks {
     { readonly received: string; readonly failures: number; readonly reason?: string } | undefined;
   private seen: RolloutPresence | undefined;
   private timer: Timer | undefined;
+  /** The callers of `passesNow` that wait for the next round. */
+  private waiting: ((hasPassed: boolean) => void)[] = [];
+  /** True when the round in progress began before a check was added. */
+  private isIncomplete = false;
   private isRunning = false;
   private isStopped = false;
 
@@ -65,6 +70,7 @@ export class HealthChecks {
       throw new InvalidArgumentError('addHealthCheck: the check must be a function');
     this.checks.add(check);
     this.last = undefined;
+    this.isIncomplete = true;
     this.schedule(0);
     this.context.changed();
     return () => {
@@ -78,9 +84,19 @@ export class HealthChecks {
     if (this.checks.size > 0 && this.isOutdated()) this.schedule(0);
   }
 
+  /** Resolves to the result of a round that begins after this call. It is false during a shutdown. */
+  passesNow(): Promise<boolean> {
+    if (this.isStopped || this.checks.size === 0) return Promise.resolve(!this.isStopped);
+    return new Promise((resolve) => {
+      this.waiting.push(resolve);
+      this.schedule(0);
+    });
+  }
+
   /** An application that is shutting down fails its checks, which says nothing about its configuration. */
   stop(): void {
     this.isStopped = true;
+    for (const resolve of this.waiting.splice(0)) resolve(false);
     this.timer?.cancel();
   }
 
@@ -93,23 +109,29 @@ export class HealthChecks {
     if (this.isRunning || this.isStopped) return;
     this.timer?.cancel();
     this.timer =
-      this.checks.size === 0 ? undefined : this.context.clock.setTimer(ms, () => void this.round());
+      this.checks.size + this.waiting.length === 0
+        ? undefined
+        : this.context.clock.setTimer(ms, () => void this.round());
   }
 
   private async round(): Promise<void> {
     const { isActive, received } = (this.seen = this.context.rollouts());
+    const covered = this.waiting.length;
     this.isRunning = true;
+    this.isIncomplete = false;
     const reasons = await Promise.all([...this.checks].map((check) => this.failureOf(check)));
     this.isRunning = false;
     if (this.isStopped) return;
+    if (this.isIncomplete) return this.schedule(0);
     const reason = reasons.find((each) => each !== undefined)?.slice(0, reasonMax);
     const before = JSON.stringify(this.health);
     const failures = (this.last?.received === received ? this.last.failures : 0) + 1;
     this.last = reason === undefined ? { received, failures: 0 } : { received, failures, reason };
     if (JSON.stringify(this.health) !== before) this.context.changed();
+    for (const resolve of this.waiting.splice(0, covered)) resolve(reason === undefined);
     const intervalMs =
       isActive || (reason !== undefined && failures < failuresMax) ? activeIntervalMs : idleIntervalMs;
-    this.schedule(this.isOutdated() ? 0 : intervalMs);
+    this.schedule(this.isOutdated() || this.waiting.length > 0 ? 0 : intervalMs);
   }
 
   /** Resolves to the reason of a failure. Never rejects. */

@@ -4,6 +4,7 @@ import {
   encodeInstance,
   type InstanceHealth,
   preflightCapability,
+  probeCapability,
 } from '@conclave/config-model';
 import { type Backoff } from '../base/backoff.js';
 import { pause, settledWithin } from '../base/cancellation.js';
@@ -58,7 +59,8 @@ export class InstanceReport {
   private hasWarned = false;
   private isStopAnnounced = false;
   private writing: Promise<void> = Promise.resolve();
-  private readonly startedAt: number;
+  /** Identifies this process among those that have had the instance's name. */
+  readonly startedAt: number;
 
   constructor(private readonly context: ReportDependencies) {
     this.startedAt = Math.round(context.clock.wall());
@@ -153,7 +155,9 @@ export class InstanceReport {
       health,
       stopping: this.isStopAnnounced && this.context.isInRollout() ? true : undefined,
       coordination,
-      capabilities: this.context.respondsToChecks() ? [...capabilities, preflightCapability] : capabilities,
+      capabilities: this.context.respondsToChecks()
+        ? [...capabilities, preflightCapability, probeCapability]
+        : capabilities,
       keyIds: settings.secretKeys.ids,
       build,
       ...shared,

@@ -9,31 +9,35 @@ import {
   verdictKey,
 } from '@conclave/config-model';
 import { createHash } from 'node:crypto';
-import { type Subscription } from 'rxjs';
+import { firstValueFrom, type Subscription } from 'rxjs';
 import { abortable } from '../base/cancellation.js';
 import { type Clock } from '../base/runtime.js';
 import { SlicedWork, type Steps } from '../base/sliced-work.js';
 import { type KeyChange } from '../watch/revision-batch.js';
 import {
-  type CheckContext,
   checkCandidates,
+  type CheckContext,
   loadCandidate,
   type LoadedCandidate,
+  type Verdict,
 } from './candidate-check.js';
+import { ConfigReader } from './config-reader.js';
+import { InstanceReport } from './instance-report.js';
 import { textOf } from './release-choice.js';
 import { type PlacementDependencies } from './row-placement.js';
 
 export interface ResponderDependencies extends PlacementDependencies, CheckContext {
   readonly clock: Clock;
-  /** The name in the key of this instance's report. */
-  readonly instance: () => string;
+  readonly reader: CheckContext['reader'] & Pick<ConfigReader, 'news$'>;
+  readonly report: Pick<InstanceReport, 'instance' | 'startedAt'>;
+  readonly passesHealthCheck: () => Promise<boolean>;
   /** Called when the checks cannot be watched, for example without the permission. */
   readonly failed: () => void;
 }
 
 /**
- * Responds to the center's preflight checks. After any failure it stays silent, which the center reports as "not
- * checked".
+ * Responds to the center's preflight checks, and to the probes that end a rollout's step. After any failure it stays
+ * silent, which the center never takes for success.
  */
 export class PreflightResponder {
   private readonly prefix: string;
@@ -78,15 +82,35 @@ export class PreflightResponder {
   private async respond(check: string, value: Uint8Array, signal: AbortSignal): Promise<void> {
     const { kv, settings } = this.context;
     const row = decodeCheck(textOf(value));
-    const instance = this.context.instance();
+    const { instance, startedAt } = this.context.report;
     if (!row.targets.includes(instance)) return;
     const id = { env: settings.env, app: settings.app, check };
+    const send = async (verdict: Verdict): Promise<void> => {
+      const text = encodeVerdict({ hash: row.hash, ...verdict });
+      await kv.put(verdictKey(id, instance), text, { lease: row.verdictLease, signal });
+    };
+    if (row.candidates === 0) {
+      if (await this.context.passesHealthCheck()) await send({ validators: 0, violations: [], startedAt });
+      return;
+    }
     const texts = await this.readCandidates(id, row, signal);
     if (texts === undefined) return;
     const candidates = await abortable(this.parsed(texts), signal);
-    const verdict = await checkCandidates(candidates, this.context, signal);
-    const text = encodeVerdict({ hash: row.hash, ...verdict });
-    await kv.put(verdictKey(id, instance), text, { lease: row.verdictLease, signal });
+    await this.catchUp(row, signal);
+    await send(await checkCandidates(candidates, this.context, signal, row.revisions && send));
+  }
+
+  /** A verdict that is based on an older release would let two releases pass that are invalid together. */
+  private async catchUp(
+    { revisions = new Map<string, bigint>() }: CheckRow,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { reader } = this.context;
+    const isBehind = ([name, revision]: readonly [string, bigint]): boolean => {
+      const { live, failure } = reader.find(name) ?? {};
+      return live !== undefined && failure === undefined && live.revision < revision;
+    };
+    while ([...revisions].some(isBehind)) await abortable(firstValueFrom(reader.news$), signal);
   }
 
   /** Undefined when the check has ended. */

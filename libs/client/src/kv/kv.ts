@@ -14,6 +14,8 @@ export interface RangeResult {
   readonly more: boolean;
   /** The number of all keys in the range at that revision, whatever the limit and the filters. */
   readonly count: bigint;
+  /** The member's Raft term. A change means a leader election, which gives every lease its full TTL again. */
+  readonly raftTerm?: bigint;
 }
 
 export interface PutResult {
@@ -57,6 +59,7 @@ export class Kv {
       entries: answer.kvs.map((kv) => toEntry(kv, this.names)),
       more: answer.more,
       count: answer.count,
+      raftTerm: answer.header?.raft_term ?? 0n,
     };
   }
 

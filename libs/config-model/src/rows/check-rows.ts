@@ -1,10 +1,14 @@
 import { type DocumentFormat, documentFormats } from '../formats/document.js';
 import { formatRef, type NamespaceRef, parseRef } from '../keyspace/namespace-ref.js';
 import { type ConfigValue, isTree } from '../value.js';
+import { readReleaseNumbers, releaseNumbersField } from './release-numbers.js';
 import { RowReader, rowVersion } from './row-reader.js';
 
 /** The capability that an instance reports when it responds to checks. */
 export const preflightCapability = 'preflight';
+
+/** The capability of an instance that responds to a check without candidates only after it has passed its health check. */
+export const probeCapability = 'probes';
 
 /** A request to validate candidates. It is written after them. */
 export interface CheckRow {
@@ -18,6 +22,11 @@ export interface CheckRow {
    * for all of the lease's keys.
    */
   readonly verdictLease: bigint;
+  /**
+   * The revisions of the current releases that the commit compares, by `app/namespace`. An instance waits until it has
+   * them. Absent from older centers, which also take the first verdict as final.
+   */
+  readonly revisions?: ReadonlyMap<string, bigint>;
 }
 
 /** A document as it would be after a release. Its secrets are encrypted. */
@@ -44,13 +53,23 @@ export interface VerdictRow {
   /** The number of config classes and validators that ran. */
   readonly validators: number;
   readonly violations: readonly Violation[];
+  /** Set while the instance finds out which violations are new. Another verdict follows. */
+  readonly isProvisional?: true;
+  /** In the response to a probe, identifies the process like its report does. */
+  readonly startedAt?: number;
 }
 
 const violationsMax = 50;
 const messageLengthMax = 1_000;
 
 export function encodeCheck(row: CheckRow): string {
-  return JSON.stringify({ version: rowVersion, ...row, verdictLease: row.verdictLease.toString() });
+  const revisions = row.revisions && (releaseNumbersField(row.revisions) ?? {});
+  return JSON.stringify({
+    version: rowVersion,
+    ...row,
+    verdictLease: row.verdictLease.toString(),
+    revisions,
+  });
 }
 
 /** @throws ConfigModelError `invalid-row`, `newer-format`. */
@@ -63,6 +82,7 @@ export function decodeCheck(text: string): CheckRow {
     candidates: row.integer('candidates'),
     hash: row.string('hash'),
     verdictLease: BigInt(lease),
+    ...(row.has('revisions') ? { revisions: readReleaseNumbers(row, 'revisions') } : {}),
   };
 }
 
@@ -97,7 +117,13 @@ export function decodeVerdict(text: string): VerdictRow {
     if (typeof message !== 'string') throw row.wrong('violations', 'a list of objects with a message');
     return { ...(typeof namespace === 'string' ? { namespace } : {}), message, isNew: isNew !== false };
   });
-  return { hash: row.string('hash'), validators: row.integer('validators'), violations: bounded(violations) };
+  return {
+    hash: row.string('hash'),
+    validators: row.integer('validators'),
+    violations: bounded(violations),
+    ...(row.raw('isProvisional') === true ? { isProvisional: true } : {}),
+    ...(row.has('startedAt') ? { startedAt: row.integer('startedAt') } : {}),
+  };
 }
 
 /** New violations come first, so that the limit never turns a rejection into a pass. */

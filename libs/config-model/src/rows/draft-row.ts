@@ -3,6 +3,16 @@ import { formatRef, type NamespaceRef, parseRef } from '../keyspace/namespace-re
 import { type Actor, type ChangeNotes, notesField, readActor, readNotes } from './actor.js';
 import { RowReader, rowVersion } from './row-reader.js';
 
+/** The changes that an automatic abort has returned to a draft. Releases leave them out by default. */
+export interface AbortedChanges {
+  /** The ID of the rollout. */
+  readonly rollout: string;
+  /** The empty path stands for the whole document. */
+  readonly paths: readonly string[];
+  /** Set when the rollout changed the extended namespaces. */
+  readonly extends?: true;
+}
+
 /** The content of the next release of a namespace. All editors share one draft. */
 export interface DraftRow {
   /** The release that the draft began from; 0n when there was none. */
@@ -17,6 +27,7 @@ export interface DraftRow {
   readonly savedBy: Actor;
   /** The names of the other users who have saved this draft. Notes keep only the last author of each value. */
   readonly earlierEditors?: readonly string[];
+  readonly aborted?: AbortedChanges | undefined;
 }
 
 /** The names of all users who contributed to a draft. */
@@ -38,7 +49,15 @@ export function decodeDraft(text: string): DraftRow {
     savedAt: row.integer('savedAt'),
     savedBy: readActor(row, 'savedBy'),
     ...(row.has('earlierEditors') ? { earlierEditors: row.strings('earlierEditors') } : {}),
+    ...(row.has('aborted') ? { aborted: readAborted(row) } : {}),
   };
+}
+
+function readAborted(row: RowReader): AbortedChanges {
+  const { rollout, paths, extends: bases } = row.object('aborted');
+  if (typeof rollout !== 'string' || !Array.isArray(paths) || paths.some((path) => typeof path !== 'string'))
+    throw row.wrong('aborted', 'a rollout ID with a list of paths');
+  return { rollout, paths: paths as string[], ...(bases === true ? { extends: true } : {}) };
 }
 
 export function encodeDraft(draft: DraftRow): string {

@@ -2,10 +2,8 @@ import { CenterError, type ReleaseDetail, type ReleaseSummary } from '@conclave/
 import { type Revision } from '@conclave/client';
 import { type ChangeNotes, type NamespaceId, releaseKey, type ReleaseRow } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
+import { Changes } from '../../pipeline/changes/changes.js';
 import { type Principal } from '../../platform/access/principal.js';
-import { DeclaredSecrets } from '../../fleet/declared/declared-secrets.js';
-import { changedValues } from '../../platform/namespace/changed-values.js';
-import { settingChanges } from '../../platform/namespace/inheritance.js';
 import { readNamespace, readRelease, releasesPrefix } from '../../platform/namespace/stored-namespace.js';
 import { isUnapproved, Protections } from '../../pipeline/protection/protections.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
@@ -29,7 +27,7 @@ export class HistoryService {
   constructor(
     private readonly client: StoreClient,
     private readonly digests: ReleaseDigests,
-    private readonly declaredSecrets: DeclaredSecrets,
+    private readonly changes: Changes,
     private readonly protections: Protections,
   ) {}
 
@@ -86,13 +84,14 @@ export class HistoryService {
     const former = await (against === undefined
       ? readRelease(this.client, id, release.basedOn)
       : this.kept(id, against));
-    return this.declaredSecrets.masked(id, {
+    const entry = against === undefined ? await this.client.kv.get(releaseKey(id, number)) : null;
+    return {
       ...summaryOf(id, release, current?.row.release),
       format: release.format,
       content: release.content,
-      changes: changedValues(former, release, release.changes),
-      ...settingChanges(former, release),
-    });
+      ...(await this.changes.ofDocument(former, { ...release, id })),
+      ...(entry && { effective: await this.changes.ofRelease(principal, id, entry.modRevision) }),
+    };
   }
 
   private async kept(id: NamespaceId, number: bigint): Promise<ReleaseRow> {

@@ -1,5 +1,6 @@
 import { type WebhookPayload } from '@conclave/center-api';
 import { compare, op } from '@conclave/client';
+import { Changes } from '../../pipeline/changes/changes.js';
 import { type Term } from '../../platform/jobs/job.js';
 import { type CenterClock, type StoreClient } from '../../platform/runtime/runtime.js';
 import { type StoreWriter } from '../../platform/store/store-writer.js';
@@ -22,6 +23,7 @@ export interface DeliveryContext {
   readonly clock: CenterClock;
   readonly sender: WebhookSender;
   readonly feed: AuditFeed;
+  readonly changes: Changes;
   readonly term: Term;
 }
 
@@ -64,7 +66,11 @@ export class DeliveryQueue {
     if (page === undefined) return undefined;
     const { entries, end } = (this.page = await page);
     for (const [at, entry] of entries.entries()) {
-      const payload = entry.payload && filtered(entry.payload, this.row);
+      const payload =
+        entry.payload &&
+        (await filtered(entry.payload, this.row, (released) =>
+          this.context.changes.affectedBy(released, entry.revision),
+        ));
       if (payload !== undefined) return this.deliver(progress, payload, { entries: entries.slice(at), end });
     }
     this.page = undefined;

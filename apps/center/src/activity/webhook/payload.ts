@@ -1,6 +1,12 @@
 import { createHash } from 'node:crypto';
 import { type WebhookEvent, type WebhookFilter, type WebhookPayload } from '@conclave/center-api';
-import { type AuditRow, decodeAudit, parseRef } from '@conclave/config-model';
+import {
+  type AuditRow,
+  decodeAudit,
+  type NamespaceId,
+  type NamespaceRef,
+  parseRef,
+} from '@conclave/config-model';
 import { type Message } from './signature.js';
 import { type WebhookRow } from './webhook-rows.js';
 
@@ -43,17 +49,25 @@ function identifiers(type: WebhookEvent, row: AuditRow): Partial<WebhookPayload[
   return type.startsWith('approval.') ? { approvalId: row.subject } : {};
 }
 
-/** Undefined if the event does not match. A receiver for some apps does not learn the names of others. */
-export function filtered(
+/**
+ * Undefined if the event does not match. A receiver for some apps does not learn the names of others.
+ *
+ * @param affectedBy finds the namespaces that inherit changed values from released ones.
+ */
+export async function filtered(
   payload: WebhookPayload,
   { envs, apps, events }: WebhookFilter,
-): WebhookPayload | undefined {
+  affectedBy: (released: readonly NamespaceId[]) => Promise<readonly NamespaceRef[]>,
+): Promise<WebhookPayload | undefined> {
   const { type, data } = payload;
-  if (!matches(events, type) || !matches(envs, data.env ?? '')) return undefined;
-  const namespaces = data.namespaces.filter(({ app }) => matches(apps, app));
-  return apps.length > 0 && namespaces.length === 0
-    ? undefined
-    : { ...payload, data: { ...data, namespaces } };
+  const { env = '' } = data;
+  if (!matches(events, type) || !matches(envs, env)) return undefined;
+  const isWanted = ({ app }: NamespaceRef): boolean => matches(apps, app);
+  const released = data.namespaces.map(({ app, namespace }) => ({ env, app, namespace }));
+  const affected = type.startsWith('release.') ? (await affectedBy(released)).filter(isWanted) : [];
+  const namespaces = data.namespaces.filter(isWanted);
+  if (apps.length > 0 && namespaces.length + affected.length === 0) return undefined;
+  return { ...payload, data: { ...data, namespaces, ...(affected.length === 0 ? {} : { affected }) } };
 }
 
 function matches(allowed: readonly string[], name: string): boolean {

@@ -1,6 +1,7 @@
 import { type StateView } from '@conclave/client';
 import { Injectable, type OnModuleInit } from '@nestjs/common';
 import { from, ignoreElements, map, merge, type Observable, switchMap } from 'rxjs';
+import { Changes } from '../../pipeline/changes/changes.js';
 import { type Term } from '../../platform/jobs/job.js';
 import { Jobs } from '../../platform/jobs/jobs.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
@@ -25,6 +26,7 @@ export class WebhookDriver implements OnModuleInit {
     private readonly jobs: Jobs,
     private readonly sender: WebhookSender,
     private readonly clock: CenterClock,
+    private readonly changes: Changes,
   ) {
     const codec = { decode: (value: Uint8Array) => decodeWebhook(new TextDecoder().decode(value)) };
     this.webhooks$ = client.watch.state(webhookRoot, { codec });
@@ -41,9 +43,9 @@ export class WebhookDriver implements OnModuleInit {
   }
 
   private async contextOf(term: Term): Promise<DeliveryContext> {
-    const { client, writer, clock, sender } = this;
+    const { client, writer, clock, sender, changes } = this;
     const { revision } = await client.kv.range(webhookRoot, { countOnly: true, signal: term.signal });
-    return { client, writer, clock, sender, term, feed: new AuditFeed(client, revision) };
+    return { client, writer, clock, sender, changes, term, feed: new AuditFeed(client, revision) };
   }
 
   /** A queue that waits to repeat a delivery is not due, whatever arrives meanwhile. */

@@ -50,10 +50,9 @@ describe('the payload', () => {
 
   it.each(['requested', 'granted', 'rejected', 'withdrawn'])(
     'of approval.%s has no free text and no other app',
-    (step) => {
-      expect(
-        filtered(payloadOf(entry(`approval-${step}`))!, { envs: [], apps: ['shop'], events: [] }),
-      ).toEqual({
+    async (step) => {
+      const filter = { envs: [], apps: ['shop'], events: [] };
+      expect(await filtered(payloadOf(entry(`approval-${step}`))!, filter, async () => [])).toEqual({
         type: `approval.${step}`,
         timestamp: '1970-01-01T00:00:00.000Z',
         data: { env: 'prod', namespaces: [{ app: 'shop', namespace: 'billing' }], by, approvalId: 'r1' },

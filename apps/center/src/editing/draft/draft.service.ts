@@ -3,14 +3,17 @@ import {
   type CurrentDocument,
   type DraftDocument,
   type EditDraft,
-  type EffectiveConfig,
   editsOf,
+  type EffectiveConfig,
   type Int64,
   type NamespaceState,
   type SaveDraft,
+  shownChange,
 } from '@conclave/center-api';
 import { compare, op } from '@conclave/client';
 import {
+  abortedAfter,
+  abortedIn,
   type Actor,
   bytesOf,
   type ChangeNote,
@@ -40,12 +43,13 @@ import { maskedDraft, withInheritedSecrets, withSecretPaths } from '../../fleet/
 import { DocumentSecrets } from '../../pipeline/keys/document-secrets.js';
 import { type Principal } from '../../platform/access/principal.js';
 import { audited } from '../../platform/audit-log/audit-entry.js';
-import { changedValues, shownChange } from '../../platform/namespace/changed-values.js';
+import { changedValues } from '../../platform/namespace/changed-values.js';
 import { checkNotDeleted, isDeletedError, notDeleted } from '../../platform/namespace/deleted.js';
 import { includesRef } from '../../platform/namespace/dependents.js';
 import { settingChanges, mergeBases, viewableBases } from '../../platform/namespace/inheritance.js';
 import { canViewReleased, checkShared } from '../../platform/namespace/sharing.js';
 import {
+  currentVersion,
   type InForceDocument,
   readNamespace,
   type StoredNamespace,
@@ -64,6 +68,8 @@ interface NextDraft {
   readonly format: DocumentFormat;
   readonly content: string;
   readonly extends: DraftRow['extends'];
+  /** The paths that the user has named. */
+  readonly chosenPaths?: ReadonlySet<string>;
 }
 
 /**
@@ -206,7 +212,7 @@ export class DraftService {
     const next = { format, extends: below, content: await editedContent(before, stored, change) };
     const isConflicting = draft?.conflicts.some(({ path }) => !chosenPaths.has(path)) === true;
     const base = isConflicting ? { basedOn: stored.draft!.row.basedOn } : {};
-    return this.write(stored, { ...next, ...base }, principal.actor);
+    return this.write(stored, { ...next, ...base, chosenPaths }, principal.actor);
   }
 
   /** @param seen the revision of the draft that the user has read. */
@@ -256,6 +262,7 @@ export class DraftService {
       savedAt,
       savedBy: by,
       earlierEditors: editorsOf(draft?.row).filter((name) => name !== by.name),
+      aborted: abortedAfter(currentVersion(stored), draft?.row, next, next.chosenPaths ?? new Set()),
     };
     const key = draftKey(id);
     const { row, value } = fittedRow(key, noted, note);
@@ -297,11 +304,12 @@ function publicState(stored: StoredNamespace): NamespaceState {
 
 function shownDraft(
   { current }: StoredNamespace,
-  { savedAt, savedBy, basedOn }: DraftRow,
+  { savedAt, savedBy, basedOn, aborted: marks }: DraftRow,
   draft: EffectiveDraft,
 ): DraftDocument {
   const problem = problemOf(draft);
   const inForce = current && { format: current.row.format, content: current.content };
+  const aborted = abortedIn(marks, current && { ...current.row, content: current.content }, draft);
   return {
     revision: draft.revision.toString(),
     format: draft.format,
@@ -313,6 +321,7 @@ function shownDraft(
     changes: problem === undefined ? changedValues(inForce, draft, draft.changes) : [],
     ...settingChanges(current?.row, draft),
     ...(problem === undefined ? {} : { problem }),
+    ...(aborted === undefined ? {} : { aborted }),
     ...(draft.conflicts.length === 0
       ? {}
       : { conflicts: draft.conflicts.map(({ theirs }) => shownChange(theirs)) }),

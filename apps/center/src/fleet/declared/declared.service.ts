@@ -18,11 +18,12 @@ import {
   valuesOf,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
-import { type Principal } from '../../platform/access/principal.js';
+import { Principal } from '../../platform/access/principal.js';
+import { StoreClient } from '../../platform/runtime/runtime.js';
 import { Instances } from '../instance/instances.js';
 import { refOf } from '../instance/report-messages.js';
 import { type Report } from '../instance/taken-releases.js';
-import { type StoredNamespace } from '../../platform/namespace/stored-namespace.js';
+import { readNamespace, type StoredNamespace } from '../../platform/namespace/stored-namespace.js';
 import { LiveRows } from '../../platform/store/live-rows.js';
 import { buildKey } from './build-retention.js';
 import { DeclaredBuilds } from './declared-builds.js';
@@ -35,6 +36,7 @@ const otherAppsMax = 10;
 @Injectable()
 export class DeclaredService {
   constructor(
+    private readonly client: StoreClient,
     private readonly rows: LiveRows,
     private readonly instances: Instances,
     private readonly builds: DeclaredBuilds,
@@ -66,9 +68,19 @@ export class DeclaredService {
   ): Promise<readonly KeyWarning[]> {
     const declared = await this.keys(principal, id);
     if (declared.keys.length === 0) return [];
-    const before = current && { format: current.row.format, content: current.content };
-    const changes = differenceOf((before && valuesOf(before)) ?? new Map(), valuesOf(after) ?? new Map());
-    return new KeyChecker(declared).warnings(changes.map(({ path, after: value }) => [path, value]));
+    return warningsFor(declared, current, after);
+  }
+
+  /** The changed values that contradict the newest build of the namespace's app. It does not authorize. */
+  async typeConflicts(id: NamespaceId, after: DocumentText): Promise<readonly KeyWarning[]> {
+    const access = await this.accessTo(Principal.anybody, id);
+    const keys = (await this.builds.newest(id))
+      .map(({ row }) => [...(row?.namespaces ?? [])].filter(([name]) => access(name) !== 'unrelated'))
+      .find((read) => read.length > 0)
+      ?.flatMap(([, declared]) => declared.keys);
+    if (keys === undefined) return [];
+    const { current } = await readNamespace(this.client, id);
+    return warningsFor({ keys, isOpen: true }, current, after);
   }
 
   private async readBy(
@@ -120,6 +132,16 @@ export class DeclaredService {
       return principal.may('viewer', { ...ref, env: id.env }) ? 'viewable' : 'hidden';
     };
   }
+}
+
+function warningsFor(
+  declared: DeclaredNamespace,
+  current: StoredNamespace['current'],
+  after: DocumentText,
+): readonly KeyWarning[] {
+  const before = current && { format: current.row.format, content: current.content };
+  const changes = differenceOf((before && valuesOf(before)) ?? new Map(), valuesOf(after) ?? new Map());
+  return new KeyChecker(declared).warnings(changes.map(({ path, after: value }) => [path, value]));
 }
 
 /** Adds each document's warnings, as far as preflight has not superseded them. */

@@ -1,4 +1,10 @@
-import { type Instance, type InstanceNamespace, type Progress } from '@conclave/center-api';
+import {
+  type Instance,
+  type InstanceNamespace,
+  instanceState,
+  type InstanceState,
+  type Progress,
+} from '@conclave/center-api';
 import {
   type CurrentRow,
   formatRef,
@@ -115,6 +121,10 @@ export class Instances {
     return new Map([...taken].map(([name, release]) => [name, scoped(release)]));
   }
 
+  async stateOf(report: Report): Promise<InstanceState> {
+    return instanceState(stateOfReport(report, await this.inForce(report.id.env)).instance);
+  }
+
   /** @param reports default: those of all running instances. */
   async progress(id: NamespaceId, scope: InstanceScope, reports?: readonly Report[]): Promise<Progress> {
     const readers = await this.readers(id.env, [id], reports);
@@ -177,7 +187,7 @@ function scopedInstance(instance: Instance, row: InstanceRow, canView: Namespace
       ...(causes === undefined ? {} : { causes: causes.filter(isVisible) }),
     };
   });
-  return { ...instance, namespaces };
+  return { ...instance, namespaces, state: instanceState({ ...instance, namespaces }) };
 }
 
 function inForceByEnv(entries: Iterable<{ readonly value: LiveRow }>): ReadonlyMap<string, InForceByName> {

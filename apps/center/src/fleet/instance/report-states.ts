@@ -1,4 +1,4 @@
-import { type Instance } from '@conclave/center-api';
+import { type Instance, instanceState } from '@conclave/center-api';
 import { type InstanceRow } from '@conclave/config-model';
 import {
   type InForceByName,
@@ -31,7 +31,8 @@ export function stateOfReport(report: Report, inForce: InForceByName): ReportSta
 
 function instanceOf(report: Report, inForce: InForceByName): Instance {
   const { env, app, instance } = report.id;
-  const { sdk, labels, address, startedAt, capabilities, build } = report.row;
+  const { sdk, labels, address, startedAt, capabilities, build, health } = report.row;
+  const namespaces = runningNamespaces(report, inForce);
   return {
     env,
     app,
@@ -42,7 +43,9 @@ function instanceOf(report: Report, inForce: InForceByName): Instance {
     ...(startedAt === undefined ? {} : { startedAt }),
     ...(capabilities === undefined ? {} : { capabilities }),
     ...(build === undefined ? {} : { build }),
-    namespaces: runningNamespaces(report, inForce),
+    ...(health === undefined ? {} : { health }),
+    state: instanceState({ namespaces, health }),
+    namespaces,
   };
 }
 

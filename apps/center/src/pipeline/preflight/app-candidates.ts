@@ -1,26 +1,28 @@
-import { type ConclaveClient } from '@conclave/client';
+import { type ConclaveClient, type Revision, type StateView } from '@conclave/client';
 import {
   type CandidateRow,
   currentKey,
   decodeCurrent,
   formatRef,
   type NamespaceId,
-  type NamespaceRef,
   parseRef,
 } from '@conclave/config-model';
-import { type Report } from '../../fleet/instance/taken-releases.js';
+import { hasReceived, type Report } from '../../fleet/instance/taken-releases.js';
 import { distinctRefs, includesRef } from '../../platform/namespace/dependents.js';
-import { decisionOn, isSharedWith } from '../../platform/namespace/sharing.js';
+import { LinkGraph } from '../../platform/namespace/link-graph.js';
+import { isSharedWith, readAccess } from '../../platform/namespace/sharing.js';
 import { readRelease } from '../../platform/namespace/stored-namespace.js';
+import { type LiveRow } from '../../platform/store/live-rows.js';
 import { type Candidate } from '../publishing/candidate.js';
 
 /**
- * The documents that one app's instances need for a check. Undefined when the app may not read one of them. An
+ * The documents that one app's instances need for a check. Undefined when the app may read none of them. An
  * instance writes its own report, so a report selects documents but never grants access to one.
  */
 export async function candidatesFor(
   client: Pick<ConclaveClient, 'kv'>,
   candidate: Candidate,
+  graph: LinkGraph,
   app: string,
   reports: readonly Report[],
 ): Promise<readonly CandidateRow[] | undefined> {
@@ -34,13 +36,10 @@ export async function candidatesFor(
   const rows: CandidateRow[] = [];
   for (const { id, format, content, extends: below } of documents) {
     if (!requested.has(formatRef(id)) && !inherited.has(formatRef(id)) && !includesRef(bases, id)) continue;
-    const dependents = namespaces.filter(([, applied]) => applied.extends?.has(formatRef(id)) === true);
-    const own = [...new Set(dependents.map(([name]) => name))].flatMap((name) => ownRef(app, name) ?? []);
-    // Reading through the candidate makes the commit fail when a dependent is released after the check.
-    if (id.app === app) await Promise.all(own.map((ref) => candidate.after(ref)));
-    if (!(await mayRead(candidate, id, app, own))) return undefined;
+    if ((await readAccess(candidate.reads, graph, id, app)) === undefined) continue;
     rows.push({ ref: id, format, content, extends: below, isBase: false });
   }
+  if (rows.length === 0) return undefined;
   for (const base of bases) {
     const id = { ...base, env };
     if (rows.some(({ ref }) => formatRef(ref) === formatRef(id))) continue;
@@ -50,30 +49,30 @@ export async function candidatesFor(
   return rows;
 }
 
-/** Undefined for a namespace of another app, and for a malformed name, which must not fail a release. */
-export function ownRef(app: string, name: string): NamespaceRef | undefined {
-  try {
-    const ref = parseRef(name);
-    return ref.app === app ? ref : undefined;
-  } catch {
-    return undefined;
+/**
+ * Makes the commit compare every other release that these instances validate the proposal with.
+ *
+ * @returns the revisions that the instances must have, by `app/namespace`.
+ */
+export function pinReleases(
+  { proposal: { env, documents }, reads }: Candidate,
+  reports: readonly Report[],
+  { entries, revision }: StateView<LiveRow>,
+): ReadonlyMap<string, Revision> {
+  const names = new Set(
+    reports.flatMap(({ row }) =>
+      [...row.namespaces].flatMap(([name, applied]) => [name, ...(applied.extends?.keys() ?? [])]),
+    ),
+  );
+  for (const { id } of documents) names.delete(formatRef(id));
+  const revisions = new Map<string, Revision>();
+  for (const name of names) {
+    const key = currentKey({ ...parseRef(name), env });
+    const compared = reads.include(key, entries.get(key)?.modRevision ?? 0n, revision);
+    // The check is visible to the app, which may have been denied this namespace.
+    if (reports.some(({ row }) => hasReceived(row, name))) revisions.set(name, compared);
   }
-}
-
-/** A released link to a namespace that has become private keeps its access, until the owner rejects it. */
-async function mayRead(
-  { reads }: Candidate,
-  id: NamespaceId,
-  app: string,
-  dependents: readonly NamespaceRef[],
-): Promise<boolean> {
-  if (await isSharedWith(reads, id, app)) return true;
-  if ((await decisionOn(reads, id, app)) === 'rejected') return false;
-  for (const ref of dependents) {
-    const entry = await reads.get(currentKey({ ...ref, env: id.env }));
-    if (entry !== null && includesRef(decodeCurrent(entry.text).extends, id)) return true;
-  }
-  return false;
+  return revisions;
 }
 
 async function currentBase(

@@ -4,24 +4,28 @@ import {
   candidatesPrefix,
   type CheckId,
   checkKey,
+  type CheckRow,
   ConfigModelError,
   decodeVerdict,
   encodeCheck,
+  type Row,
   verdictKey,
   type VerdictRow,
   verdictsPrefix,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { lastValueFrom, takeUntil, takeWhile, tap } from 'rxjs';
+import { append } from '../../platform/namespace/link-graph.js';
 import { CenterRandom } from '../../platform/runtime/random.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { after } from '../../platform/runtime/timing.js';
 import { isStoreError } from '../../platform/store/store-errors.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 
-export const checkTimeoutMs = 2_000;
 /** Removes the keys of a check whose center has crashed. */
 const leaseTtl = '15s';
+/** A probe of a large cohort must not flood the store. */
+const writesAtOnce = 100;
 
 export interface CheckTarget {
   /** The name in the key of its report. It differs from the id while another client has that id too. */
@@ -33,9 +37,29 @@ export interface CheckTarget {
 export interface CheckRequest {
   readonly env: string;
   readonly app: string;
-  /** The encoded candidate rows. */
+  /** The encoded candidate rows. Without any, the check is a probe. */
   readonly candidates: readonly string[];
+  readonly revisions?: CheckRow['revisions'];
+  readonly first: Round;
+  /** Decides whether another round follows the first. */
+  readonly second?: (verdicts: Verdicts) => Round | undefined;
+}
+
+export interface Round {
+  /** The instances to ask. Those of the earlier round can still respond. */
   readonly targets: readonly CheckTarget[];
+  readonly waitMs: number;
+  /** Default: every target has sent its final verdict. */
+  readonly isDone?: (verdicts: Verdicts) => boolean;
+}
+
+interface OpenCheck {
+  readonly id: CheckId;
+  readonly lease: LeaseId;
+  readonly row: Omit<CheckRow, 'targets'>;
+  /** The names of the instances that were asked, by the keys of their verdicts. */
+  readonly asked: Map<string, string>;
+  readonly verdicts: Map<string, VerdictRow>;
 }
 
 /** By instance. An instance that did not respond in time is absent. */
@@ -57,8 +81,18 @@ export class CheckExchange {
     try {
       const [lease, verdictLease] = await Promise.all(grants);
       const id = { env: request.env, app: request.app, check: this.random.bytes(8).toString('hex') };
-      const hash = await this.write(id, request, lease, verdictLease);
-      return await this.collect(id, request.targets, hash);
+      const { candidates, revisions, first, second } = request;
+      const hash = createHash('sha256').update(candidates.join('')).digest('hex');
+      const row = { candidates: candidates.length, hash, verdictLease, revisions };
+      const check: OpenCheck = { id, lease, row, asked: new Map(), verdicts: new Map() };
+      await this.put(
+        lease,
+        candidates.map((value, at) => ({ key: `${candidatesPrefix(id)}${at}`, value })),
+      );
+      await this.run(check, first);
+      const next = second?.(check.verdicts);
+      if (next !== undefined) await this.run(check, next);
+      return check.verdicts;
     } catch (error) {
       if (isStoreError(error)) return undefined;
       throw error;
@@ -68,43 +102,45 @@ export class CheckExchange {
     }
   }
 
-  private async write(
-    id: CheckId,
-    { candidates, targets }: CheckRequest,
-    lease: LeaseId,
-    verdictLease: LeaseId,
-  ): Promise<string> {
-    const put = (key: string, row: string): Promise<unknown> =>
-      this.writer.write(op.put(key, row, { lease }));
-    const hash = createHash('sha256').update(candidates.join('')).digest('hex');
-    await Promise.all(candidates.map((text, at) => put(`${candidatesPrefix(id)}${at}`, text)));
-    await Promise.all(
-      [...new Set(targets.map(({ instanceId }) => instanceId))].map((instanceId) => {
-        const names = targets.filter((target) => target.instanceId === instanceId).map(({ name }) => name);
-        const row = encodeCheck({ targets: names, candidates: candidates.length, hash, verdictLease });
-        return put(checkKey(id, instanceId), row);
-      }),
-    );
-    return hash;
+  private async put(lease: LeaseId, rows: readonly Row[]): Promise<void> {
+    for (let at = 0; at < rows.length; at += writesAtOnce) {
+      const batch = rows.slice(at, at + writesAtOnce);
+      await Promise.all(batch.map(({ key, value }) => this.writer.write(op.put(key, value, { lease }))));
+    }
   }
 
-  private async collect(id: CheckId, targets: readonly CheckTarget[], hash: string): Promise<Verdicts> {
-    const expected = new Map(targets.map(({ name }) => [verdictKey(id, name), name]));
-    const verdicts = new Map<string, VerdictRow>();
+  private async run({ id, lease, row, asked, verdicts }: OpenCheck, round: Round): Promise<void> {
+    const byId = new Map<string, string[]>();
+    for (const { name, instanceId } of round.targets) {
+      append(byId, instanceId, name);
+      asked.set(verdictKey(id, name), name);
+    }
+    await this.put(
+      lease,
+      [...byId].map(([instanceId, targets]) => ({
+        key: checkKey(id, instanceId),
+        value: encodeCheck({ ...row, targets }),
+      })),
+    );
+    const { isDone = (): boolean => round.targets.every((target) => hasResponded(verdicts, target)) } = round;
     const collected$ = this.client.watch.events(verdictsPrefix(id), { prefix: true, initial: true }).pipe(
       tap(({ changes }) => {
         for (const change of changes) {
-          const instance = expected.get(change.key);
+          const instance = asked.get(change.key);
           const verdict = change.type === 'put' ? readVerdict(change.value) : undefined;
-          if (instance !== undefined && verdict?.hash === hash) verdicts.set(instance, verdict);
+          if (instance !== undefined && verdict?.hash === row.hash) verdicts.set(instance, verdict);
         }
       }),
-      takeWhile(() => verdicts.size < expected.size),
-      takeUntil(after(this.clock, checkTimeoutMs)),
+      takeWhile(() => !isDone(verdicts)),
+      takeUntil(after(this.clock, round.waitMs)),
     );
     await lastValueFrom(collected$, { defaultValue: undefined });
-    return verdicts;
   }
+}
+
+/** True after the instance's final verdict. */
+export function hasResponded(verdicts: Verdicts, { name }: CheckTarget): boolean {
+  return verdicts.has(name) && verdicts.get(name)?.isProvisional !== true;
 }
 
 /** A malformed verdict counts as silence. */

@@ -4,6 +4,7 @@ import { type CheckTarget } from './check-exchange.js';
 
 /** A second instance covers for one that has crashed but is still listed. */
 const targetsPerGroup = 2;
+const reservesPerGroup = 30;
 
 /** Instances that are assumed to validate alike. */
 export interface InstanceGroup {
@@ -12,6 +13,10 @@ export interface InstanceGroup {
   readonly instances: number;
   /** The instances to ask; empty when none can respond. */
   readonly targets: readonly CheckTarget[];
+  /** The instances to ask when the targets are silent. */
+  readonly reserves: readonly CheckTarget[];
+  /** The names of all its instances. */
+  readonly members: readonly string[];
 }
 
 /** Groups instances by app, build, requested namespaces and overridden paths. */
@@ -27,12 +32,20 @@ export function instanceGroups(reports: readonly Report[]): readonly InstanceGro
     groups.set(key, group);
     group.members.push(report);
   }
-  return [...groups.values()].map(({ first: { id, row }, members }) => ({
-    app: id.app,
-    build: responds(row) ? row.build : undefined,
-    instances: members.length,
-    targets: responds(row) ? newest(members) : [],
-  }));
+  return [...groups.values()].map(({ first: { id, row }, members }) => {
+    const ordered = responds(row) ? newestFirst(members) : [];
+    const rest = ordered.slice(targetsPerGroup);
+    // Instances that start together often run on one machine, and fail together.
+    const stride = Math.ceil(rest.length / reservesPerGroup);
+    return {
+      app: id.app,
+      build: responds(row) ? row.build : undefined,
+      instances: members.length,
+      targets: ordered.slice(0, targetsPerGroup),
+      reserves: rest.filter((_, at) => at % stride === 0),
+      members: members.map((member) => member.id.instance),
+    };
+  });
 }
 
 function responds({ capabilities = [] }: InstanceRow): boolean {
@@ -40,9 +53,8 @@ function responds({ capabilities = [] }: InstanceRow): boolean {
 }
 
 /** During a deployment, the oldest instances are the ones that stop. */
-function newest(members: readonly Report[]): readonly CheckTarget[] {
+function newestFirst(members: readonly Report[]): readonly CheckTarget[] {
   return [...members]
     .sort((a, b) => (b.row.startedAt ?? 0) - (a.row.startedAt ?? 0))
-    .slice(0, targetsPerGroup)
     .map(({ id, row }) => ({ name: id.instance, instanceId: row.sharedId?.instanceId ?? id.instance }));
 }

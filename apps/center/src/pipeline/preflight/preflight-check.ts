@@ -1,20 +1,14 @@
-import { type NotCheckedReason, type PreflightGroup } from '@conclave/center-api';
-import { byteLength, decodeEnv, encodeCandidate, envKey } from '@conclave/config-model';
+import { type PreflightGroup } from '@conclave/center-api';
+import { decodeEnv, envKey, formatRef, type NamespaceRef } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
-import { Instances } from '../../fleet/instance/instances.js';
-import { type Report } from '../../fleet/instance/taken-releases.js';
+import { DeclaredService } from '../../fleet/declared/declared.service.js';
+import { Instances, type ReaderReport } from '../../fleet/instance/instances.js';
 import { type AuditEvent } from '../../platform/audit-log/audit-events.js';
-import { StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { type Candidate, type Proposal } from '../publishing/candidate.js';
-import { candidatesFor } from './app-candidates.js';
-import { CheckExchange, type CheckTarget, type Verdicts } from './check-exchange.js';
-import { instanceGroups } from './instance-groups.js';
-import { blockedError, groupResult, openRejections, stateOf } from './preflight-result.js';
-
-/** Each app gets its own copy of the documents, so a widely shared namespace needs limits. */
-const otherAppsMax = 100;
-const otherBytesMax = 32 * 1024 * 1024;
+import { type DocumentToRelease } from '../publishing/release-request.js';
+import { GroupChecks } from './group-checks.js';
+import { blockedError, isAccepted, isSilent, obstacles, stateOf } from './preflight-result.js';
 
 /**
  * The pipeline step in which running instances validate a proposal. The pipeline has authorized the caller.
@@ -26,25 +20,30 @@ export class PreflightCheck {
   private readonly accepted = new WeakMap<Proposal, readonly PreflightGroup[]>();
 
   constructor(
-    private readonly client: StoreClient,
     private readonly instances: Instances,
-    private readonly exchange: CheckExchange,
+    private readonly checks: GroupChecks,
+    private readonly declared: DeclaredService,
     private readonly writer: StoreWriter,
   ) {}
 
   /** @throws CenterError `invalid` (rejects) with the reason `preflight-rejected` or `preflight-unacknowledged`. */
   async check(candidate: Candidate): Promise<void> {
     const { proposal } = candidate;
-    const { preflight = proposal.kind === 'trial' ? 'skip' : {} } = proposal;
-    if (preflight === 'skip') return;
-    const groups = await this.groups(candidate);
-    const open = openRejections(groups, preflight);
-    const isBlocked = open.length > 0 && (preflight.block === true || (await isEnforced(candidate)));
-    preflight.onResult?.({ state: stateOf(groups), isBlocked, groups });
+    const { kind, isUndo, preflight = {} } = proposal;
+    if (kind === 'trial') return;
+    const isRequired = await isEnforced(candidate);
+    const groups = await (isUndo === true
+      ? this.ofUndo(candidate, isRequired)
+      : this.ofChange(candidate, isRequired));
+    if (groups === undefined) return;
+    const open = obstacles(groups).filter((group) => !isAccepted(group, preflight));
+    const isBlocked = open.length > 0 && (preflight.block === true || isRequired);
+    candidate.preflight = { state: stateOf(groups), isBlocked, groups };
+    preflight.onResult?.(candidate.preflight);
     if (isBlocked && preflight.isDryRun !== true) throw blockedError(open);
     this.accepted.set(
       proposal,
-      groups.filter((group) => group.state === 'rejected' && !open.includes(group)),
+      obstacles(groups).filter((group) => isAccepted(group, preflight)),
     );
   }
 
@@ -52,7 +51,7 @@ export class PreflightCheck {
   async auditAccepted({ proposal }: Candidate): Promise<void> {
     const { caller, env, documents, preflight } = proposal;
     const apps = [...new Set(this.accepted.get(proposal)?.map(({ app }) => app))];
-    if (apps.length === 0 || typeof preflight !== 'object') return;
+    if (apps.length === 0 || preflight === undefined) return;
     const { override: comment } = preflight;
     const events = documents.map(({ id: { app, namespace } }): AuditEvent => {
       const place = { env, app, namespace, detail: apps.join(', ') };
@@ -63,49 +62,66 @@ export class PreflightCheck {
     await this.writer.record(caller.actor, ...events);
   }
 
-  private async groups(candidate: Candidate): Promise<readonly PreflightGroup[]> {
-    const { proposal } = candidate;
-    const { env, documents } = proposal;
+  private async ofChange(candidate: Candidate, isRequired: boolean): Promise<readonly PreflightGroup[]> {
+    const { env, documents, preflight } = candidate.proposal;
     const readers = await this.instances.readers(
       env,
       documents.map(({ id }) => id),
     );
-    const budget = { apps: otherAppsMax, bytes: otherBytesMax };
-    const results = [...byApp(readers)].map(async ([app, reports]) => {
-      const groups = instanceGroups(reports);
-      const targets = groups.flatMap((group) => group.targets);
-      const isOwn = documents.some(({ id }) => id.app === app);
-      const responses = await this.ask(candidate, { app, reports, targets }, isOwn ? undefined : budget);
-      return groups.map((group) => groupResult(proposal, group, responses));
-    });
-    return (await Promise.all(results)).flat().sort((a, b) => Number(a.isOtherApp) - Number(b.isOtherApp));
+    if (!isRequired)
+      return this.checks.run(candidate, readers, preflight?.block === true ? 'blocking' : 'advisory');
+    const groups = await this.checks.run(candidate, readers, 'enforced');
+    const unchecked = documents.filter(({ id }) => !readers.some((reader) => hasChecked(groups, reader, id)));
+    const conflicts = await Promise.all(unchecked.map((document) => this.typeConflicts(document)));
+    return [...conflicts.flat(), ...groups];
   }
 
-  private async ask(
+  /** Undefined during an incident, when an undo must not wait. Other teams cannot delay it. */
+  private async ofUndo(
     candidate: Candidate,
-    { app, reports, targets }: { app: string; reports: readonly Report[]; targets: readonly CheckTarget[] },
-    budget: { apps: number; bytes: number } | undefined,
-  ): Promise<Verdicts | NotCheckedReason> {
-    if (targets.length === 0) return 'unsupported';
-    if (budget !== undefined && (budget.apps -= 1) < 0) return 'limit';
-    const candidates = (await candidatesFor(this.client, candidate, app, reports))?.map(encodeCandidate);
-    if (candidates === undefined) return 'not-shared';
-    if (budget !== undefined && (budget.bytes -= byteLength(candidates.join(''))) < 0) return 'limit';
-    return (await this.exchange.ask({ env: candidate.proposal.env, app, candidates, targets })) ?? 'failed';
+    isRequired: boolean,
+  ): Promise<readonly PreflightGroup[] | undefined> {
+    if (!isRequired) return undefined;
+    const { env, documents } = candidate.proposal;
+    const ids = documents.map(({ id }) => id);
+    const readers = await this.instances.readers(env, ids);
+    const states = await Promise.all(readers.map((reader) => this.instances.stateOf(reader)));
+    if (states.some((state) => state !== 'up-to-date')) return undefined;
+    const own = readers.filter((reader) => ids.some(({ app }) => app === reader.id.app));
+    const groups = await this.checks.run(candidate, own, 'undo');
+    return groups.some(isSilent) ? undefined : groups;
   }
+
+  /** A job that is not running cannot validate anything, but its build has declared the types that it needs. */
+  private async typeConflicts(document: DocumentToRelease): Promise<readonly PreflightGroup[]> {
+    const { id } = document;
+    const violations = (await this.declared.typeConflicts(id, document)).map(({ path, expected }) => ({
+      namespace: formatRef(id),
+      message: `${path}: the newest build declares the type ${expected}`,
+      isNew: true,
+    }));
+    if (violations.length === 0) return [];
+    return [{ app: id.app, isOtherApp: false, instances: 0, state: 'rejected', checkedBy: [], violations }];
+  }
+}
+
+/** True when this instance of the namespace's app has validated the proposal. */
+function hasChecked(
+  groups: readonly PreflightGroup[],
+  { id, shared }: ReaderReport,
+  ref: NamespaceRef,
+): boolean {
+  return (
+    id.app === ref.app &&
+    shared.includes(formatRef(ref)) &&
+    groups.some(
+      ({ app, state, checkedBy }) =>
+        app === id.app && state !== 'not-checked' && checkedBy.includes(id.instance),
+    )
+  );
 }
 
 async function isEnforced({ reads, proposal }: Candidate): Promise<boolean> {
   const entry = await reads.get(envKey(proposal.env));
   return entry !== null && decodeEnv(entry.text).enforcePreflight === true;
-}
-
-function byApp(reports: readonly Report[]): ReadonlyMap<string, readonly Report[]> {
-  const apps = new Map<string, Report[]>();
-  for (const report of reports) {
-    const list = apps.get(report.id.app) ?? [];
-    apps.set(report.id.app, list);
-    list.push(report);
-  }
-  return apps;
 }

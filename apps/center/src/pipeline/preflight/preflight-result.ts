@@ -6,8 +6,9 @@ import {
   type PreflightOptions,
   type PreflightViolation,
 } from '@conclave/center-api';
+import { refOf } from '../../fleet/instance/report-messages.js';
+import { type RoleHolder } from '../../platform/namespace/sharing.js';
 import { type Proposal } from '../publishing/candidate.js';
-import { ownRef } from './app-candidates.js';
 import { type Verdicts } from './check-exchange.js';
 import { type InstanceGroup } from './instance-groups.js';
 
@@ -17,30 +18,54 @@ const quotedMax = 5;
 /** The result of one group, with the details that the caller may view. */
 export function groupResult(
   proposal: Proposal,
-  { app, build, instances, targets }: InstanceGroup,
+  { app, build, instances, targets, reserves }: InstanceGroup,
   responses: Verdicts | NotCheckedReason,
 ): PreflightGroup {
   const { caller, env, documents } = proposal;
-  const isViewer = caller.may('viewer', { env, app });
-  const byInstance =
-    typeof responses === 'string'
-      ? []
-      : [...responses].filter(([name]) => targets.some((target) => target.name === name));
-  const verdicts = byInstance.map(([, verdict]) => verdict);
+  const asked = new Set([...targets, ...reserves].map(({ name }) => name));
+  const byInstance = typeof responses === 'string' ? [] : [...responses].filter(([name]) => asked.has(name));
+  const received = byInstance.map(([, verdict]) => verdict);
+  const final = received.filter(({ isProvisional }) => isProvisional !== true);
+  const verdicts = final.length > 0 ? final : received;
   const all = verdicts.flatMap(({ violations }) => violations);
   const violations = [...new Map(all.map((one) => [JSON.stringify(one), one])).values()];
   const isRejected = violations.some(({ isNew }) => isNew);
   const reason = isRejected ? undefined : notCheckedReason(targets, responses, verdicts);
-  return {
+  return visibleGroup(caller, env, {
     app,
     isOtherApp: documents.every(({ id }) => id.app !== app),
     instances,
     state: isRejected ? 'rejected' : reason === undefined ? 'passed' : 'not-checked',
     ...(reason === undefined ? {} : { reason }),
-    ...(isViewer && build !== undefined ? { build } : {}),
-    checkedBy: isViewer ? byInstance.map(([name]) => name).sort() : [],
-    violations: violations.filter((violation) => mayView(proposal, app, violation)),
+    ...(build === undefined ? {} : { build }),
+    checkedBy: byInstance.map(([name]) => name).sort(),
+    violations,
+  });
+}
+
+/** A message may quote any value of its namespace. One without a namespace may quote all values of the app. */
+export function visibleGroup(
+  caller: RoleHolder,
+  env: string,
+  { build, ...group }: PreflightGroup,
+): PreflightGroup {
+  const { app } = group;
+  const isViewer = caller.may('viewer', { env, app });
+  const mayView = ({ namespace: name }: PreflightViolation): boolean => {
+    const ref = name === undefined ? undefined : refOf(name);
+    const own = ref?.app === app ? ref.namespace : undefined;
+    return caller.may('viewer', { env, app, namespace: name === undefined ? '*' : own });
   };
+  return {
+    ...group,
+    ...(isViewer && build !== undefined ? { build } : {}),
+    checkedBy: isViewer ? group.checkedBy : [],
+    violations: group.violations.filter(mayView),
+  };
+}
+
+export function isSilent({ reason }: PreflightGroup): boolean {
+  return reason === 'no-response' || reason === 'failed';
 }
 
 function notCheckedReason(
@@ -54,45 +79,57 @@ function notCheckedReason(
   return verdicts.some(({ validators }) => validators > 0) ? undefined : 'no-validators';
 }
 
-/** A message may quote any value of its namespace. One without a namespace may quote all values of the app. */
-function mayView({ caller, env }: Proposal, app: string, { namespace: name }: PreflightViolation): boolean {
-  return caller.may('viewer', {
-    env,
-    app,
-    namespace: name === undefined ? '*' : ownRef(app, name)?.namespace,
-  });
-}
-
 export function stateOf(groups: readonly PreflightGroup[]): Preflight['state'] {
   if (groups.some(({ state }) => state === 'rejected')) return 'rejected';
   const passed = groups.filter(({ state }) => state === 'passed').length;
   return passed === 0 ? 'not-checked' : passed === groups.length ? 'passed' : 'partly-checked';
 }
 
-/** The rejections that are neither overridden nor acknowledged. */
-export function openRejections(
-  groups: readonly PreflightGroup[],
-  { override, acknowledge = [] }: PreflightOptions,
-): readonly PreflightGroup[] {
-  if (override !== undefined) return [];
-  return groups.filter(
-    ({ state, isOtherApp, app }) => state === 'rejected' && !(isOtherApp && acknowledge.includes(app)),
-  );
+/** The groups that stop a release, unless they are overridden or acknowledged. */
+export function obstacles(groups: readonly PreflightGroup[]): readonly PreflightGroup[] {
+  return groups.filter(({ state, isRequired }) => state === 'rejected' || isRequired === true);
 }
 
-export function blockedError(rejections: readonly PreflightGroup[]): CenterError {
-  const apps = [...new Set(rejections.map(({ app }) => app))].join(', ');
+export function isAccepted(
+  { isOtherApp, app }: PreflightGroup,
+  { override, acknowledge = [] }: PreflightOptions,
+): boolean {
+  return override !== undefined || (isOtherApp && acknowledge.includes(app));
+}
+
+export function blockedError(open: readonly PreflightGroup[]): CenterError {
+  const appsOf = (groups: readonly PreflightGroup[]): string =>
+    [...new Set(groups.map(({ app }) => app))].join(', ');
+  const rejections = open.filter(({ state }) => state === 'rejected');
+  const isOwn = open.some(({ isOtherApp }) => !isOtherApp);
+  const subject = rejections.every(({ instances }) => instances === 0)
+    ? 'the declared types'
+    : 'running instances';
+  const [problem, fix, what] =
+    rejections.length === 0
+      ? [
+          `preflight is enforced, and instances of ${appsOf(open)} did not respond`,
+          'retry when they run again',
+          'silence of',
+        ]
+      : [
+          `${subject} of ${appsOf(rejections)} reject this release${quoted(rejections)}`,
+          'correct the values',
+          'rejection by',
+        ];
+  const remedy = isOwn ? 'override the check with a reason' : `acknowledge the ${what} ${appsOf(open)}`;
+  return new CenterError({
+    code: 'invalid',
+    reason: isOwn ? 'preflight-rejected' : 'preflight-unacknowledged',
+    message: `${problem}; nothing was released; ${fix}, or ${remedy}`,
+  });
+}
+
+function quoted(rejections: readonly PreflightGroup[]): string {
   const all = rejections.flatMap(({ violations }) => violations.filter(({ isNew }) => isNew));
   const messages = [
     ...new Set(all.map(({ namespace, message }) => (namespace ? `${namespace}: ${message}` : message))),
   ];
   const more = messages.length > quotedMax ? [`and ${messages.length - quotedMax} more`] : [];
-  const detail = messages.length === 0 ? '' : ` (${[...messages.slice(0, quotedMax), ...more].join('; ')})`;
-  const isOwn = rejections.some(({ isOtherApp }) => !isOtherApp);
-  const remedy = isOwn ? 'override the check with a reason' : `acknowledge the rejection by ${apps}`;
-  return new CenterError({
-    code: 'invalid',
-    reason: isOwn ? 'preflight-rejected' : 'preflight-unacknowledged',
-    message: `running instances of ${apps} reject this release${detail}; nothing was released; correct the values, or ${remedy}`,
-  });
+  return messages.length === 0 ? '' : ` (${[...messages.slice(0, quotedMax), ...more].join('; ')})`;
 }

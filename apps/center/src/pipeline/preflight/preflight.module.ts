@@ -1,12 +1,15 @@
 import { Module } from '@nestjs/common';
+import { DeclaredModule } from '../../fleet/declared/declared.module.js';
 import { InstanceModule } from '../../fleet/instance/instance.module.js';
+import { StoreModule } from '../../platform/store/store.module.js';
 import { CheckExchange } from './check-exchange.js';
+import { GroupChecks } from './group-checks.js';
 import { PreflightCheck } from './preflight-check.js';
 
 /** Has no routes: releases, rollbacks and their dry runs return the result. */
 @Module({
-  imports: [InstanceModule],
-  providers: [CheckExchange, PreflightCheck],
-  exports: [PreflightCheck],
+  imports: [DeclaredModule, StoreModule, InstanceModule],
+  providers: [CheckExchange, GroupChecks, PreflightCheck],
+  exports: [CheckExchange, PreflightCheck],
 })
 export class PreflightModule {}

@@ -1,26 +1,38 @@
-import { CenterError } from '@conclave/center-api';
+import { CenterError, type Preflight, type PreflightGroup } from '@conclave/center-api';
 import { compare, op, type Revision } from '@conclave/client';
 import { decodeRelease, releaseKey } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
+import { Access } from '../../platform/access/access.js';
 import { audited } from '../../platform/audit-log/audit-entry.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { type Candidate, type Proposal } from '../publishing/candidate.js';
 import { type Clearance } from '../publishing/release-request.js';
-import { isUnapproved, noLogin, protectionKey } from './protections.js';
+import { isUnapproved, noLogin, protectionKey, Protections } from './protections.js';
 import {
   decodeRequest,
   encodeRequest,
+  isOpen,
+  namespacesOf,
+  overridesOf,
   requestEvent,
-  requestId,
+  requestIds,
   requestKey,
   requestLifetimeMs,
   type RequestRow,
+  type Terms,
 } from './request-row.js';
 
-type Change = Pick<RequestRow, 'env' | 'kind' | 'plan' | 'target'>;
-
 const prunedMax = 50;
+/** Limits for the preflight result in a request. */
+const groupsMax = 20;
+const violationsMax = 5;
+
+interface Found {
+  readonly id: string;
+  readonly row: RequestRow | undefined;
+  readonly revision: Revision;
+}
 
 /**
  * The pipeline step of protected environments. It reads through the candidate, so the commit fails if protection
@@ -32,36 +44,69 @@ export class ApprovalGate {
     private readonly client: StoreClient,
     private readonly clock: CenterClock,
     private readonly writer: StoreWriter,
+    private readonly protections: Protections,
+    private readonly access: Access,
   ) {}
+
+  async isProtected(env: string): Promise<boolean> {
+    return (await this.protections.since(env)) !== undefined;
+  }
+
+  /** The request as it counts now: it is pending again once its approver is no longer a releaser. */
+  async current(row: RequestRow): Promise<RequestRow> {
+    if (row.state !== 'approved' || row.decided === undefined) return row;
+    const approver = await this.access.principalNamed(row.decided.by.name);
+    const isValid = namespacesOf(row).every((id) => approver.may('releaser', id));
+    return isValid ? row : { ...row, state: 'pending', decided: undefined };
+  }
 
   /** @throws CenterError `forbidden` (rejects), after it has stored a request for a change that has none. */
   async clear(candidate: Candidate): Promise<Clearance> {
     const { proposal, reads } = candidate;
-    const { env, kind, plan, target, caller, documents } = proposal;
+    const { env, kind, plan, target, caller, documents, allowMissingKeys } = proposal;
+    const ids = documents.map(({ id }) => id);
     const protection = await reads.get(protectionKey(env));
+    // An editor gets here to create a request, and must never be cleared.
+    if (protection === null) caller.check('releaser', ids);
     if (protection === null) return { operations: [] };
     if (kind === 'promotion') return promotionClearance(proposal);
     if (!caller.actor.verified) throw noLogin(env);
-    if (proposal.isUndo === true) return this.undoClearance(proposal, protection.createRevision);
-    const change = { env, kind, plan, target };
-    const id = await requestId(reads, change, documents);
-    const key = requestKey({ env, id });
-    const entry = await reads.get(key);
-    const row = decodeRequest(entry?.text, this.clock.wall());
+    if (proposal.isFirstUndo === true) return this.undoClearance(proposal, protection.createRevision);
+    const { block, override, acknowledge } = proposal.preflight ?? {};
+    const terms = { env, kind, plan, target, preflight: { block, override, acknowledge }, allowMissingKeys };
+    const { id, row, revision } = await this.find(candidate, terms);
     if (row?.state === 'approved') {
+      if (!ids.every((each) => caller.may('releaser', each))) throw releaserRequired(row);
       return {
-        operations: [op.put(key, encodeRequest({ ...row, state: 'used' }))],
+        operations: [op.put(requestKey(row), encodeRequest({ ...row, state: 'used' }))],
         approval: { request: id, by: row.decided?.by.name },
         comment: row.requested.comment,
       };
     }
     if (row?.state === 'pending' || row?.state === 'rejected') throw approvalRequired(row);
-    const created = this.rowOf(proposal, change, id);
-    await this.store(created, entry?.modRevision ?? 0n);
+    const created = this.rowOf(candidate, terms, id);
+    await this.store(created, revision);
     throw approvalRequired(created);
   }
 
-  /** An undo is never blocked. If it restores an unapproved release, it is flagged like that one. */
+  private async find({ reads, proposal }: Candidate, terms: Terms): Promise<Found> {
+    const ids = await requestIds(reads, terms, proposal.documents);
+    const [own, plain] = await Promise.all(
+      ids.map(async (id): Promise<Found> => {
+        const entry = await reads.get(requestKey({ env: terms.env, id }));
+        const row = decodeRequest(entry?.text, this.clock.wall());
+        return { id, row: row && (await this.current(row)), revision: entry?.modRevision ?? 0n };
+      }),
+    );
+    const { row } = plain ?? {};
+    // A rejection is about the content, so adding an override does not escape it.
+    const applies =
+      row?.state === 'rejected' ||
+      (row !== undefined && isOpen(row) && overridesOf(row) === overridesOf(terms));
+    return applies ? plain! : own!;
+  }
+
+  /** The first undo is never blocked. If it restores an unapproved release, it is flagged like that one. */
   private async undoClearance({ documents }: Proposal, since: Revision): Promise<Clearance> {
     for (const { id, restores = 0n } of documents) {
       const entry = await this.client.kv.get(releaseKey(id, restores));
@@ -70,15 +115,12 @@ export class ApprovalGate {
     return { operations: [], approval: {} };
   }
 
-  private rowOf(
-    { caller, documents, comment = '', preflight, allowMissingKeys }: Proposal,
-    change: Change,
-    id: string,
-  ): RequestRow {
+  private rowOf({ proposal, preflight }: Candidate, terms: Terms, id: string): RequestRow {
+    const { caller, documents, comment = '' } = proposal;
     const at = this.clock.wall();
-    const { block, override, acknowledge } = typeof preflight === 'object' ? preflight : {};
+    const includesAborted = terms.kind === 'release' && documents.some((each) => each.includesAborted);
     return {
-      ...change,
+      ...terms,
       id,
       state: 'pending',
       documents: documents.map(({ id: { app, namespace }, restores, without }) => ({
@@ -87,8 +129,8 @@ export class ApprovalGate {
         restores: restores?.toString(),
         without,
       })),
-      preflight: { block, override, acknowledge },
-      allowMissingKeys,
+      ...(includesAborted ? { includeAborted: true } : {}),
+      preflightResult: preflight && shortened(preflight),
       editors: [...new Set(documents.flatMap(({ editors = [] }) => editors))],
       requested: { by: caller.actor, at, comment },
       expiresAt: at + requestLifetimeMs,
@@ -116,16 +158,31 @@ export class ApprovalGate {
   }
 }
 
-/** The approval covered the plan, so only its approver can skip steps. */
+/** The groups that did not pass come first, so that the limit hides no rejection. */
+function shortened(result: Preflight): Preflight {
+  const rank = ({ state }: PreflightGroup): number => ['rejected', 'not-checked', 'passed'].indexOf(state);
+  const groups = [...result.groups].sort((a, b) => rank(a) - rank(b)).slice(0, groupsMax);
+  return {
+    ...result,
+    groups: groups.map((group) => ({ ...group, violations: group.violations.slice(0, violationsMax) })),
+  };
+}
+
+/** The approval covered the plan and the overrides of the start, so only its approver can go beyond them. */
 function promotionClearance({ env, caller, promotion }: Proposal): Clearance {
   const approval = promotion?.approval;
-  if (promotion?.skipsSteps === true && caller.actor.name !== approval?.by) {
+  if (promotion?.exceedsPlan === true && caller.actor.name !== approval?.by) {
     const message =
-      `'${env}' is protected, so only the user who approved this rollout can skip its remaining steps; ` +
+      `'${env}' is protected, so only the user who approved this rollout can skip its remaining steps or override its checks; ` +
       'nothing was changed; let it continue, or abort it and request a release';
     throw new CenterError({ code: 'forbidden', message });
   }
   return { operations: [], approval };
+}
+
+function releaserRequired({ id, decided }: RequestRow): CenterError {
+  const message = `request ${id} is approved, but only a releaser can apply it; nothing was changed; ask ${decided?.by.name} to apply it`;
+  return new CenterError({ code: 'forbidden', reason: 'approval-required', approval: id, message });
 }
 
 function approvalRequired({ env, id, kind, state, decided }: RequestRow): CenterError {

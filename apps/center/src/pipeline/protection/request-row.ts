@@ -1,14 +1,18 @@
 import { createHash } from 'node:crypto';
-import { type ApprovalRequest, type ApprovalState } from '@conclave/center-api';
+import { type ApprovalRequest, type ApprovalState, type Preflight } from '@conclave/center-api';
 import { currentKey, encodeSegment, formatRef, type NamespaceId } from '@conclave/config-model';
 import { type AuditEvent } from '../../platform/audit-log/audit-events.js';
 import { type RowSource } from '../../platform/namespace/sharing.js';
 import { type DocumentToRelease } from '../publishing/release-request.js';
 
-/** A request holds no values, so it keeps no copy of a secret. Its id binds the content. */
+/** A request has no copy of the documents, so it keeps no secret. Its id binds the content and the overrides. */
 export interface RequestRow extends Omit<ApprovalRequest, 'state'> {
   readonly state: Exclude<ApprovalState, 'outdated'>;
+  readonly preflightResult?: Preflight | undefined;
 }
+
+/** What an approval covers in addition to the documents. */
+export type Terms = Pick<RequestRow, 'env' | 'kind' | 'plan' | 'target' | 'preflight' | 'allowMissingKeys'>;
 
 /** Shorter than a deleted name stays reserved, so a name's next owner sees no earlier request. */
 export const requestLifetimeMs = 7 * 86_400_000;
@@ -31,6 +35,10 @@ export function decodeRequest(text: string | undefined, now: number): RequestRow
   }
 }
 
+export function isOpen({ state }: RequestRow): boolean {
+  return state === 'pending' || state === 'approved';
+}
+
 export function namespacesOf({ env, documents }: RequestRow): readonly NamespaceId[] {
   return documents.map(({ app, namespace }) => ({ env, app, namespace }));
 }
@@ -47,12 +55,15 @@ export function requestEvent(
 /**
  * Hashes what an approval covers: the kind of change, its plan or instance, each document, the release that it
  * replaces, and the releases that it extends. The order of the namespaces does not matter.
+ *
+ * @returns the id (resolves). With overrides, the id without them follows, under which earlier versions store them.
  */
-export async function requestId(
+export async function requestIds(
   reads: RowSource,
-  { env, kind, plan, target }: Pick<RequestRow, 'env' | 'kind' | 'plan' | 'target'>,
+  terms: Terms,
   documents: readonly DocumentToRelease[],
-): Promise<string> {
+): Promise<readonly [string, ...string[]]> {
+  const { env, kind, plan, target } = terms;
   const parts = documents.map(async ({ id, format, content, extends: bases, seenCurrent, restores }) => {
     const baseRows = await Promise.all(bases.map((base) => reads.get(currentKey({ ...base, env }))));
     const baseRevisions = baseRows.map((entry) => String(entry?.modRevision ?? 0n));
@@ -68,5 +79,20 @@ export async function requestId(
     ]);
   });
   const bound = [env, kind, plan, target, (await Promise.all(parts)).sort()];
+  const overrides = overridesOf(terms);
+  return overrides === undefined ? [hashOf(bound)] : [hashOf([...bound, overrides]), hashOf(bound)];
+}
+
+/** A string that is equal for equal overrides; undefined when there are none. */
+export function overridesOf({
+  preflight,
+  allowMissingKeys,
+}: Pick<Terms, 'preflight' | 'allowMissingKeys'>): string | undefined {
+  const { override = '', acknowledge = [] } = preflight ?? {};
+  const parts = [override, allowMissingKeys?.trim() ?? '', ...[...new Set(acknowledge)].sort()];
+  return parts.every((part) => part === '') ? undefined : JSON.stringify(parts);
+}
+
+function hashOf(bound: readonly unknown[]): string {
   return createHash('sha256').update(JSON.stringify(bound)).digest('hex').slice(0, 32);
 }

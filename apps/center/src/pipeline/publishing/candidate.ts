@@ -1,4 +1,4 @@
-import { type ConfigRole, type RolloutPlan, type Scope } from '@conclave/center-api';
+import { type ConfigRole, type Preflight, type RolloutPlan, type Scope } from '@conclave/center-api';
 import { type ConclaveClient } from '@conclave/client';
 import {
   type Actor,
@@ -26,25 +26,34 @@ export interface Releaser extends RoleHolder {
   check(role: ConfigRole, scopes: readonly Scope[]): void;
 }
 
+export interface Promotion {
+  readonly approval?: ReleaseApproval;
+  /** True when it skips steps or adds overrides, which the approval does not cover. */
+  readonly exceedsPlan: boolean;
+  /** The revisions of the other current releases with which the canaries have baked, by key. */
+  readonly bakedWith?: ReadonlyMap<string, bigint> | undefined;
+}
+
 /** Documents of one environment that a caller wants instances to apply. */
 export interface Proposal {
-  /** `promotion` releases the unchanged content of a `rollout`, which has passed preflight and approval at its start. */
+  /** `promotion` releases the unchanged content of a `rollout`, which was approved at its start. */
   readonly kind: 'release' | 'rollback' | 'trial' | 'rollout' | 'promotion';
   /** For a rollout and its promotion. */
   readonly plan?: Required<RolloutPlan>;
-  /** For a promotion: the approval of the rollout, and whether the plan has steps left. */
-  readonly promotion?: { readonly approval?: ReleaseApproval; readonly skipsSteps: boolean };
+  readonly promotion?: Promotion;
   /** For a trial. */
   readonly target?: { readonly app: string; readonly instance: string };
   /** True for a rollback that undoes the latest release. */
   readonly isUndo?: boolean;
+  /** True for an undo of all that is left of a release, unless that release is itself an unapproved undo. */
+  readonly isFirstUndo?: boolean;
   /** For the approver. */
   readonly comment?: string;
   readonly caller: Releaser;
   readonly env: string;
   readonly documents: readonly DocumentToRelease[];
   /** Default: a trial skips preflight, and other proposals are blocked only where the environment enforces it. */
-  readonly preflight?: PreflightRequest | 'skip';
+  readonly preflight?: PreflightRequest;
   /** The reason for releasing secrets whose key running instances have not reported. */
   readonly allowMissingKeys?: string | undefined;
 }
@@ -58,6 +67,8 @@ export type ReleaseCheck = (candidate: Candidate) => Promise<void>;
 /** The environment as it would be after a proposal. Rows are read on demand. */
 export class Candidate {
   readonly reads: ReadSet;
+  /** Set by the preflight check, for the approver. */
+  preflight: Preflight | undefined;
   private readonly proposed: ReadonlyMap<string, DocumentToRelease>;
   private released: Promise<readonly ReleasedRow[]> | undefined;
 

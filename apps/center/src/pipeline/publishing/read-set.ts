@@ -6,6 +6,7 @@ import {
   op,
   type Revision,
 } from '@conclave/client';
+import { append } from '../../platform/namespace/link-graph.js';
 
 /**
  * Reads rows for a decision and remembers them, so that the commit can require that none has changed.
@@ -27,6 +28,17 @@ export class ReadSet {
     return read;
   }
 
+  /**
+   * Adds a row that was read elsewhere, at the revision `readAt`.
+   *
+   * @returns the revision of the row that the commit will compare.
+   */
+  include(key: string, modRevision: Revision, readAt: Revision): Revision {
+    this.readAt(readAt);
+    if (!this.revisions.has(key)) this.revisions.set(key, modRevision);
+    return this.revisions.get(key)!;
+  }
+
   /** Any later write under the prefix fails the commit. A range comparison cannot detect a deletion. */
   async range(prefix: string): Promise<readonly Entry[]> {
     const { entries, revision } = await this.client.kv.range(prefix, { prefix: true });
@@ -44,7 +56,7 @@ export class ReadSet {
     const families = new Map<string, string[]>();
     for (const key of this.revisions.keys()) {
       const family = /^(?:[^/]*\/){1,4}/.exec(key)?.[0] ?? key;
-      families.set(family, [...(families.get(family) ?? []), key]);
+      append(families, family, key);
     }
     const exact = [...families].sort(([, a], [, b]) => a.length - b.length);
     const count = (): number => exact.reduce((sum, [, keys]) => sum + keys.length, prefixes.size);
@@ -64,8 +76,7 @@ export class ReadSet {
       revision,
     } = await this.client.kv.txn().do(op.get(key)).commit();
     const entry = (result?.kind === 'range' ? result.entries[0] : undefined) ?? null;
-    this.readAt(revision);
-    this.revisions.set(key, entry?.modRevision ?? 0n);
+    this.include(key, entry?.modRevision ?? 0n, revision);
     return entry;
   }
 

@@ -38,7 +38,8 @@ export async function changesOf(
   for (const [at, document] of documents.entries()) {
     const before = await textOf(client, document.id, inForce[at]?.current);
     const changes = changedValues(before, document, document.changes);
-    const first = changes.slice(0, previewedChanges);
+    // An item's old value may be the cleartext of a secret, which must not outlast the purge of its release.
+    const first = changes.slice(0, previewedChanges).map((change) => ({ ...change, items: undefined }));
     const fits = byteLength(JSON.stringify(first)) <= previewBytesMax;
     diffs.push({ count: changes.length, ...(fits ? { first } : {}) });
     paths.set(

@@ -1,3 +1,4 @@
+import { type ConfigRole } from '@conclave/center-api';
 import { type ConclaveClient } from '@conclave/client';
 import { type NamespaceRef } from '@conclave/config-model';
 import { comparisonsMax } from '../../platform/store/transaction.js';
@@ -7,6 +8,7 @@ import { checkNamespaceList, Publisher, type PublisherOptions } from './publishe
 import {
   type Admission,
   type Clearance,
+  ReleaseConflictError,
   type Released,
   type ReleaseRequest,
   StaleCheckError,
@@ -15,6 +17,8 @@ import {
 export interface PipelineOptions extends PublisherOptions {
   /** Runs between validation and the preparations, but not for a dry run. */
   readonly gate?: (candidate: Candidate) => Promise<Clearance>;
+  /** True when the gate turns an editor's proposal into a request. */
+  readonly takesRequests?: (env: string) => Promise<boolean>;
   /** Run after validation and before the commit, but not for a dry run. They must be idempotent. */
   readonly preparations?: readonly ((candidate: Candidate) => Promise<void>)[];
   /** Run after the checks that every release has. */
@@ -22,7 +26,7 @@ export interface PipelineOptions extends PublisherOptions {
 }
 
 /** The checks of every release, including those of `conclave dev`, in order. */
-const standardChecks: readonly ReleaseCheck[] = [...extendsChecks];
+const standardChecks: readonly ReleaseCheck[] = [checkBakedWith, ...extendsChecks];
 
 /** A commit compares up to three rows per document by itself. */
 const comparisonsPerDocument = 3;
@@ -51,14 +55,21 @@ export class ReleasePipeline {
     checkNamespaceList(refs);
   }
 
+  /** Like {@link authorize}, but in a protected environment an editor gets as far as the request for approval. */
+  async authorizeRequest(caller: Releaser, env: string, refs: readonly NamespaceRef[]): Promise<void> {
+    const has = (role: ConfigRole): boolean =>
+      refs.every(({ app, namespace }) => caller.may(role, { env, app, namespace }));
+    if (!has('releaser') && has('editor') && (await this.options.takesRequests?.(env)) === true)
+      checkNamespaceList(refs);
+    else this.authorize(caller, env, refs);
+  }
+
   /** All steps that write nothing, which is a dry run. */
   async validate(proposal: Proposal): Promise<Candidate> {
-    const { caller, env, documents } = proposal;
-    this.authorize(
-      caller,
-      env,
-      documents.map(({ id }) => id),
-    );
+    const { kind, caller, env, documents } = proposal;
+    const ids = documents.map(({ id }) => id);
+    if (kind === 'release' || kind === 'rollout') await this.authorizeRequest(caller, env, ids);
+    else this.authorize(caller, env, ids);
     return this.publisher.writer.retry('the keys', () => this.check(proposal));
   }
 
@@ -97,4 +108,13 @@ export class ReleasePipeline {
       throw error;
     }
   }
+}
+
+/** A release since the last bake has changed what the canaries run, so their health says nothing about it. */
+async function checkBakedWith({ proposal, reads }: Candidate): Promise<void> {
+  const rows = [...(proposal.promotion?.bakedWith ?? [])];
+  const isSame = rows.map(
+    async ([key, revision]) => ((await reads.get(key))?.modRevision ?? 0n) === revision,
+  );
+  if ((await Promise.all(isSame)).includes(false)) throw new ReleaseConflictError([]);
 }

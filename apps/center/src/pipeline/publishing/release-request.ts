@@ -34,6 +34,8 @@ export interface DocumentToRelease {
   /** For a draft: the names of its editors, and the changed paths that were left out. */
   readonly editors?: readonly string[];
   readonly without?: readonly string[];
+  /** Set when it contains changes that an aborted rollout has returned to the draft. */
+  readonly includesAborted?: true;
 }
 
 /** What the approval gate adds to a commit. */

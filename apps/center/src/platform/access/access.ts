@@ -69,6 +69,13 @@ export class Access {
     return { principal, refresh };
   }
 
+  /** A user with their present roles, without a login. One who no longer exists has none. */
+  async principalNamed(user: string): Promise<Principal> {
+    const account = await this.accounts?.describe(user, true);
+    if (account?.isEnabled !== true) return Principal.anybody;
+    return new Principal(user, account.exists ? grantsOf(account) : [], false);
+  }
+
   /** With authentication disabled, this finds a principal without a session. */
   private async bySession(
     accounts: Accounts,

@@ -68,6 +68,13 @@ export async function readNamespace(
   };
 }
 
+/** The current release with its text; undefined without one. */
+export function currentVersion({
+  current,
+}: StoredNamespace): (CurrentRow & { readonly content: string }) | undefined {
+  return current && { ...current.row, content: current.content };
+}
+
 /** @param revision the revision to read at; default: now. */
 export async function readRelease(
   { kv }: Pick<ConclaveClient, 'kv'>,

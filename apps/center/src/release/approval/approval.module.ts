@@ -2,6 +2,8 @@ import { Module } from '@nestjs/common';
 import { CatalogueModule } from '../../catalogue/catalogue.module.js';
 import { ClusterModule } from '../../fleet/cluster/cluster.module.js';
 import { DeclaredModule } from '../../fleet/declared/declared.module.js';
+import { InstanceModule } from '../../fleet/instance/instance.module.js';
+import { ChangesModule } from '../../pipeline/changes/changes.module.js';
 import { ProtectionModule } from '../../pipeline/protection/protection.module.js';
 import { StoreModule } from '../../platform/store/store.module.js';
 import { ApprovalController } from './approval.controller.js';
@@ -10,7 +12,15 @@ import { ProtectionService } from './protection.service.js';
 import { UnapprovedReleases } from './unapproved-releases.js';
 
 @Module({
-  imports: [CatalogueModule, ClusterModule, DeclaredModule, ProtectionModule, StoreModule],
+  imports: [
+    InstanceModule,
+    ChangesModule,
+    CatalogueModule,
+    ClusterModule,
+    DeclaredModule,
+    ProtectionModule,
+    StoreModule,
+  ],
   controllers: [ApprovalController],
   providers: [ApprovalService, ProtectionService, UnapprovedReleases],
 })

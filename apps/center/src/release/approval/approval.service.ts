@@ -1,11 +1,21 @@
-import { type ApprovalRequest, type ApprovalReview, type Approvals, CenterError } from '@conclave/center-api';
+import {
+  type ApprovalDiff,
+  type ApprovalRequest,
+  type ApprovalReview,
+  type Approvals,
+  CenterError,
+} from '@conclave/center-api';
 import { compare, op, type Revision } from '@conclave/client';
 import { Injectable } from '@nestjs/common';
-import { DeclaredSecrets } from '../../fleet/declared/declared-secrets.js';
+import { Instances } from '../../fleet/instance/instances.js';
+import { Changes } from '../../pipeline/changes/changes.js';
+import { visibleGroup } from '../../pipeline/preflight/preflight-result.js';
+import { ApprovalGate } from '../../pipeline/protection/approval-gate.js';
 import { noLogin, Protections } from '../../pipeline/protection/protections.js';
 import {
   decodeRequest,
   encodeRequest,
+  isOpen,
   namespacesOf,
   requestEvent,
   requestKey,
@@ -13,9 +23,10 @@ import {
 } from '../../pipeline/protection/request-row.js';
 import { type Principal } from '../../platform/access/principal.js';
 import { audited } from '../../platform/audit-log/audit-entry.js';
+import { currentVersion } from '../../platform/namespace/stored-namespace.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
-import { diffOf, requestedChange } from './requested-change.js';
+import { requestedChange } from './requested-change.js';
 import { UnapprovedReleases } from './unapproved-releases.js';
 
 type RequestName = Pick<RequestRow, 'env' | 'id'>;
@@ -37,7 +48,9 @@ export class ApprovalService {
     private readonly client: StoreClient,
     private readonly protections: Protections,
     private readonly unapproved: UnapprovedReleases,
-    private readonly declaredSecrets: DeclaredSecrets,
+    private readonly gate: ApprovalGate,
+    private readonly changes: Changes,
+    private readonly instances: Instances,
     private readonly clock: CenterClock,
     private readonly writer: StoreWriter,
   ) {}
@@ -53,11 +66,11 @@ export class ApprovalService {
       .sort((a, b) => Number(isOpen(b)) - Number(isOpen(a)) || b.requested.at - a.requested.at)
       .slice(0, listedMax)
       .sort((a, b) => b.requested.at - a.requested.at);
-    const requests = rows.map(async (row): Promise<ApprovalRequest> =>
-      isOpen(row) && (await requestedChange(this.client, row)) === undefined
-        ? { ...row, state: 'outdated' }
-        : row,
-    );
+    const requests = rows.map(async (stored): Promise<ApprovalRequest> => {
+      const row = { ...(await this.gate.current(stored)), preflightResult: undefined };
+      const isOutdated = isOpen(row) && (await requestedChange(this.client, row)) === undefined;
+      return isOutdated ? { ...row, state: 'outdated' } : row;
+    });
     return {
       env,
       isProtected: true,
@@ -68,7 +81,7 @@ export class ApprovalService {
 
   /** @throws CenterError `not-found` (rejects), also for a request that the caller cannot view completely. */
   async get(principal: Principal, name: RequestName): Promise<ApprovalReview> {
-    return this.review((await this.find(principal, name)).row);
+    return this.review(principal, (await this.find(principal, name)).row);
   }
 
   /** Repeating a decision succeeds and changes nothing. */
@@ -79,9 +92,9 @@ export class ApprovalService {
     comment = '',
   ): Promise<ApprovalReview> {
     const { row, revision } = await this.find(principal, name);
-    principal.check('releaser', namespacesOf(row));
+    principal.check(state === 'withdrawn' ? 'editor' : 'releaser', namespacesOf(row));
     if (principal.user === undefined) throw noLogin(row.env);
-    const review = await this.review(row);
+    const review = await this.review(principal, row);
     checkDecider(principal, review, state);
     if (review.state === state) return review;
     const { from, action } = decisions[state];
@@ -98,12 +111,28 @@ export class ApprovalService {
     throw new CenterError({ code: 'conflict', message });
   }
 
-  private async review(row: RequestRow): Promise<ApprovalReview> {
+  private async review(
+    principal: Principal,
+    { preflightResult, ...row }: RequestRow,
+  ): Promise<ApprovalReview> {
+    const { env } = row;
     const change = await requestedChange(this.client, row);
     if (change === undefined) return { ...row, state: isOpen(row) ? 'outdated' : row.state, diffs: [] };
-    const editors = new Set([...row.editors, ...change.flatMap(({ document }) => document.editors ?? [])]);
-    const diffs = change.map((each) => this.declaredSecrets.masked(each.stored.id, diffOf(each)));
-    return { ...row, editors: [...editors], diffs: await Promise.all(diffs) };
+    const documents = change.map(({ document }) => document);
+    const diffs = change.map(async ({ stored, document }): Promise<ApprovalDiff> => {
+      const { app, namespace } = stored.id;
+      const { changes, settings = [] } = await this.changes.ofDocument(currentVersion(stored), document);
+      const instances = (await this.instances.readers(env, [stored.id])).length;
+      return { app, namespace, changes, settings, instances };
+    });
+    const groups = preflightResult?.groups.map((group) => visibleGroup(principal, env, group)) ?? [];
+    return {
+      ...row,
+      editors: [...new Set([...row.editors, ...documents.flatMap(({ editors = [] }) => editors)])],
+      diffs: await Promise.all(diffs),
+      effective: await this.changes.ofProposal(principal, env, documents),
+      ...(preflightResult && { preflightResult: { ...preflightResult, groups } }),
+    };
   }
 
   private async find(
@@ -114,14 +143,10 @@ export class ApprovalService {
     const entry = await this.client.kv.get(requestKey(name));
     const row = decodeRequest(entry?.text, this.clock.wall());
     if (entry !== null && row !== undefined && canView(principal, row))
-      return { row, revision: entry.modRevision };
+      return { row: await this.gate.current(row), revision: entry.modRevision };
     const message = `request '${name.id}' does not exist in '${name.env}', or has expired; to list requests, run: conclave config approval list`;
     throw new CenterError({ code: 'not-found', message });
   }
-}
-
-function isOpen({ state }: RequestRow): boolean {
-  return state === 'pending' || state === 'approved';
 }
 
 function canView(principal: Principal, row: RequestRow): boolean {

@@ -171,7 +171,7 @@ describe('a protected environment', () => {
     const commitsAfter = async (change: () => Promise<unknown>): Promise<boolean> => {
       const { conditions } = await center.app
         .get(ReleasePipeline)
-        .admit({ kind: 'release', caller: ann, env, documents, preflight: 'skip' });
+        .admit({ kind: 'release', caller: ann, env, documents });
       await change();
       return (
         await world.store.kv

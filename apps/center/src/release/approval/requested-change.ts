@@ -1,12 +1,11 @@
-import { type ApprovalDiff, type ApprovalDocument, CenterError, settingsBetween } from '@conclave/center-api';
-import { ConfigModelError, formatRef } from '@conclave/config-model';
-import { changedValues } from '../../platform/namespace/changed-values.js';
+import { type ApprovalDocument, CenterError } from '@conclave/center-api';
+import { ConfigModelError } from '@conclave/config-model';
 import {
   readNamespace,
   readRelease,
   type StoredNamespace,
 } from '../../platform/namespace/stored-namespace.js';
-import { requestId, type RequestRow } from '../../pipeline/protection/request-row.js';
+import { requestIds, type RequestRow } from '../../pipeline/protection/request-row.js';
 import { type DocumentToRelease } from '../../pipeline/publishing/release-request.js';
 import { planRelease } from '../direct/planned-release.js';
 import { type StoreClient } from '../../platform/runtime/runtime.js';
@@ -22,10 +21,10 @@ export async function requestedChange(
   row: RequestRow,
 ): Promise<readonly RequestedDocument[] | undefined> {
   try {
-    const all = await Promise.all(row.documents.map((each) => rebuild(client, row.env, each)));
+    const all = await Promise.all(row.documents.map((each) => rebuild(client, row, each)));
     const found = all.filter((each) => each !== undefined);
     const documents = found.map(({ document }) => document);
-    return (await requestId(client.kv, row, documents)) === row.id ? found : undefined;
+    return (await requestIds(client.kv, row, documents)).includes(row.id) ? found : undefined;
   } catch (error) {
     // The namespace was deleted, or its draft has become invalid.
     if (error instanceof CenterError || error instanceof ConfigModelError) return undefined;
@@ -35,11 +34,16 @@ export async function requestedChange(
 
 async function rebuild(
   client: StoreClient,
-  env: string,
+  { env, kind, includeAborted }: RequestRow,
   { restores, ...name }: ApprovalDocument,
 ): Promise<RequestedDocument | undefined> {
   if (restores === undefined) {
-    const { stored, document } = await planRelease(client, env, name);
+    const { stored, document } = await planRelease(
+      client,
+      env,
+      name,
+      kind !== 'release' || includeAborted === true,
+    );
     return document && { stored, document };
   }
   const id = { env, app: name.app, namespace: name.namespace };
@@ -49,18 +53,4 @@ async function rebuild(
   const { format, content, extends: bases, number } = release;
   const seenCurrent = stored.current?.revision ?? 0n;
   return { stored, document: { id, format, content, extends: bases, seenCurrent, restores: number } };
-}
-
-export function diffOf({ stored: { id, current }, document }: RequestedDocument): ApprovalDiff {
-  const before = current && { format: current.row.format, content: current.content };
-  const settingsOf = ({ format, extends: bases }: Pick<DocumentToRelease, 'format' | 'extends'>) => ({
-    format,
-    extends: bases.map(formatRef),
-  });
-  return {
-    app: id.app,
-    namespace: id.namespace,
-    changes: changedValues(before, document, document.changes),
-    settings: settingsBetween(current === undefined ? null : settingsOf(current.row), settingsOf(document)),
-  };
 }

@@ -49,6 +49,7 @@ import { StoreWriter } from '../../platform/store/store-writer.js';
             (candidate) => keys.check(candidate),
             (candidate) => preflight.check(candidate),
           ],
+          takesRequests: (env) => gate.isProtected(env),
           gate: (candidate) => gate.clear(candidate),
           preparations: [
             (candidate) => keys.prepare(candidate),

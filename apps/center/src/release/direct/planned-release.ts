@@ -1,16 +1,26 @@
 import { CenterError, type DraftToRelease } from '@conclave/center-api';
 import { type ConclaveClient } from '@conclave/client';
 import {
+  type AbortedChanges,
+  abortedIn,
+  ConfigModelError,
   type ConfigValue,
+  differenceOf,
   editDocument,
   editorsOf,
   type NamespaceId,
   parseReleased,
+  valuesOf,
   wholeDocument,
 } from '@conclave/config-model';
 import { problemOf } from '../../editing/draft/draft.service.js';
 import { effectiveDraft, type EffectiveDraft, sameExtends } from '../../editing/draft/effective-draft.js';
-import { readNamespace, type StoredNamespace } from '../../platform/namespace/stored-namespace.js';
+import { type Version } from '../../pipeline/changes/effective-values.js';
+import {
+  currentVersion,
+  readNamespace,
+  type StoredNamespace,
+} from '../../platform/namespace/stored-namespace.js';
 import { type DocumentToRelease } from '../../pipeline/publishing/release-request.js';
 
 /** A draft together with the document that it would put in force. */
@@ -18,11 +28,14 @@ export interface PlannedRelease {
   readonly stored: StoredNamespace;
   /** Undefined when there is no draft, or the draft equals the current release. */
   readonly document: DocumentToRelease | undefined;
+  /** The changes of an aborted rollout that stay in the draft. */
+  readonly withheld?: AbortedChanges;
 }
 
 /**
  * Plans the release of a draft, as its author saw it.
  *
+ * @param includesAborted false leaves out the changes that an aborted rollout has returned to the draft.
  * @throws CenterError (rejects): `conflict` when something has changed since the author looked, `invalid` for
  * a draft that cannot be released.
  */
@@ -30,6 +43,7 @@ export async function planRelease(
   client: Pick<ConclaveClient, 'kv'>,
   env: string,
   asked: DraftToRelease,
+  includesAborted = true,
 ): Promise<PlannedRelease> {
   const id: NamespaceId = { env, app: asked.app, namespace: asked.namespace };
   const stored = await readNamespace(client, id);
@@ -39,39 +53,73 @@ export async function planRelease(
   checkReleasable(id, draft);
   const without = new Set(asked.without);
   const content = without.size === 0 ? draft.content : withoutPaths(id, draft, stored, without);
-  const { current } = stored;
-  if (
-    content === current?.content &&
-    draft.format === current.row.format &&
-    sameExtends(draft, current.row)
-  ) {
+  const current = currentVersion(stored);
+  const planned = { format: draft.format, extends: draft.extends, content };
+  if (content === current?.content && draft.format === current.format && sameExtends(draft, current))
     return { stored, document: undefined };
+  const named = without.size === 0 ? {} : { without: [...without] };
+  const aborted = abortedIn(stored.draft?.row.aborted, current, planned);
+  if (aborted === undefined || includesAborted) {
+    const marked = aborted === undefined ? {} : ({ includesAborted: true } as const);
+    return { stored, document: { ...documentOf(stored, draft, planned, without), ...named, ...marked } };
   }
-  return { stored, document: documentOf(stored, draft, content, without) };
+  const rest = withoutAborted(planned, current, aborted);
+  const leftOut = new Set([...without, ...aborted.paths]);
+  return {
+    stored,
+    withheld: aborted,
+    document: rest && { ...documentOf(stored, draft, rest, leftOut), ...named },
+  };
+}
+
+/** Undefined when no other change remains, or the aborted ones cannot be separated from the others. */
+function withoutAborted(
+  planned: Version,
+  current: Version | undefined,
+  { paths, extends: hasBases }: AbortedChanges,
+): Version | undefined {
+  if (paths.includes(wholeDocument)) return undefined;
+  const released = (current && valuesOf(current)) ?? new Map<string, ConfigValue>();
+  const bases = hasBases === true ? (current?.extends ?? []) : planned.extends;
+  try {
+    const edits = new Map(paths.map((path) => [path, released.get(path)]));
+    const rest = {
+      format: planned.format,
+      extends: bases,
+      content: editDocument(planned.format, planned.content, edits),
+    };
+    const changes = differenceOf(released, valuesOf(rest) ?? released);
+    // Removing the last member of an object leaves an empty one, which is no change of a user.
+    const planValues = valuesOf(planned);
+    const hasChange = changes.some(
+      ({ path, after }) => after === undefined || planValues?.has(path) === true,
+    );
+    return hasChange || !sameExtends(rest, current ?? { extends: [] }) ? rest : undefined;
+  } catch (error) {
+    if (error instanceof ConfigModelError) return undefined;
+    throw error;
+  }
 }
 
 function documentOf(
   { id, current, draft: saved }: StoredNamespace,
   draft: EffectiveDraft,
-  content: string,
+  planned: Version,
   without: ReadonlySet<string>,
 ): DocumentToRelease {
   const { format, extends: below, revision, changes } = draft;
   const isByPath = (path: string): boolean => format === 'text' || path !== wholeDocument;
   const kept = new Map([...changes].filter(([path]) => without.has(path) || !isByPath(path)));
   const rest =
-    without.size === 0 || saved === undefined
+    (without.size === 0 && sameExtends(planned, draft)) || saved === undefined
       ? undefined
       : { ...saved.row, format, extends: below, content: draft.content, changes: kept };
   return {
     id,
-    format,
-    content,
-    extends: below,
+    ...planned,
     seenCurrent: current?.revision ?? 0n,
     draft: { seen: revision, rest },
     editors: editorsOf(saved?.row),
-    ...(without.size === 0 ? {} : { without: [...without] }),
     // Without notes, readers of a release find its changed paths by comparing it with the previous one.
     changes: new Map([...changes].filter(([path]) => !without.has(path) && isByPath(path))),
   };

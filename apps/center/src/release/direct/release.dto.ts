@@ -4,7 +4,7 @@ import {
   type DraftToRelease,
   type Int64,
 } from '@conclave/center-api';
-import { ApiProperty, ApiPropertyOptional } from '@nestjs/swagger';
+import { ApiProperty, ApiPropertyOptional, IntersectionType } from '@nestjs/swagger';
 import { Type } from 'class-transformer';
 import { IsArray, IsBoolean, IsOptional, IsString, MaxLength, ValidateNested } from 'class-validator';
 import { IsOptionalInt64 } from '../../platform/dto/int64.js';
@@ -46,14 +46,7 @@ export class DraftsDto {
   readonly documents!: readonly DraftToReleaseDto[];
 }
 
-/** The fields that releases and rollouts share. */
-export class ProposalDto extends DraftsDto {
-  @ApiPropertyOptional()
-  @IsOptional()
-  @IsString()
-  @MaxLength(commentMax)
-  readonly comment?: string;
-
+export class OverridesDto {
   @IsPreflightOptions()
   readonly preflight?: PreflightOptionsDto;
 
@@ -66,6 +59,15 @@ export class ProposalDto extends DraftsDto {
   readonly allowMissingKeys?: string;
 }
 
+/** The fields that releases and rollouts share. */
+export class ProposalDto extends IntersectionType(DraftsDto, OverridesDto) {
+  @ApiPropertyOptional()
+  @IsOptional()
+  @IsString()
+  @MaxLength(commentMax)
+  readonly comment?: string;
+}
+
 export class CreateReleaseDto extends ProposalDto implements CreateRelease {
   @ApiPropertyOptional({ description: 'Report the outcome without changing anything.' })
   @IsOptional()
@@ -76,6 +78,13 @@ export class CreateReleaseDto extends ProposalDto implements CreateRelease {
   @IsOptional()
   @IsBoolean()
   readonly skipUnchanged?: boolean;
+
+  @ApiPropertyOptional({
+    description: 'Also release the changes that an aborted rollout has returned to the drafts.',
+  })
+  @IsOptional()
+  @IsBoolean()
+  readonly includeAborted?: boolean;
 }
 
 export class CreateRollbackDto implements CreateRollback {

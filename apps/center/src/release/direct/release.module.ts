@@ -2,15 +2,17 @@ import { Module } from '@nestjs/common';
 import { DeclaredModule } from '../../fleet/declared/declared.module.js';
 import { CatalogueModule } from '../../catalogue/catalogue.module.js';
 import { InstanceModule } from '../../fleet/instance/instance.module.js';
+import { ChangesModule } from '../../pipeline/changes/changes.module.js';
 import { KeysModule } from '../../pipeline/keys/keys.module.js';
 import { PipelineModule } from './pipeline.module.js';
 import { ReleaseController } from './release.controller.js';
 import { ReleaseService } from './release.service.js';
+import { ReleasedDocuments } from './released-documents.js';
 import { RollbackService } from './rollback.service.js';
 
 @Module({
-  imports: [CatalogueModule, DeclaredModule, InstanceModule, KeysModule, PipelineModule],
+  imports: [ChangesModule, CatalogueModule, DeclaredModule, InstanceModule, KeysModule, PipelineModule],
   controllers: [ReleaseController],
-  providers: [ReleaseService, RollbackService],
+  providers: [ReleasedDocuments, ReleaseService, RollbackService],
 })
 export class ReleaseModule {}

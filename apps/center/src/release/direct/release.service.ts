@@ -1,26 +1,28 @@
 import {
   CenterError,
   type CreateRelease,
-  type ReleasedDocument,
   type ReleaseOutcome,
+  type WithheldChanges,
 } from '@conclave/center-api';
 import { type NamespaceRef, refText } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { Catalogue } from '../../catalogue/catalogue.js';
-import { DeclaredSecrets } from '../../fleet/declared/declared-secrets.js';
 import { DeclaredService, withWarnings } from '../../fleet/declared/declared.service.js';
-import { Instances } from '../../fleet/instance/instances.js';
 import { requestPreflight } from '../../pipeline/publishing/preflight-request.js';
 import { ReleasePipeline } from '../../pipeline/publishing/release-pipeline.js';
 import { replanOnConflict, type DocumentToRelease } from '../../pipeline/publishing/release-request.js';
 import { type Principal } from '../../platform/access/principal.js';
-import { changedValues } from '../../platform/namespace/changed-values.js';
-import { settingChanges } from '../../platform/namespace/inheritance.js';
 import { type StoredNamespace } from '../../platform/namespace/stored-namespace.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { outcomeOf } from './outcome.js';
 import { planRelease } from './planned-release.js';
+import { ReleasedDocuments } from './released-documents.js';
+
+interface Plan {
+  readonly changed: readonly { readonly stored: StoredNamespace; readonly document: DocumentToRelease }[];
+  readonly leftOut: Pick<ReleaseOutcome, 'skipped' | 'withheld'>;
+}
 
 /** Releases drafts. One release may have drafts of several namespaces. */
 @Injectable()
@@ -29,9 +31,8 @@ export class ReleaseService {
     private readonly client: StoreClient,
     private readonly writer: StoreWriter,
     private readonly pipeline: ReleasePipeline,
-    private readonly instances: Instances,
+    private readonly described: ReleasedDocuments,
     private readonly catalogue: Catalogue,
-    private readonly declaredSecrets: DeclaredSecrets,
     private readonly declared: DeclaredService,
   ) {}
 
@@ -40,7 +41,7 @@ export class ReleaseService {
    * for a draft that cannot be released; errors of the pipeline.
    */
   async release(principal: Principal, create: CreateRelease): Promise<ReleaseOutcome> {
-    this.pipeline.authorize(principal, create.env, create.documents);
+    await this.pipeline.authorizeRequest(principal, create.env, create.documents);
     // A request without revisions asks for the newest drafts. One with stale revisions fails in its next plan.
     return this.writer.retry('these namespaces', () =>
       this.attempt(principal, create).catch(replanOnConflict),
@@ -49,18 +50,8 @@ export class ReleaseService {
 
   private async attempt(caller: Principal, create: CreateRelease): Promise<ReleaseOutcome> {
     const { env, comment = '', allowMissingKeys } = create;
-    const planned = await Promise.all(
-      create.documents.map((document) => planRelease(this.client, env, document)),
-    );
-    const changed = planned.flatMap(({ stored, document }) =>
-      document === undefined ? [] : [{ stored, document }],
-    );
-    const unchanged = planned.filter(({ document }) => document === undefined).map(({ stored }) => stored);
-    for (const stored of unchanged) await this.checkExists(caller, stored);
-    const names = unchanged.map(({ id: { app, namespace } }) => ({ app, namespace }));
-    if (names.length > 0 && create.skipUnchanged !== true) throw unchangedError(names, changed.length > 0);
-    const skipped = names.length === 0 ? {} : { skipped: names };
-    const shown = await Promise.all(changed.map(({ stored, document }) => this.shown(stored, document)));
+    const { changed, leftOut } = await this.plan(caller, create);
+    const { documents: shown, effective, instances } = await this.described.describe(caller, env, changed);
     // Before the commit, so that a failure to read them cannot make a successful release look failed.
     const warnings = await Promise.all(
       changed.map(({ stored, document }) => this.declared.warnings(caller, stored, document)),
@@ -70,18 +61,42 @@ export class ReleaseService {
     const proposal = { kind: 'release', caller, env, documents, preflight, allowMissingKeys } as const;
     if (create.dryRun === true || documents.length === 0) {
       if (documents.length > 0) await this.pipeline.validate(proposal);
-      return { env, documents: withWarnings(shown, warnings, checked.preflight), ...skipped, ...checked };
+      return {
+        env,
+        documents: withWarnings(shown, warnings, checked.preflight),
+        effective,
+        ...leftOut,
+        ...checked,
+      };
     }
-    const takers = await this.instances.readers(
-      env,
-      documents.map(({ id }) => id),
-    );
-    const released = await this.pipeline.release(proposal, { comment, instances: takers.length });
+    const released = await this.pipeline.release(proposal, { comment, instances });
     return {
       ...outcomeOf(env, withWarnings(shown, warnings, checked.preflight), released),
-      ...skipped,
+      effective,
+      ...leftOut,
       ...checked,
     };
+  }
+
+  private async plan(caller: Principal, create: CreateRelease): Promise<Plan> {
+    const { env, includeAborted = false } = create;
+    const planned = await Promise.all(
+      create.documents.map((document) => planRelease(this.client, env, document, includeAborted === true)),
+    );
+    const changed = planned.flatMap(({ stored, document }) =>
+      document === undefined ? [] : [{ stored, document }],
+    );
+    const withheld = planned.flatMap(({ stored: { id }, withheld: changes }) =>
+      changes === undefined ? [] : [{ app: id.app, namespace: id.namespace, ...changes }],
+    );
+    const unchanged = planned.filter((each) => (each.document ?? each.withheld) === undefined);
+    for (const { stored } of unchanged) await this.checkExists(caller, stored);
+    if (changed.length === 0 && withheld.length > 0 && create.dryRun !== true) throw abortedError(withheld);
+    const skipped = unchanged.map(({ stored: { id } }) => ({ app: id.app, namespace: id.namespace }));
+    if (skipped.length > 0 && create.skipUnchanged !== true)
+      throw unchangedError(skipped, changed.length > 0);
+    const leftOut = { ...(skipped.length > 0 && { skipped }), ...(withheld.length > 0 && { withheld }) };
+    return { changed, leftOut };
   }
 
   /** A mistyped name has no draft either, and must not pass as unchanged. */
@@ -93,21 +108,14 @@ export class ReleaseService {
     const message = `${name} does not exist; nothing was released; check the name`;
     throw new CenterError({ code: 'invalid', reason: 'unknown-name', message });
   }
+}
 
-  private async shown(
-    { id, current }: StoredNamespace,
-    document: DocumentToRelease,
-  ): Promise<ReleasedDocument> {
-    const inForce = current && { format: current.row.format, content: current.content };
-    return this.declaredSecrets.masked(id, {
-      app: id.app,
-      namespace: id.namespace,
-      release: ((current?.row.release ?? 0n) + 1n).toString(),
-      changes: changedValues(inForce, document, document.changes),
-      ...settingChanges(current?.row, document),
-      instances: (await this.instances.readers(id.env, [id])).length,
-    });
-  }
+function abortedError(withheld: readonly WithheldChanges[]): CenterError {
+  const names = withheld.map((each) => `${refText(each)} (rollout ${each.rollout})`).join(', ');
+  const message =
+    `no change can be released without those that an aborted rollout has returned to ${names}; nothing was released; ` +
+    'set the values again, start another rollout, or include them with --include-aborted';
+  return new CenterError({ code: 'invalid', reason: 'aborted-changes', message });
 }
 
 function unchangedError(unchanged: readonly NamespaceRef[], hasChanged: boolean): CenterError {

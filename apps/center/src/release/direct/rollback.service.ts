@@ -1,9 +1,4 @@
-import {
-  CenterError,
-  type CreateRollback,
-  type ReleasedDocument,
-  type ReleaseOutcome,
-} from '@conclave/center-api';
+import { CenterError, type CreateRollback, type ReleaseOutcome } from '@conclave/center-api';
 import {
   formatRef,
   type NamespaceId,
@@ -14,12 +9,8 @@ import {
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../../platform/access/principal.js';
-import { DeclaredSecrets } from '../../fleet/declared/declared-secrets.js';
-import { Instances } from '../../fleet/instance/instances.js';
 import { DocumentSecrets } from '../../pipeline/keys/document-secrets.js';
-import { changedValues } from '../../platform/namespace/changed-values.js';
 import { isDeletedError } from '../../platform/namespace/deleted.js';
-import { settingChanges } from '../../platform/namespace/inheritance.js';
 import {
   type InForceDocument,
   readNamespace,
@@ -31,10 +22,11 @@ import { ReleasePipeline } from '../../pipeline/publishing/release-pipeline.js';
 import { type DocumentToRelease } from '../../pipeline/publishing/release-request.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { outcomeOf } from './outcome.js';
+import { ReleasedDocuments } from './released-documents.js';
 
 interface Restored {
+  readonly stored: StoredNamespace;
   readonly document: DocumentToRelease;
-  readonly shown: ReleasedDocument;
 }
 
 type MovedOn = NonNullable<ReleaseOutcome['movedOn']>[number];
@@ -51,9 +43,8 @@ export class RollbackService {
   constructor(
     private readonly client: StoreClient,
     private readonly pipeline: ReleasePipeline,
-    private readonly instances: Instances,
+    private readonly described: ReleasedDocuments,
     private readonly secrets: DocumentSecrets,
-    private readonly declaredSecrets: DeclaredSecrets,
   ) {}
 
   /**
@@ -70,27 +61,61 @@ export class RollbackService {
       to === undefined
         ? await this.undo(principal, id, inForce, create.skipFirstReleases === true)
         : { restored: [await this.restore(stored, BigInt(to))], movedOn: [], skipped: [] };
-    const shown = restored.map((each) => each.shown);
-    const untouched = {
+    const {
+      documents: shown,
+      effective,
+      instances,
+    } = await this.described.describe(principal, env, restored);
+    const details = {
+      effective,
       ...(movedOn.length === 0 ? {} : { movedOn }),
       ...(skipped.length === 0 ? {} : { skipped }),
     };
     const documents = restored.map(({ document }) => document);
-    const { request, response: checked } = requestPreflight(create);
-    // Undoing the latest release must work while instances are failing.
+    const { request: preflight, response: checked } = requestPreflight(create);
     const isUndo = to === undefined || BigInt(to) === inForce.release?.basedOn;
-    const preflight = isUndo ? 'skip' : request;
-    const proposal = { kind: 'rollback', caller: principal, env, documents, preflight, isUndo } as const;
+    const isFirstUndo = isUndo && (await this.isFirstUndo(id, inForce.release!, documents));
+    const proposal = {
+      kind: 'rollback',
+      caller: principal,
+      env,
+      documents,
+      preflight,
+      isUndo,
+      isFirstUndo,
+    } as const;
     if (create.dryRun === true || documents.length === 0) {
       if (documents.length > 0) await this.pipeline.validate(proposal);
-      return { env, documents: shown, ...untouched, ...checked };
+      return { env, documents: shown, ...details, ...checked };
     }
-    const takers = await this.instances.readers(
-      env,
-      documents.map((document) => document.id),
-    );
-    const released = await this.pipeline.release(proposal, { comment, instances: takers.length });
-    return { ...outcomeOf(env, shown, released), ...untouched, ...checked };
+    const released = await this.pipeline.release(proposal, { comment, instances });
+    return { ...outcomeOf(env, shown, released), ...details, ...checked };
+  }
+
+  /** Undoing an undo, or only a part of a release, creates a state that no second user has accepted. */
+  private async isFirstUndo(
+    id: NamespaceId,
+    release: ReleaseRow,
+    documents: readonly DocumentToRelease[],
+  ): Promise<boolean> {
+    if (release.restores !== undefined && release.approval?.request === undefined) {
+      const replaced = await readRelease(this.client, id, release.basedOn);
+      if (replaced === undefined || replaced.basedOn === release.restores) return false;
+    }
+    for (const [name, number] of release.group ?? []) {
+      if (documents.some((document) => formatRef(document.id) === name)) continue;
+      const { current } = (await this.member({ env: id.env, ...parseRef(name) })) ?? {};
+      if (current?.row.release === number && (current.release?.basedOn ?? 0n) > 0n) return false;
+    }
+    return true;
+  }
+
+  /** Undefined for a deleted namespace, which must not block the rollback of the others. */
+  private member(id: NamespaceId): Promise<StoredNamespace | undefined> {
+    return readNamespace(this.client, id).catch((error: unknown) => {
+      if (!isDeletedError(error)) throw error;
+      return undefined;
+    });
   }
 
   /**
@@ -113,10 +138,7 @@ export class RollbackService {
       const scope = { env: id.env, ...member };
       // Checked before it is read, so that the response does not depend on a namespace that the caller cannot view.
       if (!principal.may('viewer', scope)) throw foreignGroup(id, release);
-      const stored = await readNamespace(this.client, scope).catch((error: unknown) => {
-        if (!isDeletedError(error)) throw error;
-      });
-      // A deleted member must not block the rollback of the others.
+      const stored = await this.member(scope);
       if (stored === undefined) continue;
       const now = stored.current?.row.release ?? 0n;
       const previous = stored.current?.release?.basedOn ?? 0n;
@@ -138,16 +160,7 @@ export class RollbackService {
     const kept = await readRelease(this.client, id, number);
     if (kept === undefined) throw new CenterError(notKept(id, `release ${number}`));
     const former = { ...kept, content: await this.secrets.restored(stored, kept) };
-    const inForce = current && { format: current.row.format, content: current.content };
-    const shown: ReleasedDocument = {
-      app,
-      namespace,
-      release: ((current?.row.release ?? 0n) + 1n).toString(),
-      changes: changedValues(inForce, former),
-      ...settingChanges(current?.row, former),
-      instances: (await this.instances.readers(id.env, [id])).length,
-    };
-    return { shown: await this.declaredSecrets.masked(id, shown), document: documentOf(id, current, former) };
+    return { stored, document: documentOf(id, current, former) };
   }
 }
 

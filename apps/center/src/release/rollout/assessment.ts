@@ -1,7 +1,7 @@
-import { type RolloutReason, type RolloutReasonCode } from '@conclave/center-api';
+import { type RolloutReasonCode } from '@conclave/center-api';
 import { isFailing, nameOf, processOf, stateOf } from './cohort.js';
 import { type Reader } from './readers.js';
-import { type Canary } from './rollout-row.js';
+import { type Canary, type StoredReason } from './rollout-row.js';
 
 /** How long a canary may be absent, and how long a rollout waits before it assesses its cohort again. */
 export const patienceMs = 30_000;
@@ -15,6 +15,13 @@ export interface Observation {
   readonly readers: readonly Reader[];
   /** The processes that have reported `stopping`. Their reports may be gone already. */
   readonly stopped: Pick<ReadonlySet<string>, 'has'>;
+  /** The time, and the start of the current step, in milliseconds since the Unix epoch. */
+  readonly now: number;
+  readonly stepBeganAt: number;
+  /** Identifies the other releases that the cohort runs. */
+  readonly surroundings: string;
+  /** True once every canary has shown a sign of life after the end of the bake. */
+  readonly isConfirmed: boolean;
 }
 
 /** What a driver remembers of the fleet between decisions. */
@@ -38,6 +45,7 @@ export interface AssessedCanary {
   readonly state:
     'healthy' | 'pending' | 'rejected' | 'unhealthy' | 'left' | 'missing' | 'absent' | 'restarted';
   readonly detail?: string | undefined;
+  readonly sources?: readonly string[] | undefined;
 }
 
 export interface Assessment {
@@ -56,7 +64,7 @@ export function assess(cohort: readonly Canary[], before: FleetMemory, observati
     const name = nameOf(canary);
     const reader = byName.get(name);
     const state = stateOf(canary, reader);
-    if (state === 'rejected') return { canary, state, detail: reader?.error };
+    if (state === 'rejected') return { canary, state, detail: reader?.error, sources: reader?.errorSources };
     if (state === 'stopping' || stopped.has(processOf(canary))) return { canary, state: 'left' };
     if (state !== 'absent')
       return {
@@ -103,7 +111,12 @@ function assessOutside(
   };
 }
 
-export function reasonOf(code: RolloutReasonCode, { canary, detail }: AssessedCanary): RolloutReason {
+export function reasonOf(code: RolloutReasonCode, { canary, detail, sources }: AssessedCanary): StoredReason {
   const { app, instance } = canary;
-  return { code, app, instance, ...(detail === undefined ? {} : { detail: detail.slice(0, detailMax) }) };
+  return {
+    code,
+    app,
+    instance,
+    ...(detail === undefined ? {} : { detail: detail.slice(0, detailMax), sources }),
+  };
 }

@@ -37,16 +37,28 @@ function byPreference(a: Reader, b: Reader): number {
   );
 }
 
-/** The canaries that bring a cohort up to the size of a step. */
+/** The number of canaries that a cohort lacks for a step. */
+export function vacancies(step: string, cohort: readonly Canary[], readers: readonly Reader[]): number {
+  const selected = new Set(cohort.map(nameOf));
+  const eligible = readers.filter((reader) => !selected.has(nameOf(reader)) && isEligible(reader));
+  return Math.max(0, stepSize(step, cohort.length + eligible.length) - cohort.length);
+}
+
+/**
+ * The canaries that bring a cohort up to the size of a step.
+ *
+ * @param startedAfter selects only instances that started after this time.
+ */
 export function additions(
   step: string,
   cohort: readonly Canary[],
   readers: readonly Reader[],
+  startedAfter = -Infinity,
 ): readonly Canary[] {
   const selected = new Set(cohort.map(nameOf));
   const others = readers.filter((reader) => !selected.has(nameOf(reader)));
-  const eligible = others.filter(isEligible);
-  const missing = stepSize(step, cohort.length + eligible.length) - cohort.length;
+  const eligible = others.filter((reader) => isEligible(reader) && (reader.startedAt ?? 0) > startedAfter);
+  const missing = vacancies(step, cohort, readers);
   const chosen = missing > 0 ? eligible.sort(byPreference).slice(0, missing) : [];
   // A gray rule matches ids regardless of the app, so every instance with a listed id must be observed.
   const ids = new Set([...cohort, ...chosen].map(({ instance }) => instance));

@@ -8,8 +8,8 @@ import {
   patienceMs,
   reasonOf,
 } from './assessment.js';
-import { additions } from './cohort.js';
-import { type RolloutProgress } from './rollout-row.js';
+import { additions, vacancies } from './cohort.js';
+import { type RolloutProgress, type StoredReason } from './rollout-row.js';
 
 /** Liveness kills look like clean stops, so this many replacements without a survivor abort. */
 const replacementsMax = 3;
@@ -32,7 +32,7 @@ interface Continue {
 }
 
 export type Decision =
-  Continue | { readonly kind: 'promote' } | { readonly kind: 'abort'; readonly reason: RolloutReason };
+  Continue | { readonly kind: 'promote' } | { readonly kind: 'abort'; readonly reason: StoredReason };
 
 type Plan = Required<RolloutPlan>;
 
@@ -79,7 +79,7 @@ export function decide(
     );
   }
   const next = withoutLeavers(
-    { kind: 'continue', progress: { ...progress, hold: undefined }, memory },
+    { kind: 'continue', progress: { ...progress, hold: undefined, isConfirming: undefined }, memory },
     canaries,
   );
   if (next.kind !== 'continue') return next;
@@ -96,7 +96,7 @@ function held(
 ): Continue {
   return {
     kind: 'continue',
-    progress: { ...progress, hold: reason },
+    progress: { ...progress, hold: reason, isConfirming: undefined },
     memory: { ...memory, wasHealthy: false, hold: { reason, leftMs } },
   };
 }
@@ -150,45 +150,69 @@ function withoutLeavers(decision: Continue, canaries: readonly AssessedCanary[])
   };
 }
 
-/** Fills the cohort, counts the bake time, and moves to the next step. */
+/** Fills the cohort, and waits until it is complete and healthy. */
 function advanced(
   plan: Plan,
   { progress: before, memory }: Continue,
   canaries: readonly AssessedCanary[],
-  { readers, elapsedMs }: Observation,
+  observation: Observation,
 ): Decision {
-  const mark = before.replacements > 0 ? ({ isReplacement: true } as const) : {};
-  const added = additions(plan.steps[before.step]!, before.cohort, readers).map((each) => ({
-    ...each,
-    ...mark,
-  }));
+  const { readers, elapsedMs, stepBeganAt } = observation;
+  const step = plan.steps[before.step]!;
+  // The content may have stopped the canary, so it must not go to an instance that was running well.
+  const isReplacing = before.replacements > 0;
+  const added = isReplacing
+    ? additions(step, before.cohort, readers, stepBeganAt).map((each) => ({
+        ...each,
+        isReplacement: true as const,
+      }))
+    : additions(step, before.cohort, readers);
   const progress = added.length === 0 ? before : { ...before, cohort: [...before.cohort, ...added] };
   const lagging = canaries.find(({ state }) => state !== 'healthy');
-  if (progress.cohort.length === 0 || added.length > 0 || lagging !== undefined) {
-    const stalledMs = memory.stalledMs + elapsedMs;
-    if (stalledMs < plan.deadlineMs)
-      return { kind: 'continue', progress, memory: { ...memory, stalledMs, wasHealthy: false } };
-    return {
-      kind: 'abort',
-      reason: lagging === undefined ? { code: 'empty' } : reasonOf('not-applied', lagging),
-    };
-  }
-  const bakedMs = Math.min(plan.bakeMs, memory.bakedMs + (memory.wasHealthy ? elapsedMs : 0));
-  const baking = { ...memory, bakedMs, stalledMs: 0, wasHealthy: true };
-  if (bakedMs === plan.bakeMs) return baked(plan, progress, baking);
-  // Each checkpoint is a write of the whole cohort.
-  const isCheckpoint = bakedMs - progress.bakedMs >= Math.max(2_000, plan.bakeMs / 20);
-  return { kind: 'continue', progress: isCheckpoint ? { ...progress, bakedMs } : progress, memory: baking };
+  const isShort =
+    progress.cohort.length === 0 || (isReplacing && vacancies(step, progress.cohort, readers) > 0);
+  if (!isShort && added.length === 0 && lagging === undefined)
+    return baking(plan, progress, memory, observation);
+  const stalled = { ...memory, stalledMs: memory.stalledMs + elapsedMs, wasHealthy: false };
+  if (stalled.stalledMs < plan.deadlineMs || (isReplacing && added.length > 0))
+    return { kind: 'continue', progress, memory: stalled };
+  if (lagging !== undefined) return { kind: 'abort', reason: reasonOf('not-applied', lagging) };
+  if (!isReplacing) return { kind: 'abort', reason: { code: 'empty' } };
+  return { kind: 'continue', progress: { ...progress, pause: { code: 'no-replacement' } }, memory: stalled };
 }
 
-function baked(plan: Plan, before: RolloutProgress, memory: DriverMemory): Decision {
+/** Counts the bake time of a healthy cohort. */
+function baking(
+  plan: Plan,
+  before: RolloutProgress,
+  previous: DriverMemory,
+  { elapsedMs, surroundings, isConfirmed, now }: Observation,
+): Decision {
+  const isRestarted = (before.surroundings ?? surroundings) !== surroundings;
+  const progress = { ...before, surroundings, bakedMs: isRestarted ? 0 : before.bakedMs };
+  const bakedMs = isRestarted
+    ? 0
+    : Math.min(plan.bakeMs, previous.bakedMs + (previous.wasHealthy ? elapsedMs : 0));
+  const memory = { ...previous, bakedMs, stalledMs: 0, wasHealthy: true };
+  if (bakedMs < plan.bakeMs) {
+    // Each checkpoint is a write of the whole cohort.
+    const isCheckpoint = bakedMs - progress.bakedMs >= Math.max(2_000, plan.bakeMs / 20);
+    return { kind: 'continue', progress: isCheckpoint ? { ...progress, bakedMs } : progress, memory };
+  }
+  // A report outlives a crash until its lease expires, so it proves nothing about the end of the bake.
+  if (!isConfirmed && progress.bakedMs < plan.bakeMs)
+    return { kind: 'continue', progress: { ...progress, isConfirming: true }, memory };
+  return baked(plan, progress, memory, now);
+}
+
+function baked(plan: Plan, before: RolloutProgress, memory: DriverMemory, now: number): Decision {
   const cohort = before.cohort.map((canary) => ({ ...canary, isReplacement: undefined }));
   const progress = { ...before, cohort, replacements: 0, bakedMs: plan.bakeMs };
   if (progress.step === plan.steps.length - 1)
     return plan.manual ? { kind: 'continue', progress, memory } : { kind: 'promote' };
   return {
     kind: 'continue',
-    progress: { ...progress, step: progress.step + 1, bakedMs: 0 },
+    progress: { ...progress, step: progress.step + 1, bakedMs: 0, stepBeganAt: now, surroundings: undefined },
     memory: { ...memory, bakedMs: 0, wasHealthy: false },
   };
 }

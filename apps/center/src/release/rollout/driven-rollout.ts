@@ -1,12 +1,25 @@
-import { type Comparison, type StateView } from '@conclave/client';
+import { type StateView } from '@conclave/client';
 import { currentKey } from '@conclave/config-model';
+import { Instances } from '../../fleet/instance/instances.js';
+import { type Term } from '../../platform/jobs/job.js';
 import { type CenterClock } from '../../platform/runtime/runtime.js';
 import { type LiveRow } from '../../platform/store/live-rows.js';
+import { Readership } from '../../platform/store/readership.js';
+import { type Observation } from './assessment.js';
+import { nameOf } from './cohort.js';
 import { decide, type Decision, type DriverMemory, initialMemory } from './decision.js';
 import { type FleetWatch } from './fleet-watch.js';
-import { Readers } from './readers.js';
-import { grayKeysOf, namespacesOf, type RolloutRow, type StoredRollout } from './rollout-row.js';
+import { type Reader, Readers } from './readers.js';
+import {
+  grayKeysOf,
+  namespacesOf,
+  type RolloutProgress,
+  type RolloutRow,
+  type StoredRollout,
+} from './rollout-row.js';
 import { type RolloutSteps } from './rollout-steps.js';
+import { SignsOfLife } from './signs-of-life.js';
+import { surroundingsOf } from './surroundings.js';
 
 /** A longer gap between decisions means that the process was suspended or the clock has jumped. */
 const gapMaxMs = 5_000;
@@ -14,8 +27,17 @@ const gapMaxMs = 5_000;
 export interface DrivingContext {
   readonly fleet: FleetWatch;
   readonly steps: RolloutSteps;
+  readonly instances: Instances;
+  readonly readership: Readership;
+  readonly signs: SignsOfLife;
   readonly clock: CenterClock;
-  readonly fence: readonly Comparison[];
+  readonly term: Term;
+}
+
+/** One attempt to get the cohort's signs of life. It runs next to the decisions, so that a failure still aborts. */
+interface Confirmation {
+  readonly result: Promise<boolean>;
+  isSettled: boolean;
 }
 
 /**
@@ -27,6 +49,8 @@ export class DrivenRollout {
   private readonly readers: Readers;
   private memory: DriverMemory;
   private decidedAt: number;
+  /** It is dropped by any decision that does not wait for it. */
+  private confirmation: Confirmation | undefined;
   /** The revision of a row that this driver has replaced. The watch delivers its successor a moment later. */
   private replaced = 0n;
 
@@ -42,21 +66,26 @@ export class DrivenRollout {
   /** Makes one decision and writes it. Calls must not overlap. */
   async advance(stored: StoredRollout, config: StateView<LiveRow>): Promise<void> {
     if (stored.revision <= this.replaced) return;
-    const { steps, fence } = this.context;
+    const { steps, fleet, instances, readership, clock, term } = this.context;
+    const { row } = stored;
     // The view can lag behind the rollout's row, so only the store can confirm that a release has ended it.
-    const isSuperseded =
-      !looksIntact(stored.row, config) && (await steps.intactGray(stored.row)) === undefined;
-    const now = this.context.clock.wall();
+    const isSuperseded = !looksIntact(row, config) && (await steps.intactGray(row)) === undefined;
+    // It must precede the reports, which are part of the proof.
+    const isConfirmed = await this.isConfirmed();
+    const readers = this.readers.of(await instances.readers(row.env, row.documents, fleet.reports(row.env)));
+    const { digest, revisions } = surroundingsOf(row, readers, await readership.graph(row.env), config);
+    const now = clock.wall();
     const decision: Decision = isSuperseded
       ? { kind: 'abort', reason: { code: 'superseded' } }
-      : this.decide(stored.row, now);
+      : this.decide(row, { now, readers, surroundings: digest, isConfirmed });
+    if (decision.kind === 'continue') this.confirm(row.env, decision.progress, readers);
     const isSame =
       decision.kind === 'continue' &&
       JSON.stringify(decision.progress) === JSON.stringify(stored.row.progress);
     if (!isSame) {
       // A hold applies even if it cannot be written, which is likely during an outage.
       if (decision.kind === 'continue' && decision.memory.hold !== undefined) this.keep(decision.memory, now);
-      if (!(await steps.apply(stored, decision, fence))) return;
+      if (!(await steps.apply(stored, decision, term.fence, revisions))) return;
       this.replaced = stored.revision;
     }
     if (decision.kind === 'continue') this.keep(decision.memory, now);
@@ -67,14 +96,40 @@ export class DrivenRollout {
     this.decidedAt = at;
   }
 
-  private decide({ env, plan, progress }: RolloutRow, now: number): Decision {
+  /** @throws the error of a failed attempt (rejects). The next decision then begins another one. */
+  private async isConfirmed(): Promise<boolean> {
+    const { confirmation } = this;
+    if (confirmation?.isSettled !== true) return false;
+    this.confirmation = undefined;
+    return confirmation.result;
+  }
+
+  private confirm(env: string, { cohort, isConfirming }: RolloutProgress, readers: readonly Reader[]): void {
+    if (isConfirming !== true) this.confirmation = undefined;
+    if (isConfirming !== true || this.confirmation !== undefined) return;
+    const { signs, term } = this.context;
+    const selected = new Set(cohort.map(nameOf));
+    const result = signs.confirm(
+      env,
+      readers.filter((reader) => selected.has(nameOf(reader))),
+      term.signal,
+    );
+    const confirmation: Confirmation = (this.confirmation = { result, isSettled: false });
+    void Promise.allSettled([result]).then(() => (confirmation.isSettled = true));
+  }
+
+  private decide(
+    { plan, progress, startedAt }: RolloutRow,
+    seen: Pick<Observation, 'now' | 'readers' | 'surroundings' | 'isConfirmed'>,
+  ): Decision {
     const { fleet } = this.context;
-    const gapMs = now - this.decidedAt;
+    const gapMs = seen.now - this.decidedAt;
     const isContinuous = gapMs >= 0 && gapMs <= gapMaxMs;
     return decide(plan, progress, this.memory, {
       elapsedMs: isContinuous ? gapMs : 0,
       isLive: isContinuous && fleet.isLive,
-      readers: this.readers.of(fleet.reports(env)),
+      ...seen,
+      stepBeganAt: progress.stepBeganAt ?? startedAt,
       stopped: fleet.stopped,
     });
   }

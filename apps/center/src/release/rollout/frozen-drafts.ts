@@ -1,17 +1,11 @@
 import { type FrozenDraft } from '@conclave/center-api';
 import { compare, type Entry, op } from '@conclave/client';
-import {
-  currentKey,
-  decodeDraft,
-  draftKey,
-  type DraftRow,
-  encodeDraft,
-  type NamespaceId,
-} from '@conclave/config-model';
+import { currentKey, decodeDraft, draftKey, encodeDraft, type NamespaceId } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { LRUCache } from 'lru-cache';
 import { DocumentSecrets } from '../../pipeline/keys/document-secrets.js';
 import { isSecretsDisabled } from '../../pipeline/keys/master-keyring.js';
+import { type DocumentToRelease } from '../../pipeline/publishing/release-request.js';
 import { checkNotDeleted, notDeleted } from '../../platform/namespace/deleted.js';
 import { frozenPrefixOf } from '../../platform/namespace/frozen-keys.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
@@ -20,7 +14,7 @@ import { Tombstones } from '../../platform/store/tombstones.js';
 import { type Restoration, restoredDraft } from './restored-draft.js';
 import { frozenPrefix, namespacesOf, type RolloutRow } from './rollout-row.js';
 
-const warning = 'the aborted changes then return to the draft, so review it before your next release';
+const outlook = 'the aborted changes then return to the draft';
 
 /** One document of an aborted rollout that is not back in the draft. */
 interface Pending {
@@ -54,9 +48,21 @@ export class FrozenDrafts {
     private readonly secrets: DocumentSecrets,
   ) {}
 
-  /** One entry per document; undefined after it has been released or restored. */
-  async of(row: RolloutRow): Promise<readonly (DraftRow | undefined)[]> {
-    return (await this.entriesOf(row)).map((entry) => entry && decodeDraft(entry.text));
+  /** The content of a rollout; undefined after it has been released or restored. */
+  async documents(row: RolloutRow): Promise<readonly DocumentToRelease[] | undefined> {
+    const entries = await this.entriesOf(row);
+    if (entries.includes(undefined)) return undefined;
+    return namespacesOf(row).map((id, at) => {
+      const { format, content, extends: bases, changes } = decodeDraft(entries[at]!.text);
+      return {
+        id,
+        format,
+        content,
+        extends: bases,
+        changes,
+        seenCurrent: BigInt(row.documents[at]!.seenCurrent),
+      };
+    });
   }
 
   /** The IDs of the rollouts with frozen content, oldest first. */
@@ -75,12 +81,12 @@ export class FrozenDrafts {
       const restoration =
         namespace === 'deleted'
           ? { problem: 'its namespace is deleted; restore it' }
-          : await this.restoration(id, await this.read(id, entry.key));
+          : await this.restoration(row, id, await this.read(id, entry.key));
       const isBlocked = restoration !== undefined && 'problem' in restoration;
       shown.set(at, {
         format,
         content,
-        ...(isBlocked ? { problem: `${restoration.problem}; ${warning}` } : {}),
+        ...(isBlocked ? { problem: `${restoration.problem}; ${outlook}` } : {}),
       });
     }
     return shown;
@@ -90,14 +96,15 @@ export class FrozenDrafts {
   async restore(row: RolloutRow): Promise<void> {
     for (const { id, entry, namespace } of await this.pending(row)) {
       if (namespace === 'purged') await this.writer.write(op.delete(entry.key));
-      if (namespace === 'present') await this.writer.retry('the draft', () => this.moveBack(id, entry.key));
+      if (namespace === 'present')
+        await this.writer.retry('the draft', () => this.moveBack(row, id, entry.key));
     }
   }
 
-  private async moveBack(id: NamespaceId, frozenKey: string): Promise<unknown> {
+  private async moveBack(row: RolloutRow, id: NamespaceId, frozenKey: string): Promise<unknown> {
     await checkNotDeleted(this.client, [id]);
     const rows = await this.read(id, frozenKey);
-    const restoration = await this.restoration(id, rows);
+    const restoration = await this.restoration(row, id, rows);
     if (restoration === undefined || 'problem' in restoration) return true;
     const unchanged = rows.map(({ key, revision }) => compare.modRevision(key).equals(revision));
     return this.writer.commit(
@@ -116,7 +123,11 @@ export class FrozenDrafts {
   }
 
   /** Undefined when the content has already returned. */
-  private async restoration(id: NamespaceId, rows: readonly ReadRow[]): Promise<Restoration | undefined> {
+  private async restoration(
+    row: RolloutRow,
+    id: NamespaceId,
+    rows: readonly ReadRow[],
+  ): Promise<Restoration | undefined> {
     const version = rows.map(({ key, revision }) => `${key}@${revision}`).join();
     const problem = this.problems.get(version);
     if (problem !== undefined) return { problem };
@@ -130,6 +141,8 @@ export class FrozenDrafts {
         id,
         frozen,
         newer,
+        // A user who aborts a rollout knows what returns to the draft.
+        row.end?.reason?.code === 'user' ? undefined : row.id,
       );
       if ('problem' in restoration) this.problems.set(version, restoration.problem);
       return restoration;

@@ -4,8 +4,11 @@ import {
   formatRef,
   type InstanceHealth,
   matches,
+  probeCapability,
   rolloutRulePrefix,
 } from '@conclave/config-model';
+import { type ReaderReport } from '../../fleet/instance/instances.js';
+import { messageSources } from '../../fleet/instance/report-messages.js';
 import { type Report } from '../../fleet/instance/taken-releases.js';
 import { type RolloutDocument, type RolloutRow } from './rollout-row.js';
 
@@ -19,6 +22,7 @@ export interface Reader {
   readonly isOwnApp: boolean;
   /** True when its SDK reports `stopping`. */
   readonly isNewSdk: boolean;
+  readonly takesProbes: boolean;
   /** The number of the rollout's namespaces that it reads. */
   readonly coverage: number;
   /** True when it matches the plan's labels. */
@@ -26,12 +30,16 @@ export interface Reader {
   /** `blocked`: a trial, a pinned file or the rejection of another release keeps it from running the content. */
   readonly content: 'applied' | 'pending' | 'rejected' | 'blocked';
   readonly error?: string | undefined;
+  /** The namespaces whose values `error` can quote. */
+  readonly errorSources?: readonly string[] | undefined;
+  /** The namespaces that it requested, and whose releases change the values that the rollout tests. */
+  readonly requested: readonly string[];
   /** Undefined without a health check. */
   readonly health: InstanceHealth | undefined;
   readonly isStopping: boolean;
 }
 
-type Subject = Pick<RolloutRow, 'id' | 'plan'> & {
+type Subject = Pick<RolloutRow, 'id' | 'plan' | 'overrides'> & {
   readonly documents: readonly Pick<RolloutDocument, 'app' | 'namespace' | 'release' | 'sha256'>[];
 };
 
@@ -40,43 +48,58 @@ const mostUrgentFirst: readonly Reader['content'][] = ['rejected', 'blocked', 'p
 /** Interprets instance reports for one rollout. A report is interpreted once, so a pass over a fleet is cheap. */
 export class Readers {
   private readonly documents: ReadonlyMap<string, Subject['documents'][number]>;
-  private readonly known = new WeakMap<Report['row'], Reader | undefined>();
+  private readonly known = new WeakMap<
+    Report['row'],
+    { readonly shared: string; readonly reader: Reader | undefined }
+  >();
 
   constructor(private readonly subject: Subject) {
     this.documents = new Map(subject.documents.map((document) => [formatRef(document), document]));
   }
 
-  of(reports: readonly Report[]): readonly Reader[] {
+  of(reports: readonly ReaderReport[]): readonly Reader[] {
     return reports.flatMap((report) => {
-      if (!this.known.has(report.row)) this.known.set(report.row, this.read(report));
-      return this.known.get(report.row) ?? [];
+      const shared = report.shared.join();
+      if (this.known.get(report.row)?.shared !== shared)
+        this.known.set(report.row, { shared, reader: this.read(report) });
+      return this.known.get(report.row)?.reader ?? [];
     });
   }
 
-  private read({ id: { app, instance }, row }: Report): Reader | undefined {
+  /** Undefined for an instance that cannot be a canary: its app may not read the content, or is known to reject it. */
+  private read({ id: { app, instance }, row, shared }: ReaderReport): Reader | undefined {
+    const { plan, documents, overrides } = this.subject;
+    const isOwnApp = documents.some((document) => document.app === app);
+    if (!isOwnApp && overrides?.preflight?.acknowledge?.includes(app) === true) return undefined;
     const uses = [...row.namespaces].flatMap(([asked, applied]) =>
       [[asked, applied] as const, ...(applied.extends ?? [])]
-        .filter(([name]) => this.documents.has(name))
+        .filter(([name]) => shared.includes(name))
         .map(([name, running]) => ({
           name,
+          asked,
           applied,
           content: this.contentOf(name, running, asked, applied),
         })),
     );
     const content = mostUrgentFirst.find((state) => uses.some((use) => use.content === state));
     if (content === undefined) return undefined;
-    const { labels } = this.subject.plan;
+    const { labels } = plan;
+    const rejected = uses.find((use) => use.content === 'rejected');
     return {
       app,
       instance,
       sharedId: row.sharedId?.instanceId,
       startedAt: row.startedAt,
-      isOwnApp: this.subject.documents.some((document) => document.app === app),
+      isOwnApp,
+      takesProbes: row.capabilities?.includes(probeCapability) === true,
       isNewSdk: row.capabilities?.includes('rollouts') === true,
       coverage: new Set(uses.map(({ name }) => name)).size,
       isTargeted: matches('', { labels }, { instanceId: instance, labels: row.labels, address: row.address }),
       content,
-      error: uses.find((use) => use.content === 'rejected')?.applied.error,
+      error: rejected?.applied.error,
+      errorSources: rejected && messageSources(row, rejected.asked),
+      // Another team's private releases must not delay the rollout.
+      requested: isOwnApp ? [...row.namespaces.keys()] : [],
       health: row.health,
       isStopping: row.stopping === true,
     };

@@ -1,23 +1,32 @@
 import {
+  type AbortedChanges,
+  abortedIn,
   byteLength,
   bytesOf,
-  documentBytesMax,
-  draftBytesMax,
   ConfigModelError,
+  type ConfigValue,
   currentKey,
   decodeCurrent,
+  differenceOf,
+  documentBytesMax,
+  draftBytesMax,
   draftKey,
   type DraftRow,
   editorsOf,
   encodeDraft,
   mergeDrafts,
   type NamespaceId,
+  valuesOf,
+  wholeDocument,
 } from '@conclave/config-model';
 import { problemOf } from '../../editing/draft/draft.service.js';
 import { sameExtends } from '../../editing/draft/effective-draft.js';
 import { type DocumentSecrets } from '../../pipeline/keys/document-secrets.js';
-import { readRelease } from '../../platform/namespace/stored-namespace.js';
+import { currentVersion, readNamespace, readRelease } from '../../platform/namespace/stored-namespace.js';
 import { type StoreClient } from '../../platform/runtime/runtime.js';
+
+/** The marks must fit into a request next to a draft of the largest size. More paths mark the whole document. */
+const marksBytesMax = 16 * 1024;
 
 /** The draft that results from restoring frozen content, or the reason why there is none yet. */
 export type Restoration = { readonly draft: DraftRow } | { readonly problem: string };
@@ -30,12 +39,15 @@ export interface RestoreContext {
 /**
  * Combines an aborted rollout's content with the draft that users have started meanwhile. Where they overlap, a
  * newer edit or release takes precedence, but a key rotation does not. If they cannot be merged, neither is dropped.
+ *
+ * @param rollout marks the returned changes with this ID.
  */
 export async function restoredDraft(
   context: RestoreContext,
   id: NamespaceId,
   aborted: DraftRow,
   newer: DraftRow | undefined,
+  rollout: string | undefined,
 ): Promise<Restoration> {
   if (newer !== undefined && problemOf(newer) !== undefined)
     return { problem: 'the newer draft has a syntax error; correct or discard that draft' };
@@ -43,15 +55,38 @@ export async function restoredDraft(
   const draft = newer === undefined ? frozen : await merged(context, id, frozen, newer);
   if (draft === undefined)
     return { problem: 'the newer draft has another format or base release; release or discard that draft' };
-  const row = { key: draftKey(id), value: encodeDraft(draft) };
+  const marks =
+    rollout === undefined ? undefined : await marksOf(context, id, rollout, { frozen, newer, draft });
+  const marked = marks === undefined ? draft : { ...draft, aborted: marks };
+  const row = { key: draftKey(id), value: encodeDraft(marked) };
   if (draft === aborted || (byteLength(draft.content) <= documentBytesMax && bytesOf([row]) <= draftBytesMax))
-    return { draft };
+    return { draft: marked };
   return newer === undefined
     ? {
         problem:
           'together with the current release it is too large; release a shorter document, or roll back to a smaller release',
       }
     : { problem: 'together with the newer draft it is too large; shorten or discard that draft' };
+}
+
+/** The changes of the restored draft that come from the rollout, and from no newer edit. */
+async function marksOf(
+  { client }: RestoreContext,
+  id: NamespaceId,
+  rollout: string,
+  { frozen, newer, draft }: { frozen: DraftRow; newer: DraftRow | undefined; draft: DraftRow },
+): Promise<AbortedChanges | undefined> {
+  const current = currentVersion(await readNamespace(client, id, { includesDeleted: true }));
+  const [released, own, edited, restored] = [current, frozen, newer, draft].map(
+    (version) => (version && valuesOf(version)) ?? new Map<string, ConfigValue>(),
+  );
+  const returned = new Set(differenceOf(newer ? edited! : released!, restored!).map(({ path }) => path));
+  const paths = differenceOf(released!, own!).flatMap(({ path }) => (returned.has(path) ? path : []));
+  const all = [...new Set([...(newer?.aborted?.paths ?? []), ...paths])];
+  const hasBases =
+    newer?.aborted?.extends === true || !sameExtends(draft, newer ?? current ?? { extends: [] });
+  const listed = byteLength(JSON.stringify(all)) <= marksBytesMax ? all : [wholeDocument];
+  return abortedIn({ rollout, paths: listed, ...(hasBases ? { extends: true } : {}) }, current, draft);
 }
 
 /** Without this, the draft would keep its own value at a path that a hotfix changed, and the next release would undo the hotfix. */

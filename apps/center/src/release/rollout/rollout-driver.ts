@@ -1,16 +1,19 @@
 import { type StateView } from '@conclave/client';
 import { Injectable, type OnModuleInit } from '@nestjs/common';
 import { audit, combineLatest, map, type Observable, startWith, tap } from 'rxjs';
+import { Instances } from '../../fleet/instance/instances.js';
 import { type Term } from '../../platform/jobs/job.js';
 import { Jobs } from '../../platform/jobs/jobs.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { after, every } from '../../platform/runtime/timing.js';
 import { type LiveRow, LiveRows } from '../../platform/store/live-rows.js';
+import { Readership } from '../../platform/store/readership.js';
 import { DrivenRollout } from './driven-rollout.js';
 import { FleetWatch } from './fleet-watch.js';
 import { type StoredRollout } from './rollout-row.js';
 import { RolloutRows } from './rollout-rows.js';
 import { RolloutSteps } from './rollout-steps.js';
+import { SignsOfLife } from './signs-of-life.js';
 
 const tickMs = 1_000;
 /** Reports within this time lead to one decision. */
@@ -32,6 +35,9 @@ export class RolloutDriver implements OnModuleInit {
     private readonly rollouts: RolloutRows,
     private readonly rows: LiveRows,
     private readonly steps: RolloutSteps,
+    private readonly instances: Instances,
+    private readonly readership: Readership,
+    private readonly signs: SignsOfLife,
     private readonly clock: CenterClock,
   ) {}
 
@@ -46,9 +52,10 @@ export class RolloutDriver implements OnModuleInit {
   }
 
   /** Every rollout is due once a second, and after each change of the rollouts, the releases or the reports. */
-  private decisions$({ signal, fence }: Term): Observable<readonly Decide[]> {
-    const { clock, steps } = this;
+  private decisions$(term: Term): Observable<readonly Decide[]> {
+    const { clock, steps, instances, readership, signs } = this;
     const fleet = new FleetWatch(this.client, clock);
+    const context = { fleet, steps, instances, readership, signs, clock, term };
     const driven = new Map<string, DrivenRollout>();
     return combineLatest([
       this.rollouts.active$,
@@ -56,7 +63,7 @@ export class RolloutDriver implements OnModuleInit {
       this.rows.views$('instances').pipe(tap((view) => fleet.take(view))),
       every(clock, tickMs).pipe(
         startWith(undefined),
-        tap(() => fleet.probe(signal)),
+        tap(() => fleet.probe(term.signal)),
       ),
     ]).pipe(
       audit(() => after(clock, gatherMs)),
@@ -64,7 +71,7 @@ export class RolloutDriver implements OnModuleInit {
         for (const key of driven.keys()) if (!entries.has(key)) driven.delete(key);
         return [...entries.values()].flatMap(({ key, value: row, modRevision: revision }) => {
           if (row === undefined) return [];
-          const rollout = driven.get(key) ?? new DrivenRollout({ fleet, steps, clock, fence }, row);
+          const rollout = driven.get(key) ?? new DrivenRollout(context, row);
           driven.set(key, rollout);
           return [{ key, rollout, stored: { row, revision }, config }];
         });

@@ -1,9 +1,10 @@
-import { type RolloutReason } from '@conclave/center-api';
+import { type PromoteRollout } from '@conclave/center-api';
 import { type Comparison, op, type Operation } from '@conclave/client';
 import { formatRef, type Actor } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { Instances } from '../../fleet/instance/instances.js';
-import { type Releaser } from '../../pipeline/publishing/candidate.js';
+import { overridesOf } from '../../pipeline/protection/request-row.js';
+import { type Promotion, type Releaser } from '../../pipeline/publishing/candidate.js';
 import { ReleasePipeline } from '../../pipeline/publishing/release-pipeline.js';
 import { ReleaseConflictError, type ReleaseRequest } from '../../pipeline/publishing/release-request.js';
 import { centerActor } from '../../platform/audit-log/audit-entry.js';
@@ -18,11 +19,17 @@ import {
   frozenPrefix,
   grayKeysOf,
   idPrefixAt,
-  namespacesOf,
   type RolloutRow,
+  type StoredReason,
   type StoredRollout,
 } from './rollout-row.js';
 import { isUnchanged, resultRetentionMs } from './rollout-rows.js';
+
+interface PromotionOptions extends Pick<Promotion, 'bakedWith'> {
+  readonly fence?: readonly Comparison[];
+  /** A user's overrides, in addition to those of the start. */
+  readonly overrides?: PromoteRollout;
+}
 
 /** Ends rollouts. The methods resolve to false when the rollout has changed meanwhile. */
 @Injectable()
@@ -38,7 +45,7 @@ export class RolloutEndings {
   /** The first step of an abort. Its size does not depend on any document, so no draft can prevent it. */
   async abort(
     stored: StoredRollout,
-    reason: RolloutReason,
+    reason: StoredReason,
     by: Actor,
     fence: readonly Comparison[] = [],
   ): Promise<boolean> {
@@ -64,25 +71,13 @@ export class RolloutEndings {
     stored: StoredRollout,
     caller: Releaser,
     by: Actor,
-    fence: readonly Comparison[] = [],
+    { fence = [], bakedWith, overrides = {} }: PromotionOptions = {},
   ): Promise<boolean> {
     const { row } = stored;
     const { env, plan, comment } = row;
-    const frozen = await this.frozen.of(row);
-    if (frozen.includes(undefined)) return false;
+    const documents = await this.frozen.documents(row);
+    if (documents === undefined) return false;
     const [oldestFrozen] = await this.frozen.ids(env);
-    const ids = namespacesOf(row);
-    const documents = ids.map((id, at) => {
-      const { format, content, extends: bases, changes } = frozen[at]!;
-      return {
-        id,
-        format,
-        content,
-        extends: bases,
-        changes,
-        seenCurrent: BigInt(row.documents[at]!.seenCurrent),
-      };
-    });
     const also: ReleaseRequest['also'] = (numbers) => {
       const released = row.documents.map((each) => ({
         ...each,
@@ -97,21 +92,15 @@ export class RolloutEndings {
         ],
       };
     };
-    const instances = (await this.instances.readers(env, ids)).length;
+    const instances = (await this.instances.readers(env, row.documents)).length;
     try {
       // The driver promotes without storing the end of the last bake.
       const isBaked = by === centerActor || row.progress.bakedMs >= plan.bakeMs;
       const skipsSteps = row.progress.step < plan.steps.length - 1 || !isBaked;
-      const promotion = { approval: row.approval, skipsSteps };
-      const proposal = {
-        kind: 'promotion',
-        caller,
-        env,
-        documents,
-        plan,
-        promotion,
-        preflight: 'skip',
-      } as const;
+      const exceedsPlan = skipsSteps || overridesOf(overrides) !== undefined;
+      const promotion = { approval: row.approval, exceedsPlan, bakedWith };
+      const checks = combined(row.overrides ?? {}, overrides);
+      const proposal = { kind: 'promotion', caller, env, documents, plan, promotion, ...checks } as const;
       await this.pipeline.release(proposal, { comment, instances, also });
       return true;
     } catch (error) {
@@ -146,4 +135,16 @@ export class RolloutEndings {
       op.put(endedKey(row), encodeRollout(result)),
     ];
   }
+}
+
+/** Like the start, a promotion is blocked by any rejection that no user has accepted. */
+function combined(start: PromoteRollout, now: PromoteRollout): PromoteRollout {
+  return {
+    allowMissingKeys: now.allowMissingKeys ?? start.allowMissingKeys,
+    preflight: {
+      block: true,
+      override: now.preflight?.override ?? start.preflight?.override,
+      acknowledge: [start, now].flatMap(({ preflight }) => preflight?.acknowledge ?? []),
+    },
+  };
 }

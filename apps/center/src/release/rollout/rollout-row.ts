@@ -1,4 +1,9 @@
-import { type RolloutHold, type RolloutPlan, type RolloutReason } from '@conclave/center-api';
+import {
+  type PromoteRollout,
+  type RolloutHold,
+  type RolloutPlan,
+  type RolloutReason,
+} from '@conclave/center-api';
 import {
   type Actor,
   type ReleaseApproval,
@@ -26,14 +31,25 @@ export interface Canary {
   readonly isReplacement?: true | undefined;
 }
 
+export interface StoredReason extends RolloutReason {
+  /** The namespaces whose values `detail` can quote. */
+  readonly sources?: readonly string[] | undefined;
+}
+
 /** The part of a rollout that changes. */
 export interface RolloutProgress {
   readonly step: number;
   readonly cohort: readonly Canary[];
   /** A checkpoint. The driver has the exact time. */
   readonly bakedMs: number;
-  /** The number of canaries that were replaced since the last completed bake. */
+  /** The number of canaries that have left since the last completed bake, or since a user resumed the rollout. */
   readonly replacements: number;
+  /** Default: the start of the rollout. */
+  readonly stepBeganAt?: number;
+  /** Identifies the releases with which the cohort has baked, in addition to the rollout's own. */
+  readonly surroundings?: string | undefined;
+  /** Set between the end of the bake time and the canaries' signs of life. */
+  readonly isConfirming?: true | undefined;
   readonly pause?: RolloutReason | undefined;
   readonly hold?: RolloutHold | undefined;
 }
@@ -57,6 +73,8 @@ export interface RolloutRow {
   readonly by: Actor;
   /** In a protected environment. The promotion's release records it. */
   readonly approval?: ReleaseApproval;
+  /** Those of the start. They also apply to the promotion. */
+  readonly overrides?: PromoteRollout;
   readonly startedAt: number;
   readonly progress: RolloutProgress;
   /** Set in the result, whose cohort is empty. */
@@ -64,7 +82,7 @@ export interface RolloutRow {
     readonly state: 'promoted' | 'aborted';
     readonly at: number;
     readonly selected: number;
-    readonly reason?: RolloutReason;
+    readonly reason?: StoredReason;
   };
 }
 

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { CenterError, type RolloutPlan } from '@conclave/center-api';
+import { CenterError, type PromoteRollout, type RolloutPlan } from '@conclave/center-api';
 import { compare, type Comparison, op } from '@conclave/client';
 import {
   type Actor,
@@ -42,6 +42,7 @@ export interface RolloutRequest {
   readonly plan: Required<RolloutPlan>;
   readonly comment: string;
   readonly by: Actor;
+  readonly overrides: PromoteRollout;
 }
 
 /** Starts rollouts. One transaction moves the drafts out, so that a hotfix does not release them. */
@@ -77,13 +78,13 @@ export class RolloutStarts {
     const empty = this.rowOf(request, heads);
     const frozen = frozenRows(empty, request.drafts);
     const readers = new Readers(empty);
-    checkSize(empty, heads, frozen, readers.of(await this.instances.reports(request.env)));
+    checkSize(empty, heads, frozen, readers.of(await this.instances.readers(request.env, empty.documents)));
     const { conditions, operations, approval } = await admit();
     // The checks can take seconds, so the cohort comes from later reports.
     const cohort = additions(
       request.plan.steps[0]!,
       [],
-      readers.of(await this.instances.reports(request.env)),
+      readers.of(await this.instances.readers(request.env, empty.documents)),
     );
     const row = { ...empty, approval, startedAt: this.clock.wall(), progress: { ...empty.progress, cohort } };
     const revision = await this.writer.commit(
@@ -145,7 +146,15 @@ function frozenRows(row: RolloutRow, drafts: readonly ChangedDraft[]): readonly 
   return drafts.map(({ stored: { current, draft }, document }, at) => {
     const { format, content, extends: bases, changes = new Map() } = document;
     const basedOn = current?.row.release ?? 0n;
-    const value = encodeDraft({ ...draft!.row, basedOn, format, content, extends: bases, changes });
+    const value = encodeDraft({
+      ...draft!.row,
+      basedOn,
+      format,
+      content,
+      extends: bases,
+      changes,
+      aborted: undefined,
+    });
     return { key: frozenPrefix(row) + at, value };
   });
 }

@@ -1,7 +1,13 @@
-import { CenterError, type RolloutReason } from '@conclave/center-api';
+import {
+  CenterError,
+  type FailureReason,
+  type RolloutReason,
+  type RolloutReasonCode,
+} from '@conclave/center-api';
 import { compare, type Comparison, type Entry, op } from '@conclave/client';
 import { currentKey, decodeGray, type Row } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
+import { type Promotion } from '../../pipeline/publishing/candidate.js';
 import { ReleaseRefusedError } from '../../pipeline/publishing/release-request.js';
 import { Principal } from '../../platform/access/principal.js';
 import { centerActor } from '../../platform/audit-log/audit-entry.js';
@@ -23,6 +29,12 @@ import {
 } from './rollout-row.js';
 import { isUnchanged } from './rollout-rows.js';
 
+const pauseCodes: Readonly<Partial<Record<FailureReason, RolloutReasonCode>>> = {
+  'preflight-rejected': 'preflight-failed',
+  'preflight-unacknowledged': 'preflight-failed',
+  'missing-keys': 'missing-keys',
+};
+
 /** Writes a driver's decisions. Every transaction is fenced, and resolves to false when it was based on old rows. */
 @Injectable()
 export class RolloutSteps {
@@ -32,12 +44,17 @@ export class RolloutSteps {
     private readonly endings: RolloutEndings,
   ) {}
 
-  apply(stored: StoredRollout, decision: Decision, fence: readonly Comparison[]): Promise<boolean> {
+  apply(
+    stored: StoredRollout,
+    decision: Decision,
+    fence: readonly Comparison[],
+    bakedWith: Promotion['bakedWith'],
+  ): Promise<boolean> {
     switch (decision.kind) {
       case 'abort':
         return this.endings.abort(stored, decision.reason, centerActor, fence);
       case 'promote':
-        return this.promote(stored, fence);
+        return this.promote(stored, fence, bakedWith);
       case 'continue':
         return this.save(stored, decision.progress, fence);
     }
@@ -54,22 +71,28 @@ export class RolloutSteps {
     return entries.length === row.documents.length ? entries : undefined;
   }
 
-  private async promote(stored: StoredRollout, fence: readonly Comparison[]): Promise<boolean> {
+  private async promote(
+    stored: StoredRollout,
+    fence: readonly Comparison[],
+    bakedWith: Promotion['bakedWith'],
+  ): Promise<boolean> {
     // The author was authorized at the start, and the history names them.
     const { grants } = Principal.anybody;
     const caller = new Principal(stored.row.by.name, grants, true, stored.row.by);
     try {
-      return await this.endings.promote(stored, caller, centerActor, fence);
+      return await this.endings.promote(stored, caller, centerActor, { fence, bakedWith });
     } catch (error) {
       const isRejected = error instanceof CenterError || error instanceof ReleaseRefusedError;
       if (!isRejected || isStoreError(error)) throw error;
       // The message is not stored, because it can name namespaces that the rollout's viewers cannot view.
-      return this.pause(stored, { code: 'promotion-failed' }, fence);
+      const code =
+        error instanceof CenterError && error.reason !== undefined ? pauseCodes[error.reason] : undefined;
+      return this.pause(stored, { code: code ?? 'promotion-failed' }, fence);
     }
   }
 
   private pause(stored: StoredRollout, pause: RolloutReason, fence: readonly Comparison[]): Promise<boolean> {
-    return this.save(stored, { ...stored.row.progress, pause }, fence);
+    return this.save(stored, { ...stored.row.progress, pause, isConfirming: undefined }, fence);
   }
 
   private async save(

@@ -5,10 +5,11 @@ import {
   type RolloutPreview,
   type RolloutReason,
 } from '@conclave/center-api';
+import { shownMessage, viewFilter } from '../../fleet/instance/report-messages.js';
 import { type Principal } from '../../platform/access/principal.js';
 import { additions, isEligible, nameOf, stateOf } from './cohort.js';
 import { type Reader } from './readers.js';
-import { type Canary, type RolloutRow } from './rollout-row.js';
+import { type Canary, type RolloutRow, type StoredReason } from './rollout-row.js';
 
 const namedMax = 100;
 
@@ -45,6 +46,9 @@ export function rolloutView(
     ...(progress.hold === undefined ? {} : { hold: progress.hold }),
     step: progress.step,
     bakedMs: end?.state === 'promoted' ? plan.bakeMs : progress.bakedMs,
+    ...(end === undefined && progress.pause === undefined && progress.isConfirming
+      ? { isConfirming: true }
+      : {}),
     selected: end?.selected ?? canaries.length,
     healthy: healthy.length,
     canaries: named(principal, env, [...canaries.filter(({ state }) => state !== 'healthy'), ...healthy]),
@@ -74,9 +78,16 @@ function stateOfRollout({ plan, progress, end }: RolloutRow): Rollout['state'] {
   return progress.bakedMs === plan.bakeMs ? 'waiting' : 'running';
 }
 
-function visibleReason(principal: Principal, env: string, reason: RolloutReason): RolloutReason {
-  const { app, code } = reason;
-  return app === undefined || principal.may('viewer', { env, app }) ? reason : { code };
+function visibleReason(
+  principal: Principal,
+  env: string,
+  { sources = [], ...reason }: StoredReason,
+): RolloutReason {
+  const { app, code, detail } = reason;
+  if (app !== undefined && !principal.may('viewer', { env, app })) return { code };
+  return detail === undefined
+    ? reason
+    : { ...reason, detail: shownMessage(detail, sources, viewFilter(principal, env)) };
 }
 
 function named<T extends { readonly app: string }>(

@@ -1,8 +1,9 @@
 import { type Rollout, type RolloutPreview } from '@conclave/center-api';
 import { Body, Controller, Get, HttpCode, Param, Post, Query } from '@nestjs/common';
-import { ApiTags } from '@nestjs/swagger';
+import { ApiBody, ApiTags } from '@nestjs/swagger';
 import { Author, Caller } from '../../platform/access/decorators.js';
 import { Principal } from '../../platform/access/principal.js';
+import { OverridesDto } from '../direct/release.dto.js';
 import { CreateRolloutDto, PreviewRolloutDto, RolloutParams, RolloutQuery } from './rollout.dto.js';
 import { RolloutService } from './rollout.service.js';
 
@@ -46,9 +47,14 @@ export class RolloutController {
   }
 
   @Post('envs/:env/rollouts/:id/promote')
+  @ApiBody({ type: OverridesDto, required: false })
   @HttpCode(200)
-  promote(@Author() principal: Principal, @Param() name: RolloutParams): Promise<Rollout> {
-    return this.service.promote(principal, name);
+  promote(
+    @Author() principal: Principal,
+    @Param() name: RolloutParams,
+    @Body() overrides: OverridesDto,
+  ): Promise<Rollout> {
+    return this.service.promote(principal, name, overrides);
   }
 
   @Post('envs/:env/rollouts/:id/abort')

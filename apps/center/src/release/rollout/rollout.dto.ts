@@ -11,6 +11,7 @@ import {
   Matches,
   ValidateNested,
 } from 'class-validator';
+import { IsPreflightOptions, PreflightOptionsDto } from '../../pipeline/preflight/preflight.dto.js';
 import { DraftsDto, ProposalDto } from '../direct/release.dto.js';
 
 export class RolloutPlanDto implements RolloutPlan {
@@ -49,6 +50,9 @@ export class CreateRolloutDto extends ProposalDto implements CreateRollout {
 }
 
 export class PreviewRolloutDto extends DraftsDto implements PreviewRollout {
+  @IsPreflightOptions()
+  readonly preflight?: PreflightOptionsDto;
+
   @ApiProperty({ type: RolloutPlanDto })
   @IsObject()
   @ValidateNested()

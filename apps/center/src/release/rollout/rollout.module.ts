@@ -1,6 +1,8 @@
 import { Module } from '@nestjs/common';
 import { InstanceModule } from '../../fleet/instance/instance.module.js';
+import { ChangesModule } from '../../pipeline/changes/changes.module.js';
 import { KeysModule } from '../../pipeline/keys/keys.module.js';
+import { PreflightModule } from '../../pipeline/preflight/preflight.module.js';
 import { StoreModule } from '../../platform/store/store.module.js';
 import { PipelineModule } from '../direct/pipeline.module.js';
 import { DraftRestorer } from './draft-restorer.js';
@@ -10,11 +12,13 @@ import { RolloutEndings } from './rollout-endings.js';
 import { RolloutRows } from './rollout-rows.js';
 import { RolloutStarts } from './rollout-starts.js';
 import { RolloutSteps } from './rollout-steps.js';
+import { RolloutViews } from './rollout-views.js';
 import { RolloutController } from './rollout.controller.js';
 import { RolloutService } from './rollout.service.js';
+import { SignsOfLife } from './signs-of-life.js';
 
 @Module({
-  imports: [InstanceModule, KeysModule, PipelineModule, StoreModule],
+  imports: [PreflightModule, ChangesModule, InstanceModule, KeysModule, PipelineModule, StoreModule],
   controllers: [RolloutController],
   providers: [
     DraftRestorer,
@@ -25,6 +29,8 @@ import { RolloutService } from './rollout.service.js';
     RolloutService,
     RolloutStarts,
     RolloutSteps,
+    RolloutViews,
+    SignsOfLife,
   ],
   exports: [RolloutService],
 })

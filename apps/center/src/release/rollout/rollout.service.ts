@@ -3,6 +3,7 @@ import {
   completePlan,
   type CreateRollout,
   type PreviewRollout,
+  type PromoteRollout,
   type Rollout,
   type RolloutPreview,
 } from '@conclave/center-api';
@@ -33,6 +34,7 @@ import { isUnchanged, resultRetentionMs, RolloutRows } from './rollout-rows.js';
 import { type ChangedDraft, RolloutStarts } from './rollout-starts.js';
 import { RolloutSteps } from './rollout-steps.js';
 import { canView, previewOf, rolloutView } from './rollout-view.js';
+import { RolloutViews } from './rollout-views.js';
 
 type RolloutName = Pick<RolloutRow, 'env' | 'id'>;
 
@@ -47,6 +49,7 @@ export class RolloutService {
     private readonly steps: RolloutSteps,
     private readonly endings: RolloutEndings,
     private readonly frozen: FrozenDrafts,
+    private readonly views: RolloutViews,
     private readonly instances: Instances,
     private readonly pipeline: ReleasePipeline,
     private readonly clock: CenterClock,
@@ -59,27 +62,23 @@ export class RolloutService {
       env,
       (row) => canView(principal, row) && (withFrozen.has(row.id) || this.isRecent(row)),
     );
-    const active = rows.filter(({ end }) => end === undefined);
-    const reports = active.length === 0 ? [] : await this.instances.reports(env);
-    const ended = rows
-      .slice(active.length)
-      .map(async (row) =>
-        withFrozen.has(row.id) ? this.shown(principal, row) : rolloutView(principal, row, []),
-      );
-    return [
-      ...active.map((row) => rolloutView(principal, row, new Readers(row).of(reports))),
-      ...(await Promise.all(ended)),
-    ];
+    return Promise.all(
+      rows.map(async (row) =>
+        row.end === undefined || withFrozen.has(row.id)
+          ? this.views.summary(principal, row)
+          : rolloutView(principal, row, []),
+      ),
+    );
   }
 
   /** @throws CenterError `not-found` (rejects), also for a rollout that the caller cannot view. */
   async get(principal: Principal, name: RolloutName): Promise<Rollout> {
-    return this.shown(principal, (await this.find(principal, name)).row);
+    return this.views.detail(principal, (await this.find(principal, name)).row);
   }
 
   async preview(
     principal: Principal,
-    { env, documents: refs, plan: given }: PreviewRollout,
+    { env, documents: refs, plan: given, preflight }: PreviewRollout,
   ): Promise<RolloutPreview> {
     principal.check(
       'viewer',
@@ -88,7 +87,9 @@ export class RolloutService {
     checkNamespaceList(refs);
     const plan = completePlan(given);
     const documents = refs.map((ref) => ({ ...ref, release: '', sha256: '' }));
-    const readers = new Readers({ id: '', plan, documents }).of(await this.instances.reports(env));
+    const readers = new Readers({ id: '', plan, documents, overrides: { preflight } }).of(
+      await this.instances.readers(env, refs),
+    );
     return previewOf(principal, { env, plan }, readers);
   }
 
@@ -100,7 +101,7 @@ export class RolloutService {
    */
   async start(principal: Principal, create: CreateRollout): Promise<Rollout> {
     const { env, allowMissingKeys } = create;
-    this.pipeline.authorize(principal, env, create.documents);
+    await this.pipeline.authorizeRequest(principal, env, create.documents);
     const plan = completePlan(create.plan);
     const { request: preflight, response: checked } = requestPreflight({
       preflight: { ...create.preflight, block: true },
@@ -111,7 +112,14 @@ export class RolloutService {
       );
       const drafts = await this.changedDrafts(create);
       const documents = drafts.map(({ document }) => document);
-      const request = { env, drafts, plan, comment: create.comment ?? '', by: principal.actor };
+      const request = {
+        env,
+        drafts,
+        plan,
+        comment: create.comment ?? '',
+        by: principal.actor,
+        overrides: { preflight: create.preflight, allowMissingKeys },
+      };
       const proposal = {
         kind: 'rollout',
         caller: principal,
@@ -125,7 +133,7 @@ export class RolloutService {
       const row = await this.starts
         .start(request, () => this.pipeline.admit(proposal))
         .catch(replanOnConflict);
-      return row && { ...(await this.shown(principal, row)), ...checked };
+      return row && { ...(await this.views.detail(principal, row)), ...checked };
     });
   }
 
@@ -137,11 +145,11 @@ export class RolloutService {
     return this.control(principal, name, undefined, (stored) => this.setPaused(principal, stored, false));
   }
 
-  promote(principal: Principal, name: RolloutName): Promise<Rollout> {
+  promote(principal: Principal, name: RolloutName, overrides: PromoteRollout = {}): Promise<Rollout> {
     return this.control(principal, name, 'promoted', async (stored) => {
       // The driver may not have noticed a hotfix yet.
       if ((await this.steps.intactGray(stored.row)) !== undefined)
-        return this.endings.promote(stored, principal, principal.actor);
+        return this.endings.promote(stored, principal, principal.actor, { overrides });
       await this.endings.abort(stored, { code: 'superseded' }, principal.actor);
       return false;
     });
@@ -155,7 +163,7 @@ export class RolloutService {
     );
     const { row } = await this.find(principal, name);
     await this.frozen.restore(row);
-    return this.shown(principal, row);
+    return this.views.detail(principal, row);
   }
 
   /** @param goal the end that makes the request a repetition, which succeeds. */
@@ -170,7 +178,7 @@ export class RolloutService {
       const { row } = stored;
       checkReleaser(principal, row);
       if (row.end === undefined) return (await change(stored)) ? this.get(principal, name) : undefined;
-      if (row.end.state === goal) return this.shown(principal, row);
+      if (row.end.state === goal) return this.views.detail(principal, row);
       const remedy =
         row.end.state === 'promoted'
           ? 'to undo it, roll back the release'
@@ -232,11 +240,6 @@ export class RolloutService {
 
   private isRecent({ end }: RolloutRow): boolean {
     return this.clock.wall() - (end?.at ?? Infinity) < resultRetentionMs;
-  }
-
-  private async shown(principal: Principal, row: RolloutRow): Promise<Rollout> {
-    const reports = row.end === undefined ? await this.instances.reports(row.env) : [];
-    return rolloutView(principal, row, new Readers(row).of(reports), await this.frozen.shown(row));
   }
 }
 

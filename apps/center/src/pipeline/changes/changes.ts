@@ -1,0 +1,171 @@
+import { type EffectiveChange, type LeafChange, type ReleasedDocument } from '@conclave/center-api';
+import { type Revision } from '@conclave/client';
+import { type ChangeNotes, formatRef, type NamespaceId, type NamespaceRef } from '@conclave/config-model';
+import { Injectable } from '@nestjs/common';
+import { DeclaredSecrets } from '../../fleet/declared/declared-secrets.js';
+import { Principal } from '../../platform/access/principal.js';
+import { dependentsOf, distinctRefs, includesRef } from '../../platform/namespace/dependents.js';
+import { settingChanges } from '../../platform/namespace/inheritance.js';
+import { canViewReleased, type RoleHolder } from '../../platform/namespace/sharing.js';
+import { StoreClient } from '../../platform/runtime/runtime.js';
+import { LiveRows, ofKind } from '../../platform/store/live-rows.js';
+import { PublicNamespaces } from '../../platform/store/public-namespaces.js';
+import { Tombstones } from '../../platform/store/tombstones.js';
+import { DocumentSecrets } from '../keys/document-secrets.js';
+import { effectiveDifference, type EffectiveLeaf, type Layers, type Version } from './effective-values.js';
+import { Masking } from './masking.js';
+import { ReleasedLayers } from './released-layers.js';
+
+/** A widely shared namespace must not make a release slow, or its response huge. */
+const namespacesMax = 200;
+const leavesMax = 10_000;
+
+type Proposed = Version & { readonly id: NamespaceId; readonly changes?: ChangeNotes };
+
+/** A change of an environment, and the namespaces that it can affect. */
+interface Transition {
+  readonly ids: readonly NamespaceId[];
+  readonly before: Layers;
+  readonly after: Layers;
+}
+
+/** What releases change. Previews, approvals, rollouts, the history and webhooks all get it from here. */
+@Injectable()
+export class Changes {
+  constructor(
+    private readonly client: StoreClient,
+    private readonly rows: LiveRows,
+    private readonly publics: PublicNamespaces,
+    private readonly tombstones: Tombstones,
+    private readonly declared: DeclaredSecrets,
+    private readonly secrets: DocumentSecrets,
+  ) {}
+
+  /** The changes of one document and its settings. The caller must be a viewer of it. */
+  async ofDocument(
+    before: Version | undefined,
+    after: Proposed,
+  ): Promise<Pick<ReleasedDocument, 'changes' | 'settings'>> {
+    const masking = new Masking(this.declared, this.secrets);
+    return {
+      changes: await masking.document(after.id, before, after, after.changes),
+      ...settingChanges(before, after),
+    };
+  }
+
+  /** The effective change of releasing these documents now. */
+  async ofProposal(
+    caller: RoleHolder,
+    env: string,
+    documents: readonly Proposed[],
+  ): Promise<readonly EffectiveChange[]> {
+    const layers = new ReleasedLayers(this.client, env, caller, await this.publics.read());
+    const own = documents.map(({ id }) => id);
+    const ids = await this.listed(caller, [...own, ...(await this.dependents(own))]);
+    return this.shown({ ids, before: layers.at(), after: layers.with(documents) });
+  }
+
+  /** The effective change of the release at this revision, for one of its namespaces and their dependents. */
+  async ofRelease(
+    caller: RoleHolder,
+    id: NamespaceId,
+    revision: Revision,
+  ): Promise<readonly EffectiveChange[]> {
+    return this.shown(await this.past(caller, [id], revision));
+  }
+
+  /** The other namespaces whose values the release at this revision has changed. It does not authorize. */
+  async affectedBy(released: readonly NamespaceId[], revision: Revision): Promise<readonly NamespaceRef[]> {
+    const { ids, before, after } = await this.past(Principal.anybody, released, revision);
+    const masking = new Masking(this.declared, this.secrets);
+    const affected: NamespaceRef[] = [];
+    for (const { app, namespace } of ids.filter((id) => !includesRef(released, id))) {
+      const { leaves } = await effectiveDifference({ app, namespace }, before, after);
+      if ((await Promise.all(leaves.map((leaf) => masking.isChange(leaf)))).includes(true))
+        affected.push({ app, namespace });
+    }
+    return affected;
+  }
+
+  private async past(
+    caller: RoleHolder,
+    released: readonly NamespaceId[],
+    revision: Revision,
+  ): Promise<Transition> {
+    const env = released[0]?.env ?? '';
+    const publics = await this.publics.read();
+    const layers = new ReleasedLayers(this.client, env, caller, publics);
+    const after = layers.at(revision);
+    // A namespace that was released since then may have had the link, although it has none now.
+    const mayHaveLinked = ({ app }: NamespaceId): boolean =>
+      released.some((id) => id.app === app || publics.has(formatRef(id)));
+    const later = [...(await this.rows.view('config')).entries.values()].flatMap(
+      ({ value: { key }, modRevision }) =>
+        key.kind === 'current' && key.id.env === env && modRevision > revision && mayHaveLinked(key.id)
+          ? key.id
+          : [],
+    );
+    const dependents = await this.listed(caller, await this.dependents(released));
+    const candidates = [...dependents, ...(await this.listed(caller, later)).slice(0, namespacesMax)];
+    const bases = await Promise.all(candidates.map(async (id) => (await after(id))?.extends));
+    const linked = candidates.filter((_, at) => released.some((id) => includesRef(bases[at], id)));
+    return { ids: distinctRefs([...released, ...linked]), before: layers.at(revision - 1n), after };
+  }
+
+  private async dependents(ids: readonly NamespaceId[]): Promise<readonly NamespaceId[]> {
+    const current = ofKind(await this.rows.read('config'), 'current');
+    const found = ids.flatMap((id) => dependentsOf(current, id).map((dependent) => dependent.id));
+    return found.sort((a, b) => (formatRef(a) < formatRef(b) ? -1 : 1));
+  }
+
+  private async listed(caller: RoleHolder, ids: readonly NamespaceId[]): Promise<readonly NamespaceId[]> {
+    const [deletions, publics] = await Promise.all([this.tombstones.read(), this.publics.read()]);
+    return distinctRefs(ids).filter(
+      (id) => !deletions.hides(id) && canViewReleased(caller, id, publics.has(formatRef(id))),
+    );
+  }
+
+  private async shown({ ids, before, after }: Transition): Promise<readonly EffectiveChange[]> {
+    const masking = new Masking(this.declared, this.secrets);
+    const shown: EffectiveChange[] = [];
+    let room = leavesMax;
+    for (const [at, id] of ids.entries()) {
+      const { app, namespace } = id;
+      if (at >= namespacesMax) {
+        shown.push({ app, namespace, changes: [], inherits: true, isPartial: true });
+        continue;
+      }
+      if ((await after(id))?.isVisible !== true) continue;
+      const { leaves, inherits } = await effectiveDifference(id, before, after);
+      const { changes, isPartial } = await visibleChanges(masking, id, leaves, room);
+      room -= changes.length;
+      if (changes.length > 0 || isPartial)
+        shown.push({
+          app,
+          namespace,
+          changes,
+          ...(inherits && { inherits }),
+          ...(isPartial && { isPartial }),
+        });
+    }
+    return shown;
+  }
+}
+
+async function visibleChanges(
+  masking: Masking,
+  id: NamespaceId,
+  leaves: readonly EffectiveLeaf[],
+  room: number,
+): Promise<{ readonly changes: readonly LeafChange[]; readonly isPartial: boolean }> {
+  const changes: LeafChange[] = [];
+  let isPartial = false;
+  for (const leaf of leaves) {
+    if (!(await masking.isChange(leaf))) continue;
+    if (changes.length === room) return { changes, isPartial: true };
+    const sides = [leaf.from, leaf.to].flatMap((origin) => origin?.layer.isVisible ?? []);
+    isPartial ||= sides.includes(false);
+    if (sides.includes(true)) changes.push(await masking.leaf(id, leaf));
+  }
+  return { changes, isPartial };
+}

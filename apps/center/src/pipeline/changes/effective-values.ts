@@ -1,0 +1,91 @@
+import {
+  ConfigModelError,
+  type ConfigValue,
+  differenceOf,
+  type DocumentHead,
+  type DocumentText,
+  leafChanges,
+  type NamespaceId,
+  type NamespaceRef,
+  overlay,
+  parseStored,
+  type ValueChange,
+  valuesOf,
+} from '@conclave/config-model';
+
+export type Version = DocumentText & Pick<DocumentHead, 'extends'>;
+
+/** One namespace's document, before or after a change. */
+export interface Layer extends Version {
+  readonly id: NamespaceId;
+  readonly isVisible: boolean;
+}
+
+/** An environment at one moment. Resolves to undefined for a namespace without a release. */
+export type Layers = (ref: NamespaceRef) => Promise<Layer | undefined>;
+
+/** The source of an effective value. */
+export interface Origin {
+  readonly layer: Layer;
+  /** The path in that document, for which its secrets are encrypted. */
+  readonly path: string;
+}
+
+export interface EffectiveLeaf extends ValueChange {
+  readonly from: Origin | undefined;
+  readonly to: Origin | undefined;
+}
+
+export interface EffectiveDifference {
+  readonly leaves: readonly EffectiveLeaf[];
+  readonly inherits: boolean;
+}
+
+interface Merged {
+  readonly values: ReadonlyMap<string, ConfigValue>;
+  readonly originOf: (path: string) => Origin | undefined;
+  readonly inherits: boolean;
+}
+
+/** The leaves whose value differs after inheritance. They are neither masked nor filtered. */
+export async function effectiveDifference(
+  ref: NamespaceRef,
+  before: Layers,
+  after: Layers,
+): Promise<EffectiveDifference> {
+  const [from, to] = await Promise.all([merged(ref, before), merged(ref, after)]);
+  const leaves = differenceOf(from.values, to.values).flatMap((change) =>
+    leafChanges(change).map((leaf) => ({
+      ...leaf,
+      from: leaf.before === undefined ? undefined : from.originOf(change.path),
+      to: leaf.after === undefined ? undefined : to.originOf(change.path),
+    })),
+  );
+  return { leaves, inherits: from.inherits || to.inherits };
+}
+
+/** Merges as an instance does: one level deep, and without bases that have no release. */
+async function merged(ref: NamespaceRef, layers: Layers): Promise<Merged> {
+  const own = await layers(ref);
+  const bases = (await Promise.all(own?.extends.map(layers) ?? [])).filter((base) => base !== undefined);
+  const alone: Merged = {
+    values: (own && valuesOf(own)) ?? new Map(),
+    originOf: (path) => own && { layer: own, path },
+    inherits: (own?.extends.length ?? 0) > 0,
+  };
+  if (own === undefined || bases.length === 0) return alone;
+  try {
+    const { values, origins, written } = overlay(
+      [...bases, own].map((origin) => ({ document: parseStored(origin.format, origin.content), origin })),
+    );
+    const originOf = (path: string): Origin => ({
+      layer: origins.get(path) ?? own,
+      path: written?.get(path) ?? path,
+    });
+    return { values, originOf, inherits: true };
+  } catch (error) {
+    // The release pipeline reports formats that do not match.
+    if (error instanceof ConfigModelError) return alone;
+    throw error;
+  }
+}

@@ -1,0 +1,74 @@
+import { type Revision } from '@conclave/client';
+import {
+  currentKey,
+  decodeCurrent,
+  decodeRelease,
+  formatRef,
+  type NamespaceId,
+  type ReleaseRow,
+} from '@conclave/config-model';
+import { includesRef } from '../../platform/namespace/dependents.js';
+import { canViewReleased, type RoleHolder } from '../../platform/namespace/sharing.js';
+import { readRelease, releasesPrefix } from '../../platform/namespace/stored-namespace.js';
+import { StoreClient } from '../../platform/runtime/runtime.js';
+import { type PublicRefs } from '../../platform/store/public-namespaces.js';
+import { type Layer, type Layers, type Version } from './effective-values.js';
+
+/** The releases of one environment, now or at an earlier revision. It lives for one request. */
+export class ReleasedLayers {
+  private readonly known = new Map<string, Promise<Layer | undefined>>();
+
+  constructor(
+    private readonly client: Pick<StoreClient, 'kv'>,
+    private readonly env: string,
+    private readonly caller: RoleHolder,
+    private readonly publics: PublicRefs,
+  ) {}
+
+  /** @param revision default: now. */
+  at(revision?: Revision): Layers {
+    return ({ app, namespace }) => {
+      const key = `${formatRef({ app, namespace })}@${revision}`;
+      const layer = this.known.get(key) ?? this.read({ env: this.env, app, namespace }, revision);
+      this.known.set(key, layer);
+      return layer;
+    };
+  }
+
+  /** The environment as it would be with these documents. */
+  with(documents: readonly (Version & { readonly id: NamespaceId })[]): Layers {
+    const now = this.at();
+    return async (ref) => {
+      const proposed = documents.find(({ id }) => includesRef([id], ref));
+      if (proposed === undefined) return now(ref);
+      return { ...proposed, isVisible: this.caller.may('viewer', proposed.id) };
+    };
+  }
+
+  private async read(id: NamespaceId, revision: Revision | undefined): Promise<Layer | undefined> {
+    const entry = await this.client.kv.get(currentKey(id));
+    if (entry === null) return undefined;
+    if (revision !== undefined && entry.modRevision > revision) {
+      const release = await this.releaseAt(id, revision);
+      // Only the current release of a public namespace is public.
+      return release && { ...release, id, isVisible: this.caller.may('viewer', id) };
+    }
+    const row = decodeCurrent(entry.text);
+    const content = row.content ?? (await readRelease(this.client, id, row.release))?.content ?? '';
+    return {
+      ...row,
+      content,
+      id,
+      isVisible: canViewReleased(this.caller, id, this.publics.has(formatRef(id))),
+    };
+  }
+
+  /** Undefined before the first release, and when that release is no longer retained. */
+  private async releaseAt(id: NamespaceId, maxModRevision: Revision): Promise<ReleaseRow | undefined> {
+    const { kv } = this.client;
+    const { entries } = await kv.range(releasesPrefix(id), { prefix: true, keysOnly: true, maxModRevision });
+    const last = entries.findLast(({ lease }) => lease === 0n);
+    const entry = last && (await kv.get(last.key));
+    return entry ? decodeRelease(entry.text) : undefined;
+  }
+}

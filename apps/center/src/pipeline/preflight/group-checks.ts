@@ -1,0 +1,103 @@
+import { type NotCheckedReason, type PreflightGroup } from '@conclave/center-api';
+import { byteLength, encodeCandidate } from '@conclave/config-model';
+import { Injectable } from '@nestjs/common';
+import { Instances } from '../../fleet/instance/instances.js';
+import { type Report } from '../../fleet/instance/taken-releases.js';
+import { append } from '../../platform/namespace/link-graph.js';
+import { StoreClient } from '../../platform/runtime/runtime.js';
+import { LiveRows } from '../../platform/store/live-rows.js';
+import { Readership } from '../../platform/store/readership.js';
+import { Candidate } from '../publishing/candidate.js';
+import { candidatesFor, pinReleases } from './app-candidates.js';
+import { CheckExchange, type Round, type Verdicts } from './check-exchange.js';
+import { firstRound, secondRound } from './check-rounds.js';
+import { type InstanceGroup, instanceGroups } from './instance-groups.js';
+import { groupResult, isSilent } from './preflight-result.js';
+
+/** Each app gets its own copy of the documents, so a widely shared namespace needs limits. */
+const otherAppsMax = 100;
+const otherBytesMax = 32 * 1024 * 1024;
+
+/** `advisory`: nothing blocks. `blocking`: rejections do. `enforced`: silence does too. `undo`: it must not wait. */
+export type CheckMode = 'advisory' | 'blocking' | 'enforced' | 'undo';
+
+interface AppCheck {
+  readonly app: string;
+  readonly reports: readonly Report[];
+  readonly groups: readonly InstanceGroup[];
+  readonly mode: CheckMode;
+  /** Shared by all other apps. Undefined for an app of the proposal. */
+  readonly budget: { apps: number; bytes: number } | undefined;
+}
+
+/** Asks each group of instances to validate a candidate. */
+@Injectable()
+export class GroupChecks {
+  constructor(
+    private readonly client: StoreClient,
+    private readonly rows: LiveRows,
+    private readonly readership: Readership,
+    private readonly instances: Instances,
+    private readonly exchange: CheckExchange,
+  ) {}
+
+  /** The groups of the proposal's own apps come first. */
+  async run(
+    candidate: Candidate,
+    readers: readonly Report[],
+    mode: CheckMode,
+  ): Promise<readonly PreflightGroup[]> {
+    const { proposal } = candidate;
+    const byApp = new Map<string, Report[]>();
+    for (const report of readers) append(byApp, report.id.app, report);
+    const budget = { apps: otherAppsMax, bytes: otherBytesMax };
+    const results = [...byApp].map(async ([app, reports]) => {
+      const groups = instanceGroups(reports);
+      const isOwn = proposal.documents.some(({ id }) => id.app === app);
+      const responses = await this.ask(candidate, {
+        app,
+        reports,
+        groups,
+        mode,
+        budget: isOwn ? undefined : budget,
+      });
+      const running = await this.running(proposal.env, app);
+      return groups.flatMap((group) => {
+        const result = groupResult(proposal, group, responses);
+        // A deployment may have stopped the last instance of a build during the check.
+        if (isSilent(result) && !group.members.some((name) => running.has(name))) return [];
+        return isSilent(result) && mode === 'enforced' ? { ...result, isRequired: true as const } : result;
+      });
+    });
+    return (await Promise.all(results)).flat().sort((a, b) => Number(a.isOtherApp) - Number(b.isOtherApp));
+  }
+
+  private async ask(
+    candidate: Candidate,
+    { app, reports, groups, mode, budget }: AppCheck,
+  ): Promise<Verdicts | NotCheckedReason> {
+    const { env } = candidate.proposal;
+    const first = firstRound(groups);
+    if (first.targets.length === 0) return 'unsupported';
+    if (budget !== undefined && (budget.apps -= 1) < 0) return 'limit';
+    const graph = await this.readership.graph(env);
+    const candidates = (await candidatesFor(this.client, candidate, graph, app, reports))?.map(
+      encodeCandidate,
+    );
+    if (candidates === undefined) return 'not-shared';
+    if (budget !== undefined && (budget.bytes -= byteLength(candidates.join(''))) < 0) return 'limit';
+    const revisions = pinReleases(
+      candidate,
+      mode === 'advisory' ? [] : reports,
+      await this.rows.view('config'),
+    );
+    const second = (verdicts: Verdicts): Round | undefined =>
+      mode === 'undo' ? undefined : secondRound(groups, verdicts, mode === 'enforced');
+    return (await this.exchange.ask({ env, app, candidates, revisions, first, second })) ?? 'failed';
+  }
+
+  private async running(env: string, app: string): Promise<ReadonlySet<string>> {
+    const reports = await this.instances.reports(env);
+    return new Set(reports.flatMap(({ id }) => (id.app === app ? id.instance : [])));
+  }
+}

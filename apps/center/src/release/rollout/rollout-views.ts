@@ -1,0 +1,46 @@
+import { type Rollout } from '@conclave/center-api';
+import { Injectable } from '@nestjs/common';
+import { Instances } from '../../fleet/instance/instances.js';
+import { Changes } from '../../pipeline/changes/changes.js';
+import { Principal } from '../../platform/access/principal.js';
+import { includesRef } from '../../platform/namespace/dependents.js';
+import { currentVersion, readNamespace } from '../../platform/namespace/stored-namespace.js';
+import { StoreClient } from '../../platform/runtime/runtime.js';
+import { FrozenDrafts } from './frozen-drafts.js';
+import { Readers } from './readers.js';
+import { type RolloutRow } from './rollout-row.js';
+import { rolloutView } from './rollout-view.js';
+
+/** Reads what a response shows of a rollout, in addition to its row. */
+@Injectable()
+export class RolloutViews {
+  constructor(
+    private readonly client: StoreClient,
+    private readonly instances: Instances,
+    private readonly frozen: FrozenDrafts,
+    private readonly changes: Changes,
+  ) {}
+
+  /** For lists, which leave out the values. */
+  async summary(principal: Principal, row: RolloutRow): Promise<Rollout> {
+    const reports = row.end === undefined ? await this.instances.readers(row.env, row.documents) : [];
+    return rolloutView(principal, row, new Readers(row).of(reports), await this.frozen.shown(row));
+  }
+
+  /** An active rollout also shows its values, because no draft and no release has them. */
+  async detail(principal: Principal, row: RolloutRow): Promise<Rollout> {
+    const summary = await this.summary(principal, row);
+    const content = row.end === undefined ? await this.frozen.documents(row) : undefined;
+    if (content === undefined) return summary;
+    const documents = summary.documents.map(async (shown) => {
+      const document = content.find(({ id }) => includesRef([id], shown))!;
+      const stored = await readNamespace(this.client, document.id, { includesDeleted: true });
+      return { ...shown, ...(await this.changes.ofDocument(currentVersion(stored), document)) };
+    });
+    return {
+      ...summary,
+      documents: await Promise.all(documents),
+      effective: await this.changes.ofProposal(principal, row.env, content),
+    };
+  }
+}

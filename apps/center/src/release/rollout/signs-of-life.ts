@@ -1,0 +1,63 @@
+import { Injectable } from '@nestjs/common';
+import { firstValueFrom, fromEvent, merge } from 'rxjs';
+import { CheckExchange } from '../../pipeline/preflight/check-exchange.js';
+import { append } from '../../platform/namespace/link-graph.js';
+import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
+import { after } from '../../platform/runtime/timing.js';
+import { type Reader } from './readers.js';
+import { activeRoot } from './rollout-row.js';
+
+/** A health check in progress and a new one can take 5 s each. */
+const probeMs = 11_000;
+/** The TTL of a report's lease, and time for the store to expire it. */
+const outlivedMs = 17_000;
+
+/** Finds out whether canaries were still alive after the end of a bake. */
+@Injectable()
+export class SignsOfLife {
+  constructor(
+    private readonly client: StoreClient,
+    private readonly exchange: CheckExchange,
+    private readonly clock: CenterClock,
+  ) {}
+
+  /**
+   * Resolves to true when every canary has responded to a probe, or when the report of a dead one would have expired
+   * by now. So the caller must check the reports afterwards. A new leader extends all leases, which makes it false.
+   */
+  async confirm(env: string, canaries: readonly Reader[], signal: AbortSignal): Promise<boolean> {
+    const term = await this.raftTerm();
+    const until = this.clock.wall() + outlivedMs;
+    if (canaries.every(({ takesProbes }) => takesProbes) && (await this.respond(env, canaries))) return true;
+    if (signal.aborted) return false;
+    const waited$ = after(this.clock, Math.max(0, until - this.clock.wall()));
+    await firstValueFrom(merge(waited$, fromEvent(signal, 'abort')));
+    return !signal.aborted && (await this.raftTerm()) === term;
+  }
+
+  private async respond(env: string, canaries: readonly Reader[]): Promise<boolean> {
+    const byApp = new Map<string, Reader[]>();
+    for (const canary of canaries) append(byApp, canary.app, canary);
+    const results = [...byApp].map(async ([app, readers]) => {
+      const targets = readers.map(({ instance, sharedId }) => ({
+        name: instance,
+        instanceId: sharedId ?? instance,
+      }));
+      const verdicts = await this.exchange.ask({
+        env,
+        app,
+        candidates: [],
+        first: { targets, waitMs: probeMs },
+      });
+      // A process that has replaced a crashed canary can respond under the same name.
+      return readers.every(
+        ({ instance, startedAt = -1 }) => verdicts?.get(instance)?.startedAt === startedAt,
+      );
+    });
+    return (await Promise.all(results)).every(Boolean);
+  }
+
+  private async raftTerm(): Promise<bigint | undefined> {
+    return (await this.client.kv.range(activeRoot, { countOnly: true })).raftTerm;
+  }
+}
