@@ -121,7 +121,6 @@ function extendsField(below: AppliedRelease['extends']): object | undefined {
 /** @throws ConfigModelError `invalid-row`, `newer-format`. */
 export function decodeInstance(text: string): InstanceRow {
   const row = RowReader.open(text, 'the instance report');
-  const labels = Object.entries(row.object('labels')).map(([name, value]) => [name, String(value)]);
   const namespaces = new Map<string, AppliedRelease>();
   for (const [name, applied] of Object.entries(row.object('namespaces'))) {
     if (!isRef(name)) continue;
@@ -138,10 +137,10 @@ export function decodeInstance(text: string): InstanceRow {
   const coordination = coordinationOf(row.raw('coordination'));
   return {
     sdk: row.string('sdk'),
-    labels: Object.fromEntries(labels) as Record<string, string>,
+    labels: labelsOf(row),
     address: row.optionalString('address'),
     namespaces,
-    ...(row.has('startedAt') ? { startedAt: row.integer('startedAt') } : {}),
+    ...(row.has('startedAt') ? { startedAt: startedAtOf(row) } : {}),
     ...healthOf(row.raw('health')),
     ...(row.raw('stopping') === true ? { stopping: true } : {}),
     ...(row.has('sharedId') ? sharedIdOf(row.object('sharedId')) : {}),
@@ -150,6 +149,23 @@ export function decodeInstance(text: string): InstanceRow {
     ...(row.has('keyIds') ? { keyIds: row.strings('keyIds') } : {}),
     ...(row.has('build') ? { build: row.string('build') } : {}),
   };
+}
+
+/** Applications without type checks also pass numbers and booleans as labels. */
+function labelsOf(row: RowReader): InstanceRow['labels'] {
+  return Object.fromEntries(
+    Object.entries(row.object('labels')).map(([name, value]) => {
+      if (typeof value === 'object' && value !== null) throw row.wrong(`labels.${name}`, 'a string');
+      return [name, String(value)];
+    }),
+  );
+}
+
+/** Formatting a time outside the range of `Date` throws. */
+function startedAtOf(row: RowReader): number {
+  const startedAt = row.integer('startedAt');
+  if (Number.isNaN(new Date(startedAt).getTime())) throw row.wrong('startedAt', 'a time');
+  return startedAt;
 }
 
 /** Apps write their own reports, and lists for all teams parse these names. So a malformed one is dropped here. */
@@ -169,8 +185,13 @@ function sharedIdOf({ instanceId, alias }: ConfigTree): Pick<InstanceRow, 'share
     : {};
 }
 
+/** A larger number has no key. */
+function isReleaseNumber(text: string): boolean {
+  return /^\d{1,20}$/.test(text) && BigInt(text) < 2n ** 64n;
+}
+
 function releaseOf(name: string, { release, sha256, gray, error }: ConfigTree): ExtendedRelease {
-  if (typeof release !== 'string' || !/^\d{1,20}$/.test(release) || typeof sha256 !== 'string') {
+  if (typeof release !== 'string' || !isReleaseNumber(release) || typeof sha256 !== 'string') {
     throw new ConfigModelError('invalid-row', `the instance report: '${name}' has no release number`);
   }
   return {
