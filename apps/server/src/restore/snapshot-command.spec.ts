@@ -119,6 +119,25 @@ describe('conclave snapshot restore', () => {
     await expect(client.kv.get('greeting', { revision: 2n })).rejects.toMatchObject({ code: 'compacted' });
   });
 
+  it("deletes the gray rows of any number of rollouts, and names the center's reverted state", async () => {
+    const { stdout: withoutCenter } = await run(['restore', file, `--data-dir=${dataDir}`, '--exact']);
+    expect(withoutCenter).not.toMatch(/protection|Rollouts/);
+    const source = await serve();
+    const root = '/conclave/config/prod/shop/';
+    const kept = ['_center/gray/trial%3Aa', 'n0/current', 'n0/gray/own-rule'].map((key) => root + key);
+    const gray = Array.from({ length: 200 }, (_, at) => `${root}n${at}/gray/trial%3Arollout%3A1`);
+    await Promise.all([...kept, ...gray].map((key) => source.kv.put(key, '')));
+    fs.rmSync(file);
+    for await (const { bytes } of source.cluster.snapshot()) fs.appendFileSync(file, bytes);
+    dataDir = join(folder, 'second');
+    const { stdout } = await run(['restore', file, `--data-dir=${dataDir}`]);
+    expect(stdout).toMatch(
+      /protection .*\n +keys .*\n +tokens .*\n +users .*\nRollouts and trials in the backup end/,
+    );
+    const { entries } = await (await serve({ restoreGrace: '0s' })).kv.range(root, { prefix: true });
+    expect(entries.map(({ key }) => key)).toEqual(kept);
+  });
+
   it("accepts etcdutl's flags", async () => {
     const walDir = join(folder, 'wal');
     await restore('--bump-revision', '1000', '--mark-compacted', '--skip-hash-check', '--wal-dir', walDir);

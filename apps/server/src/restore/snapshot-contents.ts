@@ -9,6 +9,7 @@ import { type AppliedMark, type Backend } from '../engine/backend/backend.js';
 import { inspectLmdb } from '../engine/backend/lmdb-inspection.js';
 import { type SnapshotOrigin } from '../engine/backend/snapshot-origin.js';
 import { MvccStore } from '../engine/mvcc/mvcc-store.js';
+import { hasCenterData } from './center-changes.js';
 import { type SnapshotSource } from './snapshot-source.js';
 
 export interface SnapshotContents {
@@ -22,6 +23,7 @@ export interface SnapshotContents {
   readonly isAuthEnabled: boolean;
   readonly members: readonly etcdserverpb.Member[];
   readonly hasRemovedMembers: boolean;
+  readonly hasCenterData: boolean;
   /** The fingerprints of the master keys that the config center's secrets need. */
   readonly masterKeys: readonly string[];
 }
@@ -57,6 +59,7 @@ export function readContents(path: string): Promise<SnapshotContents> {
       isAuthEnabled: auth.isEnabled,
       members: cluster.members,
       hasRemovedMembers: cluster.removedCount > 0,
+      hasCenterData: hasCenterData(store),
       masterKeys: masterKeysOf(store),
     };
   });

@@ -56,7 +56,7 @@ export function restoreReport(plan: RestorePlan, result: RestoredMember | Skippe
     lines: [
       `Restored member ${plan.name} (${memberId}) of cluster ${clusterId} into ${plan.dataDir}.`,
       `The backup is from ${time}: revision ${revision}, ${keys} ${keys === 1 ? 'key' : 'keys'}.`,
-      'Later changes are undone, including releases, password changes and token revocations.',
+      ...revertedLines(plan, contents),
       ...(others.length === 0
         ? []
         : [`Restore the same file with the same options on: ${others.join(', ')}.`]),
@@ -68,6 +68,20 @@ export function restoreReport(plan: RestorePlan, result: RestoredMember | Skippe
     ],
     warnings: identity.clusterIdSource === 'flags' ? [guessedIdWarning(clusterId)] : [],
   };
+}
+
+function revertedLines(plan: RestorePlan, { hasCenterData }: SnapshotContents): readonly string[] {
+  if (!hasCenterData) return ['Later changes are undone, including those to users, passwords and roles.'];
+  return [
+    'Later changes are undone, including releases. Check these, and apply the missing changes again:',
+    '  protection  environments that were protected later need no approval',
+    '  keys        retired keys are back, and later ones are missing (conclave config keys list APP)',
+    '  tokens      revoked app tokens work again, and later ones are missing',
+    '  users       deleted users, earlier passwords and earlier roles are back',
+    plan.revision === 'exact'
+      ? 'Rollouts in the backup continue. Abort any that were aborted after it.'
+      : 'Rollouts and trials in the backup end before any client is served. Their changes return to the drafts.',
+  ];
 }
 
 function keyringNote({ masterKeys }: SnapshotContents): readonly string[] {

@@ -17,8 +17,11 @@ export interface CompletedRestore {
 export interface RestoreOptions {
   /** How long a restored cluster waits before it serves clients. */
   readonly graceMs: number;
-  /** Returns an encoded TxnRequest that is applied atomically with the raised revision. */
-  readonly changes?: (restore: CompletedRestore) => Uint8Array;
+  /**
+   * Returns an encoded TxnRequest that is applied atomically with the raised revision. Only the leader calls it,
+   * and the entry carries the result, so members of all versions apply the same changes.
+   */
+  readonly changes?: (restore: CompletedRestore, store: Pick<MvccStore, 'range'>) => Uint8Array;
 }
 
 /** The revision cannot be raised. The message names the remedy. */
@@ -100,7 +103,7 @@ export class RestoreCompletion {
     } catch (error) {
       return replica.fail(error as RevisionRaiseError);
     }
-    const changes = this.options.changes?.({ at, backupAt }) ?? new Uint8Array(0);
+    const changes = this.options.changes?.({ at, backupAt }, store) ?? new Uint8Array(0);
     replica.proposeAsLeader(CommandKind.Restore, encodeRestore({ index, revision, changes }), (error) => {
       this.isProposing = false;
       if (error === undefined) logger.info('restore completed', { revision });
