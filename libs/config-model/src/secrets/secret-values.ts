@@ -7,6 +7,8 @@ export interface FoundSecret {
   /** The path that it is encrypted for: as the document spells it, and that of the list for a value in a list. */
   readonly path: string;
   readonly text: string;
+  /** The list at `path`, for a value in a list. */
+  readonly list?: ConfigValue;
 }
 
 /** The IDs of the config center's data keys have this prefix and 16 hexadecimal digits. */
@@ -33,9 +35,12 @@ export function sealedTextsIn(value: ConfigValue | undefined): readonly string[]
 /** The values that the config center encrypted. A document that cannot be parsed has none. */
 export function secretsOf(document: DocumentText | undefined): readonly FoundSecret[] {
   if (document === undefined || dataKeyIdsIn(document.content).length === 0) return [];
-  return [...(valuesOf(document) ?? [])].flatMap(([path, value]) =>
-    sealedTextsIn(value).flatMap((text) => (dataKeyIdOf(text) === undefined ? [] : [{ path, text }])),
-  );
+  return [...(valuesOf(document) ?? [])].flatMap(([path, value]) => {
+    const place = Array.isArray(value) ? { path, list: value } : { path };
+    return sealedTextsIn(value).flatMap((text) =>
+      dataKeyIdOf(text) === undefined ? [] : [{ ...place, text }],
+    );
+  });
 }
 
 /** Replaces every encrypted string in a value. */

@@ -39,7 +39,7 @@ export class CleartextPurgeService {
   async purge(principal: Principal, id: NamespaceId, { dryRun }: PurgeCleartext): Promise<PurgedCleartext> {
     principal.check(dryRun === true ? 'viewer' : 'admin', [id]);
     const stored = await readNamespace(this.client, id);
-    const { paths, releases, steps } = await this.plan(id, secretsOf(currentText(stored)));
+    const { paths, releases, steps } = await this.plan(stored);
     const outcome = { paths, releases: releases.map(String) };
     if (dryRun === true || steps.length === 0) return outcome;
     await this.checkUnused(stored, releases);
@@ -66,14 +66,15 @@ export class CleartextPurgeService {
     return outcome;
   }
 
-  private async plan(id: NamespaceId, secrets: readonly FoundSecret[]) {
+  private async plan(stored: StoredNamespace) {
+    const secrets = secretsOf(currentText(stored));
     const paths = new Set<string>();
     const releases: bigint[] = [];
     const steps: Operation[] = [];
-    for await (const { key, text, lease } of entriesUnder(this.client, releasesPrefix(id))) {
+    for await (const { key, text, lease } of entriesUnder(this.client, releasesPrefix(stored.id))) {
       if (secrets.length === 0) break;
       const row = decodeRelease(text);
-      const exposed = [...cleartextAt(row, secrets).keys()];
+      const exposed = row.number === stored.current?.row.release ? [] : [...cleartextAt(row, secrets).keys()];
       const cleaned = withoutPreviews(row, secrets);
       for (const path of exposed) paths.add(path);
       if (exposed.length > 0) {
@@ -97,8 +98,10 @@ export class CleartextPurgeService {
 /** A release that deleted the cleartext still has it in its summary of changes. Undefined when it has none. */
 function withoutPreviews(row: ReleaseRow, secrets: readonly FoundSecret[]): ReleaseRow | undefined {
   const paths = new Set(secrets.map(({ path }) => plainPath(path)));
+  const isSecret = (path: string): boolean =>
+    paths.has(path) || [...paths].some((secret) => path.startsWith(`${secret}.`));
   const isExposed = (change: { readonly path: string }): boolean =>
-    paths.has(plainPath(change.path)) && ('before' in change || 'after' in change);
+    isSecret(plainPath(change.path)) && ('before' in change || 'after' in change);
   if (row.diff?.first?.some(isExposed) !== true) return undefined;
   const first = row.diff.first.map((change) =>
     isExposed(change) ? { ...change, before: undefined, after: undefined, isSecret: true } : change,

@@ -39,7 +39,8 @@ export interface StoredKeys extends KeysRow {
 
 export interface KeyChange {
   readonly row?: Partial<KeysRow>;
-  readonly addsKey?: boolean;
+  /** True adds a random key. */
+  readonly addsKey?: boolean | NamedKey;
   readonly conditions?: readonly Comparison[];
   readonly operations?: readonly Write[];
 }
@@ -77,8 +78,10 @@ export class KeyStore {
   async change(stored: StoredKeys, change: KeyChange): Promise<StoredKeys | undefined> {
     const { owner } = stored;
     const { keys: kept, readers, directReaders } = { ...stored, ...change.row };
-    const keyring = change.addsKey === true ? await this.keyring.open() : undefined;
-    const keys = keyring === undefined ? kept : [...kept, this.newKey(owner, keyring)];
+    const { addsKey = false } = change;
+    const keyring = addsKey === false ? undefined : await this.keyring.open();
+    const given = typeof addsKey === 'boolean' ? undefined : addsKey;
+    const keys = keyring === undefined ? kept : [...kept, this.newKey(owner, keyring, given)];
     const row = { keys, readers, directReaders };
     const revision = await this.writer.commit(
       [
@@ -115,9 +118,11 @@ export class KeyStore {
     throw new CenterError({ code: 'invalid', message });
   }
 
-  private newKey(owner: KeyOwner, { active }: OpenKeyring): StoredKey {
-    const id = ('namespace' in owner ? dataKeyPrefix : 'ak-') + this.random.bytes(8).toString('hex');
-    const wrapped = encryptSealed(active, storedKeyPlace(keysRowKey(owner), id), this.random.bytes(keyBytes));
+  private newKey(owner: KeyOwner, { active }: OpenKeyring, given?: NamedKey): StoredKey {
+    const id =
+      given?.id ?? ('namespace' in owner ? dataKeyPrefix : 'ak-') + this.random.bytes(8).toString('hex');
+    const bytes = given?.bytes ?? this.random.bytes(keyBytes);
+    const wrapped = encryptSealed(active, storedKeyPlace(keysRowKey(owner), id), bytes);
     return { id, wrapped, createdAt: this.clock.wall() };
   }
 }

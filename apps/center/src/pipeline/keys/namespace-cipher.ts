@@ -6,16 +6,15 @@ import {
   dataKeyIdOf,
   type DocumentText,
   editDocument,
+  exposedValues,
   type FoundSecret,
   mapSealed,
   type NamespaceId,
   parseStored,
-  plainPath,
   refText,
   sealedPlace,
   sealedTextsIn,
   secretsOf,
-  valuesOf,
 } from '@conclave/config-model';
 
 /** Encrypts and decrypts the values of one namespace, for the duration of a request. */
@@ -76,10 +75,7 @@ export class NamespaceCipher {
 
   /** Encrypts the cleartext that a document has at the paths of these secrets. */
   protect(document: DocumentText, secrets: readonly FoundSecret[]): string {
-    const exposed = [...cleartextAt(document, secrets)].flatMap(([path, value]) =>
-      typeof value === 'string' || typeof value === 'number' ? [[path, String(value)] as const] : [],
-    );
-    return this.write(document, new Map(exposed), secrets);
+    return this.write(document, cleartextAt(document, secrets), secrets);
   }
 
   private encrypt(path: string, cleartext: string, existing: readonly FoundSecret[]): string {
@@ -88,16 +84,12 @@ export class NamespaceCipher {
   }
 }
 
-/** The unencrypted values that a document has at the paths of these secrets. */
+/** The unencrypted values that a document has at the paths of these secrets, by path with list indexes. */
 export function cleartextAt(
   document: DocumentText,
-  secrets: readonly Pick<FoundSecret, 'path'>[],
-): ReadonlyMap<string, ConfigValue> {
-  const paths = new Set(secrets.map(({ path }) => plainPath(path)));
-  const values = [...(valuesOf(document) ?? [])].filter(
-    ([path, value]) => paths.has(plainPath(path)) && value !== null && value !== '',
-  );
-  return new Map(values.filter(([, value]) => sealedTextsIn(value).length === 0));
+  secrets: readonly Pick<FoundSecret, 'path' | 'list'>[],
+): ReadonlyMap<string, string> {
+  return exposedValues(document, secrets);
 }
 
 /** The secrets of a document that none of the earlier ones has at the same path. */
