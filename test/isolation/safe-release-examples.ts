@@ -60,7 +60,9 @@ export const secrets = [
   example(`POST ${ns}/secrets/purge`, inVault()),
   example(`POST ${ns}/keys/export`, inVault()),
   example(`POST ${ns}/keys/rotate`, inVault()),
-  example(`POST ${ns}/keys/retire`, inVault()),
+  example(`POST ${ns}/keys/retire`, inVault(), mayFail),
+  releaseVault,
+  example(`POST ${ns}/keys/retire`, inVault({ purgeReleases: true })),
   example(`PUT ${ns}/keys/readers/{reader}`, (t) => ({
     params: { namespace: t.base, reader: `${t.name}-old` },
   })),
@@ -69,6 +71,7 @@ export const secrets = [
   example(`PUT ${ns}/keys/readers/{reader}`, foreignReader, mayFail),
   example(`DELETE ${ns}/keys/readers/{reader}`, foreignReader, mayFail),
   example(`POST ${appKeys}/reveal`),
+  example(`POST ${appKeys}/add`, () => ({ body: { value: `ak-${'0'.repeat(16)}:${'A'.repeat(43)}` } })),
   example(`POST ${appKeys}/rotate`),
   example(`POST ${appKeys}/retire`),
 ];

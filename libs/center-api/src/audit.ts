@@ -57,6 +57,7 @@ export const auditActions = [
   'cleartext-purged',
   'app-key-revealed',
   'data-keys-exported',
+  'app-key-added',
   'key-rotated',
   'keys-retired',
   'key-reader-added',

@@ -71,6 +71,8 @@ export interface DraftDocument {
    * Paths that were released with other values after the draft began. Saving the draft confirms its values.
    */
   readonly conflicts?: readonly ChangedValue[];
+  /** Only in the response to a write: the paths whose plain values were encrypted, because they replace secrets. */
+  readonly encrypted?: readonly string[];
 }
 
 /** A namespace in one environment, with everything that an editor shows. */
@@ -105,10 +107,14 @@ export interface SaveDraft {
    * one. It needs the role `revealer` there.
    */
   readonly secretsFrom?: string;
+  /** Stores plain values as they are. By default, one that replaces a secret is encrypted. */
+  readonly cleartext?: boolean;
 }
 
 /** Changes single values of a document. Comments, order and all other values stay as they are. */
 export interface EditDraft {
   readonly set?: Readonly<Record<string, ConfigValue>>;
   readonly remove?: readonly string[];
+  /** Stores plain values as they are. By default, one that replaces a secret is encrypted. */
+  readonly cleartext?: boolean;
 }

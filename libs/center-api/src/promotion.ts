@@ -35,6 +35,8 @@ export interface PromotionOptions {
   readonly overwrite?: boolean;
   /** Also promotes the selected secrets, which the center encrypts again. It needs the role `revealer` in the source. */
   readonly secrets?: boolean;
+  /** Lets plain values of the source replace secrets of the target, and stores them unencrypted. */
+  readonly cleartext?: boolean;
 }
 
 export interface PromotionPlan {
@@ -78,10 +80,14 @@ export function planPromotion(pair: EnvironmentPair, options: PromotionOptions =
   const pending = values.filter(({ targetDraft }) => targetDraft !== 'promoted');
   const setsBases = bases !== null && bases.targetDraft !== 'promoted';
   const selected = new Set(values.map(({ path }) => plainPath(path)));
+  const source = entriesOf(release);
+  const isEncryptedInSource = ({ path }: ComparedValue): boolean =>
+    sealedTextsIn(source.get(plainPath(path))?.value).length > 0;
   const save = (): SaveDraft => ({
     ...promotedText(pair, release, pending),
     ...(setsBases ? { extends: release.extends } : {}),
-    ...(pending.some(({ isSecret }) => isSecret) ? { secretsFrom: pair.source.env } : {}),
+    ...(pending.some(isEncryptedInSource) ? { secretsFrom: pair.source.env } : {}),
+    ...(options.cleartext === true ? { cleartext: true } : {}),
     seen: draft?.revision ?? '0',
     basedOn: current?.release ?? '0',
   });
@@ -140,7 +146,7 @@ function checkedSource(pair: EnvironmentPair): CurrentDocument {
 function select(
   pair: EnvironmentPair,
   differences: readonly ComparedValue[],
-  { paths, prune = false, secrets = false }: PromotionOptions,
+  { paths, prune = false, secrets = false, cleartext = false }: PromotionOptions,
 ): Pick<PromotionPlan, 'values' | 'skipped'> {
   const named = new Set(paths?.map(plainPath));
   const keys = paths && keysAt(pair, named);
@@ -150,10 +156,11 @@ function select(
   for (const value of differences) {
     const key = plainPath(value.path);
     if (keys?.has(key) === false) continue;
-    // Only the center's own ciphertext can be encrypted again, and cleartext must not replace a secret.
+    // Only the center's own ciphertext can be encrypted again, and cleartext replaces a secret only on request.
     const sealed = sealedTextsIn(source.get(key)?.value);
     const isMovable = sealed.length > 0 && sealed.every((text) => dataKeyIdOf(text) !== undefined);
-    const isHeld = value.isSecret === true && !(secrets && isMovable);
+    const isPlain = sealed.length === 0 && source.has(key);
+    const isHeld = value.isSecret === true && !(secrets && isMovable) && !(cleartext && isPlain);
     if (isHeld && named.has(key)) {
       const problem = `${nameOf(value.path)} holds a secret, which is encrypted for one environment`;
       throw rejected(

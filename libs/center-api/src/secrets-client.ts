@@ -7,6 +7,7 @@ import {
   type PurgeCleartext,
   type PurgedCleartext,
   type RetireAppKeys,
+  type RetireDataKeys,
   type RetiredKeys,
   type RevealedAppKey,
   type RevealedSecret,
@@ -57,6 +58,11 @@ export class SecretsClient {
     return this.post(`${appPath(app)}/keys/rotate`);
   }
 
+  /** Adds a deployed key that the store lacks, such as after a restore. It becomes the newest key. */
+  addAppKey(app: AppName, value: string): Promise<AppKeys> {
+    return this.post(`${appPath(app)}/keys/add`, { value });
+  }
+
   /** Deletes all but the newest app key. */
   retireAppKeys(app: AppName, retire: RetireAppKeys = {}): Promise<RetiredKeys> {
     return this.post(`${appPath(app)}/keys/retire`, retire);
@@ -71,9 +77,9 @@ export class SecretsClient {
     return this.post(`${namespacePath(name)}/keys/rotate`);
   }
 
-  /** Deletes the earlier data keys that no draft or retained release uses. */
-  retireDataKeys(name: NamespaceName): Promise<RetiredKeys> {
-    return this.post(`${namespacePath(name)}/keys/retire`);
+  /** Deletes all but the newest data key. It fails with `conflict` while a draft, release or rollout needs one. */
+  retireDataKeys(name: NamespaceName, retire: RetireDataKeys = {}): Promise<RetiredKeys> {
+    return this.post(`${namespacePath(name)}/keys/retire`, retire);
   }
 
   /** It needs the role `revealer`, and is audited. */

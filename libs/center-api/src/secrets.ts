@@ -51,6 +51,8 @@ export interface AppKeys {
   readonly keys: readonly (KeySummary & { readonly instances: number })[];
   /** The number of running instances. */
   readonly instances: number;
+  /** The keys that running instances report and the store lacks, such as after a restore. Absent when there are none. */
+  readonly missing?: readonly { readonly id: string; readonly instances: number }[];
 }
 
 export interface RevealedAppKey {
@@ -64,8 +66,20 @@ export interface RetireAppKeys {
   readonly force?: boolean;
 }
 
+export interface AddAppKey {
+  /** The value of `CONCLAVE_SECRET_KEY`. */
+  readonly value: string;
+}
+
+export interface RetireDataKeys {
+  /** Delete the earlier releases that need the keys. You cannot roll back to them afterwards. */
+  readonly purgeReleases?: boolean;
+}
+
 export interface RetiredKeys {
   readonly retired: readonly string[];
+  /** The releases that were deleted with the data keys. */
+  readonly purgedReleases?: readonly Int64[];
 }
 
 /** The data keys of a namespace, without key material. */

@@ -184,6 +184,19 @@ describe('a secret that is encrypted from its first write', () => {
     300_000,
   );
 
+  it('stays encrypted when a command forgets --secret, and when an imported file omits it', async () => {
+    await conclave(`config set shop/billing db.password=${second}`);
+    expect(printed.at(-1)).toContain('db.password is a secret, so its value was encrypted');
+    const file = join(folder, 'billing.yaml');
+    writeFileSync(file, `note: ${planted}\nimported: true\n`);
+    await conclave(`config import ${file} --app shop`);
+    expect(printed.at(-1)).toContain('keeps the secrets that the file omits: db.password');
+    expect((await center.secrets.reveal(dev, { path: 'db.password', from: 'draft' })).value).toBe(second);
+    await conclave('config set shop/billing db.password=public --cleartext');
+    expect((await center.namespace(dev)).draft?.content).toContain('password: public');
+    expect(await conclave('config keys add shop', `${appKey}\n`)).toContain(appKey.split(':')[0]);
+  }, 60_000);
+
   it('is absent from files, logs and responses', async () => {
     await center.secrets.set(dev, [{ path: 'db.password', value: second }]);
     const badPath = center.secrets.set(dev, [{ path: 'a.'.repeat(2_000), value: second }]);

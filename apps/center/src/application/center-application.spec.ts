@@ -158,6 +158,7 @@ describe('the HTTP API', () => {
       secrets.reveal(name, { path: '' }),
       secrets.addReader(name, '~reader'),
       secrets.removeReader(name, '~reader'),
+      secrets.addAppKey(name, ''),
       secrets.keyring(),
       secrets.rewrap(),
       ...(['appKeys', 'revealAppKey', 'rotateAppKey', 'retireAppKeys'] as const).map((call) =>

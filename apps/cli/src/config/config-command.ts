@@ -16,6 +16,7 @@ import { compare, compareArguments, promote, promoteArguments } from './promote-
 import { links, linksArguments } from './link-commands.js';
 import { release, rollback } from './release-commands.js';
 import { addRollouts, rolloutArguments } from './rollout-arguments.js';
+import { cleartextFlag } from './cleartext.js';
 import { addSecrets } from './secret-arguments.js';
 import { type ConfigFlags, ConfigSession } from './session.js';
 import { history, instances, watch } from './status-commands.js';
@@ -137,6 +138,7 @@ function addEditing(make: MakeCommand): void {
     .argument('<namespace>', namespaceHelp)
     .argument('[path=value...]', 'values to set; parsed as JSON if valid, otherwise strings')
     .option('--secret <path>', 'encrypt the value from stdin and set it at this path')
+    .option(...cleartextFlag)
     .option('--unset <path...>', 'delete these values, maps or list items')
     .option('--create', 'create the environment, app and namespace if they do not exist')
     .addOption(
@@ -149,7 +151,9 @@ function addEditing(make: MakeCommand): void {
     .argument('<namespace>', namespaceHelp)
     .argument('[base...]', 'app/namespace; later bases take precedence')
     .option('--none', 'remove all bases');
-  make('edit', 'edit the draft in $VISUAL or $EDITOR', edit).argument('<namespace>', namespaceHelp);
+  make('edit', 'edit the draft in $VISUAL or $EDITOR', edit)
+    .argument('<namespace>', namespaceHelp)
+    .option(...cleartextFlag);
   promoteArguments(make('promote', 'copy released values into the draft of another environment', promote));
   importArguments(make('import', 'create drafts from files, or from an Apollo or Nacos export', importFiles));
 }

@@ -20,6 +20,7 @@ import {
 import { editAndSave } from '../editor.js';
 import { UsageError } from '../exit-codes.js';
 import { changedSettingLines, changeLines, counted, settingLines } from './changes.js';
+import { cleartextField, reportEncrypted } from './cleartext.js';
 import { warnOfSet } from './declared-command.js';
 import { valueIn } from './get-command.js';
 import { requireEnv } from './known-names.js';
@@ -30,6 +31,7 @@ import { assignmentOf, namespaceOf } from './words.js';
 interface SetOptions {
   readonly unset?: readonly string[];
   readonly secret?: string;
+  readonly cleartext?: boolean;
   readonly create?: boolean;
   readonly format?: DocumentFormat;
 }
@@ -39,7 +41,7 @@ export async function set(
   session: ConfigSession,
   ref: string,
   words: readonly string[],
-  { unset = [], secret, create = false, format }: SetOptions,
+  { unset = [], secret, cleartext, create = false, format }: SetOptions,
 ): Promise<void> {
   if (words.length + unset.length === 0 && secret === undefined) {
     throw new UsageError('nothing to set; pass path=value or --unset path');
@@ -50,11 +52,16 @@ export async function set(
       '--secret sets one value, from stdin; nothing was changed; set other values separately',
     );
   }
+  if (cleartext === true && secret !== undefined)
+    throw new UsageError(
+      '--secret and --cleartext contradict each other; nothing was changed; pass one of them',
+    );
   const secrets = secret === undefined ? [] : [await readSecret(session.terminal, secret)];
   const name = namespaceOf(ref, session.env);
   const edit = {
     set: Object.fromEntries(words.map(assignmentOf)) as Record<string, ConfigValue>,
     remove: unset,
+    ...cleartextField(cleartext),
   };
   await checkUnset(session, name, unset);
   if (create) {
@@ -118,7 +125,11 @@ export async function extend(
 }
 
 /** `conclave config edit`: opens the whole draft in the user's editor. */
-export async function edit(session: ConfigSession, ref: string): Promise<void> {
+export async function edit(
+  session: ConfigSession,
+  ref: string,
+  { cleartext }: Pick<SetOptions, 'cleartext'> = {},
+): Promise<void> {
   const name = namespaceOf(ref, session.env);
   const { draft, current, format } = await session.center.namespace(name);
   const input = {
@@ -127,7 +138,7 @@ export async function edit(session: ConfigSession, ref: string): Promise<void> {
   };
   const seen = { seen: draft?.revision ?? '0', basedOn: current?.release ?? '0' };
   const saved = await editAndSave(session.terminal, input, (content) =>
-    session.center.saveDraft(name, { content, ...seen }),
+    session.center.saveDraft(name, { content, ...seen, ...cleartextField(cleartext) }),
   );
   if (saved === undefined) session.terminal.tell('nothing was changed');
   else showDraft(session, ref, saved);
@@ -172,6 +183,7 @@ export async function diff(
 }
 
 function showDraft(session: ConfigSession, ref: string, draft: DraftDocument): void {
+  reportEncrypted(session, draft);
   session.show(draft, () => [
     `drafted  ${ref} in '${session.env}': ${counted(draft.changes.length + (draft.settings?.length ?? 0), 'change')} to release`,
     ...changeLines(draft.changes),

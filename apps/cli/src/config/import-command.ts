@@ -15,6 +15,7 @@ import { type Command, Option } from 'commander';
 import { exitCodes, UsageError } from '../exit-codes.js';
 import { tableLines } from '../table.js';
 import { counted } from './changes.js';
+import { cleartextFlag } from './cleartext.js';
 import { openSource } from './import-source.js';
 import { progressLines } from './progress.js';
 import { type ConfigSession } from './session.js';
@@ -22,6 +23,7 @@ import { type ConfigSession } from './session.js';
 interface ImportFlags {
   readonly dryRun?: boolean;
   readonly create?: boolean;
+  readonly cleartext?: boolean;
   readonly keepGoing?: boolean;
   readonly app?: string;
   readonly layout?: Layout;
@@ -34,6 +36,7 @@ export function importArguments(command: Command): void {
     .argument('<source>', 'a folder, a zip archive or a single file')
     .option('--dry-run', 'print the plan and write nothing')
     .option('--create', 'create missing environments, apps and namespaces')
+    .option(...cleartextFlag)
     .option('--keep-going', 'import the valid documents of a folder even if others are rejected')
     .option('--app <app>', 'app of a single file, or of the files at the top of a folder')
     .option('--encoding <name>', 'encoding of files that are not UTF-8, such as gbk or windows-1252')
@@ -79,7 +82,7 @@ export async function importFiles(
 async function readAndPlan(
   { center, env, terminal }: ConfigSession,
   source: string,
-  { app, layout, encoding, forceEncoding, create }: ImportFlags,
+  { app, layout, encoding, forceEncoding, create, cleartext }: ImportFlags,
 ): Promise<{ readonly plan: ImportPlan; readonly isArchive: boolean }> {
   if (app !== undefined && !isImportableName(app))
     throw new UsageError("--app must have 1 to 255 bytes, and be neither '.' nor '..'");
@@ -108,7 +111,12 @@ async function readAndPlan(
   for (const { file, reason } of [...local.skipped, ...read.skipped])
     terminal.tell(`skipped ${file}: ${reason}`);
   const onProgress = progressLines(terminal, 'checked');
-  const { documents, rejected } = await planImport(center, read.documents, { env, create, onProgress });
+  const { documents, rejected } = await planImport(center, read.documents, {
+    env,
+    create,
+    cleartext,
+    onProgress,
+  });
   return { plan: { documents, rejected: [...local.rejected, ...read.rejected, ...rejected] }, isArchive };
 }
 

@@ -1,11 +1,13 @@
 import {
+  type AppKeys,
   type DataKeys,
   type KeyringStatus,
   type RevealedAppKey,
   type RotatedDataKey,
 } from '@conclave/center-api';
-import { exitCodes } from '../exit-codes.js';
+import { exitCodes, UsageError } from '../exit-codes.js';
 import { counted } from './changes.js';
+import { pipedText } from './secret-commands.js';
 import { type ConfigSession } from './session.js';
 import { namespaceOf } from './words.js';
 
@@ -14,12 +16,17 @@ export async function listKeys(session: ConfigSession, owner: string): Promise<v
   const { center, env } = session;
   if (owner.includes('/'))
     return showDataKeys(session, await center.secrets.dataKeys(namespaceOf(owner, env)));
-  const listed = await center.secrets.appKeys({ env, app: owner });
-  const lines = listed.keys.map(
-    ({ id, createdAt, instances }) =>
-      `${id}  ${new Date(createdAt).toISOString()}  on ${instances} of ${counted(listed.instances, 'instance')}`,
-  );
-  session.show(listed, () => (lines.length === 0 ? [`${owner} has no key in '${env}'`] : lines));
+  showAppKeys(session, owner, await center.secrets.appKeys({ env, app: owner }));
+}
+
+/** `conclave config keys add`. It reads stdin, so that the key appears in no command line or shell history. */
+export async function addKey(session: ConfigSession, app: string): Promise<void> {
+  const { center, env, terminal } = session;
+  const value = terminal.isInputTerminal
+    ? await terminal.askSecret('CONCLAVE_SECRET_KEY: ')
+    : await pipedText(terminal);
+  if (value.trim() === '') throw new UsageError('the key is empty; nothing was changed; pipe it into stdin');
+  showAppKeys(session, app, await center.secrets.addAppKey({ env, app }, value));
 }
 
 /** `conclave config keys show` */
@@ -48,15 +55,19 @@ export async function rotateKey(session: ConfigSession, owner: string): Promise<
 export async function retireKeys(
   session: ConfigSession,
   owner: string,
-  { force = false }: { readonly force?: boolean },
+  { force = false, purgeReleases }: { readonly force?: boolean; readonly purgeReleases?: boolean },
 ): Promise<void> {
   const { center, env } = session;
   const outcome = owner.includes('/')
-    ? await center.secrets.retireDataKeys(namespaceOf(owner, env))
+    ? await center.secrets.retireDataKeys(namespaceOf(owner, env), { purgeReleases })
     : await center.secrets.retireAppKeys({ env, app: owner }, { force });
-  const lines = outcome.retired.map((id) => `retired  ${id}`);
+  const { retired, purgedReleases: purged = [] } = outcome;
+  const lines = [
+    ...retired.map((id) => `retired  ${id}`),
+    ...(purged.length === 0 ? [] : [`deleted  ${counted(purged.length, 'release')}: ${purged.join(', ')}`]),
+  ];
   session.show(outcome, () =>
-    lines.length === 0 ? [`nothing to retire: ${owner} has no unused earlier key`] : lines,
+    lines.length === 0 ? [`nothing to retire: ${owner} has no earlier key`] : lines,
   );
 }
 
@@ -102,6 +113,23 @@ function showKeyring(session: ConfigSession, status: KeyringStatus): number {
 
 function printAppKey(session: ConfigSession, key: RevealedAppKey): void {
   session.show(key, () => [key.value]);
+}
+
+function showAppKeys(session: ConfigSession, app: string, listed: AppKeys): void {
+  const { keys, missing = [] } = listed;
+  const use = (instances: number): string => `on ${instances} of ${counted(listed.instances, 'instance')}`;
+  session.show(listed, () => [
+    ...(keys.length === 0 ? [`${app} has no key in '${session.env}'`] : []),
+    ...keys.map(
+      ({ id, createdAt, instances }) => `${id}  ${new Date(createdAt).toISOString()}  ${use(instances)}`,
+    ),
+    ...missing.map(({ id, instances }) => `${id}  ${'not in the store'.padEnd(24)}  ${use(instances)}`),
+  ]);
+  if (missing.length === 0) return;
+  session.terminal.tell(
+    'warning: new instances cannot decrypt secrets with a key that is not in the store; deploy a stored key, or, ' +
+      `if a restore lost the key, pipe it into: conclave config keys add ${app} --env ${session.env}`,
+  );
 }
 
 function showDataKeys(session: ConfigSession, listed: DataKeys): void {

@@ -13,6 +13,7 @@ import {
 } from '@conclave/center-api';
 import { type Command } from 'commander';
 import { changeLines, changedSettingLines, counted, pathName } from './changes.js';
+import { cleartextFlag, reportEncrypted } from './cleartext.js';
 import { type ConfigSession } from './session.js';
 import { namespaceOf } from './words.js';
 
@@ -29,6 +30,7 @@ export function promoteArguments(command: Command): void {
     .requiredOption('--to <env>', 'environment whose draft receives the values')
     .option('--extends', 'promote the list of extended namespaces, and only the values that you name')
     .option('--secrets', 'also promote secrets; needs the role revealer in the source environment')
+    .option(...cleartextFlag)
     .option('--prune', 'also delete values that only the target environment has')
     .option('--overwrite', 'replace conflicting changes in the target draft')
     .option('--dry-run', 'show the changes without saving them');
@@ -56,6 +58,7 @@ interface PromoteOptions {
   readonly to: string;
   readonly extends?: boolean;
   readonly secrets?: boolean;
+  readonly cleartext?: boolean;
   readonly prune?: boolean;
   readonly overwrite?: boolean;
   readonly dryRun?: boolean;
@@ -70,6 +73,7 @@ export async function promote(
     to,
     extends: bases = false,
     secrets = false,
+    cleartext = false,
     prune = false,
     overwrite = false,
     dryRun = false,
@@ -79,12 +83,13 @@ export async function promote(
   const selection = paths.length > 0 || bases ? { paths, extends: bases } : {};
   let plan: PromotionPlan;
   try {
-    plan = planPromotion(pair, { ...selection, secrets, prune, overwrite });
+    plan = planPromotion(pair, { ...selection, secrets, cleartext, prune, overwrite });
   } catch (error) {
     if (!(error instanceof CenterError) || error.field !== 'overwrite') throw error;
     throw new CenterError({ code: error.code, message: `${error.message} with --overwrite` });
   }
   const draft = dryRun ? null : await applyPromotion(session.center, plan);
+  if (draft !== null) reportEncrypted(session, draft);
   const { save, ...result } = maskedComparison(plan, pair);
   const verb = save === null ? 'unchanged' : dryRun ? 'would promote' : 'promoted';
   const lines = differenceLines(result, session.env, to, 'overwrites a change in');

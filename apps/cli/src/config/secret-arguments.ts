@@ -1,5 +1,6 @@
 import { type Command, Option } from 'commander';
 import {
+  addKey,
   addReader,
   exportKeys,
   keyringStatus,
@@ -75,9 +76,16 @@ function addKeys(group: Command, make: Make): void {
   );
   make('list', 'list key IDs and who uses them', listKeys, group).argument(...owner);
   make('rotate', 'add a key; earlier keys keep working', rotateKey, group).argument(...owner);
-  make('retire', 'delete earlier keys that are no longer used', retireKeys, group)
+  make(
+    'add',
+    'add a deployed app key that the store lacks; reads the key from stdin',
+    addKey,
+    group,
+  ).argument('<app>', 'app name');
+  make('retire', 'delete all but the newest key; fails while an earlier one is needed', retireKeys, group)
     .argument(...owner)
-    .option('--force', 'retire app keys although running instances use them');
+    .option('--force', 'retire app keys although running instances use them')
+    .option('--purge-releases', 'delete the earlier releases that need the data keys');
   make(
     'export',
     'print data keys for the secretKeys option of older SDKs; this is audited',

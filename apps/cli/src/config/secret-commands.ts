@@ -23,7 +23,7 @@ export async function readSecret(terminal: InteractiveTerminal, path: string): P
   return { path, value };
 }
 
-async function pipedText(terminal: InteractiveTerminal): Promise<string> {
+export async function pipedText(terminal: InteractiveTerminal): Promise<string> {
   try {
     return decodeText(await terminal.readInput()).replace(/^\uFEFF/, '');
   } catch (error) {

@@ -64,6 +64,7 @@ const groupOf: Readonly<Record<AuditAction, (typeof groups)[number]>> = {
   'cleartext-purged': 'secrets',
   'app-key-revealed': 'secrets',
   'data-keys-exported': 'secrets',
+  'app-key-added': 'secrets',
   'key-rotated': 'secrets',
   'keys-retired': 'secrets',
   'key-reader-added': 'secrets',

@@ -18,6 +18,7 @@ import { useMemo, useState } from 'react';
 import { center, queries, read } from '../center.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { WriteButton } from '../parts/write-button.js';
+import { EncryptedNotice } from '../secrets/encrypted-notice.js';
 import { useTexts } from '../texts/texts.js';
 import { DifferenceTable, extendsId, isPromotable, type Row, rowsOf } from './difference-table.js';
 
@@ -177,6 +178,7 @@ function Promote({ pair, rows, obstacle, onSaved }: PromoteProps) {
   const isReady = obstacle === undefined && rows.length > 0 && (conflicts.length === 0 || overwrite);
   return (
     <>
+      <EncryptedNotice paths={promoting.data?.encrypted} />
       <div className="row promote">
         <WriteButton
           className={isReady ? 'button primary' : 'button'}

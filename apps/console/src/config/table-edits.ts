@@ -15,6 +15,10 @@ export interface TableEdits {
   readonly isWaiting: boolean;
   /** The reason why the last edit was refused. */
   readonly refusal: Error | null;
+  /** The paths that the last edit encrypted, because they replace secrets. */
+  readonly encrypted: readonly string[] | undefined;
+  /** Repeats the last edit without encryption. */
+  readonly storeCleartext: () => void;
   /** Entered values that are not in the draft yet. */
   readonly typed: ReadonlyMap<string, ConfigValue>;
 }
@@ -42,6 +46,8 @@ export function useTableEdits(name: NamespaceName): TableEdits {
     isSaving: waiting.length > 0,
     isWaiting: waiting.some(({ failures }) => failures > 0),
     refusal: editing.error,
+    encrypted: editing.data?.encrypted,
+    storeCleartext: () => editing.mutate({ set: editing.variables?.set, cleartext: true }),
     typed: new Map(waiting.flatMap(({ edit }) => Object.entries(edit.set ?? {}))),
   };
 }

@@ -13,6 +13,7 @@ import { KeyWarnings } from '../declared/key-warnings.js';
 import { useEditorKeys } from '../declared/use-editor-keys.js';
 import { Failure } from '../parts/failure.js';
 import { useDenial } from '../parts/write-button.js';
+import { EncryptedNotice } from '../secrets/encrypted-notice.js';
 import { useTexts } from '../texts/texts.js';
 import { editorFor } from './editor.js';
 import { isTriedAgain, NotSaved } from './not-saved.js';
@@ -30,6 +31,12 @@ interface Seen {
   readonly basedOn: string;
   readonly content: string;
   readonly format: DocumentFormat;
+}
+
+/** The values that the last save encrypted. The editor keeps their cleartext, because the user may still be typing. */
+interface Encrypted {
+  readonly paths: readonly string[] | undefined;
+  readonly storeCleartext: () => void;
 }
 
 function seenIn({ draft, current, format }: NamespaceState): Seen {
@@ -60,11 +67,16 @@ export default function TextView({
   const keys = useEditorKeys(state);
   const [error, setError] = useState<unknown>();
   const [both, setBoth] = useState<readonly string[]>([]);
+  const [encrypted, setEncrypted] = useState<Encrypted>();
   useEffect(() => {
     latest.current = state;
   }, [state]);
   useEffect(() => {
-    const saving = new DraftSaving(name, seenIn(latest.current), { failed: setError, mergedBoth: setBoth });
+    const saving = new DraftSaving(name, seenIn(latest.current), {
+      failed: setError,
+      mergedBoth: setBoth,
+      encrypted: setEncrypted,
+    });
     const view = new EditorView({
       doc: saving.text,
       parent: place.current!,
@@ -95,6 +107,7 @@ export default function TextView({
           {say('draftMoved', { paths: both.join(say('listSeparator')) })}
         </div>
       )}
+      <EncryptedNotice paths={encrypted?.paths} storeCleartext={encrypted?.storeCleartext} />
       <div ref={place} />
       <KeyWarnings warnings={keys.warnings} />
       <p className="small faint" style={{ marginTop: 10 }}>
@@ -112,6 +125,8 @@ class DraftSaving {
   private savedAt = 0;
   private isSaving = false;
   private isLeft = false;
+  /** The user has asked to store the next save without encryption. */
+  private wantsCleartext = false;
 
   constructor(
     private readonly name: NamespaceName,
@@ -119,6 +134,7 @@ class DraftSaving {
     private readonly told: {
       readonly failed: (error: unknown) => void;
       readonly mergedBoth: (paths: readonly string[]) => void;
+      readonly encrypted: (encrypted: Encrypted) => void;
     },
   ) {
     this.text = seen.content;
@@ -131,7 +147,7 @@ class DraftSaving {
   };
 
   private get isDone(): boolean {
-    return this.text === this.seen.content;
+    return this.text === this.seen.content && !this.wantsCleartext;
   }
 
   typed(text: string): void {
@@ -157,10 +173,12 @@ class DraftSaving {
     if (this.isSaving || this.isDone) return;
     this.isSaving = true;
     const content = this.text;
+    const cleartext = this.wantsCleartext ? { cleartext: true } : {};
+    this.wantsCleartext = false;
     let problem: unknown;
     try {
       const { revision: seen, basedOn } = this.seen;
-      this.saved(await center().saveDraft(this.name, { content, seen, basedOn }), content);
+      this.saved(await center().saveDraft(this.name, { content, seen, basedOn, ...cleartext }), content);
     } catch (error) {
       const isConflict = error instanceof CenterError && error.code === 'conflict';
       problem = isConflict ? await this.merge().catch((reason: unknown) => reason) : error;
@@ -173,10 +191,16 @@ class DraftSaving {
     this.endIfDone();
   }
 
-  private saved({ revision, format }: DraftDocument, content: string): void {
+  private saved({ revision, format, encrypted }: DraftDocument, content: string): void {
     this.seen = { ...this.seen, revision, format, content };
     this.savedAt = Date.now();
+    this.told.encrypted({ paths: encrypted, storeCleartext: () => this.storeCleartext() });
     void queries.invalidateQueries({ queryKey: ['config'] });
+  }
+
+  private storeCleartext(): void {
+    this.wantsCleartext = true;
+    void this.save();
   }
 
   private async merge(): Promise<void> {

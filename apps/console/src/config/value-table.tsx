@@ -15,6 +15,7 @@ import { useKeyChecker } from '../declared/use-declared.js';
 import { Failure } from '../parts/failure.js';
 import { textOf } from '../parts/values.js';
 import { type Needs, WriteButton } from '../parts/write-button.js';
+import { EncryptedNotice } from '../secrets/encrypted-notice.js';
 import { AddSecret } from '../secrets/secret-actions.js';
 import { useViolationsAt } from '../preflight/use-preflight.js';
 import { useTexts } from '../texts/texts.js';
@@ -46,7 +47,7 @@ export function ValueTable({
   const needs: Needs = { role: 'editor', scope: name };
   const rows = useRows(state, effective);
   const checker = useKeyChecker(state);
-  const { edit, typed, isSaving, isWaiting, refusal } = useTableEdits(name);
+  const { edit, typed, isSaving, isWaiting, refusal, encrypted, storeCleartext } = useTableEdits(name);
   const violationsAt = useViolationsAt(name.env, state);
   const shown = rows.filter(
     (row) => (!isChangedOnly || row.change !== undefined) && isMatch(row, filter.toLowerCase()),
@@ -62,6 +63,7 @@ export function ValueTable({
         open={state.format === 'text' ? undefined : setOpened}
       />
       <Failure error={refusal} />
+      <EncryptedNotice paths={encrypted} storeCleartext={storeCleartext} />
       {hidden.length > 0 && (
         <div className="notice">{say('hiddenBases', { names: hidden.join(say('listSeparator')) })}</div>
       )}

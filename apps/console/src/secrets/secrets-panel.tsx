@@ -1,11 +1,12 @@
 import './secrets.css';
-import { type NamespaceName, type RetiredKeys } from '@conclave/center-api';
+import { CenterError, type NamespaceName, type RetiredKeys } from '@conclave/center-api';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { center, queries } from '../center.js';
 import { Failure } from '../parts/failure.js';
 import { When } from '../parts/when.js';
 import { type Needs, WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
+import { MissingAppKeys } from './missing-app-keys.js';
 import { RevealedDialog } from './secret-dialog.js';
 
 interface Named {
@@ -32,6 +33,8 @@ interface KeyAction {
   readonly label: string;
   readonly needs: Needs;
   readonly isDisabled?: boolean;
+  /** Offers the action only after an error that it resolves. */
+  readonly resolves?: (error: Error | null) => boolean;
   /** A string is key material to show. */
   readonly run: () => Promise<string | RetiredKeys | undefined>;
 }
@@ -47,17 +50,19 @@ function KeyActions({ title, actions }: { readonly title: string; readonly actio
     <>
       <Failure error={error} />
       <div className="row secret-buttons">
-        {actions.map((action) => (
-          <WriteButton
-            key={action.label}
-            className="button"
-            needs={action.needs}
-            disabled={isPending || action.isDisabled}
-            onClick={() => mutate(action)}
-          >
-            {action.label}
-          </WriteButton>
-        ))}
+        {actions
+          .filter(({ resolves }) => resolves?.(error) ?? true)
+          .map((action) => (
+            <WriteButton
+              key={action.label}
+              className="button"
+              needs={action.needs}
+              disabled={isPending || action.isDisabled}
+              onClick={() => mutate(action)}
+            >
+              {action.label}
+            </WriteButton>
+          ))}
         {typeof data === 'object' && (
           <span role="status">{say('keysRetired', { number: data.retired.length })}</span>
         )}
@@ -106,6 +111,7 @@ function AppKey({ name: { env, app } }: Named) {
           <span className="mono">{id}</span> · <When at={createdAt} /> · {say('appKeyUse', { has, all })}
         </p>
       ))}
+      {data !== undefined && <MissingAppKeys owner={owner} listed={data} />}
       <KeyActions title="CONCLAVE_SECRET_KEY" actions={actions} />
     </div>
   );
@@ -130,6 +136,12 @@ function DataKey({ name }: Named) {
       needs: admin,
       isDisabled: keys.length < 2,
       run: () => secrets.retireDataKeys(name),
+    },
+    {
+      label: say('dataKeyPurge'),
+      needs: admin,
+      resolves: (error) => error instanceof CenterError && error.field === 'purgeReleases',
+      run: () => secrets.retireDataKeys(name, { purgeReleases: true }),
     },
     {
       label: say('dataKeyExport'),

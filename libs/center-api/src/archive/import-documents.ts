@@ -18,6 +18,8 @@ export interface ImportOptions {
   readonly dryRun?: boolean;
   /** Creates missing environments, apps and namespaces. */
   readonly create?: boolean;
+  /** Stores plain values as they are. By default, one that replaces a secret is encrypted. */
+  readonly cleartext?: boolean;
   /** Called after each document with the number of finished ones. */
   readonly onDone?: (done: number) => void;
 }
@@ -67,9 +69,9 @@ export async function writeImport(
 export async function importDocuments(
   center: CenterClient,
   documents: readonly ArchivedDocument[],
-  { env, dryRun = false, create = false, onDone }: ImportOptions,
+  { env, dryRun = false, create = false, cleartext, onDone }: ImportOptions,
 ): Promise<readonly ImportedDocument[]> {
-  const plan = await planImport(center, documents, { env, create: create || dryRun });
+  const plan = await planImport(center, documents, { env, create: create || dryRun, cleartext });
   checkAccepted(plan);
   let done = 0;
   const report = (): void => onDone?.((done += 1));
@@ -78,8 +80,15 @@ export async function importDocuments(
   return plan.documents.map(outcomeOf);
 }
 
-export function outcomeOf({ env, app, namespace, file, outcome }: PlannedDocument): ImportedDocument {
-  return { env, app, namespace, file, outcome };
+export function outcomeOf({
+  env,
+  app,
+  namespace,
+  file,
+  outcome,
+  keptSecrets,
+}: PlannedDocument): ImportedDocument {
+  return { env, app, namespace, file, outcome, ...(keptSecrets === undefined ? {} : { keptSecrets }) };
 }
 
 function checkAccepted({ rejected: [first] }: ImportPlan): void {
@@ -94,7 +103,14 @@ function createNames(names: ExistingNames, document: PlannedDocument): Promise<v
 }
 
 async function saveDraft(center: CenterClient, document: PlannedDocument): Promise<void> {
-  const { content, format, extends: bases, seen, basedOn } = document;
+  const { content, format, extends: bases, seen, basedOn, cleartext } = document;
   const extended = bases === undefined ? {} : { extends: bases };
-  await center.saveDraft(document, { content, format, ...extended, seen, basedOn });
+  await center.saveDraft(document, {
+    content,
+    format,
+    ...extended,
+    seen,
+    basedOn,
+    ...(cleartext && { cleartext }),
+  });
 }

@@ -1,10 +1,12 @@
 import {
   byteLength,
+  type DocumentText,
   draftBytesMax,
   familyOf,
   isImportableName,
   parseRef,
   refText,
+  valuesToEncrypt,
 } from '@conclave/config-model';
 import { allows, type Grant } from '../access.js';
 import { type NamespaceSummary } from '../catalogue.js';
@@ -14,6 +16,7 @@ import { type NamespaceName, type NamespaceState } from '../namespace.js';
 import { type ArchivedDocument, DocumentRejection, type ListedFile } from './archived-document.js';
 import { type ConvertedDocument, convertDocument } from './convert-document.js';
 import { ExistingNames } from './existing-names.js';
+import { withOmittedSecrets } from './omitted-secrets.js';
 import { checkRole } from './permissions.js';
 
 export interface PlanOptions {
@@ -21,6 +24,8 @@ export interface PlanOptions {
   readonly env: string;
   /** Allows missing environments, apps and namespaces to be created. */
   readonly create?: boolean | undefined;
+  /** Stores plain values as they are. By default, one that replaces a secret is encrypted. */
+  readonly cleartext?: boolean | undefined;
   readonly onProgress?: (done: number, total: number) => void;
 }
 
@@ -32,6 +37,8 @@ export interface ImportedDocument extends NamespaceName {
    * this content.
    */
   readonly outcome: 'new' | 'changed' | 'same';
+  /** The paths of the secrets that the file omits, and that the import keeps. */
+  readonly keptSecrets?: readonly string[];
 }
 
 /** A document in the form in which it will be saved. */
@@ -42,6 +49,8 @@ export interface PlannedDocument extends Omit<ArchivedDocument, 'env'>, Imported
   readonly basedOn: string;
   /** The bases that the current release does not extend yet. Existing links stay valid. */
   readonly newBases?: readonly string[];
+  /** Present when plain values replace secrets without being encrypted. */
+  readonly cleartext?: true;
 }
 
 export interface RejectedDocument extends ListedFile {
@@ -61,6 +70,7 @@ interface Planning {
   readonly names: ExistingNames;
   readonly grants: readonly Grant[];
   readonly create: boolean;
+  readonly cleartext: boolean;
 }
 
 const descriptionMax = 1_000;
@@ -76,7 +86,13 @@ export async function planImport(
   options: PlanOptions,
 ): Promise<ImportPlan> {
   const [names, { grants }] = await Promise.all([ExistingNames.read(center), center.session()]);
-  const planning = { center, names, grants, create: options.create ?? false };
+  const planning = {
+    center,
+    names,
+    grants,
+    create: options.create ?? false,
+    cleartext: options.cleartext ?? false,
+  };
   const located = documents.map((document): Located => {
     const env = document.env ?? options.env;
     return { ...document, env: document.exported === undefined ? names.envNamed(env) : env };
@@ -148,18 +164,48 @@ async function planDocument(planning: Planning, given: Located): Promise<Planned
   // A release that an earlier version accepted is left as it is.
   if (state?.draft === null && matches(document)) return { ...document, ...seen, notices, outcome: 'same' };
   const converted = convertDocument(document, document.exported !== undefined);
-  const { format, content } = converted;
-  if (matches(converted)) return { ...document, ...seen, format, content, notices, outcome: 'same' };
+  if (converted.format === 'text' && !matches(converted)) checkText(converted, document, summary, state);
+  const { notices: secretNotices, ...text } = withSecrets(converted, state, planning.cleartext);
+  const { format, content } = text;
+  notices.push(...secretNotices);
+  if (matches(text)) return { ...document, ...seen, ...text, notices, outcome: 'same' };
   checkEditor(grants, document);
   checkStoredSize(content, document.extends ?? there?.extends ?? []);
-  if (format === 'text') checkText(converted, document, summary, state);
   if (state === undefined) checkCreation(planning, document, summary);
-  const saved = { ...document, format, content, ...(format === 'text' ? { extends: [] } : {}) };
+  const saved = { ...document, ...text, ...(format === 'text' ? { extends: [] } : {}) };
   const newBases = (document.extends ?? []).filter((base) => state?.current?.extends.includes(base) !== true);
-  notices.push(...converted.notices, ...changeNotices(converted, state));
+  notices.push(...converted.notices, ...changeNotices({ ...converted, content }, state));
   notices.push(...baseNotices(saved, there?.extends ?? []));
   const outcome = there === undefined ? 'new' : 'changed';
   return withShortDescriptions({ ...saved, ...seen, notices, newBases, outcome });
+}
+
+/** The text to save, with the secrets that the file omits, and notices about each secret that it affects. */
+function withSecrets(
+  file: DocumentText,
+  state: NamespaceState | undefined,
+  cleartext: boolean,
+): Pick<PlannedDocument, 'format' | 'content' | 'keptSecrets' | 'cleartext' | 'notices'> {
+  const current = state?.current ?? undefined;
+  const before = state?.draft?.problem === undefined ? (state?.draft ?? current) : current;
+  const { content, kept, removed } = withOmittedSecrets(file, before);
+  const text = { format: file.format, content };
+  const replaced = [...valuesToEncrypt(text, before, current).keys()];
+  const notice = (what: string, paths: readonly string[]): readonly string[] =>
+    paths.length === 0 ? [] : [`${what}: ${paths.map((path) => path || 'the whole text').join(', ')}`];
+  return {
+    ...text,
+    ...(kept.length === 0 ? {} : { keptSecrets: kept }),
+    ...(cleartext ? { cleartext } : {}),
+    notices: [
+      ...notice('keeps the secrets that the file omits', kept),
+      ...notice('removes list items with their secrets', removed),
+      ...notice(
+        cleartext ? 'replaces secrets with cleartext' : 'encrypts the values that replace secrets',
+        replaced,
+      ),
+    ],
+  };
 }
 
 function checkEditor(grants: readonly Grant[], document: Located): void {

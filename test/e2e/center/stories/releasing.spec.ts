@@ -293,6 +293,26 @@ describe.skipIf(browserPath === undefined)('releasing in the console', () => {
     await click('Purge these releases');
     await ui.text('The releases were purged.').waitFor();
 
+    const lost = `ak-0123456789abcdef:${'A'.repeat(43)}`;
+    const deployment = await fixture.deploy('dev', 'bank');
+    fixture
+      .instance(deployment, { ...options, config: { appKey: lost, instanceId: 'restored' } })
+      .config.document$('billing')
+      .subscribe();
+    await expect.poll(async () => (await team.admin.secrets.appKeys(name)).missing).toHaveLength(1);
+    await page.reload();
+    await ui.text('but not in the store').waitFor();
+    await click('Add app key');
+    await page.getByLabel('CONCLAVE_SECRET_KEY').fill(lost);
+    await ui.dialog.getByRole('button', { name: 'Add app key' }).click();
+    await ui.text('but not in the store').waitFor({ state: 'detached' });
+
+    await ui.open('/dev/bank/billing?view=text');
+    await page.locator('.cm-content').fill('db:\n  password: typed\n');
+    await ui.text('so they were encrypted: db.password').waitFor();
+    await click('Store as cleartext');
+    await expect.poll(async () => (await team.viewer.namespace(name)).draft?.content).toContain('typed');
+
     await ui.open('/dev/bank/billing?view=compare');
     await page.getByLabel('db.password').check();
     await click('Promote 1 change to prod draft');

@@ -1,8 +1,11 @@
 import { type EditDraft, type Int64, type SaveDraft } from '@conclave/center-api';
 import { type ConfigValue, type DocumentFormat, documentFormats } from '@conclave/config-model';
 import { ApiProperty, ApiPropertyOptional } from '@nestjs/swagger';
-import { IsArray, IsIn, IsObject, IsOptional, IsString } from 'class-validator';
+import { IsArray, IsBoolean, IsIn, IsObject, IsOptional, IsString } from 'class-validator';
 import { IsInt64, IsOptionalInt64 } from '../../platform/dto/int64.js';
+
+const cleartextDescription =
+  'Store plain values as they are. By default, one that replaces a secret is encrypted.';
 
 export class SaveDraftDto implements SaveDraft {
   @ApiProperty({ description: 'The whole document.', example: 'retry:\n  max: 5\n' })
@@ -32,6 +35,11 @@ export class SaveDraftDto implements SaveDraft {
   @IsOptional()
   @IsString()
   readonly secretsFrom?: string;
+
+  @ApiPropertyOptional({ description: cleartextDescription })
+  @IsOptional()
+  @IsBoolean()
+  readonly cleartext?: boolean;
 }
 
 export class EditDraftDto implements EditDraft {
@@ -45,6 +53,11 @@ export class EditDraftDto implements EditDraft {
   @IsArray()
   @IsString({ each: true })
   readonly remove?: readonly string[];
+
+  @ApiPropertyOptional({ description: cleartextDescription })
+  @IsOptional()
+  @IsBoolean()
+  readonly cleartext?: boolean;
 }
 
 export class EffectiveQuery {

@@ -55,6 +55,7 @@ import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { checkBaseCount, checkLimits, checkSize } from './draft-limits.js';
 import { effectiveDraft, type EffectiveDraft } from './effective-draft.js';
+import { encryptReplacedSecrets, withEncryptedPaths } from './replaced-secrets.js';
 
 export type TextChange = (before: DocumentText, stored: StoredNamespace) => string | Promise<string>;
 
@@ -143,9 +144,9 @@ export class DraftService {
     checkBaseCount(save.extends, stored.current?.row.extends);
     if ((stored.draft?.revision ?? 0n).toString() !== save.seen) throw draftMoved(id);
     const before = (await effectiveDraft(this.client, stored)) ?? inForceText(stored);
-    const { format = before.format, secretsFrom: env } = save;
+    const { format = before.format, secretsFrom: env, cleartext } = save;
     checkLimits(format, save.content);
-    const content =
+    const copied =
       env === undefined
         ? save.content
         : await this.secrets.copied(principal, { ...id, env }, stored, { format, content: save.content });
@@ -155,13 +156,20 @@ export class DraftService {
       this.client,
       below.filter((base) => !includesRef(before.extends, base)),
     );
+    const next = { format, content: copied };
+    const { content, encrypted } = await encryptReplacedSecrets(this.secrets, {
+      stored,
+      before,
+      next,
+      cleartext,
+    });
     const basedOn = save.basedOn === undefined ? {} : { basedOn: BigInt(save.basedOn) };
     const written = await this.write(
       stored,
       { format, content, extends: below, ...basedOn },
       principal.actor,
     );
-    if (written !== undefined) return written;
+    if (written !== undefined) return withEncryptedPaths(written, encrypted);
     await checkNotDeleted(this.client, [id]);
     throw draftMoved(id);
   }
@@ -173,8 +181,16 @@ export class DraftService {
   async edit(principal: Principal, id: NamespaceId, edit: EditDraft): Promise<DraftDocument> {
     principal.check('editor', [id]);
     const edits = editsOf(edit);
-    const change: TextChange = (before) => editDocument(before.format, before.content, edits);
-    return this.rewrite(principal, id, change, [...edits.keys()]);
+    const request = { setPaths: [...edits.keys()], cleartext: edit.cleartext };
+    let encrypted: readonly string[] = [];
+    const change: TextChange = async (before, stored) => {
+      const next = { format: before.format, content: editDocument(before.format, before.content, edits) };
+      const text = await encryptReplacedSecrets(this.secrets, { ...request, stored, before, next });
+      encrypted = text.encrypted;
+      return text.content;
+    };
+    const draft = await this.rewrite(principal, id, change, request.setPaths);
+    return withEncryptedPaths(draft, encrypted);
   }
 
   /**

@@ -4,7 +4,7 @@ import { ApiTags } from '@nestjs/swagger';
 import { Author, Caller } from '../../platform/access/decorators.js';
 import { Principal } from '../../platform/access/principal.js';
 import { AppKeyService } from './app-key.service.js';
-import { RetireAppKeysDto } from './secret.dto.js';
+import { AddAppKeyDto, RetireAppKeysDto } from './secret.dto.js';
 
 /** The keys of an app in one environment. */
 @ApiTags('secrets')
@@ -39,6 +39,17 @@ export class AppKeyController {
     @Param('app') app: string,
   ): Promise<RevealedAppKey> {
     return this.keys.rotate(principal, { env, app });
+  }
+
+  @Post('add')
+  @HttpCode(200)
+  addAppKey(
+    @Author() principal: Principal,
+    @Param('env') env: string,
+    @Param('app') app: string,
+    @Body() key: AddAppKeyDto,
+  ): Promise<AppKeys> {
+    return this.keys.add(principal, { env, app }, key);
   }
 
   @Post('retire')

@@ -1,11 +1,13 @@
 import { Buffer } from 'node:buffer';
 import {
+  type AddAppKey,
   type AppKeys,
   CenterError,
   type RetireAppKeys,
   type RetiredKeys,
   type RevealedAppKey,
 } from '@conclave/center-api';
+import { type NamedKey } from '@conclave/client';
 import { type AppId } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { Catalogue } from '../../catalogue/catalogue.js';
@@ -15,6 +17,10 @@ import { type Principal } from '../../platform/access/principal.js';
 import { audited } from '../../platform/audit-log/audit-entry.js';
 import { LiveRows, ofKind } from '../../platform/store/live-rows.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
+
+const appKeyId = /^ak-[0-9a-f]{16}$/;
+/** Instances write their own reports, so the list of their keys needs a limit. */
+const missingMax = 20;
 
 /** The keys that instances get as `CONCLAVE_SECRET_KEY`. One decrypts all of its app's namespaces. */
 @Injectable()
@@ -36,7 +42,29 @@ export class AppKeyService {
       createdAt,
       instances: reported.filter((ids) => ids.includes(id)).length,
     }));
-    return { keys, instances: reported.length };
+    const missing = missingKeys(
+      reported,
+      keys.map(({ id }) => id),
+    );
+    return { keys, instances: reported.length, ...(missing.length === 0 ? {} : { missing }) };
+  }
+
+  /** Adds a deployed key that the store lacks. Repeating it completes an interrupted attempt. */
+  async add(principal: Principal, owner: AppId, { value }: AddAppKey): Promise<AppKeys> {
+    principal.check('admin', [{ ...owner, namespace: '*' }]);
+    await this.require(principal, owner);
+    const key = parseAppKey(value);
+    const operations = [audited(principal.actor, { action: 'app-key-added', ...owner, subject: key.id })];
+    await this.writer.retry('the keys', async () => {
+      const stored = await this.keys.read(owner);
+      const present = (await this.keys.unwrap(stored)).find(({ id }) => id === key.id);
+      if (present === undefined) return this.keys.change(stored, { addsKey: key, operations });
+      if (Buffer.from(present.bytes).equals(key.bytes)) return stored;
+      const message = `${owner.app} has a different key with the ID ${key.id}; nothing was changed; check the value, or rotate and retire the stored key first`;
+      throw new CenterError({ code: 'conflict', message, field: 'value' });
+    });
+    await this.copies.rewrap(owner);
+    return this.list(principal, owner);
   }
 
   async reveal(principal: Principal, owner: AppId): Promise<RevealedAppKey> {
@@ -98,4 +126,27 @@ export class AppKeyService {
     await this.catalogue.require({ kind: 'env', env }, principal);
     await this.catalogue.require({ kind: 'app', app }, principal);
   }
+}
+
+/** The most widely used first. */
+function missingKeys(
+  reported: readonly (readonly string[])[],
+  stored: readonly string[],
+): NonNullable<AppKeys['missing']> {
+  const counts = new Map<string, number>();
+  for (const id of reported.flatMap((ids) => [...new Set(ids)]))
+    if (appKeyId.test(id) && !stored.includes(id)) counts.set(id, (counts.get(id) ?? 0) + 1);
+  return [...counts]
+    .map(([id, instances]) => ({ id, instances }))
+    .sort((a, b) => b.instances - a.instances)
+    .slice(0, missingMax);
+}
+
+/** The error must not contain the text, which may be most of a key. */
+function parseAppKey(value: string): NamedKey {
+  const [, id = '', key = ''] = /^([^:]+):([\w-]{43})$/.exec(value.trim()) ?? [];
+  if (appKeyId.test(id)) return { id, bytes: Buffer.from(key, 'base64url') };
+  const message =
+    'the value is not an app key; nothing was changed; use one key from CONCLAVE_SECRET_KEY, in the form ak-ID:KEY and without quotes';
+  throw new CenterError({ code: 'invalid', message, field: 'value' });
 }

@@ -4,13 +4,13 @@ import {
   type RetiredKeys,
   type RotatedDataKey,
 } from '@conclave/center-api';
-import { Controller, Delete, Get, HttpCode, Param, Post, Put } from '@nestjs/common';
+import { Body, Controller, Delete, Get, HttpCode, Param, Post, Put } from '@nestjs/common';
 import { ApiTags } from '@nestjs/swagger';
 import { Author, Caller } from '../../platform/access/decorators.js';
 import { Principal } from '../../platform/access/principal.js';
 import { NamespaceParams } from '../../platform/dto/namespace-params.js';
 import { DataKeyService } from './data-key.service.js';
-import { ReaderParams } from './secret.dto.js';
+import { ReaderParams, RetireDataKeysDto } from './secret.dto.js';
 
 /** The data keys of a namespace. */
 @ApiTags('secrets')
@@ -49,8 +49,9 @@ export class DataKeyController {
   retireDataKeys(
     @Author() principal: Principal,
     @Param() { env, app, namespace }: NamespaceParams,
+    @Body() retire: RetireDataKeysDto,
   ): Promise<RetiredKeys> {
-    return this.keys.retire(principal, { env, app, namespace });
+    return this.keys.retire(principal, { env, app, namespace }, retire);
   }
 
   @Put('readers/:reader')

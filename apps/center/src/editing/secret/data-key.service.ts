@@ -3,33 +3,26 @@ import {
   CenterError,
   type DataKeys,
   type ExportedDataKeys,
+  type RetireDataKeys,
   type RetiredKeys,
   type RotatedDataKey,
 } from '@conclave/center-api';
-import { compare } from '@conclave/client';
-import {
-  dataKeyIdsIn,
-  draftKey,
-  type NamespaceId,
-  namespacePrefix,
-  refText,
-  secretsOf,
-} from '@conclave/config-model';
+import { op } from '@conclave/client';
+import { type NamespaceId, refText, releaseKey, secretsOf } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { Catalogue } from '../../catalogue/catalogue.js';
 import { currentText, DocumentSecrets } from '../../pipeline/keys/document-secrets.js';
-import { KeyCopies } from '../../pipeline/keys/key-copies.js';
+import { chunksOf, KeyCopies } from '../../pipeline/keys/key-copies.js';
 import { KeyReaders } from '../../pipeline/keys/key-readers.js';
 import { KeyStore, type StoredKeys } from '../../pipeline/keys/key-store.js';
 import { type Principal } from '../../platform/access/principal.js';
 import { audited } from '../../platform/audit-log/audit-entry.js';
-import { frozenPrefixOf } from '../../platform/namespace/frozen-keys.js';
 import { isSharedWith } from '../../platform/namespace/sharing.js';
-import { readNamespace, releasesPrefix } from '../../platform/namespace/stored-namespace.js';
+import { readNamespace } from '../../platform/namespace/stored-namespace.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { DraftService, problemOf } from '../draft/draft.service.js';
-import { entriesUnder } from './entries-under.js';
+import { keysNeededError, usageOf } from './key-usage.js';
 
 /** The keys that encrypt a namespace's values, and the apps that receive them. */
 @Injectable()
@@ -71,32 +64,36 @@ export class DataKeyService {
     return this.reencrypt(principal, id);
   }
 
-  async retire(principal: Principal, id: NamespaceId): Promise<RetiredKeys> {
+  /** Deletes all but the newest key. @throws CenterError (rejects) `conflict` while one of them is needed. */
+  async retire(
+    principal: Principal,
+    id: NamespaceId,
+    { purgeReleases }: RetireDataKeys = {},
+  ): Promise<RetiredKeys> {
     principal.check('admin', [id]);
     return this.writer.retry('the keys', async () => {
       const stored = await this.existing(principal, id);
-      const draft = await this.client.kv.get(draftKey(id));
-      const config = await this.client.kv.range(namespacePrefix(id), { prefix: true });
-      const used = new Set([draft, ...config.entries].flatMap((entry) => dataKeyIdsIn(entry?.text ?? '')));
-      // An aborted rollout's content is in neither the gray releases nor the draft until it has been restored.
-      for (const prefix of [releasesPrefix(id), frozenPrefixOf(id.env)]) {
-        for await (const { text } of entriesUnder(this.client, prefix))
-          for (const keyId of dataKeyIdsIn(text)) used.add(keyId);
-      }
-      const keys = stored.keys.filter((key) => used.has(key.id) || key === stored.keys.at(-1));
-      const retired = stored.keys.filter((key) => !keys.includes(key)).map((key) => key.id);
+      const retired = stored.keys.slice(0, -1).map((key) => key.id);
       if (retired.length === 0) return { retired };
-      const event = { action: 'keys-retired', ...id, detail: retired.join(', ') } as const;
+      const usage = await usageOf(this.client, id, retired);
+      const { holders, releases, conditions } = usage;
+      if (holders.size > 0 || (releases.length > 0 && purgeReleases !== true))
+        throw keysNeededError(id, usage);
+      const purged = releases.length === 0 ? '' : `; deleted releases: ${releases.join(', ')}`;
+      const event = { action: 'keys-retired', ...id, detail: retired.join(', ') + purged } as const;
+      // The default retention fits into the transaction that retires the keys.
+      const [last = [], ...others] = chunksOf(releases.map((number) => op.delete(releaseKey(id, number))));
+      for (const chunk of others)
+        if ((await this.writer.commit(conditions, [...chunk])) === undefined) return undefined;
+      const operations = [...last, audited(principal.actor, event)];
       const next = await this.keys.change(stored, {
-        row: { keys },
-        conditions: [
-          compare.modRevision(draftKey(id)).equals(draft?.modRevision ?? 0n),
-          compare.modRevision(namespacePrefix(id), { prefix: true }).lessThan(config.revision + 1n),
-        ],
-        operations: [audited(principal.actor, event)],
+        row: { keys: stored.keys.slice(-1) },
+        conditions,
+        operations,
       });
-      if (next !== undefined) await this.copies.delete(next, [id.app, ...next.readers], retired);
-      return next && { retired };
+      if (next === undefined) return undefined;
+      await this.copies.delete(next, [id.app, ...next.readers], retired);
+      return releases.length === 0 ? { retired } : { retired, purgedReleases: releases.map(String) };
     });
   }
 

@@ -6,6 +6,7 @@ import { KeyReaders } from '../../pipeline/keys/key-readers.js';
 import { KeyStore } from '../../pipeline/keys/key-store.js';
 import { Tombstones } from '../../platform/store/tombstones.js';
 import { billing, pay, root, SecretWorld, shared } from '../../testing/secret-world.js';
+import { userWith } from '../../testing/test-center.js';
 import { DeletionService } from '../lifecycle/deletion.service.js';
 import { PurgeSteps } from '../lifecycle/purge-steps.js';
 import { KeyringService } from './keyring.service.js';
@@ -127,6 +128,24 @@ describe('an app key', () => {
     expect(world.conclave.warnings.at(-1)?.message).toContain('CONCLAVE_SECRET_KEY is not set');
   });
 
+  it('is named when only instances have it, and an admin can add it again', async () => {
+    const id = 'ak-0123456789abcdef';
+    const value = `${id}:${'A'.repeat(43)}`;
+    const add = (text: string, user = root) => world.appKeys.add(user, shop, { value: text });
+    await world.instance('shop', 'shared', { appKey: value });
+    expect((await world.appKeys.list(root, shop)).missing).toEqual([{ id, instances: 1 }]);
+    await expect(add(value, userWith('li', 'config:admin:prod/shop/billing'))).rejects.toMatchObject({
+      code: 'forbidden',
+    });
+    await expect(add(`"${value}"`)).rejects.toThrow(/^the value is not an app key(?!.*AAA)/);
+    await add(`${value}\n`);
+    expect((await add(value)).missing).toBeUndefined();
+    await expect(add(value.replace('AA', 'AB'))).rejects.toMatchObject({ code: 'conflict' });
+    expect((await world.instance('shop', 'billing', { appKey: value })).value('p')).toBe('private');
+    expect((await world.stored('/conclave/audit/')).match(/app-key-added/g)).toHaveLength(1);
+    expect(await world.stored()).not.toContain('A'.repeat(43));
+  });
+
   it('is purged with its app', async () => {
     await world.center.app.get(DeletionService).delete(root, { kind: 'app', app: 'shop' });
     const [tombstone] = (await world.center.app.get(Tombstones).read()).all;
@@ -143,17 +162,30 @@ describe('an app key', () => {
 });
 
 describe('a data key', () => {
-  it('remains while a draft or retained release uses it', async () => {
+  it('is not retired while it is needed, and the error names a remedy that works', async () => {
+    const retire = (purgeReleases?: boolean) => world.dataKeys.retire(root, billing, { purgeReleases });
     const [first] = await dataKeyIds();
     const second = await world.dataKeys.rotate(root, billing);
     expect(second.reencrypted).toBe(1);
     const third = await world.dataKeys.rotate(root, billing);
-    expect(await world.dataKeys.retire(root, billing)).toEqual({ retired: [second.id] });
-    expect(await world.stored('/conclave/config/')).not.toContain(second.id);
+    await expect(retire(true)).rejects.toThrow(/needed by the current release.*release the draft/);
     await world.release(billing);
-    expect(await world.dataKeys.retire(root, billing)).toEqual({ retired: [] });
-    await world.center.rollbacks.rollback(root, billing);
-    expect([await dataKeyIds(), await world.reveal(billing, 'p')]).toEqual([[first, third.id], 'private']);
+    await expect(retire()).rejects.toThrow(/needed by release 1; nothing was retired; add --purge-releases/);
+    expect(await dataKeyIds()).toHaveLength(3);
+    expect(await retire(true)).toEqual({ retired: [first, second.id], purgedReleases: ['1'] });
+    expect(await world.stored('/conclave/config/')).not.toContain(first);
+    expect([await dataKeyIds(), await world.reveal(billing, 'p')]).toEqual([[third.id], 'private']);
+    expect(await retire()).toEqual({ retired: [] });
+  });
+
+  it('is not retired while a trial uses it', async () => {
+    await world.instance('shop', 'billing', { instanceId: 'pod', appKey: await world.keyOf('shop') });
+    await world.set(billing, 'p', 'tried');
+    await world.center.trials.start(root, { ...shop, instance: 'pod', documents: [billing] });
+    await world.dataKeys.rotate(root, billing);
+    await expect(world.dataKeys.retire(root, billing, { purgeReleases: true })).rejects.toThrow(
+      'a rollout or trial',
+    );
   });
 
   it('works as an exported key in secretKeys', async () => {

@@ -1,6 +1,8 @@
 import {
+  type AddAppKey,
   type PurgeCleartext,
   type RetireAppKeys,
+  type RetireDataKeys,
   type RevealSecret,
   type Rewrap,
   type SecretValue,
@@ -67,6 +69,19 @@ export class RetireAppKeysDto implements RetireAppKeys {
   @IsOptional()
   @IsBoolean()
   readonly force?: boolean;
+}
+
+export class AddAppKeyDto implements AddAppKey {
+  @ApiProperty({ description: 'The value of CONCLAVE_SECRET_KEY.' })
+  @IsString()
+  readonly value!: string;
+}
+
+export class RetireDataKeysDto implements RetireDataKeys {
+  @ApiPropertyOptional({ description: 'Delete the earlier releases that need the keys.' })
+  @IsOptional()
+  @IsBoolean()
+  readonly purgeReleases?: boolean;
 }
 
 export class RewrapDto implements Rewrap {

@@ -1,4 +1,4 @@
-import { compareReleases, planPromotion } from '@conclave/center-api';
+import { compareReleases, type EditDraft, planPromotion } from '@conclave/center-api';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { CloneService } from '../lifecycle/clone.service.js';
 import { billing, pay, root, SecretWorld } from '../../testing/secret-world.js';
@@ -62,6 +62,14 @@ describe('setting a secret', () => {
     await expect(world.set(billing, 'missing')).rejects.toThrow("'missing' has no value");
   });
 
+  it('keeps a secret whose path is spelled differently, as in an imported file', async () => {
+    await world.save(billing, 'db:\n  user: app\n');
+    await world.set(billing, 'db.p', 'one');
+    await world.save(billing, (await world.content(billing)).replace('  p:', 'db.p:'));
+    await world.release(billing);
+    expect(await world.reveal(billing, 'db.p')).toBe('one');
+  });
+
   it('rejects ciphertext at another path, namespace or environment', async () => {
     await world.set(billing, 'p', 'one');
     await world.set(dev, 'other', 'two');
@@ -71,6 +79,65 @@ describe('setting a secret', () => {
     for (const id of [dev, pay]) await expect(world.save(id, content)).rejects.toThrow(misplaced);
     await world.save(billing, 'a: 1\n');
     await world.save(billing, content);
+  });
+});
+
+describe('a plain value at an encrypted path', () => {
+  const edit = (set: EditDraft['set'], cleartext?: boolean) =>
+    world.center.drafts.edit(root, billing, { set, cleartext });
+
+  it('is encrypted by an edit or a save, if the draft or the current release has the secret', async () => {
+    await world.set(billing, 'db.password', 'first');
+    expect((await edit({ 'db.password': 'hunter2', a: 1 })).encrypted).toEqual(['db.password']);
+    await world.release(billing);
+    expect((await edit({ 'db.password': 'hunter2' })).changes).toEqual([]);
+    await world.save(billing, 'a: 1\n');
+    await world.save(billing, 'db.password: hunter3 # kept\n');
+    expect(await world.content(billing)).toContain('# kept');
+    expect(await world.reveal(billing, 'db.password', 'draft')).toBe('hunter3');
+    await expect(world.save(billing, 'db.password: "hunter4\n')).rejects.toThrow('correct the syntax');
+    expect(await world.stored()).not.toContain('hunter');
+  });
+
+  it('stays cleartext on request, until it is set again', async () => {
+    await world.set(billing, 'p', 'first');
+    await world.release(billing);
+    expect((await edit({ p: 'public' }, true)).encrypted).toBeUndefined();
+    await edit({ a: 1 });
+    await world.save(billing, `${await world.content(billing)}b: 2\n`);
+    expect(await world.content(billing)).toContain('p: public');
+    expect((await edit({ p: 'public' })).encrypted).toEqual(['p']);
+  });
+
+  it('is encrypted by a promotion', async () => {
+    await world.save(dev, 'p: hunter2\n');
+    await world.release(dev);
+    await world.set(billing, 'p', 'first');
+    const [source, target] = await Promise.all(
+      [dev, billing].map((id) => world.center.drafts.read(root, id)),
+    );
+    const pair = { source: source!, target: target! };
+    expect(planPromotion(pair, { overwrite: true, cleartext: true }).save).toMatchObject({ cleartext: true });
+    const { save } = planPromotion(pair, { overwrite: true });
+    expect((await world.center.drafts.save(root, billing, save!)).encrypted).toEqual(['p']);
+  });
+
+  it('is encrypted in a list, where rollbacks and purges find it too', async () => {
+    await world.save(
+      billing,
+      'db:\n  - { host: a, password: hunter1 }\n  - { host: b, password: hunter2 }\n',
+    );
+    await world.release(billing);
+    for (const path of ['db.0.password', 'db.1.password']) {
+      expect(await world.set(billing, path)).toMatchObject({ wasReleasedInCleartext: true });
+      await world.release(billing);
+    }
+    await world.center.rollbacks.rollback(root, { ...billing, to: '2' });
+    const purged = await world.center.app.get(CleartextPurgeService).purge(root, billing, {});
+    expect(purged).toEqual({ paths: ['db.0.password', 'db.1.password'], releases: ['1', '2'] });
+    expect((await edit({ db: [{ host: 'c', password: 'hunter3' }] })).encrypted).toEqual(['db.0.password']);
+    expect(await world.reveal(billing, 'db.0.password', 'draft')).toBe('hunter3');
+    expect(await world.stored()).not.toContain('hunter');
   });
 });
 

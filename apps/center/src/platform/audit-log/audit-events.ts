@@ -124,6 +124,7 @@ interface AuditFields extends LifecycleFields {
   readonly 'cleartext-purged': KeyOwner & { readonly detail: string };
   readonly 'app-key-revealed': KeyOwner & { readonly subject: string };
   readonly 'data-keys-exported': KeyOwner;
+  readonly 'app-key-added': KeyOwner & { readonly subject: string };
   readonly 'key-rotated': KeyOwner;
   readonly 'keys-retired': KeyOwner & { readonly detail: string };
   readonly 'key-reader-added': KeyOwner & { readonly subject: string };

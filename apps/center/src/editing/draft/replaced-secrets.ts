@@ -1,0 +1,92 @@
+import { CenterError, type DraftDocument } from '@conclave/center-api';
+import {
+  type DocumentText,
+  type FoundSecret,
+  plainPath,
+  secretsOf,
+  valuesOf,
+  valuesToEncrypt,
+} from '@conclave/config-model';
+import { currentText, type DocumentSecrets } from '../../pipeline/keys/document-secrets.js';
+import { type StoredNamespace } from '../../platform/namespace/stored-namespace.js';
+
+export interface DraftChange {
+  readonly stored: StoredNamespace;
+  /** The draft, or the current release if there is no draft. */
+  readonly before: DocumentText;
+  readonly next: DocumentText;
+  /** The paths that an edit sets. */
+  readonly setPaths?: readonly string[];
+  readonly cleartext: boolean | undefined;
+}
+
+export interface ProtectedText {
+  readonly content: string;
+  readonly encrypted: readonly string[];
+}
+
+/**
+ * Encrypts the plain values that replace secrets, unless the request asks for cleartext.
+ *
+ * @throws CenterError (rejects) `invalid` when a syntax error prevents that.
+ */
+export async function encryptReplacedSecrets(
+  documents: DocumentSecrets,
+  change: DraftChange,
+): Promise<ProtectedText> {
+  const { stored, before, setPaths, cleartext } = change;
+  const current = currentText(stored);
+  const secrets = [...secretsOf(before), ...secretsOf(current)];
+  if (secrets.length === 0) return { content: change.next.content, encrypted: [] };
+  const next = { ...change.next, content: await withRespelledSecrets(documents, change, secrets) };
+  if (cleartext === true) return { content: next.content, encrypted: [] };
+  if (valuesOf(next) === undefined) checkInvalidText(change, secrets);
+  const values = valuesToEncrypt(next, before, current, setPaths);
+  if (values.size === 0) return { content: next.content, encrypted: [] };
+  const cipher = await documents.forEncrypting(stored.id);
+  return { content: cipher.write(next, values, secrets), encrypted: [...values.keys()] };
+}
+
+export function withEncryptedPaths(draft: DraftDocument, encrypted: readonly string[]): DraftDocument {
+  return encrypted.length === 0 ? draft : { ...draft, encrypted };
+}
+
+/**
+ * A ciphertext is bound to the spelling of its path. An imported file may have dotted keys where the draft nests
+ * them, so the secrets that it keeps are encrypted again.
+ */
+async function withRespelledSecrets(
+  documents: DocumentSecrets,
+  { stored, next }: DraftChange,
+  secrets: readonly FoundSecret[],
+): Promise<string> {
+  const known = new Map(secrets.map((secret) => [secret.text, secret]));
+  const originalOf = (text: string, path: string): FoundSecret | undefined => {
+    const secret = known.get(text);
+    return secret && secret.path !== path && plainPath(secret.path) === plainPath(path) ? secret : undefined;
+  };
+  if (!secretsOf(next).some(({ text, path }) => originalOf(text, path) !== undefined)) return next.content;
+  const cipher = await documents.forEncrypting(stored.id);
+  const cleartextOf = (text: string, path: string): string | undefined => {
+    const original = originalOf(text, path);
+    return original && cipher.decrypt(original);
+  };
+  return cipher.replace(next, cleartextOf, secrets);
+}
+
+/** A text that cannot be parsed has no paths. It probably replaces a secret if it keeps the name but not the ciphertext. */
+function checkInvalidText({ before, next }: DraftChange, secrets: readonly FoundSecret[]): void {
+  const names = new Set(next.content.split(/[\s"':=.,{}[\]]+/));
+  const replaced = secrets.find(({ path, text }) => {
+    // Properties may escape the colons of the prefix.
+    const body = text.split(':').at(-1)!;
+    return (
+      names.has(plainPath(path).split('.').at(-1)!) &&
+      before.content.includes(body) &&
+      !next.content.includes(body)
+    );
+  });
+  if (replaced === undefined) return;
+  const message = `the text has a syntax error, so a new value for the secret at '${replaced.path}' cannot be encrypted; nothing was saved; correct the syntax first`;
+  throw new CenterError({ code: 'invalid', message, field: 'content' });
+}
