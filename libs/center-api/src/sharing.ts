@@ -1,4 +1,5 @@
 import { type ConfigValue, type DocumentFormat } from '@conclave/config-model';
+import { type EffectiveChange } from './namespace.js';
 
 /** What the owner of a private namespace decided about another app's links to it. */
 export type LinkDecision = 'approved' | 'rejected';

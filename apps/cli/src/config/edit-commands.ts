@@ -3,10 +3,10 @@ import {
   changeCount,
   type DraftDocument,
   editsOf,
-  maskedChanges,
   type NamespaceName,
   secretPathsOf,
   settingsBetween,
+  shownChange,
 } from '@conclave/center-api';
 import { ExistingNames } from '@conclave/center-api/archive';
 import {
@@ -19,7 +19,14 @@ import {
 } from '@conclave/config-model';
 import { editAndSave } from '../editor.js';
 import { UsageError } from '../exit-codes.js';
-import { changedSettingLines, changeLines, counted, settingLines } from './changes.js';
+import {
+  abortedText,
+  changedSettingLines,
+  changeLines,
+  counted,
+  effectiveLines,
+  settingLines,
+} from './changes.js';
 import { cleartextField, reportEncrypted } from './cleartext.js';
 import { warnOfSet } from './declared-command.js';
 import { valueIn } from './get-command.js';
@@ -152,14 +159,19 @@ export async function diff(
 ): Promise<void> {
   const state = await session.center.namespace(namespaceOf(ref, session.env));
   if (other === undefined) {
-    const { changes = [], problem } = state.draft ?? {};
+    const { changes = [], problem, aborted } = state.draft ?? {};
     if (problem !== undefined) {
       throw new UsageError(`the draft is invalid (${problem}); correct it with \`conclave config edit\``);
     }
     const lines = [...changeLines(changes, Infinity), ...settingLines(state)];
     const isOnlyNotes = lines.length === 0 && changeCount(state) > 0;
     const none = isOnlyNotes ? 'only comments or the order differ' : 'no changes to release';
-    session.show(changes, () => (lines.length === 0 ? [none] : lines));
+    const { effective } = lines.length === 0 ? {} : await session.center.effective(state, 'draft');
+    session.show(changes, () => [
+      ...(lines.length === 0 ? [none] : lines),
+      ...effectiveLines(effective, Infinity),
+      ...(aborted === undefined ? [] : [`a release leaves out ${abortedText(aborted)}`]),
+    ]);
     return;
   }
   await requireEnv(session, other);
@@ -169,12 +181,8 @@ export async function diff(
       ? new Map<string, ConfigValue>()
       : parseReleased(current.format, current.content).document.values,
   );
-  const differences = differenceOf(here!, there!).map(({ path, before, after }) => ({
-    path,
-    ...(before === undefined ? {} : { before }),
-    ...(after === undefined ? {} : { after }),
-  }));
-  const changes = maskedChanges(differences, secretPathsOf(state, theirs));
+  const secrets = secretPathsOf(state, theirs);
+  const changes = differenceOf(here!, there!).map((change) => shownChange(change, secrets));
   session.show(changes, () => [
     `${session.env} → ${other}`,
     ...changeLines(changes, Infinity),

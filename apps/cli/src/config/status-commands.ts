@@ -2,6 +2,7 @@ import { CenterError, type InstanceNamespace, type StoreRestore } from '@conclav
 import { refText, rolloutOfRule } from '@conclave/config-model';
 import { tableLines } from '../table.js';
 import { UsageError } from '../exit-codes.js';
+import { changedSettingLines, changeLines, effectiveLines } from './changes.js';
 import { requireEnv } from './known-names.js';
 import { pollIntervalMs, progressLine } from './release-progress.js';
 import { type ConfigSession } from './session.js';
@@ -11,7 +12,11 @@ import { namespaceOf, positiveInteger } from './words.js';
 export async function history(
   session: ConfigSession,
   ref: string,
-  { limit, changed, release }: { readonly limit: string; readonly changed?: string; readonly release?: string },
+  {
+    limit,
+    changed,
+    release,
+  }: { readonly limit: string; readonly changed?: string; readonly release?: string },
 ): Promise<void> {
   if (release !== undefined) return showRelease(session, ref, positiveInteger('--release', release));
   const only = changed === undefined ? {} : { changed };

@@ -66,7 +66,8 @@ export const rolloutsEn = {
   'rolloutReason_not-applied': '{{who}} was not healthy with the change before the deadline',
   rolloutReason_lost: '{{who}} disappeared, and it has an older SDK or belongs to another app',
   rolloutReason_unstable: 'canaries keep stopping',
-  'rolloutReason_no-replacement': 'a canary stopped, and no new instance has started to replace it; resume to use a running one',
+  'rolloutReason_no-replacement':
+    'a canary stopped, and no new instance has started to replace it; resume to use a running one',
   'rolloutReason_preflight-failed': 'preflight blocks the promotion; promote it yourself to see why',
   'rolloutReason_missing-keys': 'instances lack the key for its secrets; promote it yourself to see which',
   'rolloutReason_too-large': 'the cohort no longer fits into one transaction',

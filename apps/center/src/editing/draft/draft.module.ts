@@ -2,12 +2,13 @@ import { Module } from '@nestjs/common';
 import { HistoryModule } from '../../activity/history/history.module.js';
 import { CatalogueModule } from '../../catalogue/catalogue.module.js';
 import { DeclaredModule } from '../../fleet/declared/declared.module.js';
+import { ChangesModule } from '../../pipeline/changes/changes.module.js';
 import { KeysModule } from '../../pipeline/keys/keys.module.js';
 import { DraftController } from './draft.controller.js';
 import { DraftService } from './draft.service.js';
 
 @Module({
-  imports: [CatalogueModule, DeclaredModule, HistoryModule, KeysModule],
+  imports: [ChangesModule, CatalogueModule, DeclaredModule, HistoryModule, KeysModule],
   controllers: [DraftController],
   providers: [DraftService],
   exports: [DraftService],

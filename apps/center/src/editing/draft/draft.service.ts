@@ -1,6 +1,5 @@
 import {
   CenterError,
-  type CurrentDocument,
   type DraftDocument,
   type EditDraft,
   editsOf,
@@ -8,12 +7,10 @@ import {
   type Int64,
   type NamespaceState,
   type SaveDraft,
-  shownChange,
 } from '@conclave/center-api';
 import { compare, op } from '@conclave/client';
 import {
   abortedAfter,
-  abortedIn,
   type Actor,
   bytesOf,
   type ChangeNote,
@@ -27,10 +24,8 @@ import {
   editDocument,
   editorsOf,
   encodeDraft,
-  formatRef,
   type NamespaceId,
   notesAfter,
-  parseDocument,
   parseRef,
   refText,
   wholeDocument,
@@ -40,17 +35,16 @@ import { ReleaseDigests } from '../../activity/history/release-digests.js';
 import { Catalogue } from '../../catalogue/catalogue.js';
 import { DeclaredSecrets } from '../../fleet/declared/declared-secrets.js';
 import { maskedDraft, withInheritedSecrets, withSecretPaths } from '../../fleet/declared/masked-documents.js';
+import { Changes } from '../../pipeline/changes/changes.js';
 import { DocumentSecrets } from '../../pipeline/keys/document-secrets.js';
 import { type Principal } from '../../platform/access/principal.js';
 import { audited } from '../../platform/audit-log/audit-entry.js';
-import { changedValues } from '../../platform/namespace/changed-values.js';
 import { checkNotDeleted, isDeletedError, notDeleted } from '../../platform/namespace/deleted.js';
 import { includesRef } from '../../platform/namespace/dependents.js';
-import { settingChanges, mergeBases, viewableBases } from '../../platform/namespace/inheritance.js';
+import { mergeBases, viewableBases } from '../../platform/namespace/inheritance.js';
 import { canViewReleased, checkShared } from '../../platform/namespace/sharing.js';
 import {
   currentVersion,
-  type InForceDocument,
   readNamespace,
   type StoredNamespace,
 } from '../../platform/namespace/stored-namespace.js';
@@ -58,8 +52,9 @@ import { KeyedQueue } from '../../platform/runtime/keyed-queue.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { checkBaseCount, checkLimits, checkSize } from './draft-limits.js';
-import { effectiveDraft, type EffectiveDraft } from './effective-draft.js';
+import { effectiveDraft } from './effective-draft.js';
 import { encryptReplacedSecrets, withEncryptedPaths } from './replaced-secrets.js';
+import { formatOf, problemOf, publicState, shownCurrent, shownDraft } from './shown-namespace.js';
 
 export type TextChange = (before: DocumentText, stored: StoredNamespace) => string | Promise<string>;
 
@@ -90,6 +85,7 @@ export class DraftService {
     private readonly digests: ReleaseDigests,
     private readonly secrets: DocumentSecrets,
     private readonly declaredSecrets: DeclaredSecrets,
+    private readonly changes: Changes,
   ) {}
 
   /** @throws CenterError `not-found` (rejects). */
@@ -115,11 +111,16 @@ export class DraftService {
   /** The current release or the draft, with the values that it inherits. @throws CenterError `not-found` (rejects). */
   async effective(principal: Principal, id: NamespaceId, ofDraft = false): Promise<EffectiveConfig> {
     const stored = await this.viewable(principal, id);
-    const document = (ofDraft ? await effectiveDraft(this.client, stored) : undefined) ?? inForceText(stored);
+    const draft = ofDraft ? await effectiveDraft(this.client, stored) : undefined;
+    const document = draft ?? inForceText(stored);
     const bases = await viewableBases(this.client, principal, id.env, document.extends);
     const hiddenBases = document.extends.filter((base) => !bases.includes(base));
     const merged = await mergeBases(this.client, id.env, document, bases);
-    return withInheritedSecrets(this.declaredSecrets, id.env, { ...merged, hiddenBases });
+    const changes =
+      draft && problemOf(draft) === undefined
+        ? { effective: await this.changes.ofProposal(principal, id.env, [{ ...draft, id }]) }
+        : {};
+    return withInheritedSecrets(this.declaredSecrets, id.env, { ...merged, hiddenBases, ...changes });
   }
 
   /** Other teams get a public namespace without its draft and the names of its private bases. */
@@ -305,79 +306,6 @@ export class DraftService {
   }
 }
 
-/** A release comment may describe private namespaces of the same release. */
-function publicState(stored: StoredNamespace): NamespaceState {
-  const current = stored.current && { ...shownCurrent(stored.current, new Map()), comment: '' };
-  return {
-    ...stored.id,
-    format: formatOf(stored),
-    isPublic: true,
-    isReadOnly: true,
-    current: current ?? null,
-    draft: null,
-  };
-}
-
-function shownDraft(
-  { current }: StoredNamespace,
-  { savedAt, savedBy, basedOn, aborted: marks }: DraftRow,
-  draft: EffectiveDraft,
-): DraftDocument {
-  const problem = problemOf(draft);
-  const inForce = current && { format: current.row.format, content: current.content };
-  const aborted = abortedIn(marks, current && { ...current.row, content: current.content }, draft);
-  return {
-    revision: draft.revision.toString(),
-    format: draft.format,
-    content: draft.content,
-    extends: draft.extends.map(formatRef),
-    basedOn: basedOn.toString(),
-    savedAt,
-    savedBy,
-    changes: problem === undefined ? changedValues(inForce, draft, draft.changes) : [],
-    ...settingChanges(current?.row, draft),
-    ...(problem === undefined ? {} : { problem }),
-    ...(aborted === undefined ? {} : { aborted }),
-    ...(draft.conflicts.length === 0
-      ? {}
-      : { conflicts: draft.conflicts.map(({ theirs }) => shownChange(theirs)) }),
-  };
-}
-
-function shownCurrent(
-  { row, revision, content, release }: InForceDocument,
-  notes: ReadonlyMap<string, ChangeNote>,
-): CurrentDocument {
-  return {
-    release: row.release.toString(),
-    revision: revision.toString(),
-    format: row.format,
-    content,
-    extends: row.extends.map(formatRef),
-    releasedAt: release?.createdAt ?? 0,
-    releasedBy: release?.by ?? { kind: 'person', name: release?.author ?? '', verified: false },
-    comment: release?.comment ?? '',
-    lastChanges: Object.fromEntries(notes),
-  };
-}
-
-/** The reason why a document cannot be released, with line and column. */
-export function problemOf({
-  format,
-  content,
-}: {
-  readonly format: DocumentFormat;
-  readonly content: string;
-}): string | undefined {
-  try {
-    parseDocument(format, content);
-    return undefined;
-  } catch (error) {
-    if (error instanceof ConfigModelError) return error.message;
-    throw error;
-  }
-}
-
 /** @throws ConfigModelError, or CenterError when the draft was already invalid. */
 async function editedContent(
   before: NextDraft,
@@ -392,10 +320,6 @@ async function editedContent(
     const message = `the draft is invalid (${problem}); nothing was changed; correct its text first`;
     throw new CenterError({ code: 'invalid', message }, { cause: error });
   }
-}
-
-function formatOf({ draft, current, declared }: StoredNamespace): DocumentFormat {
-  return draft?.row.format ?? current?.row.format ?? declared?.format ?? 'yaml';
 }
 
 function inForceText(stored: StoredNamespace): NextDraft {

@@ -15,6 +15,7 @@ import {
   type Place,
   type Usage,
 } from '@conclave/config-model';
+import { hasReceived } from '../../fleet/instance/taken-releases.js';
 import { type Principal } from '../../platform/access/principal.js';
 import { type StoreClient } from '../../platform/runtime/runtime.js';
 import { type LiveRow } from '../../platform/store/live-rows.js';
@@ -27,14 +28,14 @@ export interface PlacedUsage {
 }
 
 /** Everything that an instance uses: its own app and environment, its namespaces and their bases. */
-export function readsOf(id: InstanceId, { namespaces }: InstanceRow): readonly PlacedUsage[] {
+export function readsOf(id: InstanceId, row: InstanceRow): readonly PlacedUsage[] {
   const { env, app } = id;
   const reads: PlacedUsage[] = [{ usage: id, place: { env, app } }];
-  for (const [name, { state, extends: bases }] of namespaces) {
+  for (const [name, { extends: bases }] of row.namespaces) {
     for (const uses of [name, ...(bases?.keys() ?? [])]) {
       const ref = parseRef(uses);
       // An instance that only asks for another app's namespace, without getting it, does not depend on it.
-      if (state === 'missing' && ref.app !== app) continue;
+      if (ref.app !== app && !hasReceived(row, uses)) continue;
       reads.push({ usage: { ...id, uses }, place: { env, ...ref } });
     }
   }

@@ -21,7 +21,8 @@ import { isSharedWith } from '../../platform/namespace/sharing.js';
 import { readNamespace } from '../../platform/namespace/stored-namespace.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
-import { DraftService, problemOf } from '../draft/draft.service.js';
+import { DraftService } from '../draft/draft.service.js';
+import { problemOf } from '../draft/shown-namespace.js';
 import { keysNeededError, usageOf } from './key-usage.js';
 
 /** The keys that encrypt a namespace's values, and the apps that receive them. */

@@ -13,8 +13,8 @@ import {
   valuesOf,
   wholeDocument,
 } from '@conclave/config-model';
-import { problemOf } from '../../editing/draft/draft.service.js';
 import { effectiveDraft, type EffectiveDraft, sameExtends } from '../../editing/draft/effective-draft.js';
+import { problemOf } from '../../editing/draft/shown-namespace.js';
 import { type Version } from '../../pipeline/changes/effective-values.js';
 import {
   currentVersion,

@@ -19,8 +19,8 @@ import {
   valuesOf,
   wholeDocument,
 } from '@conclave/config-model';
-import { problemOf } from '../../editing/draft/draft.service.js';
 import { sameExtends } from '../../editing/draft/effective-draft.js';
+import { problemOf } from '../../editing/draft/shown-namespace.js';
 import { type DocumentSecrets } from '../../pipeline/keys/document-secrets.js';
 import { currentVersion, readNamespace, readRelease } from '../../platform/namespace/stored-namespace.js';
 import { type StoreClient } from '../../platform/runtime/runtime.js';
