@@ -178,7 +178,11 @@ describe.concurrent('restarts', () => {
     await namespace.draft('mode: sick');
     const plan = { steps: ['1'], bakeMs: 1_000 };
     const rollout = await fixture.center.rollouts.start({ ...namespace.selection, plan });
-    await test.expect.poll(() => fixture.center.rollouts.get(rollout)).toMatchObject({ state: 'aborted' });
+    // Three slow checks fail first, and a busy machine can add a hold of 30 s.
+    await test.expect
+      .poll(() => fixture.center.rollouts.get(rollout), { timeout: 120_000 })
+      .toMatchObject({ endedAt: expect.any(Number) });
+    expect(await fixture.center.rollouts.get(rollout)).toMatchObject({ state: 'aborted' });
   });
 });
 

@@ -54,6 +54,16 @@ describe('health checks', () => {
     expect(checks.health).toEqual({ state: 'healthy' });
   });
 
+  it('do not count a round that began before a check was replaced', async () => {
+    const finish: (() => void)[] = [];
+    const { clock, checks } = checking(() => new Promise<void>((resolve) => finish.push(resolve)));
+    await clock.advance(0);
+    checks.add(() => new Promise(() => undefined));
+    finish[0]!();
+    await clock.advance(0);
+    expect(checks.health).toEqual({ state: 'unknown' });
+  });
+
   it('run rarely without a rollout, and not after the stop', async () => {
     let calls = 0;
     const { clock, checks, rollouts } = checking(() => (calls += 1));

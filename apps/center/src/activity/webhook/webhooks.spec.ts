@@ -69,6 +69,24 @@ describe('webhook delivery', () => {
     }
   });
 
+  it('notifies an app when values that it inherits change, without the name of the base', async () => {
+    const { catalogue, drafts, releases } = world.any.center;
+    const main = { env: 'prod', app: 'mail', namespace: 'main' };
+    await catalogue.createApp(ann, { name: 'mail' });
+    await catalogue.createNamespace(ann, 'mail', { name: 'main' });
+    await drafts.save(ann, main, { content: 'version: 7\n', seen: '0', extends: ['shop/limits'] });
+    await releases.release(ann, { env: 'prod', documents: [main] });
+    const receiver = await subscribe({ apps: ['mail'] });
+    await world.release({ version: 2 }, [limits]);
+    await world.release({ level: 'debug' }, [limits]);
+    await world.release({ version: 8 }, [main]);
+    await eventually(delivery).toMatchObject({ delivered: 2 });
+    expect(receiver.messages.map(({ payload }) => payload.data)).toMatchObject([
+      { namespaces: [], affected: [{ app: 'mail', namespace: 'main' }] },
+      { namespaces: [{ app: 'mail' }] },
+    ]);
+  });
+
   it('reports aborted and promoted rollouts, and applies the filters', async () => {
     await world.any.center.catalogue.createApp(ann, { name: 'mail' });
     await world.startInstance('pod-1');

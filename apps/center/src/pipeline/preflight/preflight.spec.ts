@@ -1,7 +1,15 @@
 import { type CreateRelease, type NamespaceName, type PreflightOptions } from '@conclave/center-api';
 import { configClass, type ConclaveClient, type ConfigOptions } from '@conclave/client';
 import { type FakeConclave, fakeConclave } from '@conclave/client/testing';
-import { encodeInstance, formatRef, instanceKey, type NamespaceRef } from '@conclave/config-model';
+import {
+  currentKey,
+  decodeCurrent,
+  encodeInstance,
+  formatRef,
+  instanceKey,
+  type NamespaceRef,
+  parseRef,
+} from '@conclave/config-model';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type Principal } from '../../platform/access/principal.js';
 import { openTestCenter, person, type TestCenter, userWith } from '../../testing/test-center.js';
@@ -68,19 +76,32 @@ async function released(name: NamespaceName, content: string, preflight?: Prefli
 }
 
 /** The row of an instance that runs no code, such as one that has crashed. */
-async function listed(app: string, capabilities?: readonly string[], reads = 'shop/billing'): Promise<void> {
-  const namespaces = new Map([[reads, { state: 'applied', release: 1n, sha256: '' } as const]]);
+async function listed(
+  app: string,
+  capabilities?: readonly string[],
+  reads = 'shop/billing',
+  name = 'listed',
+): Promise<void> {
+  const { release: number, sha256 } = decodeCurrent(
+    (await store.kv.get(currentKey({ ...parseRef(reads), env: 'prod' })))!.text,
+  );
+  const namespaces = new Map([[reads, { state: 'applied', release: number, sha256 } as const]]);
   const row = {
     sdk: '0.1.0',
     labels: {},
     address: undefined,
     namespaces,
-    startedAt: 1,
+    startedAt: Math.floor(conclave.clock.wall()),
     capabilities,
     build: 'other',
   };
-  await store.kv.put(instanceKey({ env: 'prod', app, instance: 'listed' }), encodeInstance(row));
+  await store.kv.put(instanceKey({ env: 'prod', app, instance: name }), encodeInstance(row));
   await conclave.advance('1s');
+}
+
+async function waited<T>(request: Promise<T>): Promise<T> {
+  await Promise.allSettled([request, conclave.advance('6s')]);
+  return request;
 }
 
 const checkKeys = async () =>
@@ -281,16 +302,103 @@ describe('preflight', () => {
     await expect(release(billing, { preflight: { block: true } })).rejects.toThrow('inherited 9');
   });
 
-  it('is skipped for undoing the latest release, but not for an older one', async () => {
-    await released(billing, 'max: 11\n');
-    await released(billing, 'max: 12\n');
-    await released(billing, 'max: 4\n');
-    await instance();
-    await center.catalogue.changeEnv(ann, 'prod', { enforcePreflight: true });
-    await expect(center.rollbacks.rollback(ann, { ...billing, to: '2' })).rejects.toMatchObject({
-      reason: 'preflight-rejected',
+  it('checks again when another namespace of the validator is released meanwhile', async () => {
+    const { config } = connect({});
+    config.addValidator(async (documents) => {
+      await new Promise<void>((resolve) => conclave.clock.setTimer(500, resolve));
+      const [own, other] = ['billing', 'shared'].map((name) => Number(documents.get(name)?.tree['max']));
+      return own! < other! ? ['billing is below shared'] : [];
     });
-    expect(await center.rollbacks.rollback(ann, billing)).not.toHaveProperty('preflight');
-    expect(await current(billing)).toBe('max: 12\n');
+    for (const name of ['billing', 'shared']) config.document$(name).subscribe();
+    await conclave.advance('2s');
+    await draft(billing, 'max: 2\n');
+    await draft(shared, 'max: 3\n');
+    const both = Promise.allSettled(
+      [billing, shared].map((name) => release(name, { preflight: { block: true } })),
+    );
+    await conclave.advance('10s');
+    expect((await both).map(({ status }) => status).sort()).toEqual(['fulfilled', 'rejected']);
+  });
+
+  it('blocks for a slow validator that has no time left to check the current release', async () => {
+    const { config } = connect({});
+    config.addValidator(async (documents, { purpose }) => {
+      if (purpose === 'preflight')
+        await new Promise<void>((resolve) => conclave.clock.setTimer(1_500, resolve));
+      const isNew = documents.get('billing')?.tree['max'] === 4;
+      if (purpose === 'preflight' && !isNew) await new Promise(() => undefined);
+      return isNew ? ['is 4'] : [];
+    });
+    config.document$('billing').subscribe();
+    await conclave.advance('2s');
+    expect(await waited(checked(billing, 'max: 4\n'))).toMatchObject({ state: 'rejected' });
+  });
+
+  it('asks the other instances when the newest ones are silent', async () => {
+    await instance({ build: 'other' });
+    for (const name of ['dead-1', 'dead-2']) await listed('shop', ['preflight'], 'shop/billing', name);
+    expect(await waited(checked(billing, 'max: 99\n'))).toMatchObject({
+      groups: [{ state: 'rejected', instances: 3 }],
+    });
+  });
+});
+
+describe('enforced preflight', () => {
+  beforeEach(() => center.catalogue.changeEnv(ann, 'prod', { enforcePreflight: true }));
+
+  it('needs an override when capable instances are silent, but not for older SDKs', async () => {
+    await listed('shop');
+    await released(billing, 'max: 4\n');
+    await listed('shop', ['preflight']);
+    await expect(waited(released(billing, 'max: 5\n'))).rejects.toThrow('did not respond');
+    await waited(release(billing, { preflight: { override: 'they are down' } }));
+    expect(await audited()).toMatchObject([{ action: 'preflight-overridden' }]);
+  });
+
+  it('compares with the declared types while no instance runs', async () => {
+    const declare = () => [{ path: 'max', type: 'number' } as const];
+    const job = connect({});
+    await job.config.ref(
+      configClass({ name: 'Job', namespace: 'billing', declare, validate: (value) => ({ value }) }),
+    );
+    await conclave.advance('2s');
+    await job.close();
+    await conclave.advance('1s');
+    await expect(released(billing, 'max: seven\n')).rejects.toThrow(
+      'max: the newest build declares the type number',
+    );
+    await released(billing, 'max: 7\nother: seven\n');
+  });
+
+  describe('of an undo', () => {
+    beforeEach(async () => {
+      await released(billing, 'max: 12\n');
+      await released(billing, 'max: 4\n');
+      await instance();
+    });
+
+    it('needs an override when healthy instances reject the previous release', async () => {
+      await expect(center.rollbacks.rollback(ann, billing)).rejects.toMatchObject({
+        reason: 'preflight-rejected',
+      });
+      await center.rollbacks.rollback(ann, {
+        ...billing,
+        preflight: { override: 'the build is rolled back next' },
+      });
+      expect(await current(billing)).toBe('max: 12\n');
+    });
+
+    it.each<[string, () => Promise<unknown>]>([
+      ['rejects the current release', () => instance({}, upTo(3)).catch(() => conclave.advance('2s'))],
+      [
+        'is unhealthy',
+        async () => (clients.at(-1)!.config.addHealthCheck(() => false), conclave.advance('2s')),
+      ],
+      ['is silent', () => listed('shop', ['preflight'])],
+    ])('is skipped while an instance %s', async (_, incident) => {
+      await incident();
+      expect(await waited(center.rollbacks.rollback(ann, billing))).not.toHaveProperty('preflight');
+      expect(await current(billing)).toBe('max: 12\n');
+    });
   });
 });

@@ -199,16 +199,59 @@ describe('a protected environment', () => {
     expect((await world.store.kv.range('/conclave/approvals/', { prefix: true })).entries).toHaveLength(1);
   });
 
-  it('lets undo alternate between the last two contents, and requires approval for older ones', async () => {
+  it('exempts only the first undo of a release', async () => {
     for (const version of [2, 3]) await edit(version).then(() => approved(() => release()));
-    const seen = [];
-    for (let count = 0; count < 4; count += 1) seen.push(await rollback().then(content));
-    expect(seen).toEqual([2, 3, 2, 3].map((version) => `version: ${version}\n`));
+    expect(await rollback().then(content)).toBe('version: 2\n');
+    await requestOf(rollback('3'));
+    expect(await approved(rollback).then(content)).toBe('version: 3\n');
+    expect(await rollback('4').then(content)).toBe('version: 2\n');
     await expect(center.rollbacks.rollback(anonymous, billing)).rejects.toThrow('no login');
     const request = await requestOf(rollback('1'));
-    expect((await approvals.get(bob, request)).diffs).toMatchObject([{ changes: [{ before: 3, after: 1 }] }]);
+    expect((await approvals.get(bob, request)).diffs).toMatchObject([{ changes: [{ before: 2, after: 1 }] }]);
     await approved(() => rollback('1'));
     expect([await content(), await unapproved()]).toEqual(['version: 1\n', []]);
+  });
+
+  it('requires approval to undo only a part of a release', async () => {
+    for (const name of [billing, limits]) await edit(2, ann, name);
+    await approved(() => release(ann, [billing, limits]));
+    await requestOf(rollback('1'));
+    await edit(3, ann, limits).then(() => approved(() => release(ann, [limits])));
+    expect(await rollback('1').then(content)).toBe('version: 1\n');
+  });
+
+  it('covers only the overrides that the request showed, with the result of preflight', async () => {
+    await center.drafts.edit(ann, billing, { set: { max: 'seven' } });
+    const overriding = (override?: string) =>
+      world.whileTimePasses(
+        center.releases.release(ann, { env, documents: [billing], preflight: { override } }),
+      );
+    const plain = await requestOf(overriding());
+    expect(await approvals.decide(bob, plain, 'approved')).toMatchObject({
+      diffs: [{ instances: 2 }],
+      preflightResult: {
+        state: 'rejected',
+        groups: [{ violations: [{ message: expect.stringContaining('number') }] }],
+      },
+    });
+    const request = await requestOf(overriding('it is urgent'));
+    expect(await approvals.get(bob, request)).toMatchObject({
+      state: 'pending',
+      preflight: { override: 'it is urgent' },
+    });
+    await approved(() => overriding('it is urgent'));
+  });
+
+  it('lets an editor request and withdraw a change, and only a releaser apply it', async () => {
+    const dee = userWith('dee', 'config:editor:prod/shop/*');
+    await edit(2, dee);
+    await approvals.decide(dee, await requestOf(release(dee)), 'withdrawn');
+    await approvals.decide(bob, await requestOf(release(dee)), 'approved');
+    await expect(release(dee)).rejects.toThrow('only a releaser can apply it');
+    expect(await release(bob).then(content)).toBe('version: 2\n');
+    await protect(false);
+    await edit(3, dee);
+    await expect(release(dee)).rejects.toThrow('role releaser');
   });
 
   it('approves one trial on one instance', async () => {
@@ -259,7 +302,8 @@ describe('a protected environment', () => {
       true,
       undefined,
     ]);
-    expect(await rollback().then(unapproved)).toEqual([]);
+    await edit(3).then(() => approved(() => release()));
+    expect(await unapproved()).toEqual([]);
     expect(await rollback().then(unapproved)).toEqual(['4']);
     await edit(5).then(() => approved(() => release()));
     const { text } = (await world.store.kv.get(currentKey(billing)))!;

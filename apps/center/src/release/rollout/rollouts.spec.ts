@@ -85,15 +85,16 @@ describe('a staged rollout', () => {
     expect(await after('50s', rollout)).toMatchObject({ state: 'aborted', step: 0, reason: { code } });
   });
 
-  it('replaces a canary that stops, restarts the bake, and aborts at the third without a survivor', async () => {
+  it('replaces a canary that stops with a new instance, and aborts at the third without a survivor', async () => {
     world = await RolloutWorld.open(5);
     const rollout = await world.rollOut(staged);
-    for (const name of ['pod-1', 'pod-2', 'pod-3']) {
+    for (const [at, name] of ['pod-1', 'new-0', 'new-1'].entries()) {
       expect(await after('15s', rollout)).toMatchObject({
         step: 0,
         canaries: [{ instance: name, state: 'healthy' }],
       });
       await world.instances.get(name)!.client.close();
+      await world.startInstance(`new-${at}`);
     }
     expect(await after('1s', rollout)).toMatchObject({ state: 'aborted', reason: { code: 'no-survivor' } });
   });
@@ -285,6 +286,10 @@ it('a promotion that is based on an outdated rollout ends after one attempt', as
   const { app } = world.any.center;
   const outdated = await app.get(RolloutRows).get(rollout);
   await world.any.rollouts.pause(ann, rollout);
+  // Without instances, preflight writes nothing.
+  await world.instances.get('pod-1')!.client.close();
+  await world.conclave.settle();
+  await world.conclave.advance('1s');
   let writes = 0;
   interceptWrites(app.get(StoreClient), (send) => ((writes += 1), send()));
   expect([await app.get(RolloutEndings).promote(outdated!, ann, ann.actor), writes]).toEqual([false, 1]);

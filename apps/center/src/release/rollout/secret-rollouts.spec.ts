@@ -2,7 +2,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { billing, root, SecretWorld } from '../../testing/secret-world.js';
 import { RolloutService } from './rollout.service.js';
 
-it('checks keys at the start of a rollout only, and keeps the key of its frozen secret', async () => {
+it('applies the key override of a rollout to its promotion, and keeps the key of its frozen secret', async () => {
   const world = await SecretWorld.open();
   onTestFinished(() => world.close());
   const rollouts = world.center.app.get(RolloutService);
@@ -25,7 +25,7 @@ it('checks keys at the start of a rollout only, and keeps the key of its frozen 
   expect(canary.value('password')).toBe('hunter2');
   expect(await world.stored('/conclave/')).not.toContain('hunter2');
   await world.dataKeys.rotate(root, billing);
-  expect(await world.dataKeys.retire(root, billing)).toEqual({ retired: [] });
+  await expect(world.dataKeys.retire(root, billing)).rejects.toThrow('needed by a rollout');
   expect(await rollouts.promote(root, rollout)).toMatchObject({ state: 'promoted' });
   expect(await world.reveal(billing, 'password')).toBe('hunter2');
 });
@@ -40,7 +40,7 @@ it('keeps the key of a secret that an abort has not returned to the draft yet', 
   await world.save(billing, 'hosts: [unclosed\n');
   await rollouts.abort(root, rollout);
   await world.dataKeys.rotate(root, billing);
-  expect(await world.dataKeys.retire(root, billing)).toEqual({ retired: [] });
+  await expect(world.dataKeys.retire(root, billing)).rejects.toThrow('needed by a rollout');
   await world.save(billing, 'hosts: []\n');
   await world.conclave.advance('1s');
   expect(await world.reveal(billing, 'password', 'draft')).toBe('hunter2');
@@ -64,4 +64,20 @@ it.each([
   if (isReleased) await world.release(billing);
   await rollouts.abort(root, rollout);
   expect(await world.reveal(billing, 'password', 'draft')).toBe(expected);
+});
+
+it('rejects a promotion while a new instance lacks the key, until a user overrides that', async () => {
+  const world = await SecretWorld.open();
+  onTestFinished(() => world.close());
+  const rollouts = world.center.app.get(RolloutService);
+  await world.set(billing, 'password', 'hunter2');
+  const rollout = await rollouts.start(root, {
+    env: 'prod',
+    documents: [billing],
+    plan: { steps: ['1'], manual: true, labels: { no: ['one'] } },
+  });
+  await world.instance('shop', 'billing', {});
+  await expect(rollouts.promote(root, rollout)).rejects.toMatchObject({ reason: 'missing-keys' });
+  const overrides = { allowMissingKeys: 'it is being replaced', preflight: { override: 'it has no key' } };
+  expect(await rollouts.promote(root, rollout, overrides)).toMatchObject({ state: 'promoted' });
 });

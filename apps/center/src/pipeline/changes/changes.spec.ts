@@ -1,0 +1,121 @@
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { billing, pay, root, SecretWorld, shared } from '../../testing/secret-world.js';
+import { userWith } from '../../testing/test-center.js';
+import { SharingService } from '../sharing/sharing.service.js';
+
+let world: SecretWorld;
+beforeEach(async () => void (world = await SecretWorld.open()));
+afterEach(() => world.close());
+
+const preview = (name = billing, by = root) =>
+  world.center.releases.release(by, { env: 'prod', documents: [name], dryRun: true });
+const changes = async () =>
+  (await preview()).documents[0]?.changes.map(({ by: _, at: __, ...change }) => change);
+
+async function released(name: typeof billing, content: string, bases?: string[]): Promise<void> {
+  await world.save(name, content, bases);
+  await world.release(name);
+}
+
+describe('the change of a secret', () => {
+  const edit = (request: object) => () => world.center.drafts.edit(root, billing, request);
+
+  it.each<[string, string, () => Promise<unknown>]>([
+    ['added', 'token', () => world.set(billing, 'token', 'hunter3')],
+    ['changed', 'password', () => world.set(billing, 'password', 'hunter3')],
+    ['removed', 'password', edit({ remove: ['password'] })],
+    ['encrypted', 'user', () => world.set(billing, 'user')],
+    ['decrypted', 'password', edit({ set: { password: 'hunter3' }, cleartext: true })],
+    ['reencrypted', 'password', () => world.dataKeys.rotate(root, billing)],
+  ])('is %s, and shows no value', async (secretChange, path, change) => {
+    await world.save(billing, 'user: shop\n');
+    await world.set(billing, 'password', 'hunter2');
+    await world.release(billing);
+    await change();
+    const shown = { path, isSecret: true, secretChange };
+    expect(await changes()).toEqual([shown]);
+    const effective = { app: 'shop', namespace: 'billing', changes: [shown] };
+    expect((await preview()).effective).toEqual(secretChange === 'reencrypted' ? [] : [effective]);
+  });
+
+  it('hides nothing else in its list', async () => {
+    await world.save(billing, 'replicas:\n  - host: a\n    password: x\n');
+    await world.set(billing, 'replicas.0.password', 'hunter2');
+    await world.release(billing);
+    await edit({ set: { 'replicas.0.host': 'b' } })();
+    const items = [{ path: 'replicas.0.host', before: 'a', after: 'b' }];
+    expect(await changes()).toEqual([{ path: 'replicas', isSecret: true, items }]);
+  });
+
+  it('is rolled back with the newest key', async () => {
+    await world.set(billing, 'password', 'hunter2');
+    await world.release(billing);
+    await world.dataKeys.rotate(root, billing);
+    await world.set(billing, 'password', 'hunter3');
+    await world.release(billing);
+    await world.center.rollbacks.rollback(root, billing);
+    const { keys } = await world.dataKeys.list(root, billing);
+    expect(await world.content(billing)).toContain(keys.at(-1)!.id);
+    expect(await world.reveal(billing, 'password')).toBe('hunter2');
+  });
+});
+
+describe('the effective change', () => {
+  const level = { path: 'level', before: 'info', after: 'debug' };
+  beforeEach(async () => {
+    await released(shared, 'level: info\n');
+    await released(pay, 'own: 1\n', ['shop/shared']);
+    await released(billing, 'level: warn\n', ['shop/shared']);
+    await world.save(shared, 'level: debug\n');
+  });
+
+  it('includes the dependents that do not override the value, as far as the user can view them', async () => {
+    const own = { app: 'shop', namespace: 'shared', changes: [level] };
+    expect((await preview(shared)).effective).toEqual([
+      own,
+      { app: 'pay', namespace: 'main', changes: [level], inherits: true },
+    ]);
+    expect((await preview(shared, userWith('ann', 'config:releaser:prod/shop/*'))).effective).toEqual([own]);
+  });
+
+  it('stays in the history after later releases, also of the dependent', async () => {
+    const { effective } = await world.release(shared);
+    await released(pay, 'own: 2\n', []);
+    await released(shared, 'level: trace\n');
+    expect((await world.center.history.release(root, shared, 2n)).effective).toEqual(effective);
+    const [unlinked] = (await world.center.history.release(root, pay, 2n)).effective!;
+    expect(unlinked?.changes).toContainEqual({ path: 'level', before: 'debug' });
+  });
+
+  it('says when it leaves out the values of a base that the user cannot view', async () => {
+    await world.center.catalogue.changeNamespace(root, shared, { isPublic: false });
+    await world.save(billing, 'other: 1\n');
+    const { effective } = await preview(billing, userWith('ann', 'config:releaser:prod/shop/billing'));
+    const visible = [
+      { path: 'level', before: 'warn' },
+      { path: 'other', after: 1 },
+    ];
+    expect(effective).toMatchObject([{ changes: visible, isPartial: true }]);
+    expect(JSON.stringify(effective)).not.toContain('info');
+  });
+});
+
+describe('a link to a namespace that has become private', () => {
+  it.each(['undecided', 'rejected'])(
+    'starts after a secret is saved in its draft, while it is %s',
+    async (decision) => {
+      await world.set(shared, 'password', 'hunter2');
+      await world.release(shared);
+      await released(pay, 'own: 1\n', ['shop/shared']);
+      await world.center.catalogue.changeNamespace(root, shared, { isPublic: false });
+      if (decision === 'rejected')
+        await world.center.app.get(SharingService).decide(root, shared, 'pay', decision);
+      await world.set(shared, 'token', 'hunter3');
+      const instance = await world.instance('pay', 'main', { appKey: await world.keyOf('pay') });
+      expect(instance.value('password')).toBe('hunter2');
+      expect((await world.dataKeys.list(root, shared)).readers).toEqual(
+        decision === 'rejected' ? [] : ['pay'],
+      );
+    },
+  );
+});

@@ -1,0 +1,189 @@
+import { type Rollout } from '@conclave/center-api';
+import { configClass } from '@conclave/client';
+import { decodeInstance, encodeInstance, instanceKey } from '@conclave/config-model';
+import { afterEach, describe, expect, it } from 'vitest';
+import { ann, billing, limits, RolloutWorld } from '../../testing/rollout-world.js';
+
+const env = 'prod';
+const plan = { steps: ['1', '100%'], bakeMs: 30_000 };
+const Strict = configClass({
+  name: 'Strict',
+  namespace: 'shop/billing',
+  validate: (value) => (value['version'] === 2 ? { violations: ['version: is unknown'] } : { value }),
+});
+
+let world: RolloutWorld;
+afterEach(async () => {
+  await world.close();
+  expect(world.defects).toEqual([]);
+});
+
+async function after(time: `${number}s`, rollout: Rollout): Promise<Rollout> {
+  await world.conclave.advance(time);
+  return world.any.rollouts.get(ann, rollout);
+}
+
+async function start(more = {}): Promise<Rollout> {
+  await world.edit({ version: 2 }, [billing]);
+  return world.whileTimePasses(world.any.rollouts.start(ann, { env, documents: [billing], plan, ...more }));
+}
+
+async function startStrict(name: string, app = 'shop'): Promise<void> {
+  await world.conclave
+    .client({ config: { app, env, instanceId: name, report: true, build: '2' } })
+    .config.ref(Strict);
+  await world.conclave.advance('2s');
+}
+
+describe('the end of a bake', () => {
+  it.each([
+    ['crashes', 21],
+    ['crashes', 29],
+    ['turns unhealthy', 29],
+  ])('keeps the content from other instances when the canary %s after %i s', async (event, seconds) => {
+    world = await RolloutWorld.open(3);
+    const rollout = await start();
+    await world.conclave.advance(`${seconds}s`);
+    const reached = new Set<string>();
+    world.onReceive = ({ name, versions }) => void (versions[0] === 2 && reached.add(name));
+    if (event === 'crashes') world.instances.get('pod-1')!.clock.suspend();
+    else world.isHealthy = ({ name }) => name !== 'pod-1';
+    expect(await after('60s', rollout)).toMatchObject({ state: 'aborted', step: 0 });
+    expect([...reached]).toEqual([]);
+  });
+
+  it('waits a whole lease for an older SDK, and again after a leader change', async () => {
+    world = await RolloutWorld.open(1);
+    const rollout = await start({ plan: { steps: ['1'], bakeMs: 5_000 } });
+    await world.conclave.advance('2s');
+    const key = instanceKey({ env, app: 'shop', instance: 'pod-1' });
+    const row = decodeInstance((await world.store.kv.get(key))!.text);
+    await world.store.kv.put(key, encodeInstance({ ...row, capabilities: ['rollouts'] }), {
+      keepLease: true,
+    });
+    expect(await after('15s', rollout)).toMatchObject({ state: 'running', isConfirming: true });
+    world.conclave.moveLeader();
+    expect(await after('12s', rollout)).toMatchObject({ state: 'running' });
+    expect(await after('50s', rollout)).toMatchObject({ state: 'promoted' });
+  });
+
+  it('is postponed by a release of another namespace that the canary reads', async () => {
+    world = await RolloutWorld.open(2);
+    const rollout = await start();
+    await world.conclave.advance('25s');
+    await world.release({ version: 7 }, [limits]);
+    expect(await after('25s', rollout)).toMatchObject({ state: 'running', step: 0 });
+    expect(await after('10s', rollout)).toMatchObject({ step: 1 });
+  });
+});
+
+describe('the cohort', () => {
+  it('takes a running instance in place of a stopped canary only after a user resumes', async () => {
+    world = await RolloutWorld.open(3);
+    const rollout = await start({ plan: { ...plan, deadlineMs: 20_000 } });
+    await world.conclave.advance('2s');
+    await world.instances.get('pod-1')!.client.close();
+    expect(await after('30s', rollout)).toMatchObject({
+      state: 'paused',
+      reason: { code: 'no-replacement' },
+      selected: 0,
+    });
+    await world.any.rollouts.resume(ann, rollout);
+    expect(await after('2s', rollout)).toMatchObject({ canaries: [{ instance: 'pod-2', state: 'healthy' }] });
+  });
+
+  it('has no instance of an acknowledged app, whose rejection does not stop the promotion either', async () => {
+    world = await RolloutWorld.open(1);
+    await startStrict('mail-1', 'mail');
+    const rollout = await start({ preflight: { acknowledge: ['mail'] } });
+    expect(await after('70s', rollout)).toMatchObject({ state: 'promoted', selected: 1 });
+  });
+
+  it('has no instance of an app that may not read the namespace', async () => {
+    world = await RolloutWorld.open(1);
+    await world.startInstance('mail-1', { app: 'mail' });
+    await world.any.center.catalogue.changeNamespace(ann, billing, { isPublic: false });
+    await world.conclave.advance('2s');
+    expect(await start({ plan: { steps: ['100%'] } })).toMatchObject({
+      canaries: [{ instance: 'pod-1' }],
+      selected: 1,
+    });
+  });
+});
+
+it('pauses when a build that started meanwhile rejects the promotion, until a user overrides that', async () => {
+  world = await RolloutWorld.open(1);
+  const rollout = await start({ plan: { steps: ['1'], bakeMs: 10_000 } });
+  await startStrict('strict-1');
+  expect(await after('20s', rollout)).toMatchObject({
+    state: 'paused',
+    reason: { code: 'preflight-failed' },
+  });
+  const promote = (overrides = {}) =>
+    world.whileTimePasses(world.any.rollouts.promote(ann, rollout, overrides));
+  await expect(promote()).rejects.toThrow('version: is unknown');
+  expect(await promote({ preflight: { override: 'it is a test build' } })).toMatchObject({
+    state: 'promoted',
+  });
+});
+
+it('shows the values of a running rollout', async () => {
+  world = await RolloutWorld.open(1);
+  const changes = [{ path: 'version', before: 1, after: 2 }];
+  expect(await after('1s', await start())).toMatchObject({
+    documents: [{ changes }],
+    effective: [{ changes }],
+  });
+});
+
+describe('the changes of an automatic abort', () => {
+  const release = (more = {}) =>
+    world.whileTimePasses(world.any.center.releases.release(ann, { env, documents: [billing], ...more }));
+  const state = () => world.any.center.drafts.read(ann, billing);
+
+  async function aborted(content = 'version: 2\n', bases: string[] = []): Promise<string> {
+    world = await RolloutWorld.open(2);
+    await world.any.center.drafts.save(ann, billing, { content, seen: '0', extends: bases });
+    const rollout = await start();
+    world.isHealthy = ({ name }) => name !== 'pod-1';
+    expect(await after('10s', rollout)).toMatchObject({ state: 'aborted' });
+    world.isHealthy = () => true;
+    return rollout.id;
+  }
+
+  it('stay in the draft through the releases of other changes', async () => {
+    const rollout = await aborted('version: 2\nnew:\n  deep: 1\nhosts: [a, b]\n', ['shop/limits']);
+    const marks = { rollout, paths: ['version', 'new.deep', 'hosts'], extends: true };
+    await expect(release({ skipUnchanged: true })).rejects.toMatchObject({ reason: 'aborted-changes' });
+    for (const retries of [4, 5]) {
+      await world.edit({ retries, 'hosts.1': `c${retries}` }, [billing]);
+      expect(await release()).toMatchObject({
+        documents: [{ changes: [{ path: 'retries' }] }],
+        withheld: [marks],
+      });
+    }
+    expect(await state()).toMatchObject({
+      current: { content: 'version: 1\nretries: 5\n', extends: [] },
+      draft: { aborted: marks },
+    });
+  });
+
+  it.each<[string, () => Promise<unknown>]>([
+    ['sets them again', () => world.release({ version: 2 }, [billing])],
+    ['includes them', () => release({ includeAborted: true })],
+    [
+      'aborts another rollout of them',
+      async () => {
+        const rollout = await world.whileTimePasses(
+          world.any.rollouts.start(ann, { env, documents: [billing], plan }),
+        );
+        await world.any.rollouts.abort(ann, rollout);
+        return release();
+      },
+    ],
+  ])('are released when a user %s', async (_, decide) => {
+    await aborted();
+    await decide();
+    expect(await state()).toMatchObject({ current: { content: 'version: 2\n' }, draft: null });
+  });
+});
