@@ -134,7 +134,7 @@ class DraftSaving {
     private readonly told: {
       readonly failed: (error: unknown) => void;
       readonly mergedBoth: (paths: readonly string[]) => void;
-      readonly encrypted: (encrypted: Encrypted) => void;
+      readonly encrypted: (encrypted: Encrypted | undefined) => void;
     },
   ) {
     this.text = seen.content;
@@ -161,6 +161,7 @@ class DraftSaving {
   leave(): void {
     window.clearTimeout(this.timer);
     this.isLeft = true;
+    this.told.encrypted(undefined);
     void this.save();
     this.endIfDone();
   }
@@ -194,7 +195,7 @@ class DraftSaving {
   private saved({ revision, format, encrypted }: DraftDocument, content: string): void {
     this.seen = { ...this.seen, revision, format, content };
     this.savedAt = Date.now();
-    this.told.encrypted({ paths: encrypted, storeCleartext: () => this.storeCleartext() });
+    if (!this.isLeft) this.told.encrypted({ paths: encrypted, storeCleartext: () => this.storeCleartext() });
     void queries.invalidateQueries({ queryKey: ['config'] });
   }
 

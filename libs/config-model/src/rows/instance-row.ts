@@ -161,10 +161,12 @@ function labelsOf(row: RowReader): InstanceRow['labels'] {
   );
 }
 
-/** Formatting a time outside the range of `Date` throws. */
+/** Formatting a later time throws. */
+const timeMax = 8.64e15;
+
 function startedAtOf(row: RowReader): number {
   const startedAt = row.integer('startedAt');
-  if (Number.isNaN(new Date(startedAt).getTime())) throw row.wrong('startedAt', 'a time');
+  if (Math.abs(startedAt) > timeMax) throw row.wrong('startedAt', 'a time');
   return startedAt;
 }
 
