@@ -178,7 +178,6 @@ function Promote({ pair, rows, obstacle, onSaved }: PromoteProps) {
   const isReady = obstacle === undefined && rows.length > 0 && (conflicts.length === 0 || overwrite);
   return (
     <>
-      <EncryptedNotice paths={promoting.data?.encrypted} />
       <div className="row promote">
         <WriteButton
           className={isReady ? 'button primary' : 'button'}
@@ -203,6 +202,7 @@ function Promote({ pair, rows, obstacle, onSaved }: PromoteProps) {
       <div className="promote">
         <Failure error={promoting.error} />
       </div>
+      <EncryptedNotice paths={promoting.data?.encrypted} />
     </>
   );
 }

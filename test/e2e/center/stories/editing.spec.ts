@@ -135,7 +135,12 @@ describe.skipIf(browserPath === undefined)('editing in the console', () => {
       await choose('apollo.zip', zipSync({ [file]: strToU8(JSON.stringify(items)) }));
       await draftOneDocument();
       expect(await drafted('OrderService/application')).toMatch(/retry\.max/);
+      await billing.team.admin.createNamespace('mail', { name: 'sender' });
+      await billing.team.admin.secrets.set({ ...billing.name, namespace: 'sender' }, [
+        { path: 'password', value: 'kept' },
+      ]);
       await choose('apollo.zip', zipSync({ 'mail/sender.yaml': strToU8('from: a@example.com') }));
+      await ui.text('keeps the secrets that the file omits: password').waitFor();
       await draftOneDocument();
       expect(await drafted('mail/sender')).toMatch(/a@example\.com/);
     });

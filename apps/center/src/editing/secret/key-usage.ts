@@ -76,6 +76,6 @@ export function keysNeededError(id: NamespaceId, { holders, releases }: KeyUsage
   const problem = `earlier data keys of ${refText(id)} are still needed by ${names}; nothing was retired`;
   if (active[0] !== undefined)
     return new CenterError({ code: 'conflict', message: `${problem}; ${remedies[active[0]]}` });
-  const message = `${problem}; add --purge-releases to delete that history, after which you cannot roll back to it`;
+  const message = `${problem}; delete that history with the keys (--purge-releases), after which you cannot roll back to it`;
   return new CenterError({ code: 'conflict', message, field: 'purgeReleases' });
 }

@@ -170,7 +170,7 @@ describe('a data key', () => {
     const third = await world.dataKeys.rotate(root, billing);
     await expect(retire(true)).rejects.toThrow(/needed by the current release.*release the draft/);
     await world.release(billing);
-    await expect(retire()).rejects.toThrow(/needed by release 1; nothing was retired; add --purge-releases/);
+    await expect(retire()).rejects.toThrow(/needed by release 1; nothing was retired; .*--purge-releases/);
     expect(await dataKeyIds()).toHaveLength(3);
     expect(await retire(true)).toEqual({ retired: [first, second.id], purgedReleases: ['1'] });
     expect(await world.stored('/conclave/config/')).not.toContain(first);
