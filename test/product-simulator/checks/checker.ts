@@ -1,0 +1,41 @@
+import { type Commit, type Model } from '../model/model.js';
+import { type Exchange, type Request } from '../world/api.js';
+import { type Instance, type InstanceEvent } from '../world/instance.js';
+import { type World } from '../world/world.js';
+
+/** What happens in a world. The hooks are called at once, and must not let time pass. */
+export interface Observer {
+  onRequest?(request: Request): void;
+  onExchange?(exchange: Exchange): void;
+  onCommit?(commit: Commit): void;
+  onInstance?(instance: Instance, event: InstanceEvent): void;
+  onWebhook?(name: string, body: string): void;
+  onMalformedReport?(app: string): void;
+  onDefect?(error: unknown): void;
+}
+
+export type Report = (kind: string, message: string) => void;
+
+/** The time that instances and centers get to agree after a disturbance: a lease TTL, and a report's delay. */
+export const settleMs = 18_000;
+
+/** Checks one invariant. */
+export abstract class Checker implements Observer {
+  constructor(
+    protected readonly world: World,
+    protected readonly report: Report,
+  ) {}
+
+  protected get model(): Model {
+    return this.world.model;
+  }
+
+  protected get isSettled(): boolean {
+    return this.world.time.now >= this.world.disturbedUntil + settleMs;
+  }
+
+  onCommit?(commit: Commit): void;
+  afterStep?(): Promise<void> | void;
+  /** Called once, after faults have stopped and rollouts have had the time to end. */
+  atEnd?(): Promise<void> | void;
+}

@@ -1,0 +1,30 @@
+import { type World } from '../world/world.js';
+import { type Checker, type Report } from './checker.js';
+import { EnforcedMeansChecked } from './enforced-means-checked.js';
+import { HarmStaysInCohort } from './harm-stays-in-cohort.js';
+import { NewInstanceCanStart } from './new-instance-can-start.js';
+import { NoEditIsLost } from './no-edit-is-lost.js';
+import { OnlyReleasesChangeValues } from './only-releases-change-values.js';
+import { ReviewIsTheChange } from './review-is-the-change.js';
+import { SecretsStaySecret } from './secrets-stay-secret.js';
+import { StatusIsTrue } from './status-is-true.js';
+import { TeamsAreIndependent } from './teams-are-independent.js';
+import { TwoPeople } from './two-people.js';
+import { WorkEnds } from './work-ends.js';
+
+/** The checker of each invariant, by the name that begins its signatures. */
+export const invariants = {
+  values: OnlyReleasesChangeValues,
+  start: NewInstanceCanStart,
+  review: ReviewIsTheChange,
+  enforced: EnforcedMeansChecked,
+  harm: HarmStaysInCohort,
+  'two-people': TwoPeople,
+  secrets: SecretsStaySecret,
+  teams: TeamsAreIndependent,
+  status: StatusIsTrue,
+  edits: NoEditIsLost,
+  work: WorkEnds,
+} satisfies Record<string, new (world: World, report: Report) => Checker>;
+
+export type Invariant = keyof typeof invariants;

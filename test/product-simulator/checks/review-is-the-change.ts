@@ -1,0 +1,171 @@
+import {
+  type ReleaseDetail,
+  type ReleaseOutcome,
+  type Rollout,
+  type WebhookPayload,
+} from '@conclave/center-api';
+import { type Commit, entryOf } from '../model/model.js';
+import { type Published } from '../model/published.js';
+import { type Difference, differences, valuePathOf } from '../model/values.js';
+import { type Exchange, ns } from '../world/api.js';
+import { appOf, hasRoleIn, nameOf, namespaces } from '../world/cast.js';
+import { Checker } from './checker.js';
+import { flawOf, phantomIn, type Review, shownBy } from './shown-changes.js';
+
+interface Seen {
+  readonly source: string;
+  readonly user: string;
+  readonly review: Review;
+  /** The state when the user saw it. */
+  readonly published: Published;
+}
+
+interface Transition {
+  readonly env: string;
+  readonly before: Published;
+  readonly after: Published;
+}
+
+/** Previews, approvals, rollouts and history show exactly how effective values change. */
+export class ReviewIsTheChange extends Checker {
+  private readonly releases = new Map<string, Commit>();
+  private readonly approvals = new Map<string, Seen>();
+  private preview: (Seen & { readonly request: string }) | undefined;
+  /** By the app that a webhook filters for: the releases that it has not been notified of. */
+  private readonly unannounced = new Map<string, number>();
+
+  override onCommit(commit: Commit): void {
+    this.followWebhooks(commit);
+    if (commit.released.length === 0) return;
+    this.releases.set(commit.revision, commit);
+    const seen = this.approvals.get(this.model.usedApproval(commit) ?? '');
+    if (seen !== undefined) this.compare(seen, transitionOf(commit));
+  }
+
+  onExchange({ user, route, params = {}, body, result }: Exchange): void {
+    if (result === undefined) return;
+    const seen = { user, review: result as Review, published: this.model.published };
+    if (route === 'GET /envs/{env}/approvals/{id}')
+      this.rememberApproval(params['id'], { ...seen, source: 'an approval' });
+    if (route === 'GET /envs/{env}/rollouts/{id}')
+      this.checkRollout({ ...seen, source: 'a rollout' }, result as Rollout);
+    if (route === `GET ${ns}/releases/{release}`) this.checkHistory(result as ReleaseDetail);
+    if (route !== 'POST /releases' && route !== 'POST /rollbacks') return;
+    const request = JSON.stringify({ ...body, dryRun: undefined });
+    const commit = this.releases.get((result as ReleaseOutcome).revision ?? '');
+    if (commit === undefined) return void (this.preview = { ...seen, source: 'a preview', request });
+    this.compare({ ...seen, source: 'a release', published: commit.before }, transitionOf(commit));
+    if (this.preview?.request === request) this.compare(this.preview, transitionOf(commit));
+  }
+
+  onWebhook(name: string, body: string): void {
+    const { type } = JSON.parse(body) as WebhookPayload;
+    if (this.unannounced.has(name) && type.startsWith('release.')) this.unannounced.set(name, 0);
+  }
+
+  override afterStep(): void {
+    this.preview = undefined;
+    if (!this.isSettled) return;
+    for (const [app] of [...this.unannounced].filter(([, count]) => count > 0))
+      this.report(
+        'webhook-misses-change',
+        `a release changed the values of ${app}, and its webhook got no message`,
+      );
+  }
+
+  override atEnd(): void {
+    this.afterStep();
+  }
+
+  /** An outdated request has no diffs. */
+  private rememberApproval(id: string, seen: Seen): void {
+    if (seen.review.diffs?.length !== 0) this.approvals.set(id, seen);
+  }
+
+  private followWebhooks(commit: Commit): void {
+    for (const { action, subject = '' } of commit.audit) {
+      if (action === 'webhook-created') this.unannounced.set(subject, 0);
+      if (action === 'webhook-deleted') this.unannounced.delete(subject);
+    }
+    if (commit.released.length === 0 || entryOf(commit, 'rollout-promoted') !== undefined) return;
+    for (const [app, count] of this.unannounced) {
+      const own = namespaces.filter((name) => appOf(name) === app);
+      if (own.some((name) => effectiveDifferences(transitionOf(commit), name).length > 0))
+        this.unannounced.set(app, count + 1);
+    }
+  }
+
+  private checkRollout(seen: Seen, { id, env, endedAt }: Rollout): void {
+    const frozen = this.model.frozen(env).filter(({ rollout }) => rollout === id);
+    if (endedAt !== undefined || !this.model.rollouts(env).some((each) => each.id === id)) return;
+    if (shownBy(seen.review).changes.size === 0 && !shownBy(seen.review).isEffective)
+      return this.report('rollout-values-hidden', 'a running rollout shows none of its values');
+    const after = seen.published.with(frozen.map(({ name, document }) => [`${env}/${name}`, document]));
+    this.compare(seen, { env, before: seen.published, after });
+  }
+
+  private checkHistory(detail: ReleaseDetail): void {
+    const releases = this.model.releases({ env: detail.env, name: nameOf(detail) });
+    const [before, after] = [-1, 0].map((offset) =>
+      releases.find(({ release }) => Number(release) === Number(detail.release) + offset),
+    );
+    if (before === undefined || after === undefined) return;
+    for (const difference of differences(before.values, after.values)) {
+      const flaw = flawOf(detail.changes, difference);
+      if (flaw !== undefined)
+        this.report(flaw, `the history misrepresents ${nameOf(detail)} ${describe(difference)}`);
+    }
+  }
+
+  private compare({ source, user, review, published }: Seen, transition: Transition): void {
+    // After another release, the same documents can have other effects.
+    if (
+      [...published.current].some(
+        ([key, document]) =>
+          key.startsWith(transition.env) && transition.before.current.get(key) !== document,
+      )
+    )
+      return;
+    const shown = shownBy(review);
+    for (const name of namespaces.filter((each) => hasRoleIn(user, each))) {
+      const changes = shown.changes.get(name) ?? [];
+      const expected = effectiveDifferences(transition, name);
+      for (const difference of expected) {
+        const origins = [transition.before, transition.after].flatMap(
+          (state) => state.origin(transition.env, name, valuePathOf(difference.path)) ?? [],
+        );
+        const flaw = flawOf(changes, difference);
+        if (
+          flaw === undefined ||
+          origins.some((origin) => !hasRoleIn(user, origin) && !this.model.isPublic(origin))
+        )
+          continue;
+        const isInherited = !shown.isEffective && origins.some((origin) => origin !== name);
+        this.report(
+          isInherited ? 'inherited-change-hidden' : flaw,
+          `${source} misrepresents ${name} ${describe(difference)}`,
+        );
+      }
+      const phantom = shown.isEffective ? phantomIn(changes, expected) : undefined;
+      if (phantom !== undefined)
+        this.report(
+          'phantom-change',
+          `${source} shows a change of ${name} ${phantom.path}, which stays the same`,
+        );
+    }
+  }
+}
+
+function transitionOf({ released, before, after }: Commit): Transition {
+  return { env: released[0].env, before, after };
+}
+
+function effectiveDifferences({ env, before, after }: Transition, name: string): readonly Difference[] {
+  return differences(before.effective(env, name), after.effective(env, name));
+}
+
+function describe({ path, before, after }: Difference): string {
+  const show = (leaf: unknown): string =>
+    typeof leaf === 'object' ? 'a secret' : (JSON.stringify(leaf) ?? 'nothing');
+  return `${path}, which changes from ${show(before)} to ${show(after)}`;
+}

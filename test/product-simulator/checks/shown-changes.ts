@@ -1,0 +1,77 @@
+// The only code that reads the changes in responses, and compares them with the model's differences.
+import { type ChangedValue } from '@conclave/center-api';
+import { type Difference, leavesOf, Secret, valuePathOf } from '../model/values.js';
+import { nameOf, type Ref } from '../world/cast.js';
+
+type Change = ChangedValue & { readonly secretChange?: string };
+
+interface Changes extends Ref {
+  readonly changes?: readonly Change[];
+  readonly effective?: readonly Changes[];
+}
+
+/** A release's outcome, an approval review or a rollout. */
+export interface Review {
+  readonly documents?: readonly Changes[];
+  readonly diffs?: readonly Changes[];
+  readonly effective?: readonly Changes[];
+}
+
+export interface Shown {
+  /** False when the response has only the changes before inheritance. */
+  readonly isEffective: boolean;
+  /** By `app/namespace`. */
+  readonly changes: ReadonlyMap<string, readonly Change[]>;
+}
+
+export function shownBy(review: Review): Shown {
+  const documents = review.diffs ?? review.documents ?? [];
+  const lists = [review, ...documents].flatMap(({ effective }) =>
+    effective === undefined ? [] : [effective],
+  );
+  const changes = new Map<string, readonly Change[]>();
+  for (const each of lists.length > 0 ? lists.flat() : documents) {
+    if (each.changes !== undefined)
+      changes.set(nameOf(each), [...(changes.get(nameOf(each)) ?? []), ...each.changes]);
+  }
+  return { isEffective: lists.length > 0, changes };
+}
+
+export type Flaw = 'change-hidden' | 'list-change-hidden' | 'secret-kind-hidden' | 'wrong-change';
+
+/** Returns how the shown changes misrepresent a difference, if they do. */
+export function flawOf(shown: readonly Change[], difference: Difference): Flaw | undefined {
+  const { path, before, after } = difference;
+  const isSecret = before instanceof Secret || after instanceof Secret;
+  const change = shown.find((each) => each.path === path) ?? shown.find((each) => contains(each.path, path));
+  if (change === undefined) return 'change-hidden';
+  if (change.path !== path && change.isSecret) return 'list-change-hidden';
+  if (isSecret) {
+    if (change.secretChange === undefined) return 'secret-kind-hidden';
+    return secretKindsOf(difference).includes(change.secretChange) ? undefined : 'wrong-change';
+  }
+  const leafOf = (value: unknown): unknown => leavesOf(new Map([[change.path, value]])).get(path);
+  return leafOf(change.before) === before && leafOf(change.after) === after ? undefined : 'wrong-change';
+}
+
+/** Returns a shown change that is no difference. */
+export function phantomIn(shown: readonly Change[], differences: readonly Difference[]): Change | undefined {
+  return shown.find(
+    (change) =>
+      change.secretChange !== 'reencrypted' &&
+      !differences.some(({ path }) => contains(valuePathOf(change.path), path)),
+  );
+}
+
+function contains(outer: string, path: string): boolean {
+  return path === outer || path.startsWith(`${outer}[`) || path.startsWith(`${outer}.`);
+}
+
+function secretKindsOf({ before, after }: Difference): readonly string[] {
+  if (before === undefined) return ['added'];
+  if (after === undefined) return ['removed'];
+  if (!(after instanceof Secret)) return ['decrypted'];
+  if (before instanceof Secret) return ['changed'];
+  // The specification does not name a change of both the value and its encryption.
+  return before === after.cleartext ? ['encrypted'] : ['encrypted', 'changed'];
+}

@@ -1,0 +1,93 @@
+import { type ApprovalReview } from '@conclave/center-api';
+import { type Commit, entryOf } from '../model/model.js';
+import { type Exchange, type Request } from '../world/api.js';
+import { Checker } from './checker.js';
+
+interface Approval {
+  readonly by: string;
+  /** The request as its approver saw it. */
+  readonly review: ApprovalReview | undefined;
+  hasLostRole: boolean;
+}
+
+/** Every release in a protected environment was approved by a second user, or is a first undo. */
+export class TwoPeople extends Checker {
+  private readonly reviews = new Map<string, ApprovalReview>();
+  private readonly requesters = new Map<string, string>();
+  /** The approvals that have been neither used nor revoked. */
+  private readonly approvals = new Map<string, Approval>();
+  /** The namespaces, as `env/app/namespace`, whose current release is an undo that needed no approval. */
+  private readonly undone = new Set<string>();
+  private rollbackTarget: string | undefined;
+
+  onRequest({ route, body }: Request): void {
+    if (route === 'POST /rollbacks') this.rollbackTarget = (body as { to?: string }).to;
+  }
+
+  onExchange({ route, params, result }: Exchange): void {
+    if (route === 'GET /envs/{env}/approvals/{id}' && result !== undefined)
+      this.reviews.set(params!['id'], result as ApprovalReview);
+  }
+
+  override onCommit(commit: Commit): void {
+    this.followApprovals(commit);
+    const change = entryOf(commit, 'released', 'rolled-back', 'rollout-started', 'trial-started');
+    if (change === undefined) return;
+    const locations = commit.released.map(({ env, name }) => `${env}/${name}`);
+    const wasUndone = locations.filter((location) => this.undone.delete(location)).length > 0;
+    // A rollout is approved at its start.
+    if (!this.model.isProtected(change.env!) || entryOf(commit, 'rollout-promoted') !== undefined) return;
+    const id = this.model.usedApproval(commit);
+    if (id !== undefined) return this.checkApproval(commit, id);
+    if (change.action !== 'rolled-back' || !this.isUndo(commit))
+      return this.report('unapproved-change', `${change.action} by ${change.by.name} without an approval`);
+    if (wasUndone)
+      this.report(
+        'undo-of-undo',
+        `${change.by.name} alone brought back an undone release of ${locations.join()}`,
+      );
+    for (const location of locations) this.undone.add(location);
+  }
+
+  private isUndo({ released, before }: Commit): boolean {
+    const previous = released.map(({ env, name }) => Number(before.document(env, name)!.release) - 1);
+    return this.rollbackTarget === undefined || previous.includes(Number(this.rollbackTarget));
+  }
+
+  private followApprovals({ audit }: Commit): void {
+    for (const { action, subject = '', by } of audit) {
+      if (action === 'approval-requested') this.requesters.set(subject, by.name);
+      if (action === 'approval-granted')
+        this.approvals.set(subject, { by: by.name, review: this.reviews.get(subject), hasLostRole: false });
+      if (action === 'approval-rejected' || action === 'approval-withdrawn') this.approvals.delete(subject);
+      if (action !== 'role-revoked' && action !== 'role-granted') continue;
+      for (const approval of this.approvals.values())
+        if (approval.by === subject) approval.hasLostRole = action === 'role-revoked';
+    }
+  }
+
+  private checkApproval(commit: Commit, id: string): void {
+    const approval = this.approvals.get(id);
+    this.approvals.delete(id);
+    if (approval === undefined)
+      return this.report('unapproved-change', 'a change used a request that has no valid approval');
+    const { by, review, hasLostRole } = approval;
+    if (by === this.requesters.get(id) || by.endsWith('-editor'))
+      this.report('self-approval', `${by} approved their own change`);
+    if (hasLostRole)
+      this.report('approver-lost-role', `a change used an approval by ${by}, whose role was revoked`);
+    if (review === undefined) return;
+    const shown = {
+      'preflight-overridden': review.preflight?.override,
+      'preflight-acknowledged': review.preflight?.acknowledge,
+      'missing-keys-overridden': review.allowMissingKeys,
+    };
+    for (const [action] of Object.entries(shown).filter(
+      ([each, value]) => value === undefined && entryOf(commit, each),
+    ))
+      this.report(
+        'override-not-approved',
+        `a change was applied with ${action}, which its approver did not see`,
+      );
+  }
+}

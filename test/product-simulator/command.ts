@@ -1,0 +1,110 @@
+import { parseArgs } from 'node:util';
+import { knownViolations } from './known-violations.js';
+import { describe } from './operations/operation.js';
+import { planOf } from './operations/plan.js';
+import { plantedBugs } from './planted-bugs.js';
+import { run, type RunOptions, type RunResult, type Violation } from './run.js';
+import { shrink } from './shrink.js';
+
+const flags = {
+  seed: { type: 'string', default: '1' },
+  seeds: { type: 'string' },
+  operations: { type: 'string', default: '200' },
+  find: { type: 'string' },
+  planted: { type: 'string' },
+  'keep-going': { type: 'boolean' },
+  shrink: { type: 'boolean' },
+  trace: { type: 'boolean' },
+  twice: { type: 'boolean' },
+  quiet: { type: 'boolean' },
+} as const;
+
+type Flags = ReturnType<typeof parseArgs<{ options: typeof flags }>>['values'];
+
+const print = (line: string): void => void process.stdout.write(`${line}\n`);
+
+/** Runs `npm run sim:product`, and resolves to its exit code. */
+export async function main(args: string[]): Promise<number> {
+  const { values } = parseArgs({ args, options: flags });
+  const [first, last = first] = (values.seeds ?? values.seed).split('..').map(Number);
+  if (![first, last, Number(values.operations)].every(Number.isInteger) || last < first)
+    throw new Error('expected integers, as in --seeds=1..1000 --operations=200');
+  const results = new Map<number, RunResult>();
+  const startedAt = performance.now();
+  let hasFailed = false;
+  for (let seed = first; seed <= last && (!hasFailed || values['keep-going']); seed += 1) {
+    const { result, isFailure } = await runSeed(seed, values);
+    results.set(seed, result);
+    hasFailed ||= isFailure;
+  }
+  if (last > first) printSummary(results, performance.now() - startedAt);
+  return hasFailed ? 1 : 0;
+}
+
+async function runSeed(seed: number, values: Flags): Promise<{ result: RunResult; isFailure: boolean }> {
+  const fails = ({ signature, message }: Violation): boolean =>
+    values.find === undefined
+      ? !knownViolations.includes(signature)
+      : new RegExp(values.find).test(`${signature}: ${message}`);
+  const options = optionsOf(seed, values);
+  const result = await run({
+    ...options,
+    ...(values['keep-going'] ? {} : { stopsAt: fails }),
+    print: values.trace && !values.shrink ? print : undefined,
+  });
+  const violation = result.violations.find(fails);
+  if (!values.quiet)
+    print(
+      `seed ${seed}: ${Math.round(result.simulatedMs / 1_000)} simulated seconds, digest ${result.digest}`,
+    );
+  if (violation !== undefined)
+    print(`seed ${seed}, operation ${violation.step}: ${violation.signature}: ${violation.message}`);
+  if (violation !== undefined && values.shrink)
+    await printShrunk(options, (each) => fails(each) && each.signature === violation.signature, values);
+  const differs =
+    values.twice === true && violation === undefined && (await run(options)).digest !== result.digest;
+  if (differs) print(`seed ${seed} does not replay: its second run has another digest`);
+  return { result, isFailure: violation !== undefined || differs };
+}
+
+function optionsOf(seed: number, { operations, planted }: Flags): RunOptions {
+  const plant = plantedBugs.find(({ name }) => name === planted);
+  if (planted !== undefined && plant === undefined)
+    throw new Error(`--planted must be one of: ${plantedBugs.map(({ name }) => name).join(', ')}`);
+  return { seed, operations: planOf(seed, Number(operations)), plant };
+}
+
+async function printShrunk(
+  options: RunOptions,
+  stopsAt: (each: Violation) => boolean,
+  { trace }: Flags,
+): Promise<void> {
+  const { operations, violation } = (await shrink({ ...options, stopsAt }))!;
+  if (trace) await run({ ...options, operations, stopsAt, print });
+  for (const [at, operation] of operations.entries()) print(`  ${at + 1}. ${describe(operation)}`);
+  print(`  ${violation.signature}: ${violation.message}`);
+}
+
+function printSummary(results: ReadonlyMap<number, RunResult>, elapsedMs: number): void {
+  const found = new Map<string, { seed: number; step: number }[]>();
+  const succeeded = new Map<string, boolean>();
+  for (const [seed, { violations, routes }] of results) {
+    for (const signature of new Set(violations.map((each) => each.signature))) {
+      const { step } = violations.find((each) => each.signature === signature)!;
+      found.set(signature, [...(found.get(signature) ?? []), { seed, step }]);
+    }
+    for (const [route, isOk] of routes) succeeded.set(route, isOk || succeeded.get(route) === true);
+  }
+  print(`\n${results.size} seeds, ${(elapsedMs / results.size / 1_000).toFixed(2)} s per seed`);
+  if (found.size > 0) print('\n| Signature | Known | Seeds | Earliest (seed@operation) |\n|---|---|---|---|');
+  for (const [signature, places] of [...found].sort(([a], [b]) => a.localeCompare(b))) {
+    const earliest = places
+      .toSorted((a, b) => a.step - b.step)
+      .slice(0, 3)
+      .map(({ seed, step }) => `${seed}@${step}`);
+    print(
+      `| ${signature} | ${knownViolations.includes(signature) ? 'yes' : 'no'} | ${places.length} | ${earliest.join(' ')} |`,
+    );
+  }
+  for (const [route] of [...succeeded].filter(([, isOk]) => !isOk)) print(`never succeeded: ${route}`);
+}

@@ -1,0 +1,58 @@
+import { type Document } from './documents.js';
+import { type Values } from './values.js';
+
+/** A document that a trial or a rollout gives to some instances. */
+export interface Gray extends Document {
+  /** `env/app/namespace` */
+  readonly location: string;
+  /** Undefined for a trial. */
+  readonly rollout: string | undefined;
+  readonly instances: readonly string[];
+}
+
+/** An immutable state of everything that instances can read. */
+export class Published {
+  constructor(
+    /** By `env/app/namespace`. */
+    readonly current: ReadonlyMap<string, Document> = new Map(),
+    /** By the key of the row. */
+    readonly grays: ReadonlyMap<string, Gray> = new Map(),
+  ) {}
+
+  /** A trial takes precedence over a rollout, and both over the current release. */
+  document(env: string, name: string, instance?: string): Document | undefined {
+    const location = `${env}/${name}`;
+    const grays = this.graysOf(instance).filter((gray) => gray.location === location);
+    return grays.find(({ rollout }) => rollout === undefined) ?? grays[0] ?? this.current.get(location);
+  }
+
+  /** The values after inheritance. The bases of a base are not inherited. */
+  effective(env: string, name: string, instance?: string): Values {
+    const layers = this.layers(env, name, instance);
+    return new Map(layers.flatMap((layer) => [...(this.document(env, layer, instance)?.values ?? [])]));
+  }
+
+  /** The namespace whose value takes effect at a path. */
+  origin(env: string, name: string, path: string): string | undefined {
+    return this.layers(env, name).findLast((layer) => this.document(env, layer)?.values.has(path));
+  }
+
+  /** The namespace and its bases, in ascending precedence. */
+  layers(env: string, name: string, instance?: string): readonly string[] {
+    return [...(this.document(env, name, instance)?.bases ?? []), name];
+  }
+
+  graysOf(instance: string | undefined): readonly Gray[] {
+    if (instance === undefined) return [];
+    return [...this.grays.values()].filter(({ instances }) => instances.includes(instance));
+  }
+
+  cohortOf(rollout: string): readonly string[] {
+    return [...this.grays.values()].find((gray) => gray.rollout === rollout)?.instances ?? [];
+  }
+
+  /** The state in which these documents, by `env/app/namespace`, have been released. */
+  with(documents: Iterable<readonly [string, Document]>): Published {
+    return new Published(new Map([...this.current, ...documents]), this.grays);
+  }
+}

@@ -1,0 +1,113 @@
+import { type NamespaceState } from '@conclave/center-api';
+import { type Draw } from '../../simulator/world/fate.js';
+import { ns, paramsOf } from '../world/api.js';
+import { appOf, common, marked, otherApp, type Place, refOf, userOf } from '../world/cast.js';
+import { type World } from '../world/world.js';
+import { kind, type Kinds, sometimes, type Target } from './operation.js';
+
+const publish = [...Array<string>(8).fill('release'), 'rollout', 'rollout', 'rollout', 'trial'];
+const secretPaths = ['password', 'password', 'token', 'replicas.0.password', 'replicas.1.password'];
+
+interface Edit {
+  readonly path: string;
+  readonly value: unknown;
+}
+
+function patch(world: World, place: Place, body: object): Promise<unknown> {
+  return world.api.call(userOf(place.name, 'editor'), `PATCH ${ns}/draft`, paramsOf(place), body);
+}
+
+function edit(weight: number, args: (draw: Draw, target: Target) => Edit, next = publish): Kinds[string] {
+  return kind({
+    weight,
+    next,
+    args,
+    run: (world, each) => patch(world, each, { set: { [each.path]: each.value } }),
+  });
+}
+
+async function read(world: World, place: Place): Promise<NamespaceState | undefined> {
+  return (await world.api.call<NamespaceState>(userOf(place.name, 'editor'), `GET ${ns}`, paramsOf(place)))
+    .result;
+}
+
+function setSecret(world: World, place: Place, secret: { path: string; value?: string }): Promise<unknown> {
+  return world.api.call(userOf(place.name, 'editor'), `POST ${ns}/secrets`, paramsOf(place), {
+    secrets: [secret],
+  });
+}
+
+/** The path is named after the namespace, so that no other namespace overrides the harmful value. */
+function harmful(draw: Draw, { name, serial }: Target): Edit {
+  const harm = `${draw.pick(['unhealthy', 'crash', 'stop', 'freeze'])}-after-${draw.pick([0, 4, 12, 24])}s`;
+  return { path: `${refOf(name).namespace}Mode`, value: marked(harm, name, serial) };
+}
+
+function replicas({ name, serial }: Target): Edit {
+  const value = ['a', 'b'].map((host) => ({ host, password: marked(`plain-${host}`, name, serial) }));
+  return { path: 'replicas', value };
+}
+
+export const draftKinds: Kinds = {
+  'set-note': edit(8, (draw, { name, serial }) => ({
+    path: draw.pick(['note', 'region', 'pool.name', 'replicas.0.host']),
+    value: marked('note', name, serial),
+  })),
+  'set-size': edit(6, (draw) => ({
+    path: 'size',
+    value: draw.chance(0.6) ? draw.between(51, 70) : draw.between(1, 30),
+  })),
+  'set-invalid': edit(3, (_, { name, serial }) => ({ path: 'size', value: marked('word', name, serial) })),
+  'set-harmful': edit(5, harmful, ['rollout']),
+  'set-list': edit(2, (_, target) => replicas(target), ['encrypt', 'set-secret', 'release']),
+  'set-password': kind({
+    weight: 2,
+    next: [...publish, 'encrypt'],
+    options: (draw) => ({ cleartext: sometimes(draw, 0.2, true) }),
+    run: (world, { cleartext, ...each }) =>
+      patch(world, each, { set: { password: marked('plain', each.name, each.serial) }, cleartext }),
+  }),
+  remove: kind({
+    weight: 3,
+    next: publish,
+    args: (draw, { name }) => ({
+      path: draw.pick(['size', 'note', 'password', 'token', 'replicas', `${refOf(name).namespace}Mode`]),
+    }),
+    run: (world, each) => patch(world, each, { remove: [each.path] }),
+  }),
+  'set-secret': kind({
+    weight: 5,
+    next: publish,
+    args: (draw) => ({ path: draw.pick(secretPaths) }),
+    run: (world, each) =>
+      setSecret(world, each, { path: each.path, value: marked('secret', each.name, each.serial) }),
+  }),
+  encrypt: kind({
+    weight: 2,
+    next: publish,
+    args: (draw) => ({ path: draw.pick(secretPaths) }),
+    run: (world, each) => setSecret(world, each, { path: each.path }),
+  }),
+  extend: kind({
+    weight: 2,
+    next: publish,
+    args: (draw, { name }) => {
+      const [own, foreign] = [appOf(name), otherApp(appOf(name))].map((app) => `${app}/db`);
+      return { bases: draw.pick([[], [common], [common], [own], [common, own], [foreign]]) };
+    },
+    run: async (world, each) => {
+      const state = await read(world, each);
+      const { content = '' } = state?.draft ?? state?.current ?? {};
+      const body = { content, extends: each.bases, seen: state?.draft?.revision ?? '0' };
+      await world.api.call(userOf(each.name, 'editor'), `PUT ${ns}/draft`, paramsOf(each), body);
+    },
+  }),
+  discard: kind({
+    weight: 3,
+    run: async (world, each) => {
+      const seen = (await read(world, each))?.draft?.revision;
+      if (seen === undefined) return;
+      await world.api.call(userOf(each.name, 'editor'), `DELETE ${ns}/draft`, paramsOf(each), { seen });
+    },
+  }),
+};

@@ -1,0 +1,82 @@
+import { type Draw, Fate } from '../../simulator/world/fate.js';
+import { appOf, apps, envs, namespaces, type Place } from '../world/cast.js';
+import { administrationKinds } from './administration.js';
+import { draftKinds } from './drafts.js';
+import { eventKinds } from './events.js';
+import { keyKinds } from './keys.js';
+import { type Kinds, type Operation } from './operation.js';
+import { releaseKinds } from './releases.js';
+
+export const kinds: Kinds = {
+  ...draftKinds,
+  ...releaseKinds,
+  ...keyKinds,
+  ...administrationKinds,
+  ...eventKinds,
+};
+
+/** Without these, little else has an effect. */
+const alwaysEnabled = ['release', 'start', 'wait', 'discard'];
+
+/**
+ * Draws the operations of a seed. Each seed enables a random subset of the kinds and prefers some places (swarm
+ * testing), so that features which are rare on average meet each other often in some seeds.
+ */
+export function planOf(seed: number, count: number): readonly Operation[] {
+  const planner = new Planner(new Fate(seed).draw('plan'));
+  while (planner.operations.length < count) planner.addChain();
+  return planner.operations.slice(0, count);
+}
+
+class Planner {
+  readonly operations: Operation[] = [];
+  private readonly weights: ReadonlyMap<string, number>;
+  private readonly places: ReadonlyMap<Place, number>;
+  private place: Place;
+
+  constructor(private readonly draw: Draw) {
+    const enabled = draw.pick([0.35, 0.6, 0.9]);
+    const factorOf = (name: string): number =>
+      alwaysEnabled.includes(name) ? 1 : draw.chance(enabled) ? draw.pick([1, 1, 3]) : 0;
+    this.weights = new Map(
+      Object.entries(kinds).map(([name, { weight }]) => [name, weight * factorOf(name)]),
+    );
+    const favorite = draw.pick([...envs, 'prod']);
+    const places = envs.flatMap((env) => namespaces.map((name) => ({ env, name })));
+    this.places = new Map(
+      places.map((place) => [place, draw.pick([1, 2, 6]) * (place.env === favorite ? 6 : 1)]),
+    );
+    this.place = this.weighted(this.places);
+    for (const app of apps) this.add('start', { env: favorite, name: `${app}/main` });
+  }
+
+  /** Adds an operation, and those that usually follow it. */
+  addChain(): void {
+    const { draw } = this;
+    if (draw.chance(0.4)) this.place = this.weighted(this.places);
+    let sibling: string | undefined;
+    for (let name: string | undefined = this.weighted(this.weights); name !== undefined;) {
+      this.add(name, this.place, sibling);
+      if (name in draftKinds && sibling === undefined && draw.chance(0.2)) {
+        sibling = draw.pick(
+          namespaces.filter((each) => each !== this.place.name && appOf(each) === appOf(this.place.name)),
+        );
+        this.add(draw.pick([name, 'set-note']), { ...this.place, name: sibling });
+      }
+      const next: readonly string[] = (kinds[name].next ?? []).filter((each) => this.weights.get(each)! > 0);
+      name = next.length > 0 && draw.chance(0.8) ? draw.pick(next) : undefined;
+    }
+  }
+
+  private add(kind: string, place: Place, sibling?: string): void {
+    const target = { ...place, serial: this.operations.length + 1 };
+    const context = { ...target, sibling };
+    const args = kinds[kind].args?.(this.draw, context) ?? {};
+    this.operations.push({ kind, ...target, args, options: kinds[kind].options?.(this.draw, context) ?? {} });
+  }
+
+  private weighted<T>(weights: ReadonlyMap<T, number>): T {
+    let rest = this.draw.next() * [...weights.values()].reduce((sum, weight) => sum + weight);
+    return [...weights].find(([, weight]) => (rest -= weight) < 0)![0];
+  }
+}

@@ -1,0 +1,200 @@
+import { configClass, type ConclaveClient, type DocumentView, type NamespaceStatus } from '@conclave/client';
+import { flatten, type Values } from '../model/values.js';
+import { type Build, type Harm, harmsOf, sizeViolations, totalViolations } from './builds.js';
+import { ownNamespaces } from './cast.js';
+import { Connection } from './connection.js';
+import { Process } from './time.js';
+import { type World } from './world.js';
+
+export interface InstanceOptions {
+  readonly env: string;
+  readonly app: string;
+  readonly id: string;
+  readonly build: Build;
+  readonly token: string;
+  readonly appKey: string | undefined;
+  /** A namespace of another app that it also requests, and may be denied. */
+  readonly foreign?: string | undefined;
+  /** How often a supervisor restarts it under the same ID after a harmful value has ended it. */
+  readonly restarts?: number | undefined;
+  /** True for an instance that only tests whether a start succeeds. It reports nothing and suffers no harm. */
+  readonly isProbe?: boolean;
+}
+
+/** What an instance runs of one namespace. */
+export interface Running {
+  readonly release: string;
+  readonly values: Values;
+}
+
+export type InstanceEvent =
+  | { readonly kind: 'values' | 'rejected' | 'stop' | 'crash' | 'freeze' }
+  | { readonly kind: 'harmed'; readonly harm: Harm };
+
+const longReport = Array.from({ length: 400 }, (_, at) => `item ${at}: ${'is not allowed, '.repeat(260)}`);
+const harmfulFreezeMs = 60_000;
+const restartDelayMs = 5_000;
+
+/** One process of an application, with the production SDK. */
+export class Instance {
+  readonly process: Process;
+  readonly client: ConclaveClient;
+  readonly startedAt: number;
+  /** Resolves when the instance has left the state `starting`. */
+  readonly started: Promise<void>;
+  state: 'starting' | 'running' | 'ended' = 'starting';
+  startError: string | undefined;
+  /** True after a user has revoked its token or retired its key. */
+  isCutOff = false;
+  running: ReadonlyMap<string, Running> = new Map();
+  status: ReadonlyMap<string, NamespaceStatus> = new Map();
+  private readonly connection: Connection;
+  /** The harmful values that it runs, and whether they have taken effect. */
+  private harms = new Map<string, { isActive: boolean }>();
+
+  constructor(
+    private readonly world: World,
+    readonly options: InstanceOptions,
+  ) {
+    const { env, app, id, build, token, appKey, isProbe = false } = options;
+    this.startedAt = world.time.now;
+    this.process = new Process(world.time);
+    this.connection = new Connection(world.engine, this.process);
+    const [username, password] = token.split(':');
+    this.client = this.connection.client(world.newRandom(isProbe ? 'probe' : id), {
+      auth: { username, password },
+      config: {
+        ...{ env, app, build, instanceId: id, address: '127.0.0.1', cache: false, report: !isProbe },
+        environment: { CONCLAVE_SECRET_KEY: appKey },
+      },
+    });
+    world.plant?.client?.(this.client);
+    this.started = this.start();
+  }
+
+  get isHealthy(): boolean {
+    return ![...this.harms.values()].some(({ isActive }) => isActive);
+  }
+
+  get isRejecting(): boolean {
+    return [...this.status.values()].some(({ state }) => state === 'rejected');
+  }
+
+  /** True when it has started, and can reach the store. */
+  get isResponsive(): boolean {
+    return this.state === 'running' && !this.process.isFrozen && !this.isCutOff;
+  }
+
+  stop(): void {
+    if (this.process.isFrozen) return this.crash();
+    if (this.end('stop')) void this.client.close().then(() => this.connection.kill());
+  }
+
+  crash(): void {
+    this.end('crash');
+    this.connection.kill();
+  }
+
+  freeze(ms: number): void {
+    this.emit({ kind: 'freeze' });
+    this.process.freeze(ms);
+    this.world.disturb(`${this.options.id} freezes`, ms);
+  }
+
+  private async start(): Promise<void> {
+    const { config } = this.client;
+    const { app, build, foreign } = this.options;
+    const names = ownNamespaces(app);
+    config.addHealthCheck(() => this.isHealthy);
+    config.addValidator((views) => {
+      const sizes = names.map((name) => this.byFullName(views).get(name)?.values.get('size'));
+      return totalViolations(build, sizes);
+    });
+    try {
+      await Promise.all(names.map((name) => config.ref(classOf(name, build))));
+    } catch (error) {
+      this.startError = String(error).slice(0, 300);
+      return this.stop();
+    }
+    if (this.state === 'ended') return;
+    this.state = 'running';
+    config.snapshot$().subscribe((views) => this.onViews(this.byFullName(views)));
+    config.status$.subscribe((status) => this.onStatus(this.byFullName(status)));
+    if (foreign !== undefined) config.document$(foreign).subscribe();
+  }
+
+  /** The SDK omits the instance's own app from names. */
+  private byFullName<T>(map: ReadonlyMap<string, T>): ReadonlyMap<string, T> {
+    const { app } = this.options;
+    return new Map([...map].map(([name, value]) => [name.includes('/') ? name : `${app}/${name}`, value]));
+  }
+
+  private onStatus(status: ReadonlyMap<string, NamespaceStatus>): void {
+    this.status = status;
+    if (this.isRejecting) this.emit({ kind: 'rejected' });
+  }
+
+  private onViews(views: ReadonlyMap<string, DocumentView>): void {
+    if (this.state === 'ended') return;
+    this.running = new Map(
+      ownNamespaces(this.options.app).map((name) => {
+        const { release = '', tree = {} } = views.get(name) ?? {};
+        return [name, { release, values: flatten(tree) }];
+      }),
+    );
+    if (this.options.isProbe === true) return;
+    const harms = [...this.running.values()].flatMap(({ values }) => harmsOf(values));
+    this.harms = new Map(
+      harms.map((harm) => [harm.value, this.harms.get(harm.value) ?? this.incubate(harm)]),
+    );
+    this.emit({ kind: 'values' });
+  }
+
+  private incubate(harm: Harm): { isActive: boolean } {
+    const exposure = { isActive: false };
+    this.process.setTimer(harm.delayMs, () => {
+      if (this.harms.get(harm.value) !== exposure || this.state === 'ended') return;
+      this.emit({ kind: 'harmed', harm });
+      if (harm.kind === 'unhealthy') exposure.isActive = true;
+      else if (harm.kind === 'freeze') this.freeze(harmfulFreezeMs);
+      else this.exit(harm.kind);
+    });
+    return exposure;
+  }
+
+  private exit(how: 'stop' | 'crash'): void {
+    const { restarts = 0 } = this.options;
+    this[how]();
+    if (restarts === 0) return;
+    const next = { ...this.options, restarts: restarts - 1 };
+    this.world.time.after(restartDelayMs, () => void this.world.fleet.start(next));
+  }
+
+  private end(kind: 'stop' | 'crash'): boolean {
+    if (this.state === 'ended') return false;
+    this.state = 'ended';
+    this.emit({ kind });
+    if (this.options.isProbe !== true) this.world.disturb(`${this.options.id} has ended`);
+    return true;
+  }
+
+  private emit(event: InstanceEvent): void {
+    if (this.options.isProbe === true) return;
+    const releases = [...this.running.values()].map(({ release }) => release).join();
+    this.world.note(`${this.options.id}: ${event.kind}, at releases ${releases}`, this.startError);
+    this.world.notify('onInstance', this, event);
+  }
+}
+
+function classOf(namespace: string, build: Build): ReturnType<typeof configClass<object>> {
+  return configClass<object>({
+    name: 'Settings',
+    namespace,
+    declare: () => [{ path: 'size', type: 'number' }],
+    validate: (value) => {
+      const violations = sizeViolations(build, value['size']);
+      if (violations.length === 0) return { value };
+      return { violations: build === 'verbose' ? [...violations, ...longReport] : violations };
+    },
+  });
+}
