@@ -22,11 +22,11 @@ export const overrides = {
     'libs/client/src/remote/tls/tls-source.spec.ts',
     // These take too much of the quick tier's budget.
     'apps/center/src/application/requests/requests.spec.ts',
-    'apps/center/src/release/rollout/seeded-rollouts.spec.ts',
     'apps/server/src/supervisor/center-supervisor.spec.ts',
   ],
-  // These keep whole clusters under load, so they do not share the cores with other specs.
+  // These keep whole clusters or simulations under load, so they do not share the cores with other specs.
   faults: [
+    'test/product-simulator/',
     'test/robustness/clocks/',
     'test/robustness/cluster/administration.spec.ts',
     'test/robustness/cluster/cluster.spec.ts',

@@ -1,9 +1,144 @@
+import { type Instance } from '@conclave/center-api';
+import { DraftService } from '../../apps/center/src/editing/draft/draft.service.js';
+import { DataKeyService } from '../../apps/center/src/editing/secret/data-key.service.js';
+import { SecretService } from '../../apps/center/src/editing/secret/secret.service.js';
+import { ApprovalGate } from '../../apps/center/src/pipeline/protection/approval-gate.js';
+import { ReleasePipeline } from '../../apps/center/src/pipeline/publishing/release-pipeline.js';
+import { Principal } from '../../apps/center/src/platform/access/principal.js';
+import { FrozenDrafts } from '../../apps/center/src/release/rollout/frozen-drafts.js';
+import { RolloutEndings } from '../../apps/center/src/release/rollout/rollout-endings.js';
 import { type Invariant } from './checks/invariants.js';
 import { type Plant } from './world/world.js';
 
 export interface PlantedBug extends Plant {
   readonly name: string;
   readonly signature: `${Invariant}/${string}`;
+  /** A seed that finds it, and that has no such violation without it. */
   readonly seed: number;
+  /** The number of operations that the seed needs for that. */
+  readonly operations: number;
 }
-export const plantedBugs: readonly PlantedBug[] = [];
+
+/** Replaces a method with a function that gets the original first. */
+function wrap<Name extends string, Args extends unknown[], Result>(
+  target: Record<Name, (...args: Args) => Result>,
+  name: Name,
+  wrapper: (original: (...args: Args) => Result, ...args: Args) => Result,
+): void {
+  const original = target[name].bind(target);
+  target[name] = (...args) => wrapper(original, ...args);
+}
+
+/** At least one bug for each invariant. */
+export const plantedBugs: readonly PlantedBug[] = [
+  {
+    name: 'abort-leaves-a-namespace',
+    signature: 'values/gray-outlives-rollout',
+    seed: 1,
+    operations: 200,
+    center: ({ app }) =>
+      wrap(app.get(RolloutEndings), 'abort', (abort, stored, ...rest) =>
+        abort({ ...stored, row: { ...stored.row, documents: stored.row.documents.slice(0, 1) } }, ...rest),
+      ),
+  },
+  {
+    name: 'rotation-deletes-key-copies',
+    signature: 'start/start-fails',
+    seed: 1,
+    operations: 200,
+    center: ({ app }, world) =>
+      wrap(app.get(DataKeyService), 'rotate', async (rotate, principal, id) => {
+        const rotated = await rotate(principal, id);
+        await world.root.kv.delete(`/conclave/config/${id.env}/${id.app}/_center/keys/`, { prefix: true });
+        return rotated;
+      }),
+  },
+  {
+    name: 'history-omits-a-change',
+    signature: 'review/change-hidden',
+    seed: 1,
+    operations: 200,
+    center: ({ history }) =>
+      wrap(history, 'release', async (release, ...args) => {
+        const detail = await release(...args);
+        return { ...detail, changes: detail.changes.slice(1) };
+      }),
+  },
+  {
+    name: 'release-skips-preflight',
+    signature: 'enforced/unchecked-release',
+    seed: 1,
+    operations: 200,
+    center: ({ app }) =>
+      wrap(app.get(ReleasePipeline), 'release', (release, proposal, ...rest) =>
+        release({ ...proposal, preflight: 'skip' }, ...rest),
+      ),
+  },
+  {
+    name: 'health-checks-ignored',
+    signature: 'harm/advanced-while-unhealthy',
+    seed: 1,
+    operations: 200,
+    client: ({ config }) => wrap(config, 'addHealthCheck', (add) => add(() => true)),
+  },
+  {
+    name: 'gate-approves-everything',
+    signature: 'two-people/unapproved-change',
+    seed: 1,
+    operations: 200,
+    center: ({ app }) => wrap(app.get(ApprovalGate), 'clear', () => Promise.resolve({ operations: [] })),
+  },
+  {
+    name: 'secret-saved-before-encryption',
+    signature: 'secrets/cleartext-in-store',
+    seed: 1,
+    operations: 200,
+    center: ({ app, drafts }) =>
+      wrap(app.get(SecretService), 'set', async (set, principal, id, body) => {
+        const [{ path, value }] = body.secrets;
+        if (value !== undefined) await drafts.edit(principal, id, { set: { [path]: value } });
+        return set(principal, id, body);
+      }),
+  },
+  {
+    name: 'instances-not-scoped',
+    signature: 'teams/foreign-instance-listed',
+    seed: 1,
+    operations: 200,
+    center: ({ instances }) =>
+      wrap(instances, 'list', (list, _principal, ...rest) => list(Principal.anybody, ...rest)),
+  },
+  {
+    name: 'instance-list-keeps-ended-instances',
+    signature: 'status/ended-instance-listed',
+    seed: 1,
+    operations: 200,
+    center: ({ instances }) => {
+      const seen = new Map<string, Instance>();
+      wrap(instances, 'list', async (list, principal, env, ...rest) => {
+        const listed = await list(principal, env, ...rest);
+        if (principal.user !== 'root') return listed;
+        for (const each of listed) seen.set(each.instance, each);
+        return [...seen.values()].filter((each) => each.env === env);
+      });
+    },
+  },
+  {
+    name: 'edit-resets-other-paths',
+    signature: 'edits/edit-lost',
+    seed: 1,
+    operations: 200,
+    center: ({ app }, world) =>
+      wrap(app.get(DraftService), 'edit', async (edit, principal, id, body) => {
+        await world.root.kv.delete(`/conclave/drafts/${id.env}/${id.app}/${id.namespace}`);
+        return edit(principal, id, body);
+      }),
+  },
+  {
+    name: 'draft-restore-does-nothing',
+    signature: 'work/draft-not-restored',
+    seed: 1,
+    operations: 200,
+    center: ({ app }) => wrap(app.get(FrozenDrafts), 'restore', () => Promise.resolve()),
+  },
+];

@@ -15,7 +15,7 @@ export interface Violation {
   /** `invariant/kind`. It does not depend on the seed. */
   readonly signature: string;
   readonly message: string;
-  /** The number of operations that had begun. */
+  /** The number of the operation, from 1. The final checks count as one more. */
   readonly step: number;
 }
 
@@ -23,6 +23,8 @@ export interface RunOptions extends WorldOptions {
   readonly operations: readonly Operation[];
   /** Ends the run after the step in which such a violation occurs. By default it continues. */
   readonly stopsAt?: (violation: Violation) => boolean;
+  /** Omits the final checks. */
+  readonly skipsEnd?: boolean;
 }
 
 export interface RunResult {
@@ -37,7 +39,9 @@ export interface RunResult {
 
 /** Performs the operations in a new world, and checks all invariants. */
 export async function run(options: RunOptions): Promise<RunResult> {
-  const world = await World.open(options);
+  // Starting a center is a large part of a short run, so the second one runs only where the first can fail.
+  const centers = options.operations.some(({ kind }) => kind.endsWith('-center')) ? 2 : 1;
+  const world = await World.open({ ...options, centers });
   const violations = new Map<string, Violation>();
   const routes = new Map<string, boolean>();
   const progress = { step: 0, isStopped: false };
@@ -63,7 +67,8 @@ export async function run(options: RunOptions): Promise<RunResult> {
       progress.step += 1;
       await perform(world, operation, checkers);
     }
-    if (!progress.isStopped) await finish(world, checkers);
+    progress.step += 1;
+    if (!progress.isStopped && options.skipsEnd !== true) await finish(world, checkers);
   } catch (error) {
     report('simulator/error', error instanceof Error ? error.stack! : String(error));
   }

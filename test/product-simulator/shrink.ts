@@ -19,7 +19,8 @@ export async function shrink(
   let runs = 0;
   const accepts = async (operations: readonly Operation[]): Promise<boolean> => {
     if (runs++ >= runsMax) return false;
-    const violation = (await run({ ...options, operations })).violations.find(options.stopsAt);
+    const skipsEnd = best !== undefined && best.violation.step <= best.operations.length;
+    const violation = (await run({ ...options, operations, skipsEnd })).violations.find(options.stopsAt);
     if (violation !== undefined) best = { operations: operations.slice(0, violation.step), violation };
     return violation !== undefined;
   };

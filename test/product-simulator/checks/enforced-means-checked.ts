@@ -6,6 +6,7 @@ import { brokenRules } from '../world/builds.js';
 import { apps, ownNamespaces } from '../world/cast.js';
 import { type Instance } from '../world/instance.js';
 import { Checker } from './checker.js';
+import { UsedOverrides } from './overrides.js';
 
 /** A release can wait this long between its check and its commit, and need not know instances that start meanwhile. */
 const checkMs = 1_000;
@@ -15,17 +16,21 @@ export class EnforcedMeansChecked extends Checker {
   /** The apps whose rejections the start of each rollout has accepted. */
   private readonly accepted = new Map<string, readonly string[]>();
   private request: {
-    body: { to?: string; preflight?: { override?: string; acknowledge?: string[] } };
+    body: { preflight?: { override?: string; acknowledge?: string[] } };
     at: number;
   } = { body: {}, at: 0 };
   private releasesOfStep = 0;
+  private readonly overrides = new UsedOverrides();
 
-  onRequest({ route, body = {} }: Request): void {
+  onRequest(request: Request): void {
+    const { route, body = {} } = request;
+    this.overrides.onRequest(request);
     if (/^POST \/(releases|rollbacks|rollouts)$/.test(route))
       this.request = { body, at: this.world.time.now };
   }
 
   override onCommit(commit: Commit): void {
+    this.overrides.onCommit(commit);
     const started = entryOf(commit, 'rollout-started');
     const { override, acknowledge = [] } = this.request.body.preflight ?? {};
     if (started !== undefined)
@@ -33,9 +38,14 @@ export class EnforcedMeansChecked extends Checker {
     if (commit.released.length === 0) return;
     this.releasesOfStep += 1;
     const [{ env }] = commit.released;
-    if (!this.model.isEnforced(env) || entryOf(commit, 'preflight-overridden') !== undefined) return;
+    if (!this.model.isEnforced(env)) return;
     const promoted = entryOf(commit, 'rollout-promoted');
-    const acknowledged = entryOf(commit, 'preflight-acknowledged') === undefined ? [] : acknowledge;
+    const { actions } = this.overrides;
+    const acknowledged = actions.has('preflight-overridden')
+      ? apps
+      : actions.has('preflight-acknowledged')
+        ? acknowledge
+        : [];
     const accepted = promoted === undefined ? acknowledged : (this.accepted.get(promoted.detail!) ?? []);
     for (const app of apps.filter((each) => !accepted.includes(each))) this.checkApp(commit, env, app);
   }
@@ -63,7 +73,9 @@ export class EnforcedMeansChecked extends Checker {
         ? 'rollback'
         : this.releasesOfStep > 1
           ? 'concurrent-release'
-          : 'release';
+          : this.hasSilentInstances(env)
+            ? 'release-with-silent-instances'
+            : 'release';
     const { id, build } = rejecting.options;
     this.report(
       `unchecked-${kind}`,

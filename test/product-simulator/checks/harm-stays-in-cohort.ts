@@ -93,7 +93,7 @@ export class HarmStaysInCohort extends Checker {
         record.troubledApps.add(added.split('-')[0]);
       if (harm === undefined || record.isDecided || instance === undefined) continue;
       const message = `${added} got the value after ${harm.instance} suffered from it (${harm.kind})`;
-      if (step > record.step) this.report('advanced-after-harm', message);
+      if (step > record.step) this.report(advanceKind(harm.kind), message);
       else if (!cohort.includes(harm.instance) && instance.startedAt < record.stepStartedAt)
         this.report('spread-to-running-instance', message);
     }
@@ -107,7 +107,7 @@ export class HarmStaysInCohort extends Checker {
     if (record.isDecided) return;
     if (harm !== undefined)
       return this.report(
-        'advanced-after-harm',
+        advanceKind(harm.kind),
         `a rollout was promoted after ${harm.instance} suffered from it (${harm.kind})`,
       );
     for (const instance of record.cohort.flatMap((id) => this.instances.get(id) ?? [])) {
@@ -171,4 +171,8 @@ export class HarmStaysInCohort extends Checker {
         );
     }
   }
+}
+
+function advanceKind(harm: string): string {
+  return harm === 'unhealthy' ? 'advanced-while-unhealthy' : 'advanced-without-canary';
 }

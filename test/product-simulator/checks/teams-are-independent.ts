@@ -40,7 +40,10 @@ export class TeamsAreIndependent extends Checker {
       );
     if (user === 'root' || user === '') return;
     if (text.includes(`${otherApp(team)}-pod-`))
-      this.report('foreign-instance-named', `${route} names another team's instance to ${user}`);
+      this.report(
+        status < 400 ? 'foreign-instance-listed' : 'foreign-instance-in-error',
+        `${route} names another team's instance to ${user}`,
+      );
     for (const name of markedNamespaces(text)) {
       if (hasRoleIn(user, name) || this.shared.has(name)) continue;
       const message = `${route} shows a value of ${name} to ${user}`;

@@ -2,6 +2,7 @@ import { type ApprovalReview } from '@conclave/center-api';
 import { type Commit, entryOf } from '../model/model.js';
 import { type Exchange, type Request } from '../world/api.js';
 import { Checker } from './checker.js';
+import { UsedOverrides } from './overrides.js';
 
 interface Approval {
   readonly by: string;
@@ -18,9 +19,12 @@ export class TwoPeople extends Checker {
   private readonly approvals = new Map<string, Approval>();
   /** The namespaces, as `env/app/namespace`, whose current release is an undo that needed no approval. */
   private readonly undone = new Set<string>();
+  private readonly overrides = new UsedOverrides();
   private rollbackTarget: string | undefined;
 
-  onRequest({ route, body }: Request): void {
+  onRequest(request: Request): void {
+    const { route, body } = request;
+    this.overrides.onRequest(request);
     if (route === 'POST /rollbacks') this.rollbackTarget = (body as { to?: string }).to;
   }
 
@@ -30,6 +34,7 @@ export class TwoPeople extends Checker {
   }
 
   override onCommit(commit: Commit): void {
+    this.overrides.onCommit(commit);
     this.followApprovals(commit);
     const change = entryOf(commit, 'released', 'rolled-back', 'rollout-started', 'trial-started');
     if (change === undefined) return;
@@ -38,7 +43,7 @@ export class TwoPeople extends Checker {
     // A rollout is approved at its start.
     if (!this.model.isProtected(change.env!) || entryOf(commit, 'rollout-promoted') !== undefined) return;
     const id = this.model.usedApproval(commit);
-    if (id !== undefined) return this.checkApproval(commit, id);
+    if (id !== undefined) return this.checkApproval(id);
     if (change.action !== 'rolled-back' || !this.isUndo(commit))
       return this.report('unapproved-change', `${change.action} by ${change.by.name} without an approval`);
     if (wasUndone)
@@ -66,7 +71,7 @@ export class TwoPeople extends Checker {
     }
   }
 
-  private checkApproval(commit: Commit, id: string): void {
+  private checkApproval(id: string): void {
     const approval = this.approvals.get(id);
     this.approvals.delete(id);
     if (approval === undefined)
@@ -82,9 +87,7 @@ export class TwoPeople extends Checker {
       'preflight-acknowledged': review.preflight?.acknowledge,
       'missing-keys-overridden': review.allowMissingKeys,
     };
-    for (const [action] of Object.entries(shown).filter(
-      ([each, value]) => value === undefined && entryOf(commit, each),
-    ))
+    for (const action of [...this.overrides.actions].filter((each) => shown[each] === undefined))
       this.report(
         'override-not-approved',
         `a change was applied with ${action}, which its approver did not see`,

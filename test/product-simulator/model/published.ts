@@ -29,7 +29,7 @@ export class Published {
   /** The values after inheritance. The bases of a base are not inherited. */
   effective(env: string, name: string, instance?: string): Values {
     const layers = this.layers(env, name, instance);
-    return new Map(layers.flatMap((layer) => [...(this.document(env, layer, instance)?.values ?? [])]));
+    return layers.map((layer) => this.document(env, layer, instance)?.values ?? new Map()).reduce(overlay);
   }
 
   /** The namespace whose value takes effect at a path. */
@@ -55,4 +55,12 @@ export class Published {
   with(documents: Iterable<readonly [string, Document]>): Published {
     return new Published(new Map([...this.current, ...documents]), this.grays);
   }
+}
+
+/** Objects are merged. Any other value replaces an object as a whole, and the reverse. */
+function overlay(below: Values, above: Values): Values {
+  const paths = [...above.keys()];
+  const isReplaced = (path: string): boolean =>
+    paths.some((each) => each.startsWith(`${path}.`) || path.startsWith(`${each}.`));
+  return new Map([...[...below].filter(([path]) => !isReplaced(path)), ...above]);
 }

@@ -53,6 +53,7 @@ function approverRole(world: World, method: string, { name }: Place): Promise<un
 export const administrationKinds: Kinds = {
   'set-visibility': kind({
     weight: 2,
+    next: ['set-secret', 'set-note', 'approve-link', 'reject-link', 'add-reader', 'start'],
     args: (draw) => ({ isPublic: draw.chance(0.3) }),
     run: (world, { isPublic, ...each }) =>
       world.api.call(userOf(each.name, 'admin'), `PATCH ${routes.namespace}`, paramsOf(each), { isPublic }),

@@ -5,7 +5,7 @@ import { appOf, common, marked, otherApp, type Place, refOf, userOf } from '../w
 import { type World } from '../world/world.js';
 import { kind, type Kinds, sometimes, type Target } from './operation.js';
 
-const publish = [...Array<string>(8).fill('release'), 'rollout', 'rollout', 'rollout', 'trial'];
+const publish = [...Array<string>(8).fill('release'), 'rollout', 'rollout', 'rollout', 'trial', 'request'];
 const secretPaths = ['password', 'password', 'token', 'replicas.0.password', 'replicas.1.password'];
 
 interface Edit {
@@ -17,12 +17,22 @@ function patch(world: World, place: Place, body: object): Promise<unknown> {
   return world.api.call(userOf(place.name, 'editor'), `PATCH ${ns}/draft`, paramsOf(place), body);
 }
 
+/** A path into a missing list would create objects instead. */
+async function ensureList(world: World, target: Target, path: string): Promise<void> {
+  const document = world.model.draft(target) ?? world.model.published.document(target.env, target.name);
+  if (path.startsWith('replicas.') && document?.values.has('replicas') !== true)
+    await patch(world, target, { set: { replicas: replicas(target).value } });
+}
+
 function edit(weight: number, args: (draw: Draw, target: Target) => Edit, next = publish): Kinds[string] {
   return kind({
     weight,
     next,
     args,
-    run: (world, each) => patch(world, each, { set: { [each.path]: each.value } }),
+    run: async (world, each) => {
+      await ensureList(world, each, each.path);
+      await patch(world, each, { set: { [each.path]: each.value } });
+    },
   });
 }
 
@@ -31,7 +41,12 @@ async function read(world: World, place: Place): Promise<NamespaceState | undefi
     .result;
 }
 
-function setSecret(world: World, place: Place, secret: { path: string; value?: string }): Promise<unknown> {
+async function setSecret(
+  world: World,
+  place: Target,
+  secret: { path: string; value?: string },
+): Promise<unknown> {
+  await ensureList(world, place, secret.path);
   return world.api.call(userOf(place.name, 'editor'), `POST ${ns}/secrets`, paramsOf(place), {
     secrets: [secret],
   });

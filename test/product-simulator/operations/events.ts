@@ -30,7 +30,7 @@ interface Launch {
 function launch(draw: Draw, { name }: Target): Launch {
   const foreign = draw.pick([`${otherApp(appOf(name))}/db`, `${otherApp(appOf(name))}/db`, common]);
   return {
-    build: sometimes(draw, 0.35, draw.chance(0.1) ? 'verbose' : 'strict'),
+    build: sometimes(draw, 0.4, draw.chance(0.1) ? 'verbose' : 'strict'),
     lacksKey: sometimes(draw, 0.06, true),
     foreign: sometimes(draw, 0.12, foreign),
     restarts: sometimes(draw, 0.3, 1),
@@ -97,6 +97,7 @@ export const eventKinds: Kinds = {
   }),
   deploy: kind({
     weight: 2,
+    next: ['apply', 'promote', 'rollback', 'wait'],
     options: launch,
     run: async (world, each) => {
       for (const [number, instance] of fleetOf(world, each).entries()) {

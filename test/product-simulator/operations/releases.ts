@@ -19,6 +19,8 @@ interface Publishing extends Overrides {
   readonly also?: string | undefined;
   /** Leaves an approval request open, where by default it is approved and applied at once. */
   readonly pending?: boolean | undefined;
+  /** Reads the new release in the history. */
+  readonly history?: boolean | undefined;
 }
 
 function overrides(draw: Draw): Overrides {
@@ -30,7 +32,7 @@ function overrides(draw: Draw): Overrides {
 }
 
 function publishing(draw: Draw, { sibling }: DrawContext): Publishing {
-  return { ...overrides(draw), also: sibling, pending: sometimes(draw, 0.15, true) };
+  return { ...overrides(draw), also: sibling, pending: sometimes(draw, 0.08, true) };
 }
 
 function overrideFields({ name, override, acknowledge, allowMissingKeys }: Place & Overrides): object {
@@ -78,14 +80,14 @@ async function submit(world: World, each: Place & Publishing, requests: readonly
 
 async function inspect(
   world: World,
-  place: Place,
+  place: Place & Publishing,
   route: string,
   result: ReleaseOutcome & Rollout,
 ): Promise<void> {
   const user = userOf(place.name, 'approver');
   if (route === 'POST /rollouts')
     await world.api.call(user, `GET ${rollout}`, { env: place.env, id: result.id });
-  if (result.revision === undefined) return;
+  if (result.revision === undefined || !place.history) return;
   const [{ app, namespace, release }] = result.documents;
   await world.api.call(user, `GET ${ns}/releases/{release}`, { env: place.env, app, namespace, release });
 }
@@ -133,6 +135,7 @@ export const releaseKinds: Kinds = {
       /** Releases the two namespaces with two concurrent requests. */
       separately: context.sibling === undefined ? undefined : sometimes(draw, 0.4, true),
       preview: sometimes(draw, 0.15, true),
+      history: sometimes(draw, 0.25, true),
       without: sometimes(draw, 0.08, draw.pick(['note', 'size', 'password'])),
       includeAborted: sometimes(draw, 0.04, true),
     }),
@@ -149,6 +152,11 @@ export const releaseKinds: Kinds = {
       if (preview) await world.api.all([{ ...requests[0], body: { ...requests[0].body, dryRun: true } }]);
       await submit(world, each, requests);
     },
+  }),
+  request: kind({
+    weight: 0.5,
+    next: ['approve', 'approve', 'approve', 'reject', 'withdraw'],
+    run: (world, each) => submit(world, { ...each, pending: true }, [proposal('POST /releases', each)]),
   }),
   rollback: kind({
     weight: 5,
@@ -179,7 +187,7 @@ export const releaseKinds: Kinds = {
   resume: control(1, 'resume'),
   promote: control(3, 'promote'),
   abort: control(2, 'abort'),
-  approve: decision(3, 'approve', 'approver', ['apply', 'apply', 'deploy', 'start']),
+  approve: decision(3, 'approve', 'approver', ['apply', 'deploy', 'deploy', 'revoke-approver']),
   reject: decision(1, 'reject', 'approver', ['apply', 'withdraw']),
   withdraw: decision(1, 'withdraw', 'releaser'),
   apply: kind({

@@ -79,12 +79,12 @@ export class Api {
     const { user, route, body } = request;
     const method = route.split(' ')[0] as 'GET' | 'POST';
     const headers = { [authorHeader]: 'person simulator', cookie: this.cookies.get(user) ?? '' };
+    // Receipts double the cost of a write, and only a request that meets a fault needs them.
+    const receipt = this.world.pendingFault === undefined ? {} : { [requestIdHeader]: requestIdOf(id) };
     const injected = center.application.app.inject({
       method,
       url: urlOf(request),
-      ...(method === 'GET'
-        ? { headers }
-        : { headers: { ...headers, [requestIdHeader]: requestIdOf(id) }, payload: body ?? {} }),
+      ...(method === 'GET' ? { headers } : { headers: { ...headers, ...receipt }, payload: body ?? {} }),
     });
     const response = await Promise.race([injected, center.killed]);
     const { statusCode: status = 0, body: text = '', cookies = [] } = response ?? {};

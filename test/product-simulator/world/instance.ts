@@ -1,5 +1,11 @@
-import { configClass, type ConclaveClient, type DocumentView, type NamespaceStatus } from '@conclave/client';
-import { flatten, type Values } from '../model/values.js';
+import {
+  configClass,
+  type ConclaveClient,
+  type ConfigRef,
+  type DocumentView,
+  type NamespaceStatus,
+} from '@conclave/client';
+import { areSame, flatten, type Values } from '../model/values.js';
 import { type Build, type Harm, harmsOf, sizeViolations, totalViolations } from './builds.js';
 import { ownNamespaces } from './cast.js';
 import { Connection } from './connection.js';
@@ -49,6 +55,7 @@ export class Instance {
   running: ReadonlyMap<string, Running> = new Map();
   status: ReadonlyMap<string, NamespaceStatus> = new Map();
   private readonly connection: Connection;
+  private refs: readonly ConfigRef<object>[] = [];
   /** The harmful values that it runs, and whether they have taken effect. */
   private harms = new Map<string, { isActive: boolean }>();
 
@@ -111,7 +118,7 @@ export class Instance {
       return totalViolations(build, sizes);
     });
     try {
-      await Promise.all(names.map((name) => config.ref(classOf(name, build))));
+      this.refs = await Promise.all(names.map((name) => config.ref(classOf(name, build))));
     } catch (error) {
       this.startError = String(error).slice(0, 300);
       return this.stop();
@@ -137,9 +144,13 @@ export class Instance {
   private onViews(views: ReadonlyMap<string, DocumentView>): void {
     if (this.state === 'ended') return;
     this.running = new Map(
-      ownNamespaces(this.options.app).map((name) => {
+      ownNamespaces(this.options.app).map((name, at) => {
         const { release = '', tree = {} } = views.get(name) ?? {};
-        return [name, { release, values: flatten(tree) }];
+        const values = flatten(this.refs[at].value);
+        if (areSame(values, flatten(tree))) return [name, { release, values }];
+        // A document's view also shows a release that its config class has rejected.
+        this.emit({ kind: 'rejected' });
+        return [name, { release: this.running.get(name)?.release ?? '', values }];
       }),
     );
     if (this.options.isProbe === true) return;

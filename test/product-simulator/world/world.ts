@@ -21,6 +21,8 @@ export interface Plant {
 export interface WorldOptions {
   readonly seed: number;
   readonly plant?: Plant | undefined;
+  /** Default 2. */
+  readonly centers?: number;
   /** Receives each line of the trace. */
   readonly print?: ((line: string) => void) | undefined;
 }
@@ -74,7 +76,7 @@ export class World {
   /** Replaces killed centers. */
   async startCenters(): Promise<void> {
     this.centers = this.centers.filter(({ process }) => !process.isKilled);
-    while (this.centers.length < 2) this.centers.push(await Center.start(this));
+    while (this.centers.length < (this.options.centers ?? 2)) this.centers.push(await Center.start(this));
   }
 
   /** The centers that can respond, at least one. */

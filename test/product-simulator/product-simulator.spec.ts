@@ -1,0 +1,87 @@
+import { fakeConclave } from '@conclave/client/testing';
+import { beforeAll, describe, expect, it } from 'vitest';
+import { openTestCenter } from '../../apps/center/src/testing/test-center.js';
+import { Contract } from '../isolation/contract.js';
+import { invariants } from './checks/invariants.js';
+import { knownViolations } from './known-violations.js';
+import { exemptRoutes } from './operations/exempt-routes.js';
+import { planOf } from './operations/plan.js';
+import { plantedBugs } from './planted-bugs.js';
+import { run, type RunResult, type Violation } from './run.js';
+import { shrink } from './shrink.js';
+
+/** Together they request every write route. */
+const seeds = [1];
+const operationCount = 200;
+
+function hasSignature(signature: string): (violation: Violation) => boolean {
+  return (violation) => violation.signature === signature;
+}
+
+async function writeRoutes(): Promise<readonly string[]> {
+  const client = fakeConclave().client();
+  const center = await openTestCenter(client, { wall: () => 0 });
+  const routes = [...new Contract(center.openApi()).operations.keys()];
+  await center.close();
+  await client.close();
+  return routes.filter((route) => !route.startsWith('GET'));
+}
+
+describe('fixed seeds', () => {
+  const results = new Map<number, RunResult>();
+  beforeAll(async () => {
+    for (const seed of seeds)
+      results.set(seed, await run({ seed, operations: planOf(seed, operationCount) }));
+  });
+
+  it.each(seeds)('seed %i violates no invariant', (seed) => {
+    const unknown = results
+      .get(seed)!
+      .violations.filter(({ signature }) => !knownViolations.includes(signature));
+    expect(unknown, `npm run sim:product -- --seed=${seed} --shrink`).toEqual([]);
+  });
+
+  it('replays a seed exactly', async () => {
+    const [seed, other] = seeds;
+    const { digest } = await run({ seed, operations: planOf(seed, operationCount) });
+    expect(digest).toBe(results.get(seed)!.digest);
+    expect(digest).not.toBe(results.get(other)!.digest);
+  });
+
+  it('requests every write route that is not exempt', async () => {
+    const requested = new Set([...results.values()].flatMap(({ routes }) => [...routes.keys()]));
+    const unused = (await writeRoutes()).filter((route) => !requested.has(route));
+    expect(unused.sort(), 'add an operation, or a reason in exempt-routes.ts').toEqual(
+      Object.keys(exemptRoutes).sort(),
+    );
+  });
+});
+
+describe('planted bugs', () => {
+  it('has one for each invariant', () => {
+    const covered = new Set(plantedBugs.map(({ signature }) => signature.split('/')[0]));
+    expect([...covered]).toEqual(Object.keys(invariants));
+  });
+
+  it.each(plantedBugs)('finds $name as $signature', async (plant) => {
+    const { seed, signature } = plant;
+    const operations = planOf(seed, plant.operations);
+    const stopsAt = hasSignature(signature);
+    expect((await run({ seed, operations, plant, stopsAt })).violations.filter(stopsAt)).not.toEqual([]);
+    // A known fault with this signature would otherwise pass for the planted one.
+    if (knownViolations.includes(signature))
+      expect((await run({ seed, operations })).violations.filter(stopsAt)).toEqual([]);
+  });
+
+  it('shrinks a failing seed to the operations that matter', async () => {
+    const plant = plantedBugs.find(({ name }) => name === 'secret-saved-before-encryption')!;
+    const { seed, signature } = plant;
+    const shrunk = await shrink({
+      seed,
+      operations: planOf(seed, plant.operations),
+      plant,
+      stopsAt: hasSignature(signature),
+    });
+    expect(shrunk?.operations.map(({ kind }) => kind)).toEqual(['set-secret']);
+  });
+});
