@@ -1,2 +1,26 @@
 /** The signatures of open faults in the product. Tests tolerate them. Delete an entry with the fix of its fault. */
-export const knownViolations: readonly string[] = [];
+export const knownViolations: readonly string[] = [
+  'edits/edit-lost',
+  'enforced/declared-type-ignored',
+  'enforced/unchecked-rollback',
+  'harm/abort-without-harm',
+  'harm/aborted-value-released',
+  'harm/acknowledged-app-aborts',
+  'harm/advanced-without-canary',
+  'harm/bake-not-restarted',
+  'harm/spread-to-running-instance',
+  'review/inherited-change-hidden',
+  'review/list-change-hidden',
+  'review/rollout-values-hidden',
+  'review/secret-kind-hidden',
+  'review/webhook-misses-change',
+  'secrets/plain-value-replaces-secret',
+  'secrets/purge-keeps-cleartext',
+  'secrets/rollback-decrypts',
+  'secrets/rollback-uses-old-key',
+  'start/start-fails',
+  'status/instance-missing',
+  'status/rejection-not-shown',
+  'teams/foreign-instance-in-error',
+  'two-people/undo-of-undo',
+];

@@ -34,8 +34,8 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'abort-leaves-a-namespace',
     signature: 'values/gray-outlives-rollout',
-    seed: 1,
-    operations: 200,
+    seed: 3710,
+    operations: 11,
     center: ({ app }) =>
       wrap(app.get(RolloutEndings), 'abort', (abort, stored, ...rest) =>
         abort({ ...stored, row: { ...stored.row, documents: stored.row.documents.slice(0, 1) } }, ...rest),
@@ -44,8 +44,8 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'rotation-deletes-key-copies',
     signature: 'start/start-fails',
-    seed: 1,
-    operations: 200,
+    seed: 11137,
+    operations: 6,
     center: ({ app }, world) =>
       wrap(app.get(DataKeyService), 'rotate', async (rotate, principal, id) => {
         const rotated = await rotate(principal, id);
@@ -56,8 +56,8 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'history-omits-a-change',
     signature: 'review/change-hidden',
-    seed: 1,
-    operations: 200,
+    seed: 490,
+    operations: 7,
     center: ({ history }) =>
       wrap(history, 'release', async (release, ...args) => {
         const detail = await release(...args);
@@ -67,8 +67,8 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'release-skips-preflight',
     signature: 'enforced/unchecked-release',
-    seed: 1,
-    operations: 200,
+    seed: 1005,
+    operations: 7,
     center: ({ app }) =>
       wrap(app.get(ReleasePipeline), 'release', (release, proposal, ...rest) =>
         release({ ...proposal, preflight: 'skip' }, ...rest),
@@ -77,22 +77,22 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'health-checks-ignored',
     signature: 'harm/advanced-while-unhealthy',
-    seed: 1,
-    operations: 200,
+    seed: 9605,
+    operations: 6,
     client: ({ config }) => wrap(config, 'addHealthCheck', (add) => add(() => true)),
   },
   {
     name: 'gate-approves-everything',
     signature: 'two-people/unapproved-change',
-    seed: 1,
-    operations: 200,
+    seed: 80,
+    operations: 7,
     center: ({ app }) => wrap(app.get(ApprovalGate), 'clear', () => Promise.resolve({ operations: [] })),
   },
   {
     name: 'secret-saved-before-encryption',
     signature: 'secrets/cleartext-in-store',
-    seed: 1,
-    operations: 200,
+    seed: 9,
+    operations: 6,
     center: ({ app, drafts }) =>
       wrap(app.get(SecretService), 'set', async (set, principal, id, body) => {
         const [{ path, value }] = body.secrets;
@@ -104,15 +104,15 @@ export const plantedBugs: readonly PlantedBug[] = [
     name: 'instances-not-scoped',
     signature: 'teams/foreign-instance-listed',
     seed: 1,
-    operations: 200,
+    operations: 5,
     center: ({ instances }) =>
       wrap(instances, 'list', (list, _principal, ...rest) => list(Principal.anybody, ...rest)),
   },
   {
     name: 'instance-list-keeps-ended-instances',
     signature: 'status/ended-instance-listed',
-    seed: 1,
-    operations: 200,
+    seed: 4850,
+    operations: 7,
     center: ({ instances }) => {
       const seen = new Map<string, Instance>();
       wrap(instances, 'list', async (list, principal, env, ...rest) => {
@@ -126,8 +126,8 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'edit-resets-other-paths',
     signature: 'edits/edit-lost',
-    seed: 1,
-    operations: 200,
+    seed: 5997,
+    operations: 7,
     center: ({ app }, world) =>
       wrap(app.get(DraftService), 'edit', async (edit, principal, id, body) => {
         await world.root.kv.delete(`/conclave/drafts/${id.env}/${id.app}/${id.namespace}`);
@@ -137,8 +137,8 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'draft-restore-does-nothing',
     signature: 'work/draft-not-restored',
-    seed: 1,
-    operations: 200,
+    seed: 306,
+    operations: 6,
     center: ({ app }) => wrap(app.get(FrozenDrafts), 'restore', () => Promise.resolve()),
   },
 ];

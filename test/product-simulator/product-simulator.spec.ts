@@ -11,7 +11,7 @@ import { run, type RunResult, type Violation } from './run.js';
 import { shrink } from './shrink.js';
 
 /** Together they request every write route. */
-const seeds = [1];
+const seeds = [7, 2, 4, 6, 9, 10];
 const operationCount = 200;
 
 function hasSignature(signature: string): (violation: Violation) => boolean {
@@ -68,9 +68,9 @@ describe('planted bugs', () => {
     const operations = planOf(seed, plant.operations);
     const stopsAt = hasSignature(signature);
     expect((await run({ seed, operations, plant, stopsAt })).violations.filter(stopsAt)).not.toEqual([]);
-    // A known fault with this signature would otherwise pass for the planted one.
-    if (knownViolations.includes(signature))
-      expect((await run({ seed, operations })).violations.filter(stopsAt)).toEqual([]);
+    // Otherwise a real fault could pass for the planted one.
+
+    expect((await run({ seed, operations })).violations.filter(stopsAt)).toEqual([]);
   });
 
   it('shrinks a failing seed to the operations that matter', async () => {

@@ -27,6 +27,7 @@ export async function shrink(
   if (!(await accepts(options.operations))) return undefined;
   const current = (): readonly Operation[] => best!.operations;
   await removeGroups(current, accepts);
+  await removeBeginning(current, accepts);
   await removeRanges(current, accepts);
   await removeOptions(current, accepts);
   return best;
@@ -45,6 +46,14 @@ async function removeGroups(current: Current, accepts: Accepts): Promise<void> {
       );
       if (rest.length < current().length) await accepts(rest);
     }
+  }
+}
+
+/** The cause is usually recent, apart from the instances that it needs. */
+async function removeBeginning(current: Current, accepts: Accepts): Promise<void> {
+  for (let kept = 4; kept < current().length; kept *= 2) {
+    const from = current().length - kept;
+    if (await accepts(current().filter(({ kind }, at) => at >= from || kind === 'start'))) return;
   }
 }
 

@@ -1,6 +1,15 @@
 import { type Commit } from '../model/model.js';
 import { type Exchange } from '../world/api.js';
-import { appOf, apps, envs, hasRoleIn, markedNamespaces, namespaces, otherApp } from '../world/cast.js';
+import {
+  appOf,
+  apps,
+  envs,
+  hasRoleIn,
+  markedNamespaces,
+  nameOf,
+  namespaces,
+  otherApp,
+} from '../world/cast.js';
 import { Checker } from './checker.js';
 
 /** Nothing that one team does in private is visible to another team, or blocks it. */
@@ -23,11 +32,14 @@ export class TeamsAreIndependent extends Checker {
       ...after.grays.values(),
     ])
       for (const base of document?.bases ?? []) this.extended.add(base);
-    for (const { location, instances } of after.grays.values()) {
-      const name = location.slice(location.indexOf('/') + 1);
-      const foreign = instances.find((id) => !id.startsWith(appOf(name)));
-      if (foreign !== undefined && !this.shared.has(name))
-        this.report('denied-reader-selected', `${foreign} is a canary of ${location}, which it may not read`);
+    for (const { id, env, documents } of this.model.rollouts()) {
+      const names = documents.map(nameOf);
+      const foreign = after.cohortOf(id).find((instance) => !instance.startsWith(documents[0].app));
+      if (foreign !== undefined && !names.some((name) => this.shared.has(name)))
+        this.report(
+          'denied-reader-selected',
+          `${foreign} is a canary of ${names.join()} in ${env}, which it may not read`,
+        );
     }
   }
 

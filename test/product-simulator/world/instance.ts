@@ -125,8 +125,11 @@ export class Instance {
     }
     if (this.state === 'ended') return;
     this.state = 'running';
-    config.snapshot$().subscribe((views) => this.onViews(this.byFullName(views)));
+    // After a rejection, the SDK can emit the views before the config classes have their values.
+    config.snapshot$().subscribe((views) => queueMicrotask(() => this.onViews(this.byFullName(views))));
     config.status$.subscribe((status) => this.onStatus(this.byFullName(status)));
+    // The first views are queued, and `started` promises them.
+    await Promise.resolve();
     if (foreign !== undefined) config.document$(foreign).subscribe();
   }
 
