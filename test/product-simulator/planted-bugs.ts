@@ -19,14 +19,19 @@ export interface PlantedBug extends Plant {
   readonly operations: number;
 }
 
+type Method<T> = Extract<T, (...args: never[]) => unknown>;
+
 /** Replaces a method with a function that gets the original first. */
-function wrap<Name extends string, Args extends unknown[], Result>(
-  target: Record<Name, (...args: Args) => Result>,
+function wrap<Target extends object, Name extends keyof Target>(
+  target: Target,
   name: Name,
-  wrapper: (original: (...args: Args) => Result, ...args: Args) => Result,
+  wrapper: (
+    original: Target[Name],
+    ...args: Parameters<Method<Target[Name]>>
+  ) => ReturnType<Method<Target[Name]>>,
 ): void {
-  const original = target[name].bind(target);
-  target[name] = (...args) => wrapper(original, ...args);
+  const original = (target[name] as () => unknown).bind(target) as Target[Name];
+  Reflect.set(target, name, (...args: Parameters<Method<Target[Name]>>) => wrapper(original, ...args));
 }
 
 /** At least one bug for each invariant. */

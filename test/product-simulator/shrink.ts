@@ -29,7 +29,10 @@ export async function shrink(
   await removeGroups(current, accepts);
   await removeBeginning(current, accepts);
   await removeRanges(current, accepts);
+  const withOptions = current();
   await removeOptions(current, accepts);
+  // An option such as a second namespace can be the only reason for another operation.
+  if (current() !== withOptions) await removeRanges(current, accepts);
   return best;
 }
 
