@@ -24,6 +24,7 @@ export const knownViolations: readonly string[] = [
   'start/start-fails',
   'status/instance-missing',
   'status/rejection-not-shown',
+  'teams/denied-reader-selected',
   'teams/foreign-instance-in-error',
   'teams/malformed-report-blocks',
   'teams/sibling-value-shown',

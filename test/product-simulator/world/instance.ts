@@ -73,6 +73,8 @@ export class Instance {
       config: {
         ...{ env, app, build, instanceId: id, address: '127.0.0.1', cache: false, report: !isProbe },
         environment: { CONCLAVE_SECRET_KEY: appKey },
+        // A denied reader keeps running, and reports the namespace that it cannot read.
+        start: { mode: options.foreign === undefined ? 'allow-cached' : 'defaults' },
       },
     });
     world.plant?.client?.(this.client);
@@ -130,7 +132,7 @@ export class Instance {
     config.status$.subscribe((status) => this.onStatus(this.byFullName(status)));
     // The first views are queued, and `started` promises them.
     await Promise.resolve();
-    if (foreign !== undefined) config.document$(foreign).subscribe();
+    if (foreign !== undefined) config.ref(classOf(foreign, 'lenient')).catch(() => undefined);
   }
 
   /** The SDK omits the instance's own app from names. */
