@@ -1,5 +1,4 @@
 import { parseArgs } from 'node:util';
-import { knownViolations } from './known-violations.js';
 import { describe } from './operations/operation.js';
 import { planOf } from './operations/plan.js';
 import { plantedBugs } from './planted-bugs.js';
@@ -43,9 +42,7 @@ export async function main(args: string[]): Promise<number> {
 
 async function runSeed(seed: number, values: Flags): Promise<{ result: RunResult; isFailure: boolean }> {
   const fails = ({ signature, message }: Violation): boolean =>
-    values.find === undefined
-      ? !knownViolations.includes(signature)
-      : new RegExp(values.find).test(`${signature}: ${message}`);
+    new RegExp(values.find ?? '').test(`${signature}: ${message}`);
   const options = optionsOf(seed, values);
   const result = await run({
     ...options,
@@ -96,15 +93,13 @@ function printSummary(results: ReadonlyMap<number, RunResult>, elapsedMs: number
     for (const [route, isOk] of routes) succeeded.set(route, isOk || succeeded.get(route) === true);
   }
   print(`\n${results.size} seeds, ${(elapsedMs / results.size / 1_000).toFixed(2)} s per seed`);
-  if (found.size > 0) print('\n| Signature | Known | Seeds | Earliest (seed@operation) |\n|---|---|---|---|');
+  if (found.size > 0) print('\n| Signature | Seeds | Earliest (seed@operation) |\n|---|---|---|');
   for (const [signature, places] of [...found].sort(([a], [b]) => a.localeCompare(b))) {
     const earliest = places
       .toSorted((a, b) => a.step - b.step)
       .slice(0, 3)
       .map(({ seed, step }) => `${seed}@${step}`);
-    print(
-      `| ${signature} | ${knownViolations.includes(signature) ? 'yes' : 'no'} | ${places.length} | ${earliest.join(' ')} |`,
-    );
+    print(`| ${signature} | ${places.length} | ${earliest.join(' ')} |`);
   }
   for (const [route] of [...succeeded].filter(([, isOk]) => !isOk)) print(`never succeeded: ${route}`);
 }

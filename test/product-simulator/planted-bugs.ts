@@ -3,7 +3,7 @@ import { DraftService } from '../../apps/center/src/editing/draft/draft.service.
 import { DataKeyService } from '../../apps/center/src/editing/secret/data-key.service.js';
 import { SecretService } from '../../apps/center/src/editing/secret/secret.service.js';
 import { ApprovalGate } from '../../apps/center/src/pipeline/protection/approval-gate.js';
-import { ReleasePipeline } from '../../apps/center/src/pipeline/publishing/release-pipeline.js';
+import { PreflightCheck } from '../../apps/center/src/pipeline/preflight/preflight-check.js';
 import { Principal } from '../../apps/center/src/platform/access/principal.js';
 import { FrozenDrafts } from '../../apps/center/src/release/rollout/frozen-drafts.js';
 import { RolloutEndings } from '../../apps/center/src/release/rollout/rollout-endings.js';
@@ -74,10 +74,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     signature: 'enforced/unchecked-release',
     seed: 1005,
     operations: 7,
-    center: ({ app }) =>
-      wrap(app.get(ReleasePipeline), 'release', (release, proposal, ...rest) =>
-        release({ ...proposal, preflight: 'skip' }, ...rest),
-      ),
+    center: ({ app }) => wrap(app.get(PreflightCheck), 'check', () => Promise.resolve()),
   },
   {
     name: 'health-checks-ignored',

@@ -3,7 +3,6 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { openTestCenter } from '../../apps/center/src/testing/test-center.js';
 import { Contract } from '../isolation/contract.js';
 import { invariants } from './checks/invariants.js';
-import { knownViolations } from './known-violations.js';
 import { exemptRoutes } from './operations/exempt-routes.js';
 import { planOf } from './operations/plan.js';
 import { plantedBugs } from './planted-bugs.js';
@@ -35,10 +34,7 @@ describe('fixed seeds', () => {
   });
 
   it.each(seeds)('seed %i violates no invariant', (seed) => {
-    const unknown = results
-      .get(seed)!
-      .violations.filter(({ signature }) => !knownViolations.includes(signature));
-    expect(unknown, `npm run sim:product -- --seed=${seed} --shrink`).toEqual([]);
+    expect(results.get(seed)!.violations, `npm run sim:product -- --seed=${seed} --shrink`).toEqual([]);
   });
 
   it('replays a seed exactly', async () => {
@@ -69,7 +65,6 @@ describe('planted bugs', () => {
     const stopsAt = hasSignature(signature);
     expect((await run({ seed, operations, plant, stopsAt })).violations.filter(stopsAt)).not.toEqual([]);
     // Otherwise a real fault could pass for the planted one.
-
     expect((await run({ seed, operations })).violations.filter(stopsAt)).toEqual([]);
   });
 

@@ -37,13 +37,13 @@ describe.skipIf(!hasRelease(previousCommit))(`after an upgrade from ${previousCo
       await root.createAdministrator({ password });
       await root.enableAuthentication({ mayShutOut: 10 });
       await root.users.create({ name: 'bob', password, roles: ['config:releaser:prod/shop/*'] });
-      await root.changeEnv(env, { enforcePreflight: true });
+      await root.lifecycle.changeEnv(env, { enforcePreflight: true });
       await root.approvals.setProtected(env, true);
 
       const sdk = (await import(releasedSdk(previousCommit))) as typeof import('@conclave/client');
       const old = sdk.createClient({
         endpoints: [member.address],
-        auth: { user: 'root', password },
+        auth: { username: 'root', password },
         onWarning: () => undefined,
         config: { app: 'shop', env, cache: false, environment: {} },
       });

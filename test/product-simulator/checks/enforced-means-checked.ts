@@ -20,6 +20,7 @@ export class EnforcedMeansChecked extends Checker {
     at: number;
   } = { body: {}, at: 0 };
   private releasesOfStep = 0;
+  private isPromotionOverridden = false;
   private readonly overrides = new UsedOverrides();
 
   onRequest(request: Request): void {
@@ -27,6 +28,7 @@ export class EnforcedMeansChecked extends Checker {
     this.overrides.onRequest(request);
     if (/^POST \/(releases|rollbacks|rollouts)$/.test(route))
       this.request = { body, at: this.world.time.now };
+    if (route.endsWith('/promote')) this.isPromotionOverridden = 'preflight' in body;
   }
 
   override onCommit(commit: Commit): void {
@@ -40,6 +42,7 @@ export class EnforcedMeansChecked extends Checker {
     const [{ env }] = commit.released;
     if (!this.model.isEnforced(env)) return;
     const promoted = entryOf(commit, 'rollout-promoted');
+    if (promoted?.by.kind === 'person' && this.isPromotionOverridden) return;
     const { actions } = this.overrides;
     const acknowledged = actions.has('preflight-overridden')
       ? apps

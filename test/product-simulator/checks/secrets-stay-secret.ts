@@ -68,7 +68,10 @@ export class SecretsStaySecret extends Checker {
     if (exposed !== undefined)
       this.report('rollback-decrypts', `a rollback made ${place.name} ${exposed.path} cleartext`);
     const newest = this.model.dataKeys(place).at(-1);
-    if ([...leavesOf(next).values()].some((leaf) => leaf instanceof Secret && leaf.keyId !== newest))
+    const keysOf = (values: Values): readonly string[] =>
+      [...leavesOf(values).values()].flatMap((leaf) => (leaf instanceof Secret ? leaf.keyId : []));
+    // Instances may lack a key that has not been released yet.
+    if (keysOf(old).some((key) => key === newest) && keysOf(next).some((key) => key !== newest))
       this.report('rollback-uses-old-key', `a rollback of ${place.name} made an old data key current again`);
   }
 

@@ -3,10 +3,8 @@ import { type ChangedValue } from '@conclave/center-api';
 import { type Difference, leavesOf, Secret, valuePathOf } from '../model/values.js';
 import { nameOf, type Ref } from '../world/cast.js';
 
-type Change = ChangedValue & { readonly secretChange?: string };
-
 interface Changes extends Ref {
-  readonly changes?: readonly Change[];
+  readonly changes?: readonly ChangedValue[];
   readonly effective?: readonly Changes[];
 }
 
@@ -21,7 +19,7 @@ export interface Shown {
   /** False when the response has only the changes before inheritance. */
   readonly isEffective: boolean;
   /** By `app/namespace`. */
-  readonly changes: ReadonlyMap<string, readonly Change[]>;
+  readonly changes: ReadonlyMap<string, readonly ChangedValue[]>;
 }
 
 export function shownBy(review: Review): Shown {
@@ -29,7 +27,7 @@ export function shownBy(review: Review): Shown {
   const lists = [review, ...documents].flatMap(({ effective }) =>
     effective === undefined ? [] : [effective],
   );
-  const changes = new Map<string, readonly Change[]>();
+  const changes = new Map<string, readonly ChangedValue[]>();
   for (const each of lists.length > 0 ? lists.flat() : documents) {
     if (each.changes !== undefined)
       changes.set(nameOf(each), [...(changes.get(nameOf(each)) ?? []), ...each.changes]);
@@ -40,31 +38,50 @@ export function shownBy(review: Review): Shown {
 export type Flaw = 'change-hidden' | 'list-change-hidden' | 'secret-kind-hidden' | 'wrong-change';
 
 /** Returns how the shown changes misrepresent a difference, if they do. */
-export function flawOf(shown: readonly Change[], difference: Difference): Flaw | undefined {
+export function flawOf(shown: readonly ChangedValue[], difference: Difference): Flaw | undefined {
   const { path, before, after } = difference;
   const isSecret = before instanceof Secret || after instanceof Secret;
-  const change = shown.find((each) => each.path === path) ?? shown.find((each) => contains(each.path, path));
+  const leaves = shown.flatMap((each): readonly ChangedValue[] => each.items ?? [each]);
+  const isSame = (each: ChangedValue): boolean => dotted(each.path) === dotted(path);
+  const change = leaves.find(isSame) ?? leaves.find((each) => contains(each.path, path));
   if (change === undefined) return 'change-hidden';
-  if (change.path !== path && change.isSecret) return 'list-change-hidden';
+  if (!isSame(change) && change.isSecret) return 'list-change-hidden';
   if (isSecret) {
     if (change.secretChange === undefined) return 'secret-kind-hidden';
     return secretKindsOf(difference).includes(change.secretChange) ? undefined : 'wrong-change';
   }
-  const leafOf = (value: unknown): unknown => leavesOf(new Map([[change.path, value]])).get(path);
+  const leafOf = (value: unknown): unknown =>
+    isSame(change) ? value : leavesOf(new Map([[change.path, value]])).get(path);
   return leafOf(change.before) === before && leafOf(change.after) === after ? undefined : 'wrong-change';
 }
 
 /** Returns a shown change that is no difference. */
-export function phantomIn(shown: readonly Change[], differences: readonly Difference[]): Change | undefined {
+export function phantomIn(
+  shown: readonly ChangedValue[],
+  differences: readonly Difference[],
+): ChangedValue | undefined {
   return shown.find(
     (change) =>
       change.secretChange !== 'reencrypted' &&
-      !differences.some(({ path }) => contains(valuePathOf(change.path), path)),
+      !differences.some(
+        ({ path }) =>
+          contains(change.path, path) || (contains(valuePathOf(path), change.path) && isEmpty(change)),
+      ),
   );
 }
 
 function contains(outer: string, path: string): boolean {
-  return path === outer || path.startsWith(`${outer}[`) || path.startsWith(`${outer}.`);
+  return `${dotted(path)}.`.startsWith(`${dotted(outer)}.`);
+}
+
+/** Responses write `replicas.0.host` for `replicas[0].host`. */
+function dotted(path: string): string {
+  return path.replace(/\[(\d+)\]/g, '.$1');
+}
+
+/** The model has no leaf for an empty list or object. */
+function isEmpty({ before, after }: ChangedValue): boolean {
+  return [before, after].some((value) => typeof value === 'object');
 }
 
 function secretKindsOf({ before, after }: Difference): readonly string[] {

@@ -38,7 +38,11 @@ export const keyKinds: Kinds = {
   'purge-cleartext': adminCall(1, `POST ${ns}/secrets/purge`),
   'export-keys': adminCall(0.5, `POST ${ns}/keys/export`),
   'rotate-data-key': adminCall(2, `POST ${ns}/keys/rotate`, {}, ['release']),
-  'retire-data-keys': adminCall(1.5, `POST ${ns}/keys/retire`),
+  'retire-data-keys': kind({
+    weight: 1.5,
+    run: (world, each) =>
+      asAdmin(world, each, `POST ${ns}/keys/retire`, { purgeReleases: each.serial % 2 === 0 }),
+  }),
   'add-reader': adminCall(0.5, `PUT ${ns}/keys/readers/{reader}`, {}, ['remove-reader', 'wait']),
   'remove-reader': kind({
     weight: 0.3,
@@ -60,11 +64,13 @@ export const keyKinds: Kinds = {
     run: async (world, { force, ...each }) => {
       const { env } = each;
       const app = appOf(each.name);
+      const { appKey: former } = world.fleet.deployment(env, app);
       if (!(await world.fleet.deployNewestKey(env, app))) return;
       if (!mayHaveApplied(await asAdmin(world, each, `${appKeys}/retire`, { force }))) return;
       const { appKey } = world.fleet.deployment(env, app);
       for (const instance of world.fleet.alive(env, app))
         instance.isCutOff ||= instance.options.appKey !== appKey;
+      if (each.serial % 2 === 0) await asAdmin(world, each, `${appKeys}/add`, { value: former });
     },
   }),
   rewrap: kind({

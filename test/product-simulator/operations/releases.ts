@@ -112,11 +112,13 @@ function control(weight: number, verb: string, next: readonly string[] = []): Ki
   return kind({
     weight,
     next,
-    run: async (world, { env, name }) => {
+    run: async (world, { env, name, serial }) => {
+      const body =
+        verb === 'promote' && serial % 3 === 0 ? overrideFields({ env, name, override: true }) : {};
       const own = world.model.rollouts(env).filter(({ documents }) => documents[0].app === appOf(name));
       const { id } = own.find(({ documents }) => documents.map(nameOf).includes(name)) ?? own.at(0) ?? {};
       if (id !== undefined)
-        await world.api.call(userOf(name, 'approver'), `POST ${rollout}/${verb}`, { env, id });
+        await world.api.call(userOf(name, 'approver'), `POST ${rollout}/${verb}`, { env, id }, body);
     },
   });
 }
@@ -156,7 +158,10 @@ export const releaseKinds: Kinds = {
   request: kind({
     weight: 0.5,
     next: ['approve', 'approve', 'approve', 'reject', 'withdraw'],
-    run: (world, each) => submit(world, { ...each, pending: true }, [proposal('POST /releases', each)]),
+    run: (world, each) => {
+      const user = userOf(each.name, each.serial % 2 === 0 ? 'editor' : 'releaser');
+      return submit(world, { ...each, pending: true }, [{ ...proposal('POST /releases', each), user }]);
+    },
   }),
   rollback: kind({
     weight: 5,
@@ -197,7 +202,11 @@ export const releaseKinds: Kinds = {
       const { request } = latestRequest(world, each) ?? {};
       if (request === undefined) return;
       await submit(world, { ...each, pending: true }, [
-        { ...request, body: { ...request.body, ...overrideFields(each) } },
+        {
+          ...request,
+          user: userOf(each.name, 'releaser'),
+          body: { ...request.body, ...overrideFields(each) },
+        },
       ]);
     },
   }),

@@ -3,11 +3,13 @@ import {
   type Actor,
   dataKeyIdOf,
   dataKeyIdsIn,
+  differenceOf,
   type DocumentText,
   type FoundSecret,
   type NamespaceId,
   refText,
   secretsOf,
+  valuesOf,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../../platform/access/principal.js';
@@ -96,7 +98,7 @@ export class DocumentSecrets {
 
   /**
    * The content of `edited`, with the ciphertext of `base` wherever a key rotation is their only difference and
-   * `other` has changed the secret. A merge would otherwise take the rotation for a competing edit.
+   * `other` has changed that path. A merge would otherwise take the rotation for a competing edit.
    */
   async withoutRotation(
     id: NamespaceId,
@@ -104,7 +106,11 @@ export class DocumentSecrets {
     edited: DocumentText,
     other: DocumentText,
   ): Promise<string> {
-    const replaced = newSecrets(base, other);
+    // A list is merged as one value, so a change next to its secret competes too.
+    const changed = new Set(
+      differenceOf(valuesOf(base) ?? new Map(), valuesOf(other) ?? new Map()).map(({ path }) => path),
+    );
+    const replaced = secretsOf(base).filter(({ path }) => changed.has(path));
     const pairs = newSecrets(edited, base).flatMap((secret) =>
       replaced.filter(({ path }) => path === secret.path).map((before) => [before, secret] as const),
     );

@@ -81,3 +81,22 @@ it('rejects a promotion while a new instance lacks the key, until a user overrid
   const overrides = { allowMissingKeys: 'it is being replaced', preflight: { override: 'it has no key' } };
   expect(await rollouts.promote(root, rollout, overrides)).toMatchObject({ state: 'promoted' });
 });
+
+it('keeps an aborted change next to a secret in a list when a key rotation is released', async () => {
+  const world = await SecretWorld.open();
+  onTestFinished(() => world.close());
+  const rollouts = world.center.app.get(RolloutService);
+  await world.save(billing, 'replicas:\n  - host: old-host\n    password: x\n');
+  await world.set(billing, 'replicas.0.password', 'hunter2');
+  await world.release(billing);
+  await world.center.drafts.edit(root, billing, { set: { 'replicas.0.host': 'new-host' } });
+  const rollout = await rollouts.start(root, {
+    env: 'prod',
+    documents: [billing],
+    plan: { steps: ['1'], manual: true },
+  });
+  await world.dataKeys.rotate(root, billing);
+  await world.release(billing);
+  await rollouts.abort(root, rollout);
+  expect(await world.content(billing)).toContain('new-host');
+});
