@@ -39,19 +39,24 @@ export type Flaw = 'change-hidden' | 'list-change-hidden' | 'secret-kind-hidden'
 
 /** Returns how the shown changes misrepresent a difference, if they do. */
 export function flawOf(shown: readonly ChangedValue[], difference: Difference): Flaw | undefined {
-  const { path, before, after } = difference;
-  const isSecret = before instanceof Secret || after instanceof Secret;
   const leaves = shown.flatMap((each): readonly ChangedValue[] => each.items ?? [each]);
-  const isSame = (each: ChangedValue): boolean => dotted(each.path) === dotted(path);
-  const change = leaves.find(isSame) ?? leaves.find((each) => contains(each.path, path));
-  if (change === undefined) return 'change-hidden';
-  if (!isSame(change) && change.isSecret) return 'list-change-hidden';
-  if (isSecret) {
+  // When a list replaces an object with the member `0`, both have leaves at the same path.
+  const flaws = leaves
+    .filter((each) => contains(each.path, difference.path))
+    .map((each) => flawIn(each, difference));
+  return flaws.includes(undefined) ? undefined : (flaws[0] ?? 'change-hidden');
+}
+
+function flawIn(change: ChangedValue, difference: Difference): Flaw | undefined {
+  const { path, before, after } = difference;
+  const isSame = dotted(change.path) === dotted(path);
+  if (!isSame && change.isSecret) return 'list-change-hidden';
+  if (before instanceof Secret || after instanceof Secret) {
     if (change.secretChange === undefined) return 'secret-kind-hidden';
     return secretKindsOf(difference).includes(change.secretChange) ? undefined : 'wrong-change';
   }
   const leafOf = (value: unknown): unknown =>
-    isSame(change) ? value : leavesOf(new Map([[change.path, value]])).get(path);
+    isSame ? value : leavesOf(new Map([[change.path, value]])).get(path);
   return leafOf(change.before) === before && leafOf(change.after) === after ? undefined : 'wrong-change';
 }
 

@@ -85,12 +85,15 @@ export class HistoryService {
       ? readRelease(this.client, id, release.basedOn)
       : this.kept(id, against));
     const entry = against === undefined ? await this.client.kv.get(releaseKey(id, number)) : null;
+    // The row of a large release is created before it becomes current.
+    const revision =
+      entry === null ? undefined : number === current?.row.release ? current.revision : entry.createRevision;
     return {
       ...summaryOf(id, release, current?.row.release),
       format: release.format,
       content: release.content,
       ...(await this.changes.ofDocument(former, { ...release, id })),
-      ...(entry && { effective: await this.changes.ofRelease(principal, id, entry.modRevision) }),
+      ...(revision !== undefined && { effective: await this.changes.ofRelease(principal, [id], revision) }),
     };
   }
 

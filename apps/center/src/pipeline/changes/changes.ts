@@ -65,13 +65,13 @@ export class Changes {
     return this.shown({ ids, before: layers.at(), after: layers.with(documents) });
   }
 
-  /** The effective change of the release at this revision, for one of its namespaces and their dependents. */
+  /** The effective change of the release at this revision, for these of its namespaces and their dependents. */
   async ofRelease(
     caller: RoleHolder,
-    id: NamespaceId,
+    ids: readonly NamespaceId[],
     revision: Revision,
   ): Promise<readonly EffectiveChange[]> {
-    return this.shown(await this.past(caller, [id], revision));
+    return this.shown(await this.past(caller, ids, revision));
   }
 
   /** The other namespaces whose values the release at this revision has changed. It does not authorize. */

@@ -5,6 +5,7 @@ import {
   decodeRelease,
   formatRef,
   type NamespaceId,
+  releaseKey,
   type ReleaseRow,
 } from '@conclave/config-model';
 import { includesRef } from '../../platform/namespace/dependents.js';
@@ -48,12 +49,12 @@ export class ReleasedLayers {
   private async read(id: NamespaceId, revision: Revision | undefined): Promise<Layer | undefined> {
     const entry = await this.client.kv.get(currentKey(id));
     if (entry === null) return undefined;
+    const row = decodeCurrent(entry.text);
     if (revision !== undefined && entry.modRevision > revision) {
-      const release = await this.releaseAt(id, revision);
+      const release = await this.releaseAt(id, revision, row.release);
       // Only the current release of a public namespace is public.
       return release && { ...release, id, isVisible: this.caller.may('viewer', id) };
     }
-    const row = decodeCurrent(entry.text);
     const content = row.content ?? (await readRelease(this.client, id, row.release))?.content ?? '';
     return {
       ...row,
@@ -63,10 +64,21 @@ export class ReleasedLayers {
     };
   }
 
-  /** Undefined before the first release, and when that release is no longer retained. */
-  private async releaseAt(id: NamespaceId, maxModRevision: Revision): Promise<ReleaseRow | undefined> {
+  /**
+   * Undefined before the first release, and when that release is no longer retained. A purge of cleartext rewrites
+   * rows, so only their creation shows their order.
+   */
+  private async releaseAt(
+    id: NamespaceId,
+    maxCreateRevision: Revision,
+    current: bigint,
+  ): Promise<ReleaseRow | undefined> {
     const { kv } = this.client;
-    const { entries } = await kv.range(releasesPrefix(id), { prefix: true, keysOnly: true, maxModRevision });
+    const { entries } = await kv.range(releasesPrefix(id), {
+      rangeEnd: releaseKey(id, current),
+      keysOnly: true,
+      maxCreateRevision,
+    });
     const last = entries.findLast(({ lease }) => lease === 0n);
     const entry = last && (await kv.get(last.key));
     return entry ? decodeRelease(entry.text) : undefined;

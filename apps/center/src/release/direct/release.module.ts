@@ -4,6 +4,7 @@ import { CatalogueModule } from '../../catalogue/catalogue.module.js';
 import { InstanceModule } from '../../fleet/instance/instance.module.js';
 import { ChangesModule } from '../../pipeline/changes/changes.module.js';
 import { KeysModule } from '../../pipeline/keys/keys.module.js';
+import { StoreModule } from '../../platform/store/store.module.js';
 import { PipelineModule } from './pipeline.module.js';
 import { ReleaseController } from './release.controller.js';
 import { ReleaseService } from './release.service.js';
@@ -11,7 +12,15 @@ import { ReleasedDocuments } from './released-documents.js';
 import { RollbackService } from './rollback.service.js';
 
 @Module({
-  imports: [ChangesModule, CatalogueModule, DeclaredModule, InstanceModule, KeysModule, PipelineModule],
+  imports: [
+    StoreModule,
+    ChangesModule,
+    CatalogueModule,
+    DeclaredModule,
+    InstanceModule,
+    KeysModule,
+    PipelineModule,
+  ],
   controllers: [ReleaseController],
   providers: [ReleasedDocuments, ReleaseService, RollbackService],
 })

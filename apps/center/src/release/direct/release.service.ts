@@ -51,7 +51,7 @@ export class ReleaseService {
   private async attempt(caller: Principal, create: CreateRelease): Promise<ReleaseOutcome> {
     const { env, comment = '', allowMissingKeys } = create;
     const { changed, leftOut } = await this.plan(caller, create);
-    const { documents: shown, effective, instances } = await this.described.describe(caller, env, changed);
+    const { documents: shown, instances } = await this.described.describe(env, changed);
     // Before the commit, so that a failure to read them cannot make a successful release look failed.
     const warnings = await Promise.all(
       changed.map(({ stored, document }) => this.declared.warnings(caller, stored, document)),
@@ -64,7 +64,7 @@ export class ReleaseService {
       return {
         env,
         documents: withWarnings(shown, warnings, checked.preflight),
-        effective,
+        ...(await this.described.effective(caller, proposal)),
         ...leftOut,
         ...checked,
       };
@@ -72,7 +72,7 @@ export class ReleaseService {
     const released = await this.pipeline.release(proposal, { comment, instances });
     return {
       ...outcomeOf(env, withWarnings(shown, warnings, checked.preflight), released),
-      effective,
+      ...(await this.described.effective(caller, proposal, released)),
       ...leftOut,
       ...checked,
     };

@@ -61,13 +61,8 @@ export class RollbackService {
       to === undefined
         ? await this.undo(principal, id, inForce, create.skipFirstReleases === true)
         : { restored: [await this.restore(stored, BigInt(to))], movedOn: [], skipped: [] };
-    const {
-      documents: shown,
-      effective,
-      instances,
-    } = await this.described.describe(principal, env, restored);
-    const details = {
-      effective,
+    const { documents: shown, instances } = await this.described.describe(env, restored);
+    const untouched = {
       ...(movedOn.length === 0 ? {} : { movedOn }),
       ...(skipped.length === 0 ? {} : { skipped }),
     };
@@ -86,10 +81,21 @@ export class RollbackService {
     } as const;
     if (create.dryRun === true || documents.length === 0) {
       if (documents.length > 0) await this.pipeline.validate(proposal);
-      return { env, documents: shown, ...details, ...checked };
+      return {
+        env,
+        documents: shown,
+        ...(await this.described.effective(principal, proposal)),
+        ...untouched,
+        ...checked,
+      };
     }
     const released = await this.pipeline.release(proposal, { comment, instances });
-    return { ...outcomeOf(env, shown, released), ...details, ...checked };
+    return {
+      ...outcomeOf(env, shown, released),
+      ...(await this.described.effective(principal, proposal, released)),
+      ...untouched,
+      ...checked,
+    };
   }
 
   /** Undoing an undo, or only a part of a release, creates a state that no second user has accepted. */
