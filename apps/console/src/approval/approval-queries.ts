@@ -1,4 +1,4 @@
-import { type Approvals, CenterError } from '@conclave/center-api';
+import { type Approvals, CenterError, type ConfigRole } from '@conclave/center-api';
 import { queryOptions, useQuery } from '@tanstack/react-query';
 import { useNavigate } from '@tanstack/react-router';
 import { useEffect } from 'react';
@@ -25,8 +25,13 @@ export function reloadApprovals(): Promise<void> {
   return queries.invalidateQueries({ queryKey: ['config'] });
 }
 
-export function useIsProtected(env: string): boolean {
-  return useQuery(approvalsQuery(env)).data?.isProtected === true;
+export function useIsProtected(env: string | undefined): boolean {
+  return useQuery({ ...approvalsQuery(env ?? ''), enabled: env !== undefined }).data?.isProtected === true;
+}
+
+/** The role that the release page needs. In a protected environment, an editor can request approval. */
+export function useRequestRole(env: string | undefined): ConfigRole {
+  return useIsProtected(env) ? 'editor' : 'releaser';
 }
 
 /** Open requests, and releases that bypassed approval. */

@@ -5,15 +5,17 @@ import { useIsProtected } from './approval-queries.js';
 export function ReleaseLabel({
   env,
   isTried,
+  isReleaser,
   count,
 }: {
   readonly env: string;
   readonly isTried: boolean;
+  readonly isReleaser: boolean;
   readonly count: number;
 }): string {
   const { say } = useTexts();
   const isProtected = useIsProtected(env);
   return isProtected
-    ? say('approvalRequest')
+    ? say(isReleaser ? 'approvalRequest' : 'approvalRequestOnly')
     : say(isTried ? 'releaseToAll' : 'releaseToInstances', { count });
 }

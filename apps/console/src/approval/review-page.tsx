@@ -5,9 +5,10 @@ import { useNavigate, useParams } from '@tanstack/react-router';
 import { type ReactElement, useState } from 'react';
 import { center, read } from '../center.js';
 import { Failure, Skeleton } from '../parts/failure.js';
-import { Diff } from '../parts/values.js';
+import { DocumentDiffs } from '../parts/values.js';
 import { When } from '../parts/when.js';
 import { ReasonButton, useDenial, useNeedsAll } from '../parts/write-button.js';
+import { PreflightResult } from '../preflight/preflight-panel.js';
 import { useTexts } from '../texts/texts.js';
 import { RequestTitle, tones } from './approval-links.js';
 import { reloadApprovals, reviewQuery } from './approval-queries.js';
@@ -28,7 +29,7 @@ export function ReviewPage(): ReactElement {
   const { data: review, error, isPending, refetch } = useQuery(reviewQuery(env, id));
   if (isPending) return <Skeleton />;
   if (review === undefined) return <Failure error={error} retry={() => void refetch()} />;
-  const { state, diffs } = review;
+  const { state, diffs, effective, preflightResult } = review;
   return (
     <>
       <div className="title">
@@ -47,17 +48,11 @@ export function ReviewPage(): ReactElement {
           {diffs.length === 0 && (
             <div className="empty">{say(state === 'used' ? 'approvalUsed' : 'approvalGone')}</div>
           )}
-          {diffs.map(({ app, namespace, changes, settings }) => {
-            const name = `${app} / ${namespace}`;
-            return changes.length + settings.length === 0 ? (
-              <p key={name} className="body">
-                {say('approvalNoValues', { name })}
-              </p>
-            ) : (
-              <Diff key={name} name={name} changes={changes} settings={settings} />
-            );
-          })}
+          <DocumentDiffs documents={diffs} effective={effective} />
         </div>
+        {preflightResult !== undefined && (
+          <PreflightResult title={say('approvalPreflight')} result={preflightResult} />
+        )}
         <Actions key={id} review={review} />
       </div>
     </>
@@ -86,6 +81,11 @@ function Terms({ review }: { readonly review: ApprovalReview }): ReactElement {
     preflight?.override && say('approvalOverride', { reason: preflight.override }),
     acknowledged && say('approvalAcknowledged', { name: acknowledged }),
     allowMissingKeys && say('approvalMissingKeys', { reason: allowMissingKeys }),
+    review.includeAborted && say('approvalIncludesAborted'),
+    ...review.diffs.map(
+      ({ app, namespace, instances: count }) =>
+        count !== undefined && say('approvalInstances', { name: `${app} / ${namespace}`, count }),
+    ),
   ].filter((term): term is string => Boolean(term));
   const step = (
     text: 'approvalRequestedBy' | 'approvalDecidedBy',
@@ -119,12 +119,9 @@ function Actions({ review }: { readonly review: ApprovalReview }): ReactElement 
   const [comment, setComment] = useState('');
   const navigate = useNavigate();
   const { user = '', isAdministrator } = useQuery(read.session()).data ?? {};
-  const denial = useDenial(
-    useNeedsAll(
-      'releaser',
-      documents.map((each) => ({ env, ...each })),
-    ),
-  );
+  const scopes = documents.map((each) => ({ env, ...each }));
+  const releaserDenial = useDenial(useNeedsAll('releaser', scopes));
+  const editorDenial = useDenial(useNeedsAll('editor', scopes));
   const { mutate, isPending, error } = useMutation({
     mutationFn: async (action: Action) => {
       const { approvals } = center();
@@ -163,7 +160,7 @@ function Actions({ review }: { readonly review: ApprovalReview }): ReactElement 
           <ReasonButton
             key={action}
             className={action === actions.at(-1) ? 'button primary' : 'button'}
-            reason={denial ?? reasons[action]}
+            reason={(action === 'withdraw' ? editorDenial : releaserDenial) ?? reasons[action]}
             disabled={isPending}
             onClick={() => mutate(action)}
           >

@@ -10,7 +10,7 @@ import { Failure, Skeleton } from '../parts/failure.js';
 import { When } from '../parts/when.js';
 import { WriteButton } from '../parts/write-button.js';
 import { type NamespaceView, namespaceViews } from '../router.js';
-import { RolloutNotes } from '../rollout/rollout-links.js';
+import { AbortedNote, RolloutNotes } from '../rollout/rollout-links.js';
 import { NamespaceLinks } from '../sharing/private-links.js';
 import { useTexts } from '../texts/texts.js';
 import { TrialNotes, useTrials } from '../trial/trial-notes.js';
@@ -95,11 +95,12 @@ function Namespace(name: Name) {
   const isReadOnly = state.data.isReadOnly === true;
   const views = isReadOnly ? publicViews : namespaceViews;
   const view = views.includes(requested) ? requested : 'table';
-  const conflicts = state.data.draft?.conflicts ?? [];
+  const { conflicts = [], aborted } = state.data.draft ?? {};
   return (
     <div className="grow">
       <Heading {...name} state={state.data} />
       <RolloutNotes env={name.env} app={name.app} namespaces={[name.namespace]} />
+      {aborted !== undefined && <AbortedNote env={name.env} aborted={aborted} />}
       <TrialNotes trials={trials} states={[state.data]} />
       <Views {...name} views={views} view={view} />
       {isReadOnly && <div className="notice">{say('publicReadOnly', { app: name.app })}</div>}

@@ -51,6 +51,7 @@ export function ValueLine({
       <td>
         <div className="row">
           <ValueCell needs={needs} row={row} typed={typed} set={set} />
+          {row.isAborted === true && <span className="chip warn">{say('abortedMark')}</span>}
           {origin === undefined && <SecretActions path={path} value={value} isSecret={row.isSecret} />}
         </div>
         {violations.length === 0 && <KeyWarningLine warning={warning} />}
@@ -134,9 +135,9 @@ function ValueCell({
           if (!isSecret && denial === undefined) setText(textOf(value));
         }}
       >
-        {isSecret ? (
+        {isSecret && change?.isSecret !== true ? (
           '••••••••'
-        ) : typed !== undefined ? (
+        ) : typed !== undefined && !isSecret ? (
           <em>{textOf(typed) || '""'}</em>
         ) : change === undefined ? (
           textOf(value) || '""'

@@ -12,6 +12,7 @@ import {
   type SecretPaths,
   valuesOf,
 } from '@conclave/config-model';
+import { isAbortedAt } from '../rollout/aborted-paths.js';
 
 /** One line of the table. */
 export interface ValueRow {
@@ -22,6 +23,8 @@ export interface ValueRow {
   readonly value: ConfigValue | undefined;
   readonly change: ChangedValue | undefined;
   readonly isSecret: boolean;
+  /** True when an aborted rollout has returned the change to the draft. */
+  readonly isAborted?: boolean;
   /** The author of the last change, if known. */
   readonly by: Actor | undefined;
   readonly at: number | undefined;
@@ -52,7 +55,10 @@ export function valueRows(state: NamespaceState): readonly ValueRow[] {
     const { path, isSecret = false } = change;
     if (!present.has(path)) rows.push({ path, value: undefined, change, isSecret, ...lastChange(path) });
   }
-  return rows;
+  const aborted = draft?.aborted;
+  if (aborted === undefined) return rows;
+  const isAborted = isAbortedAt(aborted);
+  return rows.map((row) => ({ ...row, isAborted: row.change !== undefined && isAborted(row.path) }));
 }
 
 /** The inherited values are loaded separately, so they may still include a path that the draft has just set. */

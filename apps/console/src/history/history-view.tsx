@@ -4,17 +4,16 @@ import {
   type ReleaseSummary,
   type StoreRestore,
 } from '@conclave/center-api';
-import { keepPreviousData, useMutation, useQuery } from '@tanstack/react-query';
+import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { Link, useNavigate, useSearch } from '@tanstack/react-router';
 import { Fragment, useDeferredValue } from 'react';
 import { RestoreTitle } from '../activity/restore-note.js';
 import { read } from '../center.js';
 import { Failure, Skeleton } from '../parts/failure.js';
-import { Diff } from '../parts/values.js';
+import { Diff, EffectiveDiffs } from '../parts/values.js';
 import { When } from '../parts/when.js';
 import { WriteButton } from '../parts/write-button.js';
-import { RestoreAnyway } from '../preflight/restore-anyway.js';
-import { rollBack } from '../release/roll-back.js';
+import { useRollback } from '../release/rollback-dialog.js';
 import { useTexts } from '../texts/texts.js';
 
 /**
@@ -147,11 +146,13 @@ function Detail({
   const detail = useQuery(read.release(name, release.release, against));
   // The namespace page has loaded this before it shows the history.
   const seenRelease = useQuery(read.namespace(name)).data?.current?.release ?? '0';
-  const back = useMutation({
-    mutationFn: (override?: string) =>
-      rollBack({ ...name, to: release.release, seenRelease, preflight: { block: true, override } }),
-    onSuccess: () => void navigate({ to: '/$env/$app/$namespace/released', params: { ...name } }),
-  });
+  const back = useRollback(
+    { ...name, to: release.release, seenRelease },
+    {
+      name: `${name.app}/${name.namespace}`,
+      onSuccess: () => void navigate({ to: '/$env/$app/$namespace/released', params: { ...name } }),
+    },
+  );
   return (
     <div className="panel">
       <div className="head row">
@@ -162,16 +163,17 @@ function Detail({
             className="button"
             needs={{ role: 'releaser', scope: name }}
             disabled={back.isPending}
-            onClick={() => back.mutate(undefined)}
+            onClick={back.start}
           >
             {say('bringBack')}
           </WriteButton>
         )}
       </div>
       <Failure error={back.error ?? detail.error} />
-      <RestoreAnyway error={back.error} restore={back.mutate} />
+      {back.dialog}
       {detail.isPending && <Skeleton rows={3} />}
       {detail.data !== undefined && <Changes key={`${release.release}/${against}`} detail={detail.data} />}
+      <EffectiveDiffs effective={detail.data?.effective} />
     </div>
   );
 }

@@ -3,6 +3,7 @@ import { Link } from '@tanstack/react-router';
 import { SidePanel, type Step } from '../parts/side-panel.js';
 import { When } from '../parts/when.js';
 import { useTexts } from '../texts/texts.js';
+import { InstanceStatus } from './instance-status.js';
 import { labelsOf } from './instances-search.js';
 import { stateDots, stateWords } from './release-state.js';
 
@@ -39,6 +40,10 @@ function Facts({ instance }: { readonly instance: Instance }) {
     <>
       <div className="body">
         <dl className="facts">
+          <dt>{say('state')}</dt>
+          <dd>
+            <InstanceStatus instance={instance} />
+          </dd>
           <dt>{say('app')}</dt>
           <dd>{app}</dd>
           <dt>{say('address')}</dt>

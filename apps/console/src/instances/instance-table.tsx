@@ -4,18 +4,20 @@ import { LongTable } from '../parts/long-table.js';
 import { When } from '../parts/when.js';
 import { type TextKey } from '../texts/en.js';
 import { useTexts } from '../texts/texts.js';
+import { InstanceStatus } from './instance-status.js';
 import { type InstancesSearch, keyOf, labelsOf } from './instances-search.js';
 import { ReleaseChips } from './release-chips.js';
 
 /** The title and width of each column. Columns with `isWide` are hidden while the details are open. */
 const columns = [
-  { title: 'instance', width: '24%', isWide: false },
-  { title: 'labels', width: '16%', isWide: true },
-  { title: 'address', width: '11%', isWide: true },
-  { title: 'sdk', width: '7%', isWide: true },
+  { title: 'instance', width: '18%', isWide: false },
+  { title: 'state', width: '19%', isWide: false },
+  { title: 'labels', width: '12%', isWide: true },
+  { title: 'address', width: '10%', isWide: true },
+  { title: 'sdk', width: '6%', isWide: true },
   { title: 'runs', width: undefined, isWide: false },
-  { title: 'source', width: 104, isWide: false },
-  { title: 'started', width: 144, isWide: true },
+  { title: 'source', width: 88, isWide: false },
+  { title: 'started', width: 128, isWide: true },
 ] as const satisfies readonly {
   readonly title: TextKey;
   readonly width?: string | number | undefined;
@@ -48,7 +50,7 @@ export function InstanceTable({
           <th
             key={title}
             className={narrowLeaves.has(title) ? 'wide' : ''}
-            style={{ width: isNarrow && title === 'instance' ? '34%' : width }}
+            style={{ width: isNarrow && title === 'instance' ? '28%' : width }}
           >
             {say(title)}
           </th>
@@ -71,6 +73,9 @@ function Cells({ instance, search }: { readonly instance: Instance; readonly sea
         <Link to="." search={{ ...search, open: keyOf(instance) }} replace={isNarrow} data-line>
           {instance.instance}
         </Link>
+      </td>
+      <td>
+        <InstanceStatus instance={instance} />
       </td>
       {!isNarrow && (
         <>

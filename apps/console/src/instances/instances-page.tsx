@@ -19,7 +19,12 @@ import {
   shows,
 } from './instances-search.js';
 
-const chips = { behind: 'behindOnly', refused: 'refusedOnly', cache: 'cacheOnly' } as const;
+const chips = {
+  behind: 'behindOnly',
+  refused: 'refusedOnly',
+  unhealthy: 'instanceState_unhealthy',
+  cache: 'cacheOnly',
+} as const;
 
 /** Lists all running instances with their releases. The filters and the selection are part of the address. */
 export function InstancesPage() {

@@ -1,7 +1,7 @@
-import { type Instance } from '@conclave/center-api';
+import { type Instance, type InstanceState, instanceState } from '@conclave/center-api';
 
 /** The filters for instances that need attention. */
-export const shows = ['behind', 'refused', 'cache'] as const;
+export const shows = ['behind', 'refused', 'unhealthy', 'cache'] as const;
 export type Show = (typeof shows)[number];
 
 /** The query parameters of the page. */
@@ -32,19 +32,20 @@ export function byName(a: Instance, b: Instance): number {
   return names.compare(keyOf(a), keyOf(b));
 }
 
-export function isShown({ namespaces }: Instance, show: Show | undefined): boolean {
-  switch (show) {
-    case undefined:
-      return true;
-    case 'behind':
-      return namespaces.some(({ state, extends: below = [] }) =>
-        [state, ...below.map((each) => each.state)].includes('pending'),
-      );
-    case 'refused':
-      return namespaces.some(({ state }) => state === 'rejected');
-    case 'cache':
-      return namespaces.some(({ source }) => source === 'cache');
-  }
+const shownStates: Readonly<Record<Show, InstanceState>> = {
+  behind: 'pending',
+  refused: 'rejected',
+  unhealthy: 'unhealthy',
+  cache: 'from-cache',
+};
+
+/** Older centers report no state. */
+export function stateOf(instance: Instance): InstanceState {
+  return instance.state ?? instanceState(instance);
+}
+
+export function isShown(instance: Instance, show: Show | undefined): boolean {
+  return show === undefined || stateOf(instance) === shownStates[show];
 }
 
 /** Formats labels as `zone=a, version=2.4`. */

@@ -1,5 +1,6 @@
 import { useNavigate } from '@tanstack/react-router';
 import { useEffect, useRef, useState } from 'react';
+import { useRequestRole } from '../approval/approval-queries.js';
 import { usePageDenial } from '../frame/page-denial.js';
 import { pages, storePages } from '../frame/pages.js';
 import { useDenial } from '../parts/write-button.js';
@@ -28,8 +29,9 @@ export function useKeys(
 ): string | undefined {
   const [denial, unlessDenied] = useDeniedKey();
   const pageDenial = usePageDenial();
+  const role = useRequestRole(env);
   const releaseDenial = useDenial(
-    env === undefined || app === undefined ? undefined : { role: 'releaser', scope: { env, app } },
+    env === undefined || app === undefined ? undefined : { role, scope: { env, app } },
   );
   const navigate = useNavigate();
   const leaderAt = useRef(Number.NEGATIVE_INFINITY);

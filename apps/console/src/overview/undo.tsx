@@ -1,10 +1,7 @@
 import { type ActivityRelease } from '@conclave/center-api';
-import { useMutation, useQuery } from '@tanstack/react-query';
-import { type ReactElement, useState } from 'react';
-import { read } from '../center.js';
-import { Ask } from '../parts/ask.js';
+import { type ReactElement } from 'react';
 import { useNeedsAll, WriteButton } from '../parts/write-button.js';
-import { rollBack } from '../release/roll-back.js';
+import { useRollback } from '../release/rollback-dialog.js';
 import { useTexts } from '../texts/texts.js';
 
 /** Restores the previous release, for all namespaces that were released together. In production it asks first. */
@@ -17,26 +14,19 @@ export function Undo({
 }): ReactElement {
   const { say } = useTexts();
   const [{ app, namespace, release: seenRelease }] = releases;
-  const [isAsking, setIsAsking] = useState(false);
-  const undo = useMutation({ mutationFn: () => rollBack({ env, app, namespace, seenRelease }) });
-  // An environment that has not loaded yet may be production.
-  const isProduction = useQuery(read.envs()).data?.find(({ name }) => name === env)?.isProduction ?? true;
   const needs = useNeedsAll(
     'releaser',
     releases.map((each) => ({ env, app: each.app, namespace: each.namespace })),
   );
   const name = releases.map((each) => `${each.app}/${each.namespace}`).join(say('comma'));
-  const run = (): void => {
-    setIsAsking(false);
-    undo.mutate();
-  };
+  const undo = useRollback({ env, app, namespace, seenRelease }, { name });
   return (
     <div>
       <WriteButton
         className="button"
         needs={needs}
         disabled={undo.isPending || undo.isSuccess}
-        onClick={isProduction ? () => setIsAsking(true) : run}
+        onClick={undo.start}
       >
         {undo.isSuccess ? say('undone') : say('rollBack')}
       </WriteButton>
@@ -45,19 +35,7 @@ export function Undo({
           {undo.error.message}
         </div>
       )}
-      {isAsking && (
-        <Ask title={say('undoConfirmTitle', { name, env })} onClose={() => setIsAsking(false)}>
-          <p className="dim">{say('undoConfirmText')}</p>
-          <div className="row" style={{ marginTop: 16 }}>
-            <button type="button" className="button" onClick={() => setIsAsking(false)}>
-              {say('cancel')}
-            </button>
-            <WriteButton className="button primary" onClick={run}>
-              {say('rollBack')}
-            </WriteButton>
-          </div>
-        </Ask>
-      )}
+      {undo.dialog}
     </div>
   );
 }

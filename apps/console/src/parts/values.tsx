@@ -1,6 +1,12 @@
-import { type ChangedSetting, type ChangedValue, lineDiff } from '@conclave/center-api';
+import {
+  type ChangedSetting,
+  type ChangedValue,
+  type EffectiveChange,
+  lineDiff,
+  type SecretChange,
+} from '@conclave/center-api';
 import { type ConfigValue, typedValue } from '@conclave/config-model';
-import { useMemo } from 'react';
+import { Fragment, type ReactElement, useMemo } from 'react';
 import { useTexts } from '../texts/texts.js';
 import { DiffLines } from './line-diff.js';
 
@@ -18,10 +24,50 @@ export function valueOf(text: string, before: ConfigValue | undefined): ConfigVa
   return typeof before === 'string' ? text : typedValue(text);
 }
 
-/** Shows a change as `3 → 5`. */
-export function Change({ change: { before, after, isSecret } }: { readonly change: ChangedValue }) {
+/** The CSS class and the sign of each kind in a diff. */
+const secretStyles: Readonly<Record<SecretChange, readonly [string, string]>> = {
+  added: ['plus', '+'],
+  changed: ['plus', '~'],
+  removed: ['minus', '-'],
+  encrypted: ['plus', '~'],
+  decrypted: ['exposed', '!'],
+  reencrypted: ['plus', '~'],
+};
+
+/** Older centers have stored no kind, and later ones may add kinds. */
+function kindOf({ secretChange = 'changed' }: ChangedValue): SecretChange {
+  return secretChange in secretStyles ? secretChange : 'changed';
+}
+
+/** A list with secrets is shown item by item. */
+function leavesOf(change: ChangedValue): readonly ChangedValue[] {
+  const { items = [], by } = change;
+  return items.length === 0 ? [change] : items.map((item) => ({ ...item, ...(by && { by }) }));
+}
+
+/** Shows a change on one line, as `3 → 5`. */
+export function Change({ change }: { readonly change: ChangedValue }): ReactElement[] {
   const { say } = useTexts();
-  if (isSecret === true) return <span className="mono">••••••••</span>;
+  return leavesOf(change).map((leaf, at) => (
+    <Fragment key={leaf.path}>
+      {at > 0 && say('comma')}
+      {leaf.path !== change.path && <span className="mono">{leaf.path.slice(change.path.length)} </span>}
+      <Leaf change={leaf} />
+    </Fragment>
+  ));
+}
+
+function Leaf({ change }: { readonly change: ChangedValue }): ReactElement {
+  const { say } = useTexts();
+  const { before, after, isSecret } = change;
+  if (isSecret === true) {
+    const kind = kindOf(change);
+    return (
+      <span className={kind === 'decrypted' ? 'secret-change exposed' : 'secret-change'}>
+        {say(`secretChange_${kind}`)}
+      </span>
+    );
+  }
   return (
     <span className="mono">
       {before !== undefined && <del>{textOf(before) || '""'}</del>}
@@ -50,7 +96,7 @@ export function Diff({
     [name, ...parts].filter((part) => part !== undefined && part !== '').join(' · ');
   return (
     <div className="diff">
-      {changes.map((change) => (
+      {changes.flatMap(leavesOf).map((change) => (
         <div key={change.path}>
           <div className="key">{title(change.path, change.by?.name)}</div>
           <ChangeLines change={change} />
@@ -67,10 +113,74 @@ export function Diff({
   );
 }
 
-function ChangeLines({ change: { before, after, isSecret } }: { readonly change: ChangedValue }) {
+/** The changes of the namespaces that inherit. Those of the others equal the changes of their own documents. */
+export function EffectiveDiffs({
+  effective = [],
+}: {
+  readonly effective: readonly EffectiveChange[] | undefined;
+}): ReactElement[] {
   const { say } = useTexts();
+  return effective
+    .filter(({ inherits }) => inherits === true)
+    .map(({ app, namespace, changes, isPartial }) => {
+      const title = say('effectiveOf', { name: `${app} / ${namespace}` });
+      return (
+        <section key={`${app}/${namespace}`} className="effective" aria-label={title}>
+          <h3>{title}</h3>
+          {changes.length > 0 && <Diff name="" changes={changes} />}
+          {isPartial === true && <p className="notice">{say('effectivePartial')}</p>}
+          {isPartial !== true && changes.length === 0 && <p className="dim">{say('noValueChanged')}</p>}
+        </section>
+      );
+    });
+}
+
+interface DocumentChanges {
+  readonly app: string;
+  readonly namespace: string;
+  readonly changes?: readonly ChangedValue[];
+  readonly settings?: readonly ChangedSetting[];
+}
+
+/** The changes of several namespaces, followed by their effect after inheritance. */
+export function DocumentDiffs({
+  documents,
+  effective,
+}: {
+  readonly documents: readonly DocumentChanges[];
+  readonly effective: readonly EffectiveChange[] | undefined;
+}): ReactElement {
+  const { say } = useTexts();
+  return (
+    <>
+      {documents.map(({ app, namespace, changes = [], settings = [] }) => {
+        const name = `${app} / ${namespace}`;
+        return changes.length + settings.length === 0 ? (
+          <p key={name} className="body">
+            {say('approvalNoValues', { name })}
+          </p>
+        ) : (
+          <Diff key={name} name={name} changes={changes} settings={settings} />
+        );
+      })}
+      <EffectiveDiffs effective={effective} />
+    </>
+  );
+}
+
+function ChangeLines({ change }: { readonly change: ChangedValue }) {
+  const { say } = useTexts();
+  const { before, after, isSecret } = change;
   const lines = useMemo(() => lineDiff({ before, after }), [before, after]);
-  if (isSecret === true) return <div className="plus">~ {say('secret')}</div>;
+  if (isSecret === true) {
+    const kind = kindOf(change);
+    const [style, sign] = secretStyles[kind];
+    return (
+      <div className={style}>
+        {sign} <span className="secret-change">{say(`secretChange_${kind}`)}</span>
+      </div>
+    );
+  }
   if (lines !== undefined) return <DiffLines lines={lines} />;
   return (
     <>

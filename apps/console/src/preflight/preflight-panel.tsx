@@ -1,25 +1,34 @@
-import { type PreflightGroup, type PreflightOptions } from '@conclave/center-api';
+import './preflight.css';
+import { type Preflight, type PreflightGroup, type PreflightOptions } from '@conclave/center-api';
+import { type ReactElement } from 'react';
 import { useTexts } from '../texts/texts.js';
 import { type PreflightQuery } from './use-preflight.js';
 
 const tones = { passed: 'good', rejected: 'bad', 'partly-checked': 'warn', 'not-checked': 'warn' } as const;
 
-interface Decision {
+export interface Decision {
   /** The override and acknowledgements that the user has entered. */
   readonly options: PreflightOptions;
   readonly setOptions: (options: PreflightOptions) => void;
 }
 
-/** The options for the release request; undefined while a rejection still blocks it. */
+/** The groups that need an override or acknowledgement: those that reject, and silent ones under enforcement. */
+export function blockingGroups({ data }: PreflightQuery): readonly PreflightGroup[] {
+  return (data?.preflight?.groups ?? []).filter(
+    ({ state, isRequired }) => state === 'rejected' || isRequired === true,
+  );
+}
+
+/** The options for the release request; undefined while a group still blocks it. */
 export function releaseOptions(
-  { data }: PreflightQuery,
+  query: PreflightQuery,
   entered: PreflightOptions,
 ): PreflightOptions | undefined {
-  const rejected = (data?.groups ?? []).filter(({ state }) => state === 'rejected');
+  const blocking = blockingGroups(query);
   const override = entered.override?.trim() ?? '';
-  if (rejected.some(({ isOtherApp }) => !isOtherApp))
+  if (blocking.some(({ isOtherApp }) => !isOtherApp))
     return override === '' ? undefined : { block: true, override };
-  const acknowledge = rejected.map(({ app }) => app);
+  const acknowledge = [...new Set(blocking.map(({ app }) => app))];
   return acknowledge.every((app) => entered.acknowledge?.includes(app))
     ? { block: true, acknowledge }
     : undefined;
@@ -27,13 +36,14 @@ export function releaseOptions(
 
 /** What running instances responded to the drafts. */
 export function PreflightPanel({
-  query: { data, error, isFetching, isEnabled, refetch },
+  query,
   hasInstances,
   ...decision
 }: Decision & { readonly query: PreflightQuery; readonly hasInstances: boolean }) {
   const { say } = useTexts();
-  const state = (error === null ? data?.state : undefined) ?? 'not-checked';
-  const groups = data?.groups ?? [];
+  const { data, error, isFetching, isEnabled, refetch } = query;
+  const state = (error === null ? data?.preflight?.state : undefined) ?? 'not-checked';
+  const groups = data?.preflight?.groups ?? [];
   const note = error?.message ?? (hasInstances ? undefined : say('preflightNoInstances'));
   return (
     <section className="panel preflight" aria-label={say('preflight')}>
@@ -58,17 +68,43 @@ export function PreflightPanel({
           <Group key={at} group={group} />
         ))}
       </div>
-      <Acceptance rejected={groups.filter((group) => group.state === 'rejected')} {...decision} />
+      <Acceptance blocking={blockingGroups(query)} {...decision} />
+    </section>
+  );
+}
+
+/** A stored result, without controls. */
+export function PreflightResult({
+  title,
+  result: { state, groups },
+}: {
+  readonly title: string;
+  readonly result: Preflight;
+}): ReactElement {
+  const { say } = useTexts();
+  return (
+    <section className="panel preflight" aria-label={title}>
+      <div className="head row">
+        <h2>{title}</h2>
+        <span className={`chip ${tones[state]}`}>{say(`preflight_${state}`)}</span>
+      </div>
+      <div className="list">
+        {groups.map((group, at) => (
+          <Group key={at} group={group} />
+        ))}
+      </div>
     </section>
   );
 }
 
 function Group({ group }: { readonly group: PreflightGroup }) {
   const { say } = useTexts();
-  const { app, build, instances, state, reason, checkedBy, violations } = group;
-  const names = [app, build && say('preflightBuild', { build }), say('instanceCount', { count: instances })];
+  const { app, build, instances, state, reason, checkedBy, violations, isRequired } = group;
+  const size = instances === 0 ? say('preflightDeclared') : say('instanceCount', { count: instances });
+  const names = [app, build && say('preflightBuild', { build }), size];
   const notes = [
     reason && say(`preflightReason_${reason}`),
+    isRequired && say('preflightRequired'),
     state === 'rejected' && !violations.some(({ isNew }) => isNew) && say('preflightHidden', { app }),
     reason === undefined &&
       checkedBy.length > 0 &&
@@ -86,23 +122,26 @@ function Group({ group }: { readonly group: PreflightGroup }) {
         ))}
         <span className="small dim">{notes.filter(Boolean).join(say('sentenceGap'))}</span>
       </div>
-      <span className={`chip ${tones[state]}`}>{say(`preflight_${state}`)}</span>
+      <span className={`chip ${isRequired ? 'bad' : tones[state]}`}>{say(`preflight_${state}`)}</span>
     </div>
   );
 }
 
 function Acceptance({
-  rejected,
+  blocking,
   options,
   setOptions,
-}: Decision & { readonly rejected: readonly PreflightGroup[] }) {
+}: Decision & { readonly blocking: readonly PreflightGroup[] }) {
   const { say } = useTexts();
   const { acknowledge = [], override = '' } = options;
-  if (rejected.length === 0) return null;
-  if (rejected.some(({ isOtherApp }) => !isOtherApp)) {
+  if (blocking.length === 0) return null;
+  const rejecting = blocking.filter(({ state }) => state === 'rejected').map(({ app }) => app);
+  if (blocking.some(({ isOtherApp }) => !isOtherApp)) {
     return (
       <div className="body acceptance">
-        <p className="small dim">{say('preflightOverrideHint')}</p>
+        <p className="small dim">
+          {say(rejecting.length > 0 ? 'preflightOverrideHint' : 'preflightSilentHint')}
+        </p>
         <ReasonField value={override} onChange={(reason) => setOptions({ ...options, override: reason })} />
       </div>
     );
@@ -114,21 +153,21 @@ function Acceptance({
     });
   return (
     <div className="body acceptance">
-      {[...new Set(rejected.map(({ app }) => app))].map((app) => (
+      {[...new Set(blocking.map(({ app }) => app))].map((app) => (
         <label key={app} className="row">
           <input
             type="checkbox"
             checked={acknowledge.includes(app)}
             onChange={({ target }) => toggle(app, target.checked)}
           />
-          {say('preflightAcknowledge', { app })}
+          {say(rejecting.includes(app) ? 'preflightAcknowledge' : 'preflightAcknowledgeSilence', { app })}
         </label>
       ))}
     </div>
   );
 }
 
-export function ReasonField({
+function ReasonField({
   value,
   onChange,
 }: {

@@ -1,36 +1,62 @@
-import { allows, CenterError, type NamespaceState, type Preflight } from '@conclave/center-api';
+import {
+  allows,
+  CenterError,
+  type DraftToRelease,
+  type NamespaceState,
+  type ReleaseOutcome,
+} from '@conclave/center-api';
 import { formatRef, plainPath } from '@conclave/config-model';
 import { useQuery, type UseQueryResult } from '@tanstack/react-query';
+import { useRequestRole } from '../approval/approval-queries.js';
 import { center, read } from '../center.js';
 import './preflight.css';
 
-export type PreflightQuery = UseQueryResult<Preflight | null>;
+/** The dry run of a release or rollback, which includes preflight. */
+export type PreflightQuery = UseQueryResult<ReleaseOutcome>;
+
+/** The drafts exactly as a page shows them. If anything has changed since, nothing is released or tried. */
+export function documentsOf(states: readonly NamespaceState[]): readonly DraftToRelease[] {
+  return states.map(({ app, namespace, draft, current }) => ({
+    app,
+    namespace,
+    seenDraft: draft?.revision ?? '0',
+    seenCurrent: current?.revision ?? '0',
+  }));
+}
+
+export function hasAborted(states: readonly NamespaceState[]): boolean {
+  return states.some(({ draft }) => draft?.aborted !== undefined);
+}
 
 /**
- * Checks the drafts on running instances, and again when a draft changes. It stays idle without the role releaser,
- * and for drafts that cannot be released.
+ * Runs a dry run of the drafts, and again when a draft changes. It stays idle for users who can neither release nor
+ * request approval, and for drafts that cannot be released.
  */
 export function usePreflight(
   env: string,
   states: readonly NamespaceState[],
-  isWanted: boolean,
+  { isWanted = true, includeAborted }: { readonly isWanted?: boolean; readonly includeAborted: boolean },
 ): PreflightQuery {
+  const role = useRequestRole(env);
   const { data: { grants = [] } = {} } = useQuery(read.session());
   const isReleasable = states.every(
     ({ app, namespace, draft }) =>
       draft !== null &&
       (draft.conflicts ?? []).length === 0 &&
       draft.problem === undefined &&
-      allows(grants, 'releaser', { env, app, namespace }),
+      allows(grants, role, { env, app, namespace }),
   );
-  const documents = states.map(({ app, namespace }) => ({ app, namespace }));
-  const revisions = states.map(({ draft, current }) => [draft?.revision, current?.revision]);
+  const drafts = {
+    env,
+    documents: documentsOf(states),
+    includeAborted: includeAborted && hasAborted(states),
+  };
   return useQuery({
-    queryKey: ['preflight', env, documents, revisions],
-    queryFn: async () => {
-      const request = { env, documents, dryRun: true, skipUnchanged: true, preflight: { block: true } };
+    queryKey: ['preflight', drafts],
+    queryFn: () => {
+      const request = { ...drafts, dryRun: true, skipUnchanged: true, preflight: { block: true } };
       // The release itself reports missing keys, and asks for a reason then.
-      return (await center().release({ ...request, allowMissingKeys: 'dry run' })).preflight ?? null;
+      return center().release({ ...request, allowMissingKeys: 'dry run' });
     },
     enabled: isWanted && states.length > 0 && isReleasable,
     retry: false,
@@ -45,8 +71,8 @@ export function useViolationsAt(env: string, state: NamespaceState): (path: stri
   const running = progress.find(({ namespace }) => namespace === state.namespace);
   const isRead = running !== undefined && running.applied + running.pending + running.rejected > 0;
   // The draft of a public namespace reaches other apps only from the release page.
-  const { data } = usePreflight(env, [state], isRead && !state.isPublic);
-  const messages = (data?.groups ?? [])
+  const { data } = usePreflight(env, [state], { isWanted: isRead && !state.isPublic, includeAborted: true });
+  const messages = (data?.preflight?.groups ?? [])
     .flatMap(({ violations }) => violations)
     .filter(({ isNew, namespace = formatRef(state) }) => isNew && namespace === formatRef(state))
     .map(({ message }) => message);

@@ -1,9 +1,10 @@
-import { type Instance, type NamespaceState, type Trial } from '@conclave/center-api';
+import { type Instance, type Trial } from '@conclave/center-api';
 import { Link } from '@tanstack/react-router';
 import { keyOf } from '../instances/instances-search.js';
 import { overriddenOf, takenBy } from '../instances/taking.js';
 import { useTexts } from '../texts/texts.js';
 import { type AffectedGroup, affectedGroups } from './affected-groups.js';
+import { type PlannedDraft } from './planned-drafts.js';
 
 const groupsMax = 6;
 const namedMax = 4;
@@ -22,18 +23,18 @@ interface Remark {
 export function Affected({
   env,
   takers,
-  states,
+  drafts,
   trials,
 }: {
   readonly env: string;
   readonly takers: readonly Instance[];
-  readonly states: readonly NamespaceState[];
+  readonly drafts: readonly PlannedDraft[];
   readonly trials: readonly Trial[];
 }) {
   const { say } = useTexts();
   const groups = affectedGroups(takers);
   const apps = [...new Set(takers.map(({ app }) => app))];
-  const remarks = useRemarks(takers, states);
+  const remarks = useRemarks(takers, drafts);
   const judged = trials.find(({ documents }) => documents.every(({ state }) => state === 'applied'));
   return (
     <div className="panel">
@@ -110,10 +111,10 @@ function Remarks({ env, remarks }: { readonly env: string; readonly remarks: rea
 }
 
 /** The remarks, with refusals first. */
-function useRemarks(takers: readonly Instance[], states: readonly NamespaceState[]): readonly Remark[] {
+function useRemarks(takers: readonly Instance[], drafts: readonly PlannedDraft[]): readonly Remark[] {
   const { say } = useTexts();
-  const remarks = states.flatMap((state) => {
-    const paths = (state.draft?.changes ?? []).map(({ path }) => path);
+  const remarks = drafts.flatMap(({ state, changes }) => {
+    const paths = changes.map(({ path }) => path);
     return takers.flatMap((instance) =>
       takenBy(instance, state).flatMap((running): readonly Remark[] => {
         const own = overriddenOf(running, paths).join(say('listSeparator'));

@@ -1,31 +1,37 @@
 import {
-  changeCount,
-  changedSettings,
-  type DraftToRelease,
   type Instance,
   type NamespaceState,
   type NamespaceSummary,
   type PreflightOptions,
+  type ReleaseOutcome,
 } from '@conclave/center-api';
 import { useMutation, useQueries, useQuery } from '@tanstack/react-query';
 import { useNavigate, useParams } from '@tanstack/react-router';
 import { useState } from 'react';
+import { useRequestRole } from '../approval/approval-queries.js';
 import { ReleaseLabel } from '../approval/release-label.js';
 import { center, queries, read } from '../center.js';
 import { DraftWarnings } from '../declared/key-warnings.js';
 import { takenBy } from '../instances/taking.js';
 import { Failure, Skeleton } from '../parts/failure.js';
-import { Diff } from '../parts/values.js';
-import { useNeedsAll, WriteButton } from '../parts/write-button.js';
+import { useDenial, useNeedsAll, WriteButton } from '../parts/write-button.js';
 import { MissingKeys } from '../secrets/missing-keys.js';
 import { PreflightPanel, releaseOptions } from '../preflight/preflight-panel.js';
-import { isPreflightFailure, usePreflight } from '../preflight/use-preflight.js';
+import {
+  documentsOf,
+  hasAborted,
+  isPreflightFailure,
+  type PreflightQuery,
+  usePreflight,
+} from '../preflight/use-preflight.js';
 import { RolloutButton } from '../rollout/rollout-dialog.js';
 import { RolloutNotes } from '../rollout/rollout-links.js';
 import { useTexts } from '../texts/texts.js';
 import { TrialNotes, useTrials } from '../trial/trial-notes.js';
 import { TryDialog } from '../trial/try-dialog.js';
 import { Affected } from './affected.js';
+import { AbortedChanges, DraftChanges } from './draft-changes.js';
+import { plannedDraft } from './planned-drafts.js';
 
 /** Shows the changes of a release and the affected instances, with one button that releases. */
 export function ReleasePage() {
@@ -54,13 +60,20 @@ function Composer({
   const [left, setLeft] = useState<ReadonlySet<string>>(new Set());
   const ticked = drafted.filter(({ namespace }) => !left.has(namespace));
   const { data: instances = [] } = useQuery(read.instances(env));
-  const takers = instances.filter((instance) => ticked.some((each) => takenBy(instance, each).length > 0));
   const states = useQueries({
     queries: ticked.map(({ namespace }) => read.namespace({ env, app, namespace })),
   }).flatMap(({ data }) => (data === undefined ? [] : [data]));
   const names = ticked.map(({ namespace }) => namespace);
   const trials = useTrials(env, app, names);
-  const changes = states.reduce((sum, state) => sum + changeCount(state), 0);
+  const [includeAborted, setIncludeAborted] = useIncludeAborted(states);
+  const check = usePreflight(env, states, { isWanted: states.length === ticked.length, includeAborted });
+  const drafts = states.map((state) => plannedDraft(state, check.data, includeAborted));
+  const released = drafts.filter(({ count, aborted }) => count > 0 || aborted === undefined);
+  const takers = readersOf(
+    instances,
+    released.map(({ state }) => state),
+  );
+  const changes = drafts.reduce((sum, { count }) => sum + count, 0);
   return (
     <>
       <div className="title">
@@ -71,22 +84,41 @@ function Composer({
       </div>
       <div className="composer">
         <Choice drafted={drafted} left={left} setLeft={setLeft} />
-        <div className="panel">
-          <h2>{say('whatChanges')}</h2>
-          {states.map((state) => (
-            <Draft key={state.namespace} state={state} />
-          ))}
-          {states.length === 0 && <div className="empty">{say('tickSomething')}</div>}
+        <div>
+          <DraftChanges drafts={drafts} effective={check.data?.effective} />
+          <AbortedChanges drafts={drafts} isIncluded={includeAborted} include={setIncludeAborted} />
         </div>
-        <Affected env={env} takers={takers} states={states} trials={trials} />
+        <Affected env={env} takers={takers} drafts={released} trials={trials} />
       </div>
       <div style={{ marginTop: 16 }}>
         <RolloutNotes env={env} app={app} namespaces={names} />
         <TrialNotes trials={trials} states={states} />
       </div>
-      <Confirm env={env} states={states} takers={takers} isTried={trials.length > 0} />
+      <Confirm
+        {...{ env, states, check, includeAborted, takers }}
+        readers={readersOf(instances, states)}
+        isTried={trials.length > 0}
+      />
     </>
   );
+}
+
+function readersOf(instances: readonly Instance[], states: readonly NamespaceState[]): readonly Instance[] {
+  return instances.filter((instance) => states.some((state) => takenBy(instance, state).length > 0));
+}
+
+/** The choice applies to the aborted changes that the user saw, and not to those that appear later. */
+function useIncludeAborted(
+  states: readonly NamespaceState[],
+): readonly [boolean, (isIncluded: boolean) => void] {
+  const [included, setIncluded] = useState<readonly string[]>([]);
+  const marks = states.flatMap(({ namespace, draft }) =>
+    draft?.aborted === undefined ? [] : [`${namespace} ${draft.aborted.rollout}`],
+  );
+  return [
+    marks.length > 0 && marks.every((mark) => included.includes(mark)),
+    (isIncluded) => setIncluded(isIncluded ? marks : []),
+  ];
 }
 
 function Choice({
@@ -120,47 +152,13 @@ function Choice({
   );
 }
 
-function Draft({ state }: { readonly state: NamespaceState }) {
-  const { say } = useTexts();
-  const { namespace, draft } = state;
-  if (draft === null) return null;
-  const settings = changedSettings(state).map(
-    ({ setting, before, after }) =>
-      `${say(setting === 'format' ? 'format' : 'extendsTitle')}${say('colon')}${before || '–'} → ${after || '–'}`,
-  );
-  const isOnlyComments = draft.changes.length + settings.length === 0 && changeCount(state) > 0;
-  return (
-    <>
-      {draft.problem !== undefined && <div className="notice bad">{draft.problem}</div>}
-      <Diff name={namespace} changes={draft.changes} />
-      {[...settings, ...(isOnlyComments ? [say('onlyComments')] : [])].map((text) => (
-        <p key={text} className="body">
-          {namespace} · {text}
-        </p>
-      ))}
-    </>
-  );
-}
-
-/**
- * The drafts exactly as this page shows them. If anything has changed since, nothing is released or tried.
- */
-function documentsOf(states: readonly NamespaceState[]): readonly DraftToRelease[] {
-  return states.map(({ app, namespace, draft, current }) => ({
-    app,
-    namespace,
-    seenDraft: draft?.revision ?? '0',
-    seenCurrent: current?.revision ?? '0',
-  }));
-}
-
 /** Opens the progress page of the first released namespace. */
-function useShowReleased([first]: readonly NamespaceState[]): () => Promise<void> {
+function useShowReleased(): (outcome: ReleaseOutcome) => Promise<void> {
   const navigate = useNavigate();
-  return async () => {
+  return async ({ env, documents: [first] }) => {
     await queries.invalidateQueries({ queryKey: ['config'] });
     if (first === undefined) return;
-    const { env, app, namespace } = first;
+    const { app, namespace } = first;
     await navigate({ to: '/$env/$app/$namespace/released', params: { env, app, namespace } });
   };
 }
@@ -168,33 +166,49 @@ function useShowReleased([first]: readonly NamespaceState[]): () => Promise<void
 interface ConfirmProps {
   readonly env: string;
   readonly states: readonly NamespaceState[];
+  readonly check: PreflightQuery;
+  readonly includeAborted: boolean;
+  /** The instances that the release affects. */
   readonly takers: readonly Instance[];
+  /** The instances that use any of the drafts, including those that the release leaves out. */
+  readonly readers: readonly Instance[];
   readonly isTried: boolean;
 }
 
-function Confirm({ env, states, takers, isTried }: ConfirmProps) {
+function Confirm({ env, states, check, includeAborted, takers, readers, isTried }: ConfirmProps) {
   const { say } = useTexts();
   const [comment, setComment] = useState('');
   const [isTrying, setIsTrying] = useState(false);
-  const check = usePreflight(env, states, takers.length > 0);
   const [options, setOptions] = useState<PreflightOptions>({});
   const preflight = releaseOptions(check, options);
   const releasing = useMutation({
     mutationFn: (allowMissingKeys: string | undefined) =>
-      center().release({ env, comment, documents: documentsOf(states), preflight, allowMissingKeys }),
+      center().release({
+        env,
+        comment,
+        documents: documentsOf(states),
+        preflight,
+        allowMissingKeys,
+        includeAborted,
+      }),
     onError: (error) => void (isPreflightFailure(error) && check.refetch()),
-    onSuccess: useShowReleased(states),
+    onSuccess: useShowReleased(),
   });
   const needs = useNeedsAll('releaser', states);
+  const requestNeeds = useNeedsAll(useRequestRole(env), states);
+  const isReleaser = useDenial(needs) === undefined;
+  const isWithholding = hasAborted(states) && !includeAborted;
+  // Only the dry run knows what remains without the aborted changes.
+  const hasNothing = isWithholding && (check.data?.documents.length ?? 0) === 0;
   const isWrong = states.length === 0 || states.some(({ draft }) => draft?.problem !== undefined);
   return (
     <>
       {states.map((state) => (
-        <DraftWarnings key={state.namespace} state={state} preflight={check.data ?? undefined} />
+        <DraftWarnings key={state.namespace} state={state} preflight={check.data?.preflight} />
       ))}
       <PreflightPanel
         query={check}
-        hasInstances={takers.length > 0}
+        hasInstances={readers.length > 0}
         options={options}
         setOptions={setOptions}
       />
@@ -219,23 +233,24 @@ function Confirm({ env, states, takers, isTried }: ConfirmProps) {
           {say('tryOnOne')}
         </WriteButton>
         <RolloutButton
-          release={{ env, comment, documents: documentsOf(states), preflight }}
-          disabled={isWrong || preflight === undefined}
+          {...{ env, comment, states, isWithholding }}
+          decision={{ options, setOptions }}
+          disabled={isWrong || (!isWithholding && preflight === undefined)}
         />
         <WriteButton
           type="submit"
           className="button primary"
-          needs={needs}
-          disabled={releasing.isPending || isWrong || preflight === undefined}
+          needs={requestNeeds}
+          disabled={releasing.isPending || isWrong || hasNothing || preflight === undefined}
         >
-          <ReleaseLabel env={env} isTried={isTried} count={takers.length} />
+          <ReleaseLabel env={env} isTried={isTried} isReleaser={isReleaser} count={takers.length} />
         </WriteButton>
       </form>
       {isTrying && (
         <TryDialog
           env={env}
           documents={documentsOf(states)}
-          takers={takers}
+          takers={readers}
           onClose={() => setIsTrying(false)}
         />
       )}

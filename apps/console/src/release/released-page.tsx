@@ -5,7 +5,7 @@ import {
   type Progress,
   stateOfRelease,
 } from '@conclave/center-api';
-import { useMutation, useQuery } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
 import { Link, useParams } from '@tanstack/react-router';
 import { read } from '../center.js';
 import { Causes } from '../instances/instance-panel.js';
@@ -17,7 +17,7 @@ import { ProgressBar } from '../parts/progress-bar.js';
 import { When } from '../parts/when.js';
 import { WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
-import { rollBack } from './roll-back.js';
+import { useRollback } from './rollback-dialog.js';
 
 const shownMax = 200;
 
@@ -43,9 +43,10 @@ export function ReleasedPage() {
     enabled: current !== undefined && current !== null && state.data?.isReadOnly !== true,
   });
   const changed = (detail?.changes ?? []).map(({ path }) => path);
-  const back = useMutation({
-    mutationFn: () => rollBack({ ...name, seenRelease: current?.release ?? '0' }),
-  });
+  const back = useRollback(
+    { ...name, seenRelease: current?.release ?? '0' },
+    { name: `${app}/${namespace}`, isImmediate: true },
+  );
   if (state.isPending) return <Skeleton />;
   if (state.data === undefined) {
     return <Failure error={state.error} retry={() => void state.refetch()} />;
@@ -66,12 +67,13 @@ export function ReleasedPage() {
           className="button"
           needs={{ role: 'releaser', scope: name }}
           disabled={back.isPending || current.release === '1'}
-          onClick={() => back.mutate()}
+          onClick={back.start}
         >
           {say('rollBack')}
         </WriteButton>
       </div>
       <Failure error={back.error} />
+      {back.dialog}
       {takers.length === 0 ? (
         <div className="panel empty">{say('waitingForInstances')}</div>
       ) : (

@@ -1,22 +1,38 @@
 import './rollout.css';
 import {
   completePlan,
-  type CreateRollout,
+  type NamespaceState,
   parseLabels,
   type RolloutPlan,
   type RolloutPreview,
 } from '@conclave/center-api';
 import { keepPreviousData, useMutation, useQuery } from '@tanstack/react-query';
 import { useNavigate } from '@tanstack/react-router';
-import { useState } from 'react';
+import { type ReactElement, useState } from 'react';
+import { useRequestRole } from '../approval/approval-queries.js';
 import { center } from '../center.js';
 import { Ask } from '../parts/ask.js';
-import { useNeedsAll, WriteButton } from '../parts/write-button.js';
+import { DocumentDiffs } from '../parts/values.js';
+import { useDenial, useNeedsAll, WriteButton } from '../parts/write-button.js';
+import { type Decision, PreflightPanel, releaseOptions } from '../preflight/preflight-panel.js';
+import {
+  documentsOf,
+  isPreflightFailure,
+  type PreflightQuery,
+  usePreflight,
+} from '../preflight/use-preflight.js';
 import { MissingKeys } from '../secrets/missing-keys.js';
 import { useTexts } from '../texts/texts.js';
 import { reloadRollouts } from './rollout-queries.js';
 
-type Release = Omit<CreateRollout, 'plan'>;
+interface Release {
+  readonly env: string;
+  readonly comment: string;
+  readonly states: readonly NamespaceState[];
+  /** True when the page leaves out aborted changes, which a rollout includes. */
+  readonly isWithholding: boolean;
+  readonly decision: Decision;
+}
 
 const defaults = { steps: '1, 10%, 100%', minutes: '5', labels: '', manual: false };
 const namedMax = 5;
@@ -39,19 +55,12 @@ function planOf({ steps, minutes, labels, manual }: typeof defaults): RolloutPla
 
 /** The release page's button for a staged rollout or a gray release. */
 export function RolloutButton({
-  release,
   disabled,
-}: {
-  readonly release: Release;
-  readonly disabled: boolean;
-}) {
+  ...release
+}: Release & { readonly disabled: boolean }): ReactElement {
   const { say } = useTexts();
   const [isOpen, setIsOpen] = useState(false);
-  const { env, documents } = release;
-  const needs = useNeedsAll(
-    'releaser',
-    documents.map(({ app, namespace }) => ({ env, app, namespace })),
-  );
+  const needs = useNeedsAll(useRequestRole(release.env), release.states);
   return (
     <>
       <WriteButton className="button" needs={needs} disabled={disabled} onClick={() => setIsOpen(true)}>
@@ -67,21 +76,30 @@ function RolloutDialog({ release, onClose }: { readonly release: Release; readon
   const { say } = useTexts();
   const navigate = useNavigate();
   const [fields, setFields] = useState(defaults);
-  const { env, documents } = release;
+  const { env, comment, states, isWithholding, decision } = release;
+  const documents = documentsOf(states);
+  const check = usePreflight(env, states, { includeAborted: true });
+  const preflight = releaseOptions(check, decision.options);
+  const acknowledge = preflight?.acknowledge ?? [];
   const preview = useQuery({
-    queryKey: ['instances', env, 'rollout-preview', documents, fields],
-    queryFn: () => center().rollouts.preview({ env, documents, plan: planOf(fields) }),
+    queryKey: ['instances', env, 'rollout-preview', documents, fields, acknowledge],
+    queryFn: () =>
+      center().rollouts.preview({ env, documents, plan: planOf(fields), preflight: { acknowledge } }),
     placeholderData: keepPreviousData,
     gcTime: 0,
   });
   const starting = useMutation({
     // The page's drafts disappear with the start, which unmounts this dialog.
     mutationFn: async (allowMissingKeys: string | undefined) => {
-      const { id } = await center().rollouts.start({ ...release, allowMissingKeys, plan: planOf(fields) });
+      const request = { env, comment, documents, preflight, allowMissingKeys };
+      const { id } = await center().rollouts.start({ ...request, plan: planOf(fields) });
       await navigate({ to: '/$env/-/rollouts/$id', params: { env, id } });
       await reloadRollouts();
     },
+    onError: (error) => void (isPreflightFailure(error) && check.refetch()),
   });
+  const isReleaser = useDenial(useNeedsAll('releaser', states)) === undefined;
+  const isReviewed = preflight !== undefined && (!isWithholding || check.data !== undefined);
   const error = preview.error ?? starting.error;
   return (
     <Ask title={say('rolloutButton')} onClose={onClose}>
@@ -93,6 +111,7 @@ function RolloutDialog({ release, onClose }: { readonly release: Release; readon
         }
       >
         <p className="dim">{say('rolloutDialogText')}</p>
+        {isWithholding && <WholeDrafts check={check} decision={decision} />}
         <Fields fields={fields} onChange={setFields} />
         {preview.data !== undefined && preview.error === null && <Preview preview={preview.data} />}
         {error !== null && (
@@ -107,14 +126,36 @@ function RolloutDialog({ release, onClose }: { readonly release: Release; readon
           </button>
           <WriteButton
             className="button primary"
-            disabled={starting.isPending || !preview.isSuccess}
+            disabled={starting.isPending || !preview.isSuccess || !isReviewed}
             onClick={() => starting.mutate(undefined)}
           >
-            {say(fields.manual ? 'rolloutStartGray' : 'rolloutStart')}
+            {say(!isReleaser ? 'approvalRequestOnly' : fields.manual ? 'rolloutStartGray' : 'rolloutStart')}
           </WriteButton>
         </div>
       </div>
     </Ask>
+  );
+}
+
+/** The changes and the preflight result of a rollout that takes more than the page's release. */
+function WholeDrafts({
+  check,
+  decision,
+}: {
+  readonly check: PreflightQuery;
+  readonly decision: Decision;
+}): ReactElement {
+  const { say } = useTexts();
+  return (
+    <>
+      <p className="notice">{say('abortedInRollout')}</p>
+      {check.data !== undefined && (
+        <section className="panel changes-preview" aria-label={say('whatChanges')} tabIndex={0}>
+          <DocumentDiffs documents={check.data.documents} effective={check.data.effective} />
+        </section>
+      )}
+      <PreflightPanel query={check} hasInstances {...decision} />
+    </>
   );
 }
 

@@ -5,14 +5,16 @@ import {
   type Rollout,
   type RolloutReasonCode,
 } from '@conclave/center-api';
-import { parseRef } from '@conclave/config-model';
+import { type AbortedChanges, parseRef } from '@conclave/config-model';
 import { useQuery } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
+import { type ReactElement } from 'react';
 import { read } from '../center.js';
 import { useTexts } from '../texts/texts.js';
 import { hasFrozenContent, isActive, rolloutsQuery } from './rollout-queries.js';
 import { namesOf, reasonText, RolloutState, tones } from './rollout-state.js';
 
+const namedMax = 10;
 const dayMs = 86_400_000;
 const actions = ['started', 'paused', 'resumed', 'promoted', 'aborted'] as const;
 
@@ -84,6 +86,31 @@ export function RolloutNotes({
         </Link>
       </div>
     ));
+}
+
+/** Names the changes that an aborted rollout has returned to a draft. */
+export function AbortedNote({
+  env,
+  aborted,
+}: {
+  readonly env: string;
+  readonly aborted: AbortedChanges;
+}): ReactElement {
+  const { say } = useTexts();
+  const names = [
+    ...aborted.paths.map((path) => path || say('abortedDocument')),
+    ...(aborted.extends === true ? [say('abortedBases')] : []),
+  ];
+  const more = names.length > namedMax ? [say('andMore', { count: names.length - namedMax })] : [];
+  const paths = [...names.slice(0, namedMax), ...more].join(say('listSeparator'));
+  return (
+    <div className="notice rollout-wrap">
+      {say('abortedDraft', { paths })}{' '}
+      <Link className="link" to="/$env/-/rollouts/$id" params={{ env, id: aborted.rollout }}>
+        {say('rolloutShow')}
+      </Link>
+    </div>
+  );
 }
 
 export function isRolloutAction(action: string): action is `rollout-${(typeof actions)[number]}` {

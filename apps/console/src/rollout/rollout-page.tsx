@@ -1,13 +1,17 @@
 import './rollout.css';
-import { type Rollout } from '@conclave/center-api';
+import { type PromoteRollout, type Rollout } from '@conclave/center-api';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { Link, useParams } from '@tanstack/react-router';
-import { useState } from 'react';
+import { type ReactElement, useState } from 'react';
 import { center } from '../center.js';
 import { Ask } from '../parts/ask.js';
 import { Failure, Skeleton } from '../parts/failure.js';
+import { OverrideField } from '../parts/override-field.js';
+import { DocumentDiffs } from '../parts/values.js';
 import { When } from '../parts/when.js';
 import { useNeedsAll, WriteButton } from '../parts/write-button.js';
+import { isPreflightFailure } from '../preflight/use-preflight.js';
+import { isMissingKeys } from '../secrets/missing-keys.js';
 import { useTexts } from '../texts/texts.js';
 import { FrozenDrafts } from './frozen-drafts.js';
 import { hasFrozenContent, isActive, reloadRollouts, rolloutQuery } from './rollout-queries.js';
@@ -30,6 +34,7 @@ export function RolloutPage() {
   if (isPending) return <Skeleton />;
   if (rollout === undefined) return <Failure error={error} retry={() => void refetch()} />;
   const { by, startedAt, comment, state } = rollout;
+  const hasValues = rollout.documents.every(({ changes }) => changes !== undefined);
   return (
     <>
       <div className="title">
@@ -53,6 +58,7 @@ export function RolloutPage() {
           {state === 'aborted' && (
             <div className="dim">
               {say(hasFrozenContent(rollout) ? 'rolloutNotRestored' : 'rolloutRestored')}
+              {rollout.reason?.code !== 'user' && say('sentenceGap') + say('rolloutWithheld')}
             </div>
           )}
           {isActive(rollout) && <Controls rollout={rollout} />}
@@ -62,17 +68,29 @@ export function RolloutPage() {
       <div className="rollout-panels">
         <Steps rollout={rollout} />
         {isActive(rollout) && <Canaries rollout={rollout} />}
-        <Changes rollout={rollout} />
+        {!hasValues && <Paths rollout={rollout} />}
       </div>
+      {hasValues && (
+        <section className="panel rollout-changes" aria-label={say('whatChanges')}>
+          <h2>{say('whatChanges')}</h2>
+          <DocumentDiffs documents={rollout.documents} effective={rollout.effective} />
+        </section>
+      )}
     </>
   );
 }
+
+/** An action, or a promotion with overrides. */
+type Control = 'pause' | 'resume' | 'promote' | 'abort' | PromoteRollout;
 
 function Controls({ rollout }: { readonly rollout: Rollout }) {
   const { say } = useTexts();
   const [isPromoting, setIsPromoting] = useState(false);
   const control = useMutation({
-    mutationFn: (action: 'pause' | 'resume' | 'promote' | 'abort') => center().rollouts[action](rollout),
+    mutationFn: (action: Control) =>
+      typeof action === 'string'
+        ? center().rollouts[action](rollout)
+        : center().rollouts.promote(rollout, action),
     onSettled: () => {
       setIsPromoting(false);
       return reloadRollouts();
@@ -85,39 +103,73 @@ function Controls({ rollout }: { readonly rollout: Rollout }) {
   );
   const shared = { needs, disabled: control.isPending };
   const toggle = state === 'paused' ? 'resume' : 'pause';
+  const isComplete =
+    state === 'waiting' || ['preflight-failed', 'missing-keys'].includes(rollout.reason?.code ?? '');
+  // A promotion can need both overrides, one after the other.
+  const entered = typeof control.variables === 'object' ? control.variables : {};
   return (
-    <div className="rollout-buttons">
-      <span className="grow error" role="alert">
-        {control.error?.message}
-      </span>
-      <WriteButton {...shared} className="button danger" onClick={() => control.mutate('abort')}>
-        {say('rollout_abort')}
-      </WriteButton>
-      {state !== 'waiting' && (
-        <WriteButton {...shared} className="button" onClick={() => control.mutate(toggle)}>
-          {say(`rollout_${toggle}`)}
+    <>
+      <div className="rollout-buttons">
+        <span className="grow error" role="alert">
+          {control.error?.message}
+        </span>
+        <WriteButton {...shared} className="button danger" onClick={() => control.mutate('abort')}>
+          {say('rollout_abort')}
         </WriteButton>
-      )}
-      <WriteButton
-        {...shared}
-        className={state === 'waiting' ? 'button primary' : 'button'}
-        onClick={() => (state === 'waiting' ? control.mutate('promote') : setIsPromoting(true))}
-      >
-        {say('rollout_promote')}
-      </WriteButton>
-      {isPromoting && (
-        <Ask title={say('rolloutPromoteEarly')} onClose={() => setIsPromoting(false)}>
-          <p className="dim">{say('rolloutPromoteEarlyText')}</p>
-          <div className="row rollout-buttons" style={{ marginTop: 16 }}>
-            <button type="button" className="button" onClick={() => setIsPromoting(false)}>
-              {say('cancel')}
-            </button>
-            <WriteButton {...shared} className="button primary" onClick={() => control.mutate('promote')}>
-              {say('rollout_promote')}
-            </WriteButton>
-          </div>
-        </Ask>
-      )}
+        {state !== 'waiting' && (
+          <WriteButton {...shared} className="button" onClick={() => control.mutate(toggle)}>
+            {say(`rollout_${toggle}`)}
+          </WriteButton>
+        )}
+        <WriteButton
+          {...shared}
+          className={isComplete ? 'button primary' : 'button'}
+          onClick={() => (isComplete ? control.mutate('promote') : setIsPromoting(true))}
+        >
+          {say('rollout_promote')}
+        </WriteButton>
+        {isPromoting && (
+          <Ask title={say('rolloutPromoteEarly')} onClose={() => setIsPromoting(false)}>
+            <p className="dim">{say('rolloutPromoteEarlyText')}</p>
+            <div className="row rollout-buttons" style={{ marginTop: 16 }}>
+              <button type="button" className="button" onClick={() => setIsPromoting(false)}>
+                {say('cancel')}
+              </button>
+              <WriteButton {...shared} className="button primary" onClick={() => control.mutate('promote')}>
+                {say('rollout_promote')}
+              </WriteButton>
+            </div>
+          </Ask>
+        )}
+      </div>
+      <PromoteAnyway
+        error={control.error}
+        promote={(overrides) => control.mutate({ ...entered, ...overrides })}
+      />
+    </>
+  );
+}
+
+/** Offers an override after preflight or the key check has blocked a promotion. */
+function PromoteAnyway({
+  error,
+  promote,
+}: {
+  readonly error: unknown;
+  readonly promote: (overrides: PromoteRollout) => void;
+}): ReactElement | null {
+  const { say } = useTexts();
+  const isKeys = isMissingKeys(error);
+  if (!isKeys && !isPreflightFailure(error)) return null;
+  return (
+    <div key={String(isKeys)}>
+      <OverrideField
+        label={say(isKeys ? 'missingKeysReason' : 'preflightOverride')}
+        action={say('rolloutPromoteAnyway')}
+        override={(reason) =>
+          promote(isKeys ? { allowMissingKeys: reason } : { preflight: { override: reason } })
+        }
+      />
     </div>
   );
 }
@@ -184,7 +236,7 @@ function Canaries({ rollout: { env, canaries, selected } }: { readonly rollout: 
   );
 }
 
-function Changes({ rollout: { env, documents } }: { readonly rollout: Rollout }) {
+function Paths({ rollout: { env, documents } }: { readonly rollout: Rollout }) {
   const { say } = useTexts();
   return (
     <div className="panel">

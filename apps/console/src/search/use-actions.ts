@@ -1,5 +1,6 @@
 import { useQuery } from '@tanstack/react-query';
 import { useRouter } from '@tanstack/react-router';
+import { useRequestRole } from '../approval/approval-queries.js';
 import { read } from '../center.js';
 import { usePageDenial } from '../frame/page-denial.js';
 import { pages, storePages } from '../frame/pages.js';
@@ -18,13 +19,14 @@ export function useActions(env: string, words: readonly string[], showKeys: () =
   const router = useRouter();
   const { data: namespaces = [] } = useQuery(read.namespaces(env));
   const denialOf = useDenials();
+  const role = useRequestRole(env);
   const pageDenial = usePageDenial();
   const drafted = namespaces.filter(({ draftSavedAt }) => draftSavedAt !== undefined);
   const release = [...new Set(drafted.map(({ app }) => app))].map((app) =>
     action(
       say('releaseDrafts', { app }),
       router.buildLocation({ to: '/$env/$app/-/release', params: { env, app } }).publicHref,
-      denialOf({ role: 'releaser', scope: { env, app } }),
+      denialOf({ role, scope: { env, app } }),
     ),
   );
   const catalogue = (open: 'new' | 'import'): string =>

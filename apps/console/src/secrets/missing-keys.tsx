@@ -1,7 +1,10 @@
 import { CenterError } from '@conclave/center-api';
-import { useState } from 'react';
-import { WriteButton } from '../parts/write-button.js';
+import { OverrideField } from '../parts/override-field.js';
 import { useTexts } from '../texts/texts.js';
+
+export function isMissingKeys(error: unknown): boolean {
+  return error instanceof CenterError && error.reason === 'missing-keys';
+}
 
 /** Offers the override after a release was blocked because instances lack a key. */
 export function MissingKeys({
@@ -12,21 +15,14 @@ export function MissingKeys({
   readonly override: (reason: string) => void;
 }) {
   const { say } = useTexts();
-  const [reason, setReason] = useState('');
-  if (!(error instanceof CenterError) || error.reason !== 'missing-keys') return null;
+  if (!isMissingKeys(error)) return null;
   return (
     <div className="row" style={{ marginBottom: 12 }}>
-      <input
-        className="field grow"
-        aria-label={say('missingKeysReason')}
-        placeholder={say('missingKeysReason')}
-        maxLength={2_000}
-        value={reason}
-        onChange={({ target }) => setReason(target.value)}
+      <OverrideField
+        label={say('missingKeysReason')}
+        action={say('missingKeysRelease')}
+        override={override}
       />
-      <WriteButton className="button" disabled={reason.trim() === ''} onClick={() => override(reason)}>
-        {say('missingKeysRelease')}
-      </WriteButton>
     </div>
   );
 }

@@ -48,6 +48,13 @@ export const approvalsEn = {
   'action_approval-withdrawn': 'Withdrew the request for {{name}}',
   'action_env-protected': 'Protected {{name}}',
   'action_env-unprotected': 'Removed the protection of {{name}}',
+  approvalRequestOnly: 'Request approval',
+  approvalIncludesAborted: 'Includes changes from an aborted rollout',
+  approvalInstances_one: '{{name}} is used by {{count, number}} instance',
+  approvalInstances_other: '{{name}} is used by {{count, number}} instances',
+  approvalPreflight: 'Preflight at the time of the request',
+  approvalRollback:
+    'The first undo of a whole release needs no approval. Any other rollback creates an approval request.',
 } as const;
 
 export const approvalsZh: Record<keyof typeof approvalsEn, string> = {
@@ -99,4 +106,10 @@ export const approvalsZh: Record<keyof typeof approvalsEn, string> = {
   'action_approval-withdrawn': '撤回了 {{name}} 的审批请求',
   'action_env-protected': '为 {{name}} 开启了保护',
   'action_env-unprotected': '取消了 {{name}} 的保护',
+  approvalRequestOnly: '申请审批',
+  approvalIncludesAborted: '包含已中止灰度的变更',
+  approvalInstances_one: '{{count, number}} 个实例正在使用 {{name}}',
+  approvalInstances_other: '{{count, number}} 个实例正在使用 {{name}}',
+  approvalPreflight: '申请时的预检结果',
+  approvalRollback: '首次完整撤销一次发布无需审批，其他回滚会创建审批请求。',
 };

@@ -2,6 +2,7 @@ import { accessEn } from './access.js';
 import { approvalsEn } from './approvals.js';
 import { auditActionsEn } from './audit-actions.js';
 import { bringingEn } from './bringing.js';
+import { changesEn } from './changes.js';
 import { clusterEn } from './cluster.js';
 import { compareEn } from './compare.js';
 import { coordinationEn } from './coordination.js';
@@ -104,7 +105,6 @@ export const en = {
   value: 'Value',
   lastChange: 'Last modified',
   isGone: 'deleted',
-  secret: 'secret',
   remove: 'Delete {{path}}',
   revert: 'Revert {{path}}',
   edit: 'Edit {{path}}',
@@ -186,6 +186,7 @@ export const en = {
   openConfig: 'Open configuration',
   ...accessEn,
   ...bringingEn,
+  ...changesEn,
   ...compareEn,
   ...declaredEn,
   ...preflightEn,

@@ -22,12 +22,17 @@ export const preflightEn = {
   preflightOverrideHint:
     'Correct the values, or give a reason to release them anyway. The audit log records it.',
   preflightOverride: 'Reason for overriding preflight',
-  preflightRestoreAnyway: 'Restore anyway',
   enforcePreflight: 'Enforce preflight',
   enforcePreflightWarning:
     'Rejected releases are also blocked in the CLI and API. A pipeline that runs “rollback” after any failure would undo the previous release: use “release --rollback-on-failure” instead.',
   'action_preflight-overridden': 'Overrode preflight for {{name}}',
   'action_preflight-acknowledged': 'Acknowledged the rejection of {{name}} by another app',
+  preflightDeclared: 'declared types of a build that is not running',
+  preflightRequired: 'This environment enforces preflight, so a missing response blocks the release.',
+  preflightSilentHint:
+    'Check again when the instances respond, or give a reason to release anyway. The audit log records it.',
+  preflightAcknowledgeSilence: 'Release although {{app}} did not respond',
+  preflightRollBackAnyway: 'Roll back anyway',
 } as const;
 
 export const preflightZh: Readonly<Record<keyof typeof preflightEn, string>> = {
@@ -52,10 +57,14 @@ export const preflightZh: Readonly<Record<keyof typeof preflightEn, string>> = {
   preflightAcknowledge: '即使 {{app}} 拒绝也发布',
   preflightOverrideHint: '请修正配置值，或填写强制发布的原因。原因会记入审计日志。',
   preflightOverride: '跳过预检的原因',
-  preflightRestoreAnyway: '仍然恢复',
   enforcePreflight: '强制预检',
   enforcePreflightWarning:
     '被拒绝的发布在 CLI 和 API 中也会被阻止。失败后一律执行“rollback”的流水线会撤销上一次发布，请改用“release --rollback-on-failure”。',
   'action_preflight-overridden': '跳过了 {{name}} 的预检',
   'action_preflight-acknowledged': '确认了其他应用对 {{name}} 的拒绝',
+  preflightDeclared: '未运行的构建所声明的类型',
+  preflightRequired: '此环境强制预检，没有响应也会阻止发布。',
+  preflightSilentHint: '请在实例恢复响应后重新检查，或填写强制发布的原因。原因会记入审计日志。',
+  preflightAcknowledgeSilence: '即使 {{app}} 没有响应也发布',
+  preflightRollBackAnyway: '仍然回滚',
 };

@@ -83,6 +83,10 @@ export const rolloutsEn = {
   rolloutAction_resumed: 'Resumed the rollout of {{name}}',
   rolloutAction_promoted: 'Promoted the rollout of {{name}}',
   rolloutAction_aborted: 'Aborted the rollout of {{name}}',
+  rolloutConfirming: 'Step {{step}} of {{steps}}: baked; waiting for a sign of life from each canary',
+  rolloutWithheld:
+    'Releases leave these changes out until you set them again, include them, or start another rollout.',
+  rolloutPromoteAnyway: 'Promote anyway',
 } as const;
 
 export const rolloutsZh: Readonly<Record<keyof typeof rolloutsEn, string>> = {
@@ -165,4 +169,7 @@ export const rolloutsZh: Readonly<Record<keyof typeof rolloutsEn, string>> = {
   rolloutAction_resumed: '继续了 {{name}} 的灰度发布',
   rolloutAction_promoted: '全量发布了 {{name}}',
   rolloutAction_aborted: '中止了 {{name}} 的灰度发布',
+  rolloutConfirming: '第 {{step}} / {{steps}} 步：观察期已结束，等待每个金丝雀实例确认存活',
+  rolloutWithheld: '在你重新设置、选择包含或再次灰度之前，发布不会带上这些变更。',
+  rolloutPromoteAnyway: '仍然全量发布',
 };

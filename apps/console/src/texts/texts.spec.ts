@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { accessEn } from './access.js';
 import { bringingEn } from './bringing.js';
+import { changesEn } from './changes.js';
 import { clusterEn } from './cluster.js';
 import { compareEn } from './compare.js';
 import { coordinationEn } from './coordination.js';
@@ -28,6 +29,7 @@ it('no text takes the place of another one', () => {
   const keys = [
     accessEn,
     bringingEn,
+    changesEn,
     clusterEn,
     compareEn,
     coordinationEn,

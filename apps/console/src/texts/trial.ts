@@ -56,6 +56,11 @@ export const trialEn = {
   keepsOwn: 'overrides {{paths}} locally',
   unknownInstances_one: '{{count, number}} more does not report inherited namespaces',
   unknownInstances_other: '{{count, number}} more do not report inherited namespaces',
+  'instanceState_up-to-date': 'Up to date',
+  instanceState_pending: 'Outdated',
+  'instanceState_from-cache': 'From cache',
+  instanceState_unhealthy: 'Unhealthy',
+  instanceState_rejected: 'Rejected',
 } as const;
 
 export const trialZh: Readonly<Record<keyof typeof trialEn, string>> = {
@@ -111,4 +116,9 @@ export const trialZh: Readonly<Record<keyof typeof trialEn, string>> = {
   keepsOwn: '本地覆盖了 {{paths}}',
   unknownInstances_one: '另有 {{count, number}} 个实例不上报关联命名空间',
   unknownInstances_other: '另有 {{count, number}} 个实例不上报关联命名空间',
+  'instanceState_up-to-date': '已是最新',
+  instanceState_pending: '非最新配置',
+  'instanceState_from-cache': '使用缓存',
+  instanceState_unhealthy: '不健康',
+  instanceState_rejected: '已拒绝',
 };

@@ -2,6 +2,7 @@ import { accessZh } from './access.js';
 import { approvalsZh } from './approvals.js';
 import { auditActionsZh } from './audit-actions.js';
 import { bringingZh } from './bringing.js';
+import { changesZh } from './changes.js';
 import { clusterZh } from './cluster.js';
 import { compareZh } from './compare.js';
 import { type Texts } from './en.js';
@@ -98,7 +99,6 @@ export const zh: Texts = {
   value: '值',
   lastChange: '最后修改',
   isGone: '已删除',
-  secret: '密文',
   remove: '删除 {{path}}',
   revert: '撤销对 {{path}} 的修改',
   edit: '编辑 {{path}}',
@@ -171,6 +171,7 @@ export const zh: Texts = {
   openConfig: '查看配置',
   ...accessZh,
   ...bringingZh,
+  ...changesZh,
   ...compareZh,
   ...declaredZh,
   ...preflightZh,

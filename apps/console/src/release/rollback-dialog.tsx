@@ -1,0 +1,118 @@
+import { type CreateRollback, type PreflightOptions } from '@conclave/center-api';
+import { useMutation, useQuery } from '@tanstack/react-query';
+import { type ReactElement, useState } from 'react';
+import { useIsProtected } from '../approval/approval-queries.js';
+import { center, read } from '../center.js';
+import { Ask } from '../parts/ask.js';
+import { Failure, Skeleton } from '../parts/failure.js';
+import { DocumentDiffs } from '../parts/values.js';
+import { WriteButton } from '../parts/write-button.js';
+import { blockingGroups, PreflightPanel, releaseOptions } from '../preflight/preflight-panel.js';
+import { isPreflightFailure } from '../preflight/use-preflight.js';
+import { useTexts } from '../texts/texts.js';
+import { rollBack } from './roll-back.js';
+
+type Request = CreateRollback & { readonly seenRelease: string };
+
+interface RollbackOptions {
+  /** The namespaces, for the title of the dialog. */
+  readonly name: string;
+  /** Skips the confirmation in production. */
+  readonly isImmediate?: boolean;
+  readonly onSuccess?: () => void;
+}
+
+interface Rollback {
+  readonly start: () => void;
+  readonly isPending: boolean;
+  readonly isSuccess: boolean;
+  readonly error: Error | null;
+  readonly dialog: ReactElement | null;
+}
+
+/** A rollback whose dialog opens in production, and after preflight has blocked it. */
+export function useRollback(
+  request: Request,
+  { name, isImmediate = false, onSuccess }: RollbackOptions,
+): Rollback {
+  // The dialog keeps its request, so that a release in the meantime causes a conflict instead of being undone.
+  const [reviewed, setReviewed] = useState<Request>();
+  // An environment that has not loaded yet may be production.
+  const isProduction =
+    useQuery(read.envs()).data?.find((env) => env.name === request.env)?.isProduction ?? true;
+  const { mutate, isPending, isSuccess, error } = useMutation({
+    mutationFn: rollBack,
+    onMutate: () => setReviewed(undefined),
+    onError: (failure, sent) => setReviewed(isPreflightFailure(failure) ? sent : undefined),
+    onSuccess: () => onSuccess?.(),
+  });
+  const checked = { ...request, preflight: { block: true } };
+  return {
+    start: () => (isProduction && !isImmediate ? setReviewed(checked) : mutate(checked)),
+    isPending,
+    isSuccess,
+    error: reviewed === undefined ? error : null,
+    dialog:
+      reviewed === undefined ? null : (
+        <RollbackDialog
+          {...{ name, isProduction }}
+          request={reviewed}
+          confirm={(preflight) => mutate({ ...reviewed, preflight })}
+          onClose={() => setReviewed(undefined)}
+        />
+      ),
+  };
+}
+
+interface DialogProps {
+  readonly request: Request;
+  readonly name: string;
+  readonly isProduction: boolean;
+  readonly confirm: (preflight: PreflightOptions | undefined) => void;
+  readonly onClose: () => void;
+}
+
+/** Its button does not wait for the dry run, because an undo must stay immediate during an incident. */
+function RollbackDialog({ request, name, isProduction, confirm, onClose }: DialogProps): ReactElement {
+  const { say } = useTexts();
+  const { env, to } = request;
+  const isProtected = useIsProtected(env);
+  const [options, setOptions] = useState<PreflightOptions>({});
+  const check = useQuery({
+    queryKey: ['preflight', 'rollback', request],
+    queryFn: () => center().rollback({ ...request, dryRun: true }),
+    retry: false,
+    gcTime: 0,
+  });
+  const preflight = releaseOptions(check, options);
+  const isBlocked = blockingGroups(check).length > 0;
+  return (
+    <Ask title={say('undoConfirmTitle', { name, env })} onClose={onClose}>
+      <div className="rollback">
+        {to !== undefined && <p className="dim">{say('approvalRestores', { number: to })}</p>}
+        {isProduction && to === undefined && <p className="dim">{say('undoConfirmText')}</p>}
+        {isProtected && <p className="dim">{say('approvalRollback')}</p>}
+        {check.isPending && <Skeleton rows={2} />}
+        <Failure error={check.error} />
+        {check.data !== undefined && (
+          <section className="panel changes-preview" aria-label={say('whatChanges')} tabIndex={0}>
+            <DocumentDiffs documents={check.data.documents} effective={check.data.effective} />
+          </section>
+        )}
+        {isBlocked && <PreflightPanel query={check} hasInstances {...{ options, setOptions }} />}
+        <div className="row">
+          <button type="button" className="button" onClick={onClose}>
+            {say('cancel')}
+          </button>
+          <WriteButton
+            className="button primary"
+            disabled={preflight === undefined}
+            onClick={() => confirm(preflight)}
+          >
+            {say(isBlocked ? 'preflightRollBackAnyway' : 'rollBack')}
+          </WriteButton>
+        </div>
+      </div>
+    </Ask>
+  );
+}
