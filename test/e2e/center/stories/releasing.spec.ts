@@ -1,4 +1,5 @@
 import { configClass, type ConfigRef } from '@conclave/client';
+import { type Locator } from 'playwright-core';
 import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { browserPath, obstacles } from '../browser.js';
 import { Retries } from '../retries.js';
@@ -7,6 +8,8 @@ import { ProductionConsole } from './production-console.js';
 
 describe.skipIf(browserPath === undefined)('releasing in the console', () => {
   const ui = ProductionConsole.use();
+
+  const region = (name: string | RegExp): Locator => ui.page.getByRole('region', { name, exact: true });
 
   /** Starts `pod-1`, `pod-2`, … in these zones. Returns a function that reads their values. */
   async function startPods(
@@ -72,7 +75,7 @@ describe.skipIf(browserPath === undefined)('releasing in the console', () => {
     });
   });
 
-  it('shows the preflight message under the cell, and blocks the release until a reason is given', async () => {
+  it('shows the preflight message under the cell, and blocks a release or an undo until a reason is given', async () => {
     const { page, fixture } = ui;
     const Numeric = configClass<{ max: number }>({
       name: 'Retries',
@@ -101,6 +104,20 @@ describe.skipIf(browserPath === undefined)('releasing in the console', () => {
     expect((await team.viewer.namespace(name)).current?.content).toMatch(/max: eight$/m);
     await ui.open('/dev');
     await ui.text('Overrode preflight for tax / billing').waitFor();
+
+    await release({ 'retry.max': 4 });
+    await expect.poll(() => team.viewer.instances('dev', 'tax')).toMatchObject([{ state: 'up-to-date' }]);
+    const { lifecycle } = fixture.center('root');
+    await lifecycle.changeEnv('dev', { enforcePreflight: true });
+    onTestFinished(async () => void (await lifecycle.changeEnv('dev', { enforcePreflight: false })));
+    ui.expectErrors(/status of 400/);
+    await ui.open('/dev/tax/billing/released');
+    await ui.button('Roll back').click();
+    await region('Changes').getByText('+ eight').waitFor();
+    expect(await ui.button('Roll back anyway').isDisabled()).toBe(true);
+    await page.getByLabel('Reason for overriding preflight').fill('v2 is back');
+    await ui.button('Roll back anyway').click();
+    await ui.text('Release 4 of billing').waitFor();
   });
 
   describe('a trial', () => {
@@ -167,7 +184,7 @@ describe.skipIf(browserPath === undefined)('releasing in the console', () => {
     });
   });
 
-  it('previews and starts a rollout, and shows why it was aborted', async () => {
+  it('previews and starts a rollout, shows why it was aborted, and leaves its change out of a release', async () => {
     const { page } = ui;
     /** A valid value with which the application does not work. */
     const harmful = 9;
@@ -193,9 +210,74 @@ describe.skipIf(browserPath === undefined)('releasing in the console', () => {
     await ui.button('Start rollout').click();
     await ui.text('Aborted: pod-3 failed its health check').waitFor({ timeout: 60_000 });
     expect(await obstacles(page)).toEqual([]);
+    await ui.text('Releases leave these changes out').waitFor();
     await expect.poll(running).toEqual([3, 3, 3]);
     await page.getByRole('link', { name: 'Overview' }).click();
     await page.getByRole('link', { name: /Rollout of news \/ billing · Aborted/ }).waitFor();
+
+    await ui.open('/dev/news/billing');
+    await page.getByRole('row', { name: /retry\.max.*Aborted rollout/ }).waitFor();
+    await page.getByRole('link', { name: 'Release 1 change' }).click();
+    await ui.text('Nothing can be released without').waitFor();
+    expect(await ui.button(/Release to/).isDisabled()).toBe(true);
+    await billing.edit({ timeout: 20 });
+    await region('Changes').getByText('+ 20').waitFor();
+    expect(await region('Changes').innerText()).not.toContain('retry.max');
+    await ui.button('Roll out gradually').click();
+    await ui.dialog.getByText(`+ ${harmful}`).waitFor();
+    expect(await obstacles(page)).toEqual([]);
+    await ui.button('Cancel').click();
+    await ui.button(/Release to/).click();
+    await ui.text('3 of 3 applied').waitFor();
+    expect(running()).toEqual([3, 3, 3]);
+
+    await ui.open('/dev/news/-/release');
+    await page.getByLabel('Include these changes in the release').check();
+    await region('Changes').getByText(`+ ${harmful}`).waitFor();
+    await ui.button(/Release to/).click();
+    await expect.poll(running).toEqual([harmful, harmful, harmful]);
+    await ui.open('/dev/-/instances?show=unhealthy');
+    await page.getByRole('row', { name: /pod-1 Unhealthy/ }).waitFor();
+  });
+
+  it('shows the secrets and inherited values of a rollout, and overrides its blocked promotion', async () => {
+    const { page } = ui;
+    const billing = await addBilling(ui.fixture, 'feed');
+    const { team, name } = billing;
+    const base = { ...name, namespace: 'base' };
+    await team.admin.createNamespace('feed', { name: 'base' });
+    await team.editor.editDraft(base, { set: { 'retry.max': 3, replicas: [{ host: 'db-1' }] } });
+    const secrets = ['replicas.0.password', 'token', 'pin'].map((path) => ({ path, value: 'hunter2' }));
+    await team.editor.secrets.set(base, secrets);
+    await team.release('dev', 'base');
+    await team.editor.saveDraft(name, { content: 'own: 1\n', extends: ['feed/base'], seen: '0' });
+    await team.release('dev', 'billing');
+    const set = { 'retry.max': 50, 'replicas.0.host': 'db-2', pin: '1234' };
+    await team.editor.editDraft(base, { set, remove: ['token'], cleartext: true });
+    const effective = region('Effective values of feed / billing, after inheritance');
+    await ui.openAs('feed-releaser', '/dev/feed/-/release');
+    await effective.getByText('+ db-2').waitFor();
+    await ui.button('Roll out gradually').click();
+    await ui.button('Start rollout').click();
+    await page.waitForURL(/rollouts/);
+    await effective.getByText('+ 50').waitFor();
+    expect(await region('Changes').innerText()).toMatch(/replicas\.0\.host[^]*- db-1\s+\+ db-2/);
+    await ui.text('secret removed').waitFor();
+    await ui.text('which every viewer can read').waitFor();
+    expect(await obstacles(page)).toEqual([]);
+
+    // The pause keeps the new instance, which rejects the change, from becoming a canary.
+    await ui.button('Pause').click();
+    await ui.button('Resume').waitFor();
+    await startPods(billing, ['a']);
+    ui.expectErrors(/status of 400/);
+    await ui.button('Promote to all').click();
+    await ui.dialog.getByRole('button', { name: 'Promote to all' }).click();
+    await page.getByLabel('Reason for overriding preflight').fill('v2 allows it');
+    await ui.button('Promote anyway').click();
+    await ui.text('Promoted to all instances').waitFor();
+    await ui.open('/dev/feed/base?view=history');
+    await effective.getByText('+ 50').waitFor();
   });
 
   it('names all namespaces of a rollout, and shows what its abort could not return to a draft', async () => {
@@ -214,13 +296,19 @@ describe.skipIf(browserPath === undefined)('releasing in the console', () => {
     await ui.page.getByText('frozen-gateway').waitFor();
   });
 
-  it('requests approval in the protected environment, and a second releaser approves and applies', async () => {
+  it('requests approval as an editor and as a releaser, and a second releaser approves and applies', async () => {
     const { page } = ui;
     const { shop, instances } = ui.fixture;
     const inProd = instances.filter(({ id }) => id.startsWith('shop-prod-'));
     const running = (): number[] => inProd.map(({ config }) => config.value.maxRetries);
     ui.expectErrors(/status of 403/);
     await shop.editor.editDraft({ env: 'prod', app: 'shop', namespace: 'main' }, { set: { 'retry.max': 7 } });
+    await ui.openAs('shop-editor', '/prod/shop/-/release');
+    await region('Preflight').getByText('Checked by').first().waitFor();
+    await ui.button('Request approval').click();
+    expect(await ui.button('Approve').getAttribute('aria-description')).toContain('releaser role');
+    await ui.button('Withdraw').click();
+    await ui.text('Withdrawn').waitFor();
     await ui.openAs('shop-releaser', '/prod/shop/-/release');
     await ui.button('Request approval or release').click();
     expect(await ui.button('Approve').getAttribute('aria-description')).toContain('another releaser');
@@ -230,6 +318,8 @@ describe.skipIf(browserPath === undefined)('releasing in the console', () => {
     await ui.openAs('shop-approver', '/prod');
     await page.getByRole('link', { name: /Release of shop \/ main · Awaits approval/ }).click();
     await ui.text('+ 7').waitFor();
+    await ui.text('shop / main is used by 2 instances').waitFor();
+    await region('Preflight at the time of the request').getByText('Passed').first().waitFor();
     expect(await obstacles(page)).toEqual([]);
     await ui.button('Approve').click();
     await ui.button('Apply').waitFor();
