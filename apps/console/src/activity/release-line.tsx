@@ -19,7 +19,9 @@ export function ReleaseLine({
   const { say } = useTexts();
   const { app, namespace, changes, changeCount, settings = [] } = release;
   const wanted = changed.toLowerCase();
-  const shown = changes.find(({ path }) => path.toLowerCase().includes(wanted)) ?? changes[0];
+  const matches = changes.filter(({ path }) => path.toLowerCase().includes(wanted));
+  // A secret that became cleartext must not disappear behind "and 3 more".
+  const shown = matches.find(({ secretChange }) => secretChange === 'decrypted') ?? matches[0] ?? changes[0];
   return (
     <div className="cut">
       <Link

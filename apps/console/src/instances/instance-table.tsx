@@ -10,14 +10,14 @@ import { ReleaseChips } from './release-chips.js';
 
 /** The title and width of each column. Columns with `isWide` are hidden while the details are open. */
 const columns = [
-  { title: 'instance', width: '18%', isWide: false },
-  { title: 'state', width: '19%', isWide: false },
-  { title: 'labels', width: '12%', isWide: true },
+  { title: 'instance', width: '17%', isWide: false },
+  { title: 'state', width: '18%', isWide: false },
+  { title: 'labels', width: '11%', isWide: true },
   { title: 'address', width: '10%', isWide: true },
   { title: 'sdk', width: '6%', isWide: true },
   { title: 'runs', width: undefined, isWide: false },
   { title: 'source', width: 88, isWide: false },
-  { title: 'started', width: 128, isWide: true },
+  { title: 'started', width: 144, isWide: true },
 ] as const satisfies readonly {
   readonly title: TextKey;
   readonly width?: string | number | undefined;

@@ -40,15 +40,9 @@ export function plannedDraft(
   return { state, ...released, count, ...(marks && { aborted }) };
 }
 
-/** A dry run does not name the authors of its changes. */
 function releasedIn({ documents }: ReleaseOutcome, state: NamespaceState): DraftPart {
   const { changes = [], settings = [] } = documents.find((each) => isSame(each, state)) ?? {};
-  const authors = new Map(state.draft?.changes.map(({ path, by }) => [path, by]));
-  const withAuthor = (change: ChangedValue): ChangedValue => {
-    const by = authors.get(change.path);
-    return by === undefined ? change : { ...change, by };
-  };
-  return { changes: changes.map(withAuthor), settings };
+  return { changes, settings };
 }
 
 function remainder(whole: DraftPart, { changes, settings }: DraftPart): DraftPart {

@@ -129,17 +129,11 @@ function Controls({ rollout }: { readonly rollout: Rollout }) {
           {say('rollout_promote')}
         </WriteButton>
         {isPromoting && (
-          <Ask title={say('rolloutPromoteEarly')} onClose={() => setIsPromoting(false)}>
-            <p className="dim">{say('rolloutPromoteEarlyText')}</p>
-            <div className="row rollout-buttons" style={{ marginTop: 16 }}>
-              <button type="button" className="button" onClick={() => setIsPromoting(false)}>
-                {say('cancel')}
-              </button>
-              <WriteButton {...shared} className="button primary" onClick={() => control.mutate('promote')}>
-                {say('rollout_promote')}
-              </WriteButton>
-            </div>
-          </Ask>
+          <ConfirmPromotion
+            disabled={control.isPending}
+            promote={() => control.mutate('promote')}
+            onClose={() => setIsPromoting(false)}
+          />
         )}
       </div>
       <PromoteAnyway
@@ -147,6 +141,31 @@ function Controls({ rollout }: { readonly rollout: Rollout }) {
         promote={(overrides) => control.mutate({ ...entered, ...overrides })}
       />
     </>
+  );
+}
+
+function ConfirmPromotion({
+  disabled,
+  promote,
+  onClose,
+}: {
+  readonly disabled: boolean;
+  readonly promote: () => void;
+  readonly onClose: () => void;
+}): ReactElement {
+  const { say } = useTexts();
+  return (
+    <Ask title={say('rolloutPromoteEarly')} onClose={onClose}>
+      <p className="dim">{say('rolloutPromoteEarlyText')}</p>
+      <div className="row rollout-buttons" style={{ marginTop: 16 }}>
+        <button type="button" className="button" onClick={onClose}>
+          {say('cancel')}
+        </button>
+        <WriteButton className="button primary" disabled={disabled} onClick={promote}>
+          {say('rollout_promote')}
+        </WriteButton>
+      </div>
+    </Ask>
   );
 }
 
