@@ -47,7 +47,7 @@ describe('approvals in the CLI', { timeout: 180_000 }, () => {
       /pending +release +shop\/main +root/,
     );
     const shown = (await as('bob', 'approval', 'show', id)).stdout.toString();
-    expect(shown).toMatch(/more retries[^]*max {2}1 → 2[^]*token {2}secret changed/);
+    expect(shown).toMatch(/more retries[^]*max {2}1 → 2[^]*token {2}secret added/);
     expect(JSON.stringify(await root.approvals.get({ env: 'prod', id }))).not.toMatch(/hunter2|enc:v1/);
     expect((await as('bob', 'approval', 'approve', id)).code).toBe(0);
     expect((await as('root', 'release', 'shop/main')).code).toBe(0);
