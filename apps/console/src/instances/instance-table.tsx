@@ -10,8 +10,8 @@ import { ReleaseChips } from './release-chips.js';
 
 /** The title and width of each column. Columns with `isWide` are hidden while the details are open. */
 const columns = [
-  { title: 'instance', width: '17%', isWide: false },
-  { title: 'state', width: '18%', isWide: false },
+  { title: 'instance', width: undefined, isWide: false },
+  { title: 'state', width: undefined, isWide: false },
   { title: 'labels', width: '11%', isWide: true },
   { title: 'address', width: '10%', isWide: true },
   { title: 'sdk', width: '6%', isWide: true },
@@ -25,7 +25,7 @@ const columns = [
 }[];
 
 /** These columns are hidden on small screens. The details show them. */
-const narrowLeaves: ReadonlySet<string> = new Set(['address', 'sdk']);
+const narrowLeaves: ReadonlySet<string> = new Set(['address', 'sdk', 'source', 'started']);
 
 /** A table of instances, one per line. Only visible lines are rendered. */
 export function InstanceTable({
@@ -47,11 +47,7 @@ export function InstanceTable({
       open={open}
       head={columns.map(({ title, width, isWide }) =>
         isWide && isNarrow ? null : (
-          <th
-            key={title}
-            className={narrowLeaves.has(title) ? 'wide' : ''}
-            style={{ width: isNarrow && title === 'instance' ? '28%' : width }}
-          >
+          <th key={title} className={narrowLeaves.has(title) ? 'wide' : ''} style={{ width }}>
             {say(title)}
           </th>
         ),
@@ -89,10 +85,10 @@ function Cells({ instance, search }: { readonly instance: Instance; readonly sea
       <td>
         <ReleaseChips namespaces={namespaces} />
       </td>
-      <td className="dim">
+      <td className="dim wide">
         {sources.map((source) => say(`source_${source}`)).join(say('listSeparator')) || '–'}
       </td>
-      {!isNarrow && <td className="dim">{startedAt === undefined ? '–' : <When at={startedAt} />}</td>}
+      {!isNarrow && <td className="dim wide">{startedAt === undefined ? '–' : <When at={startedAt} />}</td>}
     </>
   );
 }
