@@ -47,7 +47,11 @@ export function InstanceTable({
       open={open}
       head={columns.map(({ title, width, isWide }) =>
         isWide && isNarrow ? null : (
-          <th key={title} className={narrowLeaves.has(title) ? 'wide' : ''} style={{ width }}>
+          <th
+            key={title}
+            className={narrowLeaves.has(title) ? 'wide' : title === 'labels' ? 'instance-labels' : ''}
+            style={{ width }}
+          >
             {say(title)}
           </th>
         ),
@@ -75,7 +79,7 @@ function Cells({ instance, search }: { readonly instance: Instance; readonly sea
       </td>
       {!isNarrow && (
         <>
-          <td className="small dim" title={labelsOf(instance)}>
+          <td className="small dim instance-labels" title={labelsOf(instance)}>
             {labelsOf(instance)}
           </td>
           <td className="mono wide">{address}</td>

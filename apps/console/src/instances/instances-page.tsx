@@ -102,7 +102,7 @@ function Tools({
 }) {
   const { say } = useTexts();
   return (
-    <div className="row" style={{ marginBottom: 12 }}>
+    <div className="row" style={{ marginBottom: 12, flexWrap: 'wrap' }}>
       <input
         className="field"
         style={{ width: 320 }}

@@ -7,7 +7,7 @@ import {
 } from '@conclave/center-api';
 import { useMutation, useQueries, useQuery } from '@tanstack/react-query';
 import { useNavigate, useParams } from '@tanstack/react-router';
-import { useState } from 'react';
+import { type ReactElement, useState } from 'react';
 import { useRequestRole } from '../approval/approval-queries.js';
 import { ReleaseLabel } from '../approval/release-label.js';
 import { center, queries, read } from '../center.js';
@@ -175,6 +175,26 @@ interface ConfirmProps {
   readonly isTried: boolean;
 }
 
+function CommentField({
+  value,
+  onChange,
+}: {
+  readonly value: string;
+  readonly onChange: (comment: string) => void;
+}): ReactElement {
+  const { say } = useTexts();
+  return (
+    <input
+      className="field grow"
+      aria-label={say('comment')}
+      placeholder={say('comment')}
+      maxLength={2_000}
+      value={value}
+      onChange={({ target }) => onChange(target.value)}
+    />
+  );
+}
+
 function Confirm({ env, states, check, includeAborted, takers, readers, isTried }: ConfirmProps) {
   const { say } = useTexts();
   const [comment, setComment] = useState('');
@@ -206,12 +226,7 @@ function Confirm({ env, states, check, includeAborted, takers, readers, isTried 
       {states.map((state) => (
         <DraftWarnings key={state.namespace} state={state} preflight={check.data?.preflight} />
       ))}
-      <PreflightPanel
-        query={check}
-        hasInstances={readers.length > 0}
-        options={options}
-        setOptions={setOptions}
-      />
+      <PreflightPanel query={check} hasInstances={readers.length > 0} {...{ options, setOptions }} />
       <Failure error={releasing.error} />
       <MissingKeys error={releasing.error} override={releasing.mutate} />
       <form
@@ -221,14 +236,7 @@ function Confirm({ env, states, check, includeAborted, takers, readers, isTried 
           releasing.mutate(undefined);
         }}
       >
-        <input
-          className="field grow"
-          aria-label={say('comment')}
-          placeholder={say('comment')}
-          maxLength={2_000}
-          value={comment}
-          onChange={({ target }) => setComment(target.value)}
-        />
+        <CommentField value={comment} onChange={setComment} />
         <WriteButton className="button" needs={needs} disabled={isWrong} onClick={() => setIsTrying(true)}>
           {say('tryOnOne')}
         </WriteButton>
