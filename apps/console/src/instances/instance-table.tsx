@@ -4,17 +4,19 @@ import { LongTable } from '../parts/long-table.js';
 import { When } from '../parts/when.js';
 import { type TextKey } from '../texts/en.js';
 import { useTexts } from '../texts/texts.js';
+import { InstanceStatus } from './instance-status.js';
 import { type InstancesSearch, keyOf, labelsOf } from './instances-search.js';
 import { ReleaseChips } from './release-chips.js';
 
 /** The title and width of each column. Columns with `isWide` are hidden while the details are open. */
 const columns = [
-  { title: 'instance', width: '24%', isWide: false },
-  { title: 'labels', width: '16%', isWide: true },
-  { title: 'address', width: '11%', isWide: true },
-  { title: 'sdk', width: '7%', isWide: true },
+  { title: 'instance', width: undefined, isWide: false },
+  { title: 'state', width: undefined, isWide: false },
+  { title: 'labels', width: '11%', isWide: true },
+  { title: 'address', width: '10%', isWide: true },
+  { title: 'sdk', width: '6%', isWide: true },
   { title: 'runs', width: undefined, isWide: false },
-  { title: 'source', width: 104, isWide: false },
+  { title: 'source', width: 88, isWide: false },
   { title: 'started', width: 144, isWide: true },
 ] as const satisfies readonly {
   readonly title: TextKey;
@@ -23,7 +25,7 @@ const columns = [
 }[];
 
 /** These columns are hidden on small screens. The details show them. */
-const narrowLeaves: ReadonlySet<string> = new Set(['address', 'sdk']);
+const narrowLeaves: ReadonlySet<string> = new Set(['address', 'sdk', 'source', 'started']);
 
 /** A table of instances, one per line. Only visible lines are rendered. */
 export function InstanceTable({
@@ -47,8 +49,8 @@ export function InstanceTable({
         isWide && isNarrow ? null : (
           <th
             key={title}
-            className={narrowLeaves.has(title) ? 'wide' : ''}
-            style={{ width: isNarrow && title === 'instance' ? '34%' : width }}
+            className={narrowLeaves.has(title) ? 'wide' : title === 'labels' ? 'instance-labels' : ''}
+            style={{ width }}
           >
             {say(title)}
           </th>
@@ -72,9 +74,12 @@ function Cells({ instance, search }: { readonly instance: Instance; readonly sea
           {instance.instance}
         </Link>
       </td>
+      <td>
+        <InstanceStatus instance={instance} />
+      </td>
       {!isNarrow && (
         <>
-          <td className="small dim" title={labelsOf(instance)}>
+          <td className="small dim instance-labels" title={labelsOf(instance)}>
             {labelsOf(instance)}
           </td>
           <td className="mono wide">{address}</td>
@@ -84,10 +89,10 @@ function Cells({ instance, search }: { readonly instance: Instance; readonly sea
       <td>
         <ReleaseChips namespaces={namespaces} />
       </td>
-      <td className="dim">
+      <td className="dim wide">
         {sources.map((source) => say(`source_${source}`)).join(say('listSeparator')) || '–'}
       </td>
-      {!isNarrow && <td className="dim">{startedAt === undefined ? '–' : <When at={startedAt} />}</td>}
+      {!isNarrow && <td className="dim wide">{startedAt === undefined ? '–' : <When at={startedAt} />}</td>}
     </>
   );
 }
