@@ -53,6 +53,14 @@ describe('fixed seeds', () => {
   });
 });
 
+// Each found a fault that no other test has: a seed and the number of operations that it needs.
+it.each([
+  [81, 176],
+  [92, 107],
+])('seed %i stays free of violations', async (seed, count) => {
+  expect((await run({ seed, operations: planOf(seed, count) })).violations).toEqual([]);
+});
+
 describe('planted bugs', () => {
   it('has one for each invariant', () => {
     const covered = new Set(plantedBugs.map(({ signature }) => signature.split('/')[0]));

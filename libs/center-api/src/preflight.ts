@@ -25,7 +25,7 @@ export interface PreflightViolation {
 export type NotCheckedReason =
   'unsupported' | 'no-response' | 'no-validators' | 'not-shared' | 'limit' | 'failed';
 
-/** Instances of one app with the same build, namespaces and overridden paths. Two are asked, and more if those are silent. */
+/** Instances of one app with the same build, keys, namespaces and overridden paths. Two are asked, and more if those are silent. */
 export interface PreflightGroup {
   readonly app: string;
   /** True when the release has no namespace of this app. Its rejection needs only an acknowledgement. */

@@ -18,6 +18,10 @@ export class NewInstanceCanStart extends Checker {
   private readonly due = new Set<string>();
 
   override onCommit(commit: Commit): void {
+    const overridden = entryOf(commit, 'missing-keys-overridden');
+    // The override accepts that an app which extends a private namespace cannot start.
+    if (overridden !== undefined && !this.model.isPublic('shop/common'))
+      this.world.fleet.deployment(overridden.env!, 'blog').hasLostAccess = true;
     const access = entryOf(commit, ...accessActions);
     for (const env of envs) {
       for (const app of apps) {

@@ -31,6 +31,7 @@ export function errorLines(error: unknown): readonly string[] {
   if (error.code === 'unknown-outcome') return [error.message];
   if (error.reason === 'preflight-rejected') return [`${error.message}: --override-check REASON`];
   if (error.reason === 'preflight-unacknowledged') return [`${error.message}: --acknowledge APP`];
+  if (error.reason === 'aborted-changes') return [`${error.message}: --include-aborted`];
   if (error.approval !== undefined)
     return [
       error.message,

@@ -4,13 +4,14 @@ import { StoreModule } from '../../platform/store/store.module.js';
 import { BuildRetention } from './build-retention.js';
 import { DeclaredBuilds } from './declared-builds.js';
 import { DeclaredSecrets } from './declared-secrets.js';
+import { DeclaredTypes } from './declared-types.js';
 import { DeclaredController } from './declared.controller.js';
 import { DeclaredService } from './declared.service.js';
 
 @Module({
   imports: [InstanceModule, StoreModule],
   controllers: [DeclaredController],
-  providers: [BuildRetention, DeclaredBuilds, DeclaredSecrets, DeclaredService],
-  exports: [DeclaredSecrets, DeclaredService],
+  providers: [BuildRetention, DeclaredBuilds, DeclaredSecrets, DeclaredService, DeclaredTypes],
+  exports: [DeclaredSecrets, DeclaredService, DeclaredTypes],
 })
 export class DeclaredModule {}

@@ -8,26 +8,23 @@ import {
   currentKey,
   type DeclaredKey,
   type DeclaredNamespace,
-  differenceOf,
   type DocumentText,
   formatRef,
-  KeyChecker,
   type KeyWarning,
   mergeKeys,
   type NamespaceId,
-  valuesOf,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
-import { Principal } from '../../platform/access/principal.js';
-import { StoreClient } from '../../platform/runtime/runtime.js';
+import { type Principal } from '../../platform/access/principal.js';
 import { Instances } from '../instance/instances.js';
 import { refOf } from '../instance/report-messages.js';
 import { type Report } from '../instance/taken-releases.js';
-import { readNamespace, type StoredNamespace } from '../../platform/namespace/stored-namespace.js';
+import { type StoredNamespace } from '../../platform/namespace/stored-namespace.js';
 import { LiveRows } from '../../platform/store/live-rows.js';
 import { buildKey } from './build-retention.js';
 import { DeclaredBuilds } from './declared-builds.js';
 import { DeclaredSecrets } from './declared-secrets.js';
+import { warningsFor } from './declared-types.js';
 
 const keysMax = 2_000;
 const otherAppsMax = 10;
@@ -36,7 +33,6 @@ const otherAppsMax = 10;
 @Injectable()
 export class DeclaredService {
   constructor(
-    private readonly client: StoreClient,
     private readonly rows: LiveRows,
     private readonly instances: Instances,
     private readonly builds: DeclaredBuilds,
@@ -69,18 +65,6 @@ export class DeclaredService {
     const declared = await this.keys(principal, id);
     if (declared.keys.length === 0) return [];
     return warningsFor(declared, current, after);
-  }
-
-  /** The changed values that contradict the newest build of the namespace's app. It does not authorize. */
-  async typeConflicts(id: NamespaceId, after: DocumentText): Promise<readonly KeyWarning[]> {
-    const access = await this.accessTo(Principal.anybody, id);
-    const keys = (await this.builds.newest(id))
-      .map(({ row }) => [...(row?.namespaces ?? [])].filter(([name]) => access(name) !== 'unrelated'))
-      .find((read) => read.length > 0)
-      ?.flatMap(([, declared]) => declared.keys);
-    if (keys === undefined) return [];
-    const { current } = await readNamespace(this.client, id);
-    return warningsFor({ keys, isOpen: true }, current, after);
   }
 
   private async readBy(
@@ -132,16 +116,6 @@ export class DeclaredService {
       return principal.may('viewer', { ...ref, env: id.env }) ? 'viewable' : 'hidden';
     };
   }
-}
-
-function warningsFor(
-  declared: DeclaredNamespace,
-  current: StoredNamespace['current'],
-  after: DocumentText,
-): readonly KeyWarning[] {
-  const before = current && { format: current.row.format, content: current.content };
-  const changes = differenceOf((before && valuesOf(before)) ?? new Map(), valuesOf(after) ?? new Map());
-  return new KeyChecker(declared).warnings(changes.map(({ path, after: value }) => [path, value]));
 }
 
 /** Adds each document's warnings, as far as preflight has not superseded them. */

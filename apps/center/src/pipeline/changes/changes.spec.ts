@@ -118,4 +118,16 @@ describe('a link to a namespace that has become private', () => {
       );
     },
   );
+
+  it('blocks the first secret until the owner has decided on it', async () => {
+    await released(shared, 'level: info\n');
+    await released(pay, 'own: 1\n', ['shop/shared']);
+    await world.center.catalogue.changeNamespace(root, shared, { isPublic: false });
+    await world.set(shared, 'password', 'hunter2');
+    await expect(world.release(shared)).rejects.toThrow('approve or reject its link');
+    await world.center.app.get(SharingService).decide(root, shared, 'pay', 'approved');
+    await world.release(shared);
+    const instance = await world.instance('pay', 'main', { appKey: await world.keyOf('pay') });
+    expect(instance.value('password')).toBe('hunter2');
+  });
 });

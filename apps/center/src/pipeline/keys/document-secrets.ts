@@ -66,12 +66,21 @@ export class DocumentSecrets {
     }
   }
 
-  /** The content for a rollback: what is a secret now does not return as cleartext, and no replaced key returns. */
-  async restored(stored: StoredNamespace, former: DocumentText): Promise<string> {
+  /**
+   * The content for a rollback: what is a secret now does not return as cleartext, and no replaced key returns.
+   *
+   * @param use `review` writes no keys, so its result must not be stored.
+   */
+  async restored(
+    stored: StoredNamespace,
+    former: DocumentText,
+    use: 'release' | 'review' = 'release',
+  ): Promise<string> {
     const secrets = secretsOf(currentText(stored));
     const document = { format: former.format, content: await this.withNewestKey(stored, former) };
     if (secrets.length === 0 || cleartextAt(document, secrets).size === 0) return document.content;
-    return (await this.forEncrypting(stored.id)).protect(document, secrets);
+    const cipher = await (use === 'review' ? this.forDecrypting(stored.id) : this.forEncrypting(stored.id));
+    return cipher.protect(document, secrets);
   }
 
   /**

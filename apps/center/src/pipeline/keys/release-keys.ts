@@ -16,7 +16,9 @@ import { includesRef } from '../../platform/namespace/dependents.js';
 import { decisionOn } from '../../platform/namespace/sharing.js';
 import { readNamespace } from '../../platform/namespace/stored-namespace.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
+import { Readership } from '../../platform/store/readership.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
+import { Tombstones } from '../../platform/store/tombstones.js';
 import { type Candidate, type Proposal } from '../publishing/candidate.js';
 import { type DocumentToRelease, StaleCheckError } from '../publishing/release-request.js';
 import { currentText, DocumentSecrets } from './document-secrets.js';
@@ -28,6 +30,11 @@ interface Source {
   readonly id: NamespaceId;
   readonly keyIds: readonly string[];
   readonly document: DocumentToRelease;
+}
+
+interface Link {
+  readonly base: NamespaceId;
+  readonly app: string;
 }
 
 const namedMax = 5;
@@ -43,6 +50,8 @@ export class ReleaseKeys {
   constructor(
     private readonly client: StoreClient,
     private readonly instances: Instances,
+    private readonly readership: Readership,
+    private readonly tombstones: Tombstones,
     private readonly keys: KeyStore,
     private readonly readers: KeyReaders,
     private readonly secrets: DocumentSecrets,
@@ -75,8 +84,15 @@ export class ReleaseKeys {
       for (const { id } of await this.withoutKey(source, stored, takers.get(source.document)!))
         lacking.set(`${id.app}/${id.instance}`, id);
     }
-    if (lacking.size === 0 || !blockedKinds.includes(proposal.kind)) return;
-    if ((proposal.allowMissingKeys ?? '').trim() === '') throw missingKeys(proposal, [...lacking.values()]);
+    if (!blockedKinds.includes(proposal.kind)) return;
+    const links = (
+      await Promise.all(
+        sources.map((each) => this.linksWithoutKey(each, distributed.get(formatRef(each.id))!)),
+      )
+    ).flat();
+    if (lacking.size + links.length === 0) return;
+    if ((proposal.allowMissingKeys ?? '').trim() === '')
+      throw links[0] === undefined ? missingKeys(proposal, [...lacking.values()]) : undecidedLink(links[0]);
     this.overridden.set(proposal, String(lacking.size));
   }
 
@@ -142,6 +158,23 @@ export class ReleaseKeys {
     return takers.filter((taker) => !canDecrypt(taker));
   }
 
+  /** A link to a private namespace gets its first key only by the owner's approval, and could not start without it. */
+  private async linksWithoutKey(
+    { id, keyIds, document }: Source,
+    stored: StoredKeys,
+  ): Promise<readonly Link[]> {
+    if (id !== document.id || keyIds.length === 0) return [];
+    const apps = (await this.readers.users(id)).linked.filter(
+      (app) => app !== id.app && !stored.readers.includes(app),
+    );
+    const deletions = await this.tombstones.read();
+    const readers = await this.readership.among(
+      id,
+      apps.filter((app) => !deletions.hides({ app })),
+    );
+    return [...readers].map((app) => ({ base: id, app }));
+  }
+
   /** An owner who has rejected an app's link has accepted that its instances get no new secrets. */
   private async affected(id: NamespaceId): Promise<readonly Report[]> {
     const readers = await this.instances.readers(id.env, [id]);
@@ -170,6 +203,14 @@ function missingKeys({ env, documents, caller }: Proposal, instances: readonly I
     `these instances have not reported a key for the secrets of ${documents.map(({ id }) => refText(id)).join(', ')}, ` +
     `so they would reject the release and could not restart: ${lacking.slice(0, namedMax).join(', ')}${more}; ` +
     `nothing was released; set their CONCLAVE_SECRET_KEY (\`conclave config keys show APP --env ${env}\`), ` +
+    'or override this check with --allow-missing-keys REASON';
+  return new CenterError({ code: 'invalid', reason: 'missing-keys', message });
+}
+
+function undecidedLink({ base, app }: Link): CenterError {
+  const message =
+    `${app} extends the private namespace ${refText(base)} and has no key for its secrets, so it could not start; nothing was released; ` +
+    `approve or reject its link (\`conclave config links ${refText(base)} --env ${base.env}\`), ` +
     'or override this check with --allow-missing-keys REASON';
   return new CenterError({ code: 'invalid', reason: 'missing-keys', message });
 }

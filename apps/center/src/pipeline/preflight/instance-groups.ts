@@ -19,15 +19,21 @@ export interface InstanceGroup {
   readonly members: readonly string[];
 }
 
-/** Groups instances by app, build, requested namespaces and overridden paths. */
+/**
+ * Groups instances by app, build, keys, requested namespaces and overridden paths. Those that reject the current
+ * release are a group of their own, because their old violation can hide a new one.
+ */
 export function instanceGroups(reports: readonly Report[]): readonly InstanceGroup[] {
   const groups = new Map<string, { readonly first: Report; readonly members: Report[] }>();
   for (const report of reports) {
     const { id, row } = report;
-    const namespaces = [...row.namespaces].map(([name, { overridden = [] }]) =>
-      [name, ...overridden].join('\n'),
+    const namespaces = [...row.namespaces].map(([name, { state, overridden = [] }]) =>
+      [name, state === 'rejected', ...overridden].join('\n'),
     );
-    const key = JSON.stringify([id.app, ...(responds(row) ? [row.build, namespaces.sort()] : [])]);
+    const key = JSON.stringify([
+      id.app,
+      ...(responds(row) ? [row.build, row.keyIds, namespaces.sort()] : []),
+    ]);
     const group = groups.get(key) ?? { first: report, members: [] };
     groups.set(key, group);
     group.members.push(report);

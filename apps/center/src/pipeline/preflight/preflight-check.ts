@@ -1,7 +1,7 @@
 import { type PreflightGroup } from '@conclave/center-api';
 import { decodeEnv, envKey, formatRef, type NamespaceRef } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
-import { DeclaredService } from '../../fleet/declared/declared.service.js';
+import { DeclaredTypes } from '../../fleet/declared/declared-types.js';
 import { Instances, type ReaderReport } from '../../fleet/instance/instances.js';
 import { type AuditEvent } from '../../platform/audit-log/audit-events.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
@@ -22,7 +22,7 @@ export class PreflightCheck {
   constructor(
     private readonly instances: Instances,
     private readonly checks: GroupChecks,
-    private readonly declared: DeclaredService,
+    private readonly types: DeclaredTypes,
     private readonly writer: StoreWriter,
   ) {}
 
@@ -95,7 +95,7 @@ export class PreflightCheck {
   /** A job that is not running cannot validate anything, but its build has declared the types that it needs. */
   private async typeConflicts(document: DocumentToRelease): Promise<readonly PreflightGroup[]> {
     const { id } = document;
-    const violations = (await this.declared.typeConflicts(id, document)).map(({ path, expected }) => ({
+    const violations = (await this.types.conflicts(id, document)).map(({ path, expected }) => ({
       namespace: formatRef(id),
       message: `${path}: the newest build declares the type ${expected}`,
       isNew: true,

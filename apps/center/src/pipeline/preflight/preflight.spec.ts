@@ -334,6 +334,17 @@ describe('preflight', () => {
     expect(await waited(checked(billing, 'max: 4\n'))).toMatchObject({ state: 'rejected' });
   });
 
+  it('asks an instance that accepts the current release, although newer ones reject it', async () => {
+    await instance({ build: 'same' });
+    for (const instanceId of ['broken-1', 'broken-2']) {
+      const { config } = connect({ build: 'same', instanceId });
+      config.addValidator(() => ['the disk is full']);
+      config.document$('billing').subscribe();
+    }
+    await conclave.advance('2s');
+    expect(await checked(billing, 'max: 99\n')).toMatchObject({ state: 'rejected' });
+  });
+
   it('asks the other instances when the newest ones are silent', async () => {
     await instance({ build: 'other' });
     for (const name of ['dead-1', 'dead-2']) await listed('shop', ['preflight'], 'shop/billing', name);

@@ -4,6 +4,7 @@ import { ClusterModule } from '../../fleet/cluster/cluster.module.js';
 import { DeclaredModule } from '../../fleet/declared/declared.module.js';
 import { InstanceModule } from '../../fleet/instance/instance.module.js';
 import { ChangesModule } from '../../pipeline/changes/changes.module.js';
+import { KeysModule } from '../../pipeline/keys/keys.module.js';
 import { ProtectionModule } from '../../pipeline/protection/protection.module.js';
 import { StoreModule } from '../../platform/store/store.module.js';
 import { ApprovalController } from './approval.controller.js';
@@ -13,6 +14,7 @@ import { UnapprovedReleases } from './unapproved-releases.js';
 
 @Module({
   imports: [
+    KeysModule,
     InstanceModule,
     ChangesModule,
     CatalogueModule,

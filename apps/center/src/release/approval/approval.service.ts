@@ -9,6 +9,7 @@ import { compare, op, type Revision } from '@conclave/client';
 import { Injectable } from '@nestjs/common';
 import { Instances } from '../../fleet/instance/instances.js';
 import { Changes } from '../../pipeline/changes/changes.js';
+import { DocumentSecrets } from '../../pipeline/keys/document-secrets.js';
 import { visibleGroup } from '../../pipeline/preflight/preflight-result.js';
 import { ApprovalGate } from '../../pipeline/protection/approval-gate.js';
 import { noLogin, Protections } from '../../pipeline/protection/protections.js';
@@ -21,12 +22,13 @@ import {
   requestKey,
   type RequestRow,
 } from '../../pipeline/protection/request-row.js';
+import { type DocumentToRelease } from '../../pipeline/publishing/release-request.js';
 import { type Principal } from '../../platform/access/principal.js';
 import { audited } from '../../platform/audit-log/audit-entry.js';
 import { currentVersion } from '../../platform/namespace/stored-namespace.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
-import { requestedChange } from './requested-change.js';
+import { requestedChange, type RequestedDocument } from './requested-change.js';
 import { UnapprovedReleases } from './unapproved-releases.js';
 
 type RequestName = Pick<RequestRow, 'env' | 'id'>;
@@ -50,6 +52,7 @@ export class ApprovalService {
     private readonly unapproved: UnapprovedReleases,
     private readonly gate: ApprovalGate,
     private readonly changes: Changes,
+    private readonly secrets: DocumentSecrets,
     private readonly instances: Instances,
     private readonly clock: CenterClock,
     private readonly writer: StoreWriter,
@@ -118,10 +121,13 @@ export class ApprovalService {
     const { env } = row;
     const change = await requestedChange(this.client, row);
     if (change === undefined) return { ...row, state: isOpen(row) ? 'outdated' : row.state, diffs: [] };
-    const documents = change.map(({ document }) => document);
-    const diffs = change.map(async ({ stored, document }): Promise<ApprovalDiff> => {
+    const documents = await Promise.all(change.map((each) => this.asReleased(each)));
+    const diffs = change.map(async ({ stored }, at): Promise<ApprovalDiff> => {
       const { app, namespace } = stored.id;
-      const { changes, settings = [] } = await this.changes.ofDocument(currentVersion(stored), document);
+      const { changes, settings = [] } = await this.changes.ofDocument(
+        currentVersion(stored),
+        documents[at]!,
+      );
       const instances = (await this.instances.readers(env, [stored.id])).length;
       return { app, namespace, changes, settings, instances };
     });
@@ -133,6 +139,12 @@ export class ApprovalService {
       effective: await this.changes.ofProposal(principal, env, documents),
       ...(preflightResult && { preflightResult: { ...preflightResult, groups } }),
     };
+  }
+
+  /** A rollback encrypts the cleartext that its release has where the current one has a secret. */
+  private async asReleased({ stored, document }: RequestedDocument): Promise<DocumentToRelease> {
+    if (document.restores === undefined) return document;
+    return { ...document, content: await this.secrets.restored(stored, document, 'review') };
   }
 
   private async find(

@@ -4,7 +4,8 @@ import {
   type DraftToRelease,
   type Int64,
 } from '@conclave/center-api';
-import { ApiProperty, ApiPropertyOptional, IntersectionType } from '@nestjs/swagger';
+import { applyDecorators } from '@nestjs/common';
+import { ApiProperty, ApiPropertyOptional } from '@nestjs/swagger';
 import { Type } from 'class-transformer';
 import { IsArray, IsBoolean, IsOptional, IsString, MaxLength, ValidateNested } from 'class-validator';
 import { IsOptionalInt64 } from '../../platform/dto/int64.js';
@@ -46,26 +47,37 @@ export class DraftsDto {
   readonly documents!: readonly DraftToReleaseDto[];
 }
 
+function IsMissingKeysReason(): PropertyDecorator {
+  const description = 'The reason for releasing secrets whose key instances have not reported.';
+  return applyDecorators(
+    ApiPropertyOptional({ description }),
+    IsOptional(),
+    IsString(),
+    MaxLength(commentMax),
+  );
+}
+
 export class OverridesDto {
   @IsPreflightOptions()
   readonly preflight?: PreflightOptionsDto;
 
-  @ApiPropertyOptional({
-    description: 'The reason for releasing secrets whose key instances have not reported.',
-  })
-  @IsOptional()
-  @IsString()
-  @MaxLength(commentMax)
+  @IsMissingKeysReason()
   readonly allowMissingKeys?: string;
 }
 
 /** The fields that releases and rollouts share. */
-export class ProposalDto extends IntersectionType(DraftsDto, OverridesDto) {
+export class ProposalDto extends DraftsDto {
   @ApiPropertyOptional()
   @IsOptional()
   @IsString()
   @MaxLength(commentMax)
   readonly comment?: string;
+
+  @IsPreflightOptions()
+  readonly preflight?: PreflightOptionsDto;
+
+  @IsMissingKeysReason()
+  readonly allowMissingKeys?: string;
 }
 
 export class CreateReleaseDto extends ProposalDto implements CreateRelease {

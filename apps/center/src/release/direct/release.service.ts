@@ -114,7 +114,7 @@ function abortedError(withheld: readonly WithheldChanges[]): CenterError {
   const names = withheld.map((each) => `${refText(each)} (rollout ${each.rollout})`).join(', ');
   const message =
     `no change can be released without those that an aborted rollout has returned to ${names}; nothing was released; ` +
-    'set the values again, start another rollout, or include them with --include-aborted';
+    'set the values again, start another rollout, or include them';
   return new CenterError({ code: 'invalid', reason: 'aborted-changes', message });
 }
 

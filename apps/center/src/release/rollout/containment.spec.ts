@@ -92,6 +92,18 @@ describe('the cohort', () => {
     expect(await after('2s', rollout)).toMatchObject({ canaries: [{ instance: 'pod-2', state: 'healthy' }] });
   });
 
+  it('survives a deployment that replaces all of its canaries', async () => {
+    world = await RolloutWorld.open(4);
+    const rollout = await start({ plan: { ...plan, steps: ['100%'] } });
+    for (const at of [1, 2, 3, 4]) {
+      await world.conclave.advance('3s');
+      await world.instances.get(`pod-${at}`)!.client.close();
+      await world.conclave.advance('1s');
+      await world.startInstance(`new-${at}`);
+    }
+    expect(await after('40s', rollout)).toMatchObject({ state: 'promoted', selected: 4 });
+  });
+
   it('has no instance of an acknowledged app, whose rejection does not stop the promotion either', async () => {
     world = await RolloutWorld.open(1);
     await startStrict('mail-1', 'mail');

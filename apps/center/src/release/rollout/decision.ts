@@ -11,7 +11,8 @@ import {
 import { additions, vacancies } from './cohort.js';
 import { type RolloutProgress, type StoredReason } from './rollout-row.js';
 
-/** Liveness kills look like clean stops, so this many replacements without a survivor abort. */
+/** A deployment stops each canary once, but not its replacement. A liveness probe's kills stop those too. */
+const stoppedReplacementsMax = 2;
 const replacementsMax = 3;
 
 /** What a driver remembers between decisions. It is lost with the driver, whose successor begins with a hold. */
@@ -135,8 +136,11 @@ function withoutLeavers(decision: Continue, canaries: readonly AssessedCanary[])
     .filter((each) => each.state !== 'left' && !isLost(each))
     .map(({ canary }) => canary);
   if (cohort.length === canaries.length) return decision;
-  const replacements = progress.replacements + canaries.filter(({ state }) => state === 'left').length;
-  if (replacements >= replacementsMax && cohort.every(({ isReplacement }) => isReplacement))
+  const left = canaries.filter(({ state }) => state === 'left');
+  const replacements = progress.replacements + left.length;
+  const stoppedReplacements =
+    (progress.stoppedReplacements ?? 0) + left.filter(({ canary }) => canary.isReplacement).length;
+  if (stoppedReplacements >= stoppedReplacementsMax && cohort.every(({ isReplacement }) => isReplacement))
     return { kind: 'abort', reason: { code: 'no-survivor' } };
   const lost = canaries.find(isLost);
   // A deployment replaces each canary once. Far more replacements would restart the bake for ever.
@@ -145,7 +149,7 @@ function withoutLeavers(decision: Continue, canaries: readonly AssessedCanary[])
   const pause = progress.pause ?? (lost === undefined ? unstable : reasonOf('lost', lost));
   return {
     kind: 'continue',
-    progress: { ...progress, cohort, replacements, pause, bakedMs: 0 },
+    progress: { ...progress, cohort, replacements, stoppedReplacements, pause, bakedMs: 0 },
     memory: { ...memory, bakedMs: 0, wasHealthy: false },
   };
 }
@@ -207,7 +211,13 @@ function baking(
 
 function baked(plan: Plan, before: RolloutProgress, memory: DriverMemory, now: number): Decision {
   const cohort = before.cohort.map((canary) => ({ ...canary, isReplacement: undefined }));
-  const progress = { ...before, cohort, replacements: 0, bakedMs: plan.bakeMs };
+  const progress = {
+    ...before,
+    cohort,
+    replacements: 0,
+    stoppedReplacements: undefined,
+    bakedMs: plan.bakeMs,
+  };
   if (progress.step === plan.steps.length - 1)
     return plan.manual ? { kind: 'continue', progress, memory } : { kind: 'promote' };
   return {

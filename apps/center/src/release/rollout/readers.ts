@@ -98,8 +98,8 @@ export class Readers {
       content,
       error: rejected?.applied.error,
       errorSources: rejected && messageSources(row, rejected.asked),
-      // Another team's private releases must not delay the rollout.
-      requested: isOwnApp ? [...row.namespaces.keys()] : [],
+      // Another team's unrelated releases must not delay the rollout.
+      requested: isOwnApp ? [...row.namespaces.keys()] : uses.map(({ asked }) => asked),
       health: row.health,
       isStopping: row.stopping === true,
     };

@@ -44,6 +44,8 @@ export interface RolloutProgress {
   readonly bakedMs: number;
   /** The number of canaries that have left since the last completed bake, or since a user resumed the rollout. */
   readonly replacements: number;
+  /** The number of those that were replacements themselves. */
+  readonly stoppedReplacements?: number | undefined;
   /** Default: the start of the rollout. */
   readonly stepBeganAt?: number;
   /** Identifies the releases with which the cohort has baked, in addition to the rollout's own. */

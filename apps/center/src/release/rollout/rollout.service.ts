@@ -193,7 +193,7 @@ export class RolloutService {
     if ((progress.pause !== undefined) === isPaused) return true;
     const change = isPaused
       ? ({ pause: { code: 'user', by: actor.name } } as const)
-      : { pause: undefined, replacements: 0 };
+      : { pause: undefined, replacements: 0, stoppedReplacements: undefined };
     const row = { ...stored.row, progress: { ...progress, ...change } };
     const event = isPaused
       ? ({ action: 'rollout-paused', reason: 'user' } as const)
