@@ -1,6 +1,7 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { CenterClient } from '@conclave/center-api';
+import type * as Sdk from '@conclave/client';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { conclaveProgram, MemberProcess } from '../../members/member-process.js';
 import { hasRelease, releasedProgram, releasedSdk } from '../../members/released-program.js';
@@ -40,7 +41,7 @@ describe.skipIf(!hasRelease(previousCommit))(`after an upgrade from ${previousCo
       await root.lifecycle.changeEnv(env, { enforcePreflight: true });
       await root.approvals.setProtected(env, true);
 
-      const sdk = (await import(releasedSdk(previousCommit))) as typeof import('@conclave/client');
+      const sdk = (await import(releasedSdk(previousCommit))) as typeof Sdk;
       const old = sdk.createClient({
         endpoints: [member.address],
         auth: { username: 'root', password },

@@ -12,7 +12,7 @@ import { InstanceService } from '../fleet/instance/instance.service.js';
 import { Principal } from '../platform/access/principal.js';
 import { noMember } from '../platform/member/member-calls.js';
 import { type CenterOptions } from '../platform/runtime/center-options.js';
-import { CenterRandom, systemRandom } from '../platform/runtime/random.js';
+import { type CenterRandom, systemRandom } from '../platform/runtime/random.js';
 import { type CenterClock, type Member, type StoreClient } from '../platform/runtime/runtime.js';
 import { ReleaseService } from '../release/direct/release.service.js';
 import { RollbackService } from '../release/direct/rollback.service.js';

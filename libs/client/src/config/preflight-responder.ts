@@ -21,8 +21,8 @@ import {
   type LoadedCandidate,
   type Verdict,
 } from './candidate-check.js';
-import { ConfigReader } from './config-reader.js';
-import { InstanceReport } from './instance-report.js';
+import { type ConfigReader } from './config-reader.js';
+import { type InstanceReport } from './instance-report.js';
 import { textOf } from './release-choice.js';
 import { type PlacementDependencies } from './row-placement.js';
 

@@ -1,6 +1,6 @@
 import { type WebhookPayload } from '@conclave/center-api';
 import { compare, op } from '@conclave/client';
-import { Changes } from '../../pipeline/changes/changes.js';
+import { type Changes } from '../../pipeline/changes/changes.js';
 import { type Term } from '../../platform/jobs/job.js';
 import { type CenterClock, type StoreClient } from '../../platform/runtime/runtime.js';
 import { type StoreWriter } from '../../platform/store/store-writer.js';

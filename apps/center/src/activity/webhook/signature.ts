@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { createHmac } from 'node:crypto';
-import { CenterRandom } from '../../platform/runtime/random.js';
+import { type CenterRandom } from '../../platform/runtime/random.js';
 
 const secretPrefix = 'whsec_';
 

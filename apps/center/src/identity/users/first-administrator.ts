@@ -2,7 +2,7 @@ import { createHash, timingSafeEqual } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { CenterError } from '@conclave/center-api';
 import { compare, type ConclaveClient, op } from '@conclave/client';
-import { CenterRandom } from '../../platform/runtime/random.js';
+import { type CenterRandom } from '../../platform/runtime/random.js';
 import { type StoreWriter } from '../../platform/store/store-writer.js';
 import { readLink } from './link-file.js';
 

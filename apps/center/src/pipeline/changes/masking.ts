@@ -7,16 +7,16 @@ import {
   leafChanges,
   type NamespaceId,
   sealedTextsIn,
-  SecretPaths,
+  type SecretPaths,
   type ValueChange,
   valuesOf,
 } from '@conclave/config-model';
-import { DeclaredSecrets } from '../../fleet/declared/declared-secrets.js';
+import { type DeclaredSecrets } from '../../fleet/declared/declared-secrets.js';
 import { changedValues } from '../../platform/namespace/changed-values.js';
 import { includesRef } from '../../platform/namespace/dependents.js';
-import { DocumentSecrets } from '../keys/document-secrets.js';
+import { type DocumentSecrets } from '../keys/document-secrets.js';
 import { isSecretsDisabled } from '../keys/master-keyring.js';
-import { NamespaceCipher } from '../keys/namespace-cipher.js';
+import { type NamespaceCipher } from '../keys/namespace-cipher.js';
 import { type EffectiveLeaf } from './effective-values.js';
 
 /** Turns changes into what users see of them. It lives for one request, and reads each namespace's keys once. */

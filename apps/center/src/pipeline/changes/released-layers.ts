@@ -11,7 +11,7 @@ import {
 import { includesRef } from '../../platform/namespace/dependents.js';
 import { canViewReleased, type RoleHolder } from '../../platform/namespace/sharing.js';
 import { readRelease, releasesPrefix } from '../../platform/namespace/stored-namespace.js';
-import { StoreClient } from '../../platform/runtime/runtime.js';
+import { type StoreClient } from '../../platform/runtime/runtime.js';
 import { type PublicRefs } from '../../platform/store/public-namespaces.js';
 import { type Layer, type Layers, type Version } from './effective-values.js';
 

@@ -9,7 +9,7 @@ import {
 } from '@conclave/config-model';
 import { hasReceived, type Report } from '../../fleet/instance/taken-releases.js';
 import { distinctRefs, includesRef } from '../../platform/namespace/dependents.js';
-import { LinkGraph } from '../../platform/namespace/link-graph.js';
+import { type LinkGraph } from '../../platform/namespace/link-graph.js';
 import { isSharedWith, readAccess } from '../../platform/namespace/sharing.js';
 import { readRelease } from '../../platform/namespace/stored-namespace.js';
 import { type LiveRow } from '../../platform/store/live-rows.js';

@@ -1,5 +1,5 @@
 import { type Actor, auditKey, encodeAudit, type Row } from '@conclave/config-model';
-import { CenterRandom, systemRandom } from '../runtime/random.js';
+import { type CenterRandom, systemRandom } from '../runtime/random.js';
 import { type AuditEvent } from './audit-events.js';
 
 /** The author of what background jobs do. */

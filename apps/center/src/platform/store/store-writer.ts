@@ -4,7 +4,7 @@ import { type Comparison, type ConclaveClient, op, type Operation, type Revision
 import { type Actor } from '@conclave/config-model';
 import { audited, auditRow, type AuditWrite } from '../audit-log/audit-entry.js';
 import { type AuditEvent } from '../audit-log/audit-events.js';
-import { CenterRandom, systemRandom } from '../runtime/random.js';
+import { type CenterRandom, systemRandom } from '../runtime/random.js';
 import {
   appliedAction,
   cancellationKey,

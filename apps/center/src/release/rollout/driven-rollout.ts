@@ -1,10 +1,10 @@
 import { type StateView } from '@conclave/client';
 import { currentKey } from '@conclave/config-model';
-import { Instances } from '../../fleet/instance/instances.js';
+import { type Instances } from '../../fleet/instance/instances.js';
 import { type Term } from '../../platform/jobs/job.js';
 import { type CenterClock } from '../../platform/runtime/runtime.js';
 import { type LiveRow } from '../../platform/store/live-rows.js';
-import { Readership } from '../../platform/store/readership.js';
+import { type Readership } from '../../platform/store/readership.js';
 import { type Observation } from './assessment.js';
 import { nameOf } from './cohort.js';
 import { decide, type Decision, type DriverMemory, initialMemory } from './decision.js';
@@ -18,7 +18,7 @@ import {
   type StoredRollout,
 } from './rollout-row.js';
 import { type RolloutSteps } from './rollout-steps.js';
-import { SignsOfLife } from './signs-of-life.js';
+import { type SignsOfLife } from './signs-of-life.js';
 import { surroundingsOf } from './surroundings.js';
 
 /** A longer gap between decisions means that the process was suspended or the clock has jumped. */

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { type StateView } from '@conclave/client';
 import { currentKey, formatRef, type GrayRow, parseRef } from '@conclave/config-model';
 import { distinctRefs, includesRef } from '../../platform/namespace/dependents.js';
-import { LinkGraph } from '../../platform/namespace/link-graph.js';
+import { type LinkGraph } from '../../platform/namespace/link-graph.js';
 import { type LiveRow } from '../../platform/store/live-rows.js';
 import { nameOf } from './cohort.js';
 import { idsOf } from './gray-rows.js';
