@@ -90,6 +90,7 @@ export class HarmStaysInCohort extends Checker {
     const { harm } = record;
     for (const added of cohort.filter((each) => !record.cohort.includes(each))) {
       const instance = this.instances.get(added);
+      record.joinedAt.set(added, this.world.time.now);
       // The center may select an instance that has just failed, or the report of its crashed predecessor.
       const hasCrashed = this.world.time.now < (this.crashedAt.get(added) ?? -Infinity) + settleMs;
       if (hasCrashed || instance?.isResponsive !== true || !instance.isHealthy || instance.isRejecting)
@@ -118,7 +119,11 @@ export class HarmStaysInCohort extends Checker {
       const affected = ownNamespaces(app).filter((name) =>
         before.layers(row.env, name, id).some((layer) => names.includes(layer)),
       );
-      const ages = affected.map((name) => this.world.time.now - (this.changedAt.get(id + name)?.at ?? 0));
+      // An instance that joins during a step does not restart its bake, or a growing fleet would never finish.
+      const ages = affected
+        .map((name) => this.changedAt.get(id + name)?.at ?? 0)
+        .filter((at) => at > record.joinedAt.get(id)! + reportDelayMs)
+        .map((at) => this.world.time.now - at);
       if (ages.some((age) => age > reportDelayMs && age < row.plan.bakeMs - reportDelayMs))
         this.report(
           'bake-not-restarted',

@@ -13,6 +13,8 @@ export class RolloutRecord {
   step = 0;
   stepStartedAt: number;
   cohort: readonly string[] = [];
+  /** When each canary was selected. */
+  readonly joinedAt = new Map<string, number>();
   /** The first harm that a canary suffered from the rollout's values within the bake. */
   harm: { readonly instance: string; readonly kind: string } | undefined;
   /** The apps with a canary that failed for any reason. */
