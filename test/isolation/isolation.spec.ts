@@ -122,13 +122,15 @@ describe('one team', () => {
   });
 });
 
-/** Removes the list items about other teams' apps, of which root sees more. */
+/** Removes the list items about other teams' apps, of which root sees more, and an instance's state, which sums them up. */
 function ownPart({ body }: Response): unknown {
   const isForeign = (item: Record<string, unknown> | null): boolean =>
     [common.app, new Team('beta').app].includes(String(item?.['app'] ?? item?.['name']));
-  return JSON.parse(JSON.stringify(body), (_, value: unknown) =>
-    Array.isArray(value) ? (value as Record<string, unknown>[]).filter((item) => !isForeign(item)) : value,
-  );
+  return JSON.parse(JSON.stringify(body), (_, value: unknown) => {
+    if (Array.isArray(value)) return (value as Record<string, unknown>[]).filter((item) => !isForeign(item));
+    const isInstance = typeof value === 'object' && value !== null && 'sdk' in value;
+    return isInstance ? { ...value, state: undefined } : value;
+  });
 }
 
 describe('two teams', () => {

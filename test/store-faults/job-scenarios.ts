@@ -96,7 +96,8 @@ const removeLink = [
 
 const writing = {
   rollouts: [
-    { title: 'promote a healthy rollout', before: withInstance, trigger: [startRollout], seconds: 15 },
+    // A probe that cannot be written is no failure: the step then waits for the canary's lease.
+    { title: 'promote a healthy rollout', before: withInstance, trigger: [startRollout], seconds: 35 },
   ],
   'draft-restore': [
     {

@@ -78,7 +78,9 @@ export class DrivenRollout {
     const decision: Decision = isSuperseded
       ? { kind: 'abort', reason: { code: 'superseded' } }
       : this.decide(row, { now, readers, surroundings: digest, isConfirmed });
-    if (decision.kind === 'continue') this.confirm(row.env, decision.progress, readers);
+    // The confirmation lasts until the end of the bake is written, so that a rejected write is repeated at once.
+    if (decision.kind === 'continue' && !(isConfirmed && endsBake(row, decision.progress)))
+      this.confirm(row.env, decision.progress, readers);
     const isSame =
       decision.kind === 'continue' &&
       JSON.stringify(decision.progress) === JSON.stringify(stored.row.progress);
@@ -87,6 +89,7 @@ export class DrivenRollout {
       if (decision.kind === 'continue' && decision.memory.hold !== undefined) this.keep(decision.memory, now);
       if (!(await steps.apply(stored, decision, term.fence, revisions))) return;
       this.replaced = stored.revision;
+      if (isConfirmed) this.confirmation = undefined;
     }
     if (decision.kind === 'continue') this.keep(decision.memory, now);
   }
@@ -101,7 +104,9 @@ export class DrivenRollout {
     const { confirmation } = this;
     if (confirmation?.isSettled !== true) return false;
     this.confirmation = undefined;
-    return confirmation.result;
+    const isConfirmed = await confirmation.result;
+    if (isConfirmed) this.confirmation = confirmation;
+    return isConfirmed;
   }
 
   private confirm(env: string, { cohort, isConfirming }: RolloutProgress, readers: readonly Reader[]): void {
@@ -133,6 +138,10 @@ export class DrivenRollout {
       stopped: fleet.stopped,
     });
   }
+}
+
+function endsBake({ plan, progress }: RolloutRow, next: RolloutProgress): boolean {
+  return next.step > progress.step || (next.bakedMs > progress.bakedMs && next.bakedMs === plan.bakeMs);
 }
 
 function looksIntact(row: RolloutRow, { entries }: StateView<LiveRow>): boolean {
