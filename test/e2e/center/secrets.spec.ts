@@ -158,6 +158,8 @@ describe('a secret that is encrypted from its first write', () => {
   it.runIf(hasRelease('6c23ad2'))(
     'reaches a released SDK with exported data keys and an override',
     async () => {
+      // Only a release that introduces a key is checked.
+      await center.secrets.rotateDataKey(prod);
       const exported = JSON.parse(await conclave('config keys export shop/billing --env prod')) as Record<
         string,
         string
