@@ -22,6 +22,8 @@ export const overrides = {
     'libs/client/src/remote/tls/tls-source.spec.ts',
     // These take too much of the quick tier's budget.
     'apps/center/src/application/requests/requests.spec.ts',
+    'apps/server/src/engine/backend/lmdb-install.spec.ts',
+    'apps/server/src/restore/snapshot-command.spec.ts',
     'apps/server/src/supervisor/center-supervisor.spec.ts',
   ],
   // These keep whole clusters or simulations under load, so they do not share the cores with other specs.
