@@ -2,5 +2,5 @@
 import { hasRelease, releasedProgram } from './released-program.js';
 
 export function setup(): void {
-  for (const commit of ['6c23ad2', '63fc425']) if (hasRelease(commit)) releasedProgram(commit);
+  if (hasRelease('6c23ad2')) releasedProgram('6c23ad2');
 }

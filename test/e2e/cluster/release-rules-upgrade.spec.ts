@@ -13,7 +13,10 @@ const patience = { timeout: 90_000 };
 const nameOf = (namespace: string) => ({ env, app: 'shop', namespace });
 const selection = (namespace: string) => ({ env, documents: [{ app: 'shop', namespace }] });
 
-describe.skipIf(!hasRelease(previousCommit))(`after an upgrade from ${previousCommit}`, () => {
+// Building another release does not fit into CI's budget.
+const isRun = process.env['CONCLAVE_FULL'] === '1' && hasRelease(previousCommit);
+
+describe.runIf(isRun)(`after an upgrade from ${previousCommit}`, () => {
   it(
     'its rollout and requests complete, and its SDK and CLI keep working',
     { timeout: 600_000 },
