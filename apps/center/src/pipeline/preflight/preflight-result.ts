@@ -24,10 +24,14 @@ export function groupResult(
   const { caller, env, documents } = proposal;
   const asked = new Set([...targets, ...reserves].map(({ name }) => name));
   const byInstance = typeof responses === 'string' ? [] : [...responses].filter(([name]) => asked.has(name));
-  const received = byInstance.map(([, verdict]) => verdict);
-  const final = received.filter(({ isProvisional }) => isProvisional !== true);
-  const verdicts = final.length > 0 ? final : received;
-  const all = verdicts.flatMap(({ violations }) => violations);
+  const verdicts = byInstance.map(([, verdict]) => verdict);
+  const found = verdicts.flatMap(({ violations }) => violations);
+  // A provisional rejection stands until a verdict shows that the current release has the same violation.
+  const isOld = ({ namespace, message }: PreflightViolation): boolean =>
+    found.some((other) => !other.isNew && other.namespace === namespace && other.message === message);
+  const all = verdicts.flatMap(({ violations, isProvisional }) =>
+    violations.filter((one) => isProvisional !== true || !isOld(one)),
+  );
   const violations = [...new Map(all.map((one) => [JSON.stringify(one), one])).values()];
   const isRejected = violations.some(({ isNew }) => isNew);
   const reason = isRejected ? undefined : notCheckedReason(targets, responses, verdicts);

@@ -345,6 +345,19 @@ describe('preflight', () => {
     expect(await checked(billing, 'max: 99\n')).toMatchObject({ state: 'rejected' });
   });
 
+  it('keeps a rejection whose follow-up is late, although another instance passes', async () => {
+    for (const isStrict of [false, true]) {
+      const { config } = connect({ build: 'same' });
+      config.addValidator(async (documents, { purpose }) => {
+        if (!isStrict || purpose !== 'preflight') return [];
+        return documents.get('billing')?.tree['max'] === 4 ? ['is 4'] : new Promise(() => undefined);
+      });
+      config.document$('billing').subscribe();
+    }
+    await conclave.advance('2s');
+    expect(await waited(checked(billing, 'max: 4\n'))).toMatchObject({ groups: [{ state: 'rejected' }] });
+  });
+
   it('asks the other instances when the newest ones are silent', async () => {
     await instance({ build: 'other' });
     for (const name of ['dead-1', 'dead-2']) await listed('shop', ['preflight'], 'shop/billing', name);
