@@ -25,12 +25,13 @@ export function groupResult(
   const asked = new Set([...targets, ...reserves].map(({ name }) => name));
   const byInstance = typeof responses === 'string' ? [] : [...responses].filter(([name]) => asked.has(name));
   const verdicts = byInstance.map(([, verdict]) => verdict);
-  const found = verdicts.flatMap(({ violations }) => violations);
+  const keyOf = ({ namespace, message }: PreflightViolation): string => JSON.stringify([namespace, message]);
+  const old = new Set(
+    verdicts.flatMap(({ violations }) => violations.filter((one) => !one.isNew).map(keyOf)),
+  );
   // A provisional rejection stands until a verdict shows that the current release has the same violation.
-  const isOld = ({ namespace, message }: PreflightViolation): boolean =>
-    found.some((other) => !other.isNew && other.namespace === namespace && other.message === message);
   const all = verdicts.flatMap(({ violations, isProvisional }) =>
-    violations.filter((one) => isProvisional !== true || !isOld(one)),
+    violations.filter((one) => isProvisional !== true || !old.has(keyOf(one))),
   );
   const violations = [...new Map(all.map((one) => [JSON.stringify(one), one])).values()];
   const isRejected = violations.some(({ isNew }) => isNew);
