@@ -1,11 +1,12 @@
 import { type Rollout } from '@conclave/center-api';
 import { ConclaveError } from '@conclave/client';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { DeletionService } from '../../editing/lifecycle/deletion.service.js';
 import { Jobs } from '../../platform/jobs/jobs.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { interceptWrites } from '../../testing/intercepted-writes.js';
 import { ann, billing, limits, RolloutWorld } from '../../testing/rollout-world.js';
+import { FrozenDrafts } from './frozen-drafts.js';
 
 const gray = { steps: ['1'], bakeMs: 20_000, manual: true };
 /** A stored row escapes the quotes, so it has about 2 KB per line. */
@@ -71,6 +72,33 @@ describe('an abort', () => {
     await world.conclave.advance('1s');
     expect((await draftOf())?.content).toContain('old0:');
   });
+
+  it.each(['abort', 'promote'] as const)(
+    'keeps blocked content behind a later rollout, whose newer edit stays after its %s',
+    async (end) => {
+      world = await RolloutWorld.open(1);
+      await save('version: 2\nfirst: true\n');
+      const first = await world.whileTimePasses(
+        world.any.rollouts.start(ann, { env: 'prod', documents: [billing], plan: gray }),
+      );
+      await save('version: 1\nhosts: [newer\n');
+      await world.any.rollouts.abort(ann, first);
+      // The edit unblocks the content, so the job must not run before the second rollout starts.
+      const frozen = world.any.center.app.get(FrozenDrafts);
+      const paused = vi.spyOn(frozen, 'restore').mockResolvedValue();
+      await save('version: 3\n');
+      const second = await world.whileTimePasses(
+        world.any.rollouts.start(ann, { env: 'prod', documents: [billing], plan: gray }),
+      );
+      paused.mockRestore();
+      await save('version: 1\nother: true\n', limits);
+      await world.conclave.advance('1s');
+      expect((await frozenOf(first))[0]?.problem).toContain(`rollout ${second.id} holds newer changes`);
+      await world.whileTimePasses(world.any.rollouts[end](ann, second));
+      await world.conclave.advance('1s');
+      expect((await draftOf())?.content).toBe('version: 3\nfirst: true\n');
+    },
+  );
 
   it('keeps blocked content beyond the retention of results', async () => {
     const rollout = await abortWithInvalidDraft(0);

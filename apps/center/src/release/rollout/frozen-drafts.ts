@@ -1,6 +1,13 @@
 import { type FrozenDraft } from '@conclave/center-api';
-import { compare, type Entry, op } from '@conclave/client';
-import { currentKey, decodeDraft, draftKey, encodeDraft, type NamespaceId } from '@conclave/config-model';
+import { compare, type Comparison, type Entry, op } from '@conclave/client';
+import {
+  currentKey,
+  decodeDraft,
+  draftKey,
+  encodeDraft,
+  formatRef,
+  type NamespaceId,
+} from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { LRUCache } from 'lru-cache';
 import { DocumentSecrets } from '../../pipeline/keys/document-secrets.js';
@@ -13,6 +20,7 @@ import { StoreWriter } from '../../platform/store/store-writer.js';
 import { Tombstones } from '../../platform/store/tombstones.js';
 import { type Restoration, restoredDraft } from './restored-draft.js';
 import { frozenPrefix, namespacesOf, type RolloutRow } from './rollout-row.js';
+import { RolloutRows } from './rollout-rows.js';
 
 const outlook = 'the aborted changes then return to the draft';
 
@@ -35,6 +43,7 @@ interface ReadRow {
  * The drafts that rollouts have taken.
  *
  * Invariant: an aborted rollout's content is in its frozen row or in the draft, because one commit moves it.
+ * Invariant: the frozen rows of a namespace return newest first, because the draft takes precedence in each merge.
  */
 @Injectable()
 export class FrozenDrafts {
@@ -46,6 +55,7 @@ export class FrozenDrafts {
     private readonly writer: StoreWriter,
     private readonly tombstones: Tombstones,
     private readonly secrets: DocumentSecrets,
+    private readonly rollouts: RolloutRows,
   ) {}
 
   /** The content of a rollout; undefined after it has been released or restored. */
@@ -69,7 +79,7 @@ export class FrozenDrafts {
   async ids(env: string): Promise<readonly string[]> {
     const prefix = frozenPrefixOf(env);
     const { entries } = await this.client.kv.range(prefix, { prefix: true, keysOnly: true });
-    return entries.map(({ key }) => key.slice(prefix.length, key.lastIndexOf('/')));
+    return entries.map(({ key }) => idOf(prefix, key));
   }
 
   /** What an aborted rollout has not returned yet, by the index of the document. */
@@ -78,10 +88,12 @@ export class FrozenDrafts {
     for (const { at, id, entry, namespace } of await this.pending(row)) {
       if (namespace === 'purged') continue;
       const { format, content } = decodeDraft(entry.text);
-      const restoration =
+      const problem =
         namespace === 'deleted'
-          ? { problem: 'its namespace is deleted; restore it' }
-          : await this.restoration(row, id, await this.read(id, entry.key));
+          ? 'its namespace is deleted; restore it'
+          : (await this.turn(id, entry)).problem;
+      const restoration =
+        problem === undefined ? await this.restoration(row, id, await this.read(id, entry.key)) : { problem };
       const isBlocked = restoration !== undefined && 'problem' in restoration;
       shown.set(at, {
         format,
@@ -96,21 +108,39 @@ export class FrozenDrafts {
   async restore(row: RolloutRow): Promise<void> {
     for (const { id, entry, namespace } of await this.pending(row)) {
       if (namespace === 'purged') await this.writer.write(op.delete(entry.key));
-      if (namespace === 'present')
-        await this.writer.retry('the draft', () => this.moveBack(row, id, entry.key));
+      if (namespace === 'present') await this.writer.retry('the draft', () => this.moveBack(row, id, entry));
     }
   }
 
-  private async moveBack(row: RolloutRow, id: NamespaceId, frozenKey: string): Promise<unknown> {
+  private async moveBack(row: RolloutRow, id: NamespaceId, frozen: Entry): Promise<unknown> {
     await checkNotDeleted(this.client, [id]);
-    const rows = await this.read(id, frozenKey);
+    const { problem, noNewRollout } = await this.turn(id, frozen);
+    if (problem !== undefined) return true;
+    const rows = await this.read(id, frozen.key);
     const restoration = await this.restoration(row, id, rows);
     if (restoration === undefined || 'problem' in restoration) return true;
     const unchanged = rows.map(({ key, revision }) => compare.modRevision(key).equals(revision));
     return this.writer.commit(
-      [...unchanged, ...notDeleted(id)],
-      [op.delete(frozenKey), op.put(draftKey(id), encodeDraft(restoration.draft))],
+      [...unchanged, noNewRollout, ...notDeleted(id)],
+      [op.delete(frozen.key), op.put(draftKey(id), encodeDraft(restoration.draft))],
     );
+  }
+
+  /** Has a problem while a later rollout holds content of the same namespace. */
+  private async turn(
+    id: NamespaceId,
+    frozen: Entry,
+  ): Promise<{ problem?: string; noNewRollout: Comparison }> {
+    const prefix = frozenPrefixOf(id.env);
+    const { entries, revision } = await this.client.kv.range(prefix, { prefix: true, keysOnly: true });
+    const noNewRollout = compare.createRevision(prefix, { prefix: true }).lessThan(revision + 1n);
+    for (const { key } of entries.filter((each) => each.createRevision > frozen.createRevision)) {
+      const later = (await this.rollouts.get({ env: id.env, id: idOf(prefix, key) }))?.row;
+      const held = later?.documents[Number(key.slice(key.lastIndexOf('/') + 1))];
+      if (later !== undefined && held !== undefined && formatRef(held) === formatRef(id))
+        return { problem: `rollout ${later.id} holds newer changes; let it end first`, noNewRollout };
+    }
+    return { noNewRollout };
   }
 
   /** The frozen row, the draft and the current release. */
@@ -169,4 +199,8 @@ export class FrozenDrafts {
     const { entries } = await this.client.kv.range(prefix, { prefix: true });
     return row.documents.map((_, at) => entries.find(({ key }) => key === prefix + at));
   }
+}
+
+function idOf(prefix: string, frozenKey: string): string {
+  return frozenKey.slice(prefix.length, frozenKey.lastIndexOf('/'));
 }
