@@ -55,6 +55,9 @@ export class FaultyWorld {
     // The world reuses these sessions, so they must be part of every saved state.
     for (const user of ['root', 'alpha']) await world.login(user);
     if (hasIndex) await world.center.index.queries();
+    // After a failure, the index loads modules and opens its database again.
+    const index = world.center.index as unknown as Record<string, (...args: unknown[]) => Promise<unknown>>;
+    for (const method of ['openAt', 'fail']) index[method] = tracking(pending, index[method].bind(index));
     const sender = world.center.app.get(WebhookSender);
     sender.send = tracking(pending, sender.send.bind(sender));
     const keyring = world.center.app.get(MasterKeyring);
