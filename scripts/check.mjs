@@ -46,8 +46,7 @@ const tests = [
 
 function run([name, ...args]) {
   const started = Date.now();
-  const env = { ...process.env, CONCLAVE_CHECK: '1' };
-  const child = spawn(node, args, { stdio: ['ignore', 'pipe', 'pipe'], env });
+  const child = spawn(node, args, { stdio: ['ignore', 'pipe', 'pipe'] });
   const printed = [];
   child.stdout.on('data', (chunk) => printed.push(chunk));
   child.stderr.on('data', (chunk) => printed.push(chunk));

@@ -55,6 +55,9 @@ function runVitest(selection, environment = {}, workers = 2) {
   summary.addRun(report, status);
 }
 
+/** Node 20 parses these certificates at every start, which doubles its start time. Only full runs and the upgrade tier use a registry. */
+const offline = isFull ? {} : { NODE_EXTRA_CA_CERTS: undefined };
+
 /** @type {NodeJS.ProcessEnv | undefined} */
 let packedEnvironment;
 
@@ -72,19 +75,19 @@ function runSystemTier() {
   const missing = missingPackages();
   for (const name of missing) summary.addMissingPackage(name);
   // These specs mostly wait for other processes, so three workers fit on two cores.
-  runVitest(['--project=system'], packed(), 3);
+  runVitest(['--project=system'], { ...packed(), ...offline }, 3);
   if (missing.includes(systemTools.nginx)) return;
   const proxied = isFull ? ['test/e2e/sdk', 'test/e2e/client'] : ['test/e2e/sdk/failures/loss.spec.ts'];
-  runVitest(proxied, { CONCLAVE_THROUGH: 'nginx' });
+  runVitest(proxied, { ...packed(), ...offline, CONCLAVE_THROUGH: 'nginx' });
 }
 
 /** @type {Record<Tier, () => void>} */
 const runners = {
-  quick: () => runVitest(['--project=quick'], { PATH: linkBaseTools(join(folder, 'bin')) }),
+  quick: () => runVitest(['--project=quick'], { ...offline, PATH: linkBaseTools(join(folder, 'bin')) }),
   system: runSystemTier,
-  faults: () => runVitest(['--project=faults'], packed()),
-  mutants: () => runVitest(['--project=mutants']),
-  upgrade: () => runVitest(['--project=upgrade'], packed()),
+  faults: () => runVitest(['--project=faults'], { ...packed(), ...offline }),
+  mutants: () => runVitest(['--project=mutants'], offline),
+  upgrade: () => runVitest(['--project=upgrade'], packed(), 3),
 };
 
 try {

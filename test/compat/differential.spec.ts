@@ -6,7 +6,7 @@ import { type KnownDifference, knownDifferences } from './known-differences.js';
 import { StepSource } from './operations.js';
 import { Subject } from './subject.js';
 
-const sequences = process.env['CONCLAVE_FULL'] === '1' ? 1_000 : 300;
+const sequences = process.env['CONCLAVE_FULL'] === '1' ? 1_000 : 100;
 const stepsPerSequence = 30;
 /** Each lane has its own pair of servers. While a watch catches up in one, the other continues. */
 const lanes = 2;

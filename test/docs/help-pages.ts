@@ -1,10 +1,9 @@
 import { execFileSync } from 'node:child_process';
-import { join } from 'node:path';
-import { repositoryRoot } from '../members/member-process.js';
+import { conclaveProgram } from '../members/member-process.js';
 
 /** The environment is empty, because variables such as CONCLAVE_ENV change the printed defaults. */
 function helpOf(command: readonly string[]): string {
-  const args = [join(repositoryRoot, 'bin/conclave'), ...command, '--help'];
+  const args = [conclaveProgram, ...command, '--help'];
   return execFileSync(process.execPath, args, { encoding: 'utf8', env: {} }).trimEnd();
 }
 

@@ -1,6 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { createRequire } from 'node:module';
-import { type AxeResults } from 'axe-core';
+import axe, { type AxeResults } from 'axe-core';
 import { type Browser, chromium, type LaunchOptions, type Page } from 'playwright-core';
 
 /** The path of a browser on this machine. Undefined when there is none; tests that need one are skipped. */
@@ -29,7 +28,6 @@ export function openBrowser(options: LaunchOptions = {}): Promise<Browser> {
  */
 export async function openPage(browser: Browser, author: string, complaints: string[]): Promise<Page> {
   const context = await browser.newContext({ viewport: { width: 1_440, height: 860 }, locale: 'en' });
-  await context.addInitScript({ path: createRequire(import.meta.url).resolve('axe-core') });
   if (author !== '')
     await context.addInitScript(`localStorage.setItem('conclave.author', ${JSON.stringify(author)})`);
   const page = await context.newPage();
@@ -44,8 +42,12 @@ export async function openPage(browser: Browser, author: string, complaints: str
 
 /** Serious accessibility problems that axe finds on the page. */
 export async function obstacles(page: Page): Promise<readonly string[]> {
+  // Loading axe costs more than loading most pages, so it is not part of every navigation.
+  if (!(await page.evaluate(() => 'axe' in globalThis))) await page.evaluate(axe.source);
   const { violations } = await page.evaluate(() =>
-    (globalThis as unknown as { axe: { run(): Promise<AxeResults> } }).axe.run(),
+    (globalThis as unknown as { axe: { run(options: object): Promise<AxeResults> } }).axe.run({
+      resultTypes: ['violations'],
+    }),
   );
   const serious = violations.filter(({ impact }) => impact === 'serious' || impact === 'critical');
   return serious.map(({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html).join(' ')}`);

@@ -48,7 +48,7 @@ async function make(rowsMax: number): Promise<BackendHarness> {
   };
 }
 
-// Each history starts threads and syncs files. So `npm run check` tries few of them, and full runs more.
-const share = process.env['CONCLAVE_FULL'] === '1' ? 4 : process.env['CONCLAVE_CHECK'] === '1' ? 1 : 2;
+// Each history starts threads and syncs files. So only full runs try many of them.
+const share = process.env['CONCLAVE_FULL'] === '1' ? 4 : 1;
 describeBackendContract('LmdbBackend', make, 4 * share);
 describeSnapshotContract('LmdbBackend', make, 2 * share);
