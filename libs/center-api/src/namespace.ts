@@ -46,7 +46,7 @@ export interface EffectiveChange {
   readonly changes: readonly LeafChange[];
   /** Set when the namespace has or had bases. Otherwise these are the changes of its own document. */
   readonly inherits?: true;
-  /** Set when changes are left out: they come from a base that you cannot view, or there are too many. */
+  /** Set when you cannot view a base, an earlier release is no longer retained, or there are too many changes. */
   readonly isPartial?: true;
 }
 

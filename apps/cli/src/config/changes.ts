@@ -64,7 +64,9 @@ export function effectiveLines(
       ...changeLines(changes.slice(0, changesMax), changesMax),
       ...(changes.length > changesMax ? [`  … ${counted(changes.length - changesMax, 'more change')}`] : []),
       ...(isPartial === true
-        ? ['  … other changes come from a base that you cannot view, or exceed the limit']
+        ? [
+            '  … incomplete: you cannot view a base, an earlier release is no longer retained, or the limit is exceeded',
+          ]
         : []),
     ]);
 }

@@ -8,7 +8,7 @@ export const changesEn = {
   secretChange_reencrypted: 'secret encrypted with a new key; same value',
   effectiveOf: 'Effective values of {{name}}, after inheritance',
   effectivePartial:
-    'Other changes are not shown: they come from a base that you cannot view, or exceed the limit.',
+    'These changes are incomplete: you cannot view a base, an earlier release is no longer retained, or they exceed the limit.',
   abortedMark: 'Aborted rollout',
   abortedDraft:
     'An aborted rollout returned changes to this draft: {{paths}}. Releases leave them out until you set them again, include them, or start another rollout.',
@@ -32,7 +32,7 @@ export const changesZh: Readonly<Record<keyof typeof changesEn, string>> = {
   secretChange_decrypted: '加密值已替换为明文，所有查看者都能读取',
   secretChange_reencrypted: '已用新密钥重新加密，值不变',
   effectiveOf: '{{name}} 继承后的生效值',
-  effectivePartial: '还有变更未显示：它们来自你无权查看的基础命名空间，或超出了数量上限。',
+  effectivePartial: '变更不完整：你无权查看某个基础命名空间、较早的发布已不再保留，或超出了数量上限。',
   abortedMark: '灰度已中止',
   abortedDraft:
     '已中止的灰度发布将以下变更退回了草稿：{{paths}}。在你重新设置、选择包含或再次灰度之前，发布不会带上它们。',

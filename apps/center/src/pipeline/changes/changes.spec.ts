@@ -1,3 +1,4 @@
+import { releaseKey } from '@conclave/config-model';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { billing, pay, root, SecretWorld, shared } from '../../testing/secret-world.js';
 import { userWith } from '../../testing/test-center.js';
@@ -85,6 +86,15 @@ describe('the effective change', () => {
     expect((await world.center.history.release(root, shared, 2n)).effective).toEqual(effective);
     const [unlinked] = (await world.center.history.release(root, pay, 2n)).effective!;
     expect(unlinked?.changes).toContainEqual({ path: 'level', before: 'debug' });
+  });
+
+  it('is marked in the history when the base of that time is no longer retained', async () => {
+    await released(billing, 'other: 1\n');
+    await world.release(shared);
+    const shown = async () => (await world.center.history.release(root, billing, 2n)).effective?.[0];
+    expect(await shown()).not.toHaveProperty('isPartial');
+    await world.client.kv.delete(releaseKey(shared, 1n));
+    expect(await shown()).toMatchObject({ isPartial: true });
   });
 
   it('says when it leaves out the values of a base that the user cannot view', async () => {

@@ -136,8 +136,9 @@ export class Changes {
         continue;
       }
       if ((await after(id))?.isVisible !== true) continue;
-      const { leaves, inherits } = await effectiveDifference(id, before, after);
-      const { changes, isPartial } = await visibleChanges(masking, id, leaves, room);
+      const { leaves, inherits, hasGap } = await effectiveDifference(id, before, after);
+      const { changes, isPartial: isCut } = await visibleChanges(masking, id, leaves, room);
+      const isPartial = isCut || hasGap;
       room -= changes.length;
       if (changes.length > 0 || isPartial)
         shown.push({

@@ -19,6 +19,8 @@ export type Version = DocumentText & Pick<DocumentHead, 'extends'>;
 export interface Layer extends Version {
   readonly id: NamespaceId;
   readonly isVisible: boolean;
+  /** Set when the release is no longer retained, so that its content is unknown. */
+  readonly isGone?: true;
 }
 
 /** An environment at one moment. Resolves to undefined for a namespace without a release. */
@@ -39,12 +41,15 @@ export interface EffectiveLeaf extends ValueChange {
 export interface EffectiveDifference {
   readonly leaves: readonly EffectiveLeaf[];
   readonly inherits: boolean;
+  /** True when a release that decides the values is no longer retained. */
+  readonly hasGap: boolean;
 }
 
 interface Merged {
   readonly values: ReadonlyMap<string, ConfigValue>;
   readonly originOf: (path: string) => Origin | undefined;
   readonly inherits: boolean;
+  readonly hasGap: boolean;
 }
 
 /** The leaves whose value differs after inheritance. They are neither masked nor filtered. */
@@ -61,17 +66,20 @@ export async function effectiveDifference(
       to: leaf.after === undefined ? undefined : to.originOf(change.path),
     })),
   );
-  return { leaves, inherits: from.inherits || to.inherits };
+  return { leaves, inherits: from.inherits || to.inherits, hasGap: from.hasGap || to.hasGap };
 }
 
 /** Merges as an instance does: one level deep, and without bases that have no release. */
 async function merged(ref: NamespaceRef, layers: Layers): Promise<Merged> {
   const own = await layers(ref);
-  const bases = (await Promise.all(own?.extends.map(layers) ?? [])).filter((base) => base !== undefined);
+  const released = (await Promise.all(own?.extends.map(layers) ?? [])).filter((base) => base !== undefined);
+  const bases = released.filter(({ isGone }) => isGone !== true);
+  const hasGap = own?.isGone === true || bases.length < released.length;
   const alone: Merged = {
     values: (own && valuesOf(own)) ?? new Map(),
     originOf: (path) => own && { layer: own, path },
     inherits: (own?.extends.length ?? 0) > 0,
+    hasGap,
   };
   if (own === undefined || bases.length === 0) return alone;
   try {
@@ -82,7 +90,7 @@ async function merged(ref: NamespaceRef, layers: Layers): Promise<Merged> {
       layer: origins.get(path) ?? own,
       path: written?.get(path) ?? path,
     });
-    return { values, originOf, inherits: true };
+    return { values, originOf, inherits: true, hasGap };
   } catch (error) {
     // The release pipeline reports formats that do not match.
     if (error instanceof ConfigModelError) return alone;

@@ -52,6 +52,8 @@ export class ReleasedLayers {
     const row = decodeCurrent(entry.text);
     if (revision !== undefined && entry.modRevision > revision) {
       const release = await this.releaseAt(id, revision, row.release);
+      if (release === undefined && entry.createRevision <= revision)
+        return { id, format: row.format, content: '', extends: [], isVisible: false, isGone: true };
       // Only the current release of a public namespace is public.
       return release && { ...release, id, isVisible: this.caller.may('viewer', id) };
     }
