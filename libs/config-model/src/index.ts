@@ -208,7 +208,7 @@ export {
   sealedTextsIn,
   secretsOf,
 } from './secrets/secret-values.js';
-export { exposedValues, valuesToEncrypt } from './secrets/exposed-values.js';
+export { exposedValues, valuesOverSecrets, valuesToEncrypt } from './secrets/exposed-values.js';
 export {
   type DeclaredKey,
   declaredLimits,

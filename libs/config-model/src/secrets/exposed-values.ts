@@ -65,6 +65,23 @@ export function valuesToEncrypt(
   return new Map([...drafted, ...added.map(({ path, text }) => [path, text] as const)]);
 }
 
+/**
+ * The values that `next` adds where another document has a secret, such as a base or a running rollout.
+ * Cleartext that `before` has there was requested earlier, or predates the secret.
+ */
+export function valuesOverSecrets(
+  next: DocumentText,
+  before: DocumentText,
+  others: readonly DocumentText[],
+): ReadonlyMap<string, string> {
+  const added = others.flatMap((other) => {
+    const secrets = secretsOf(other);
+    const plain = new Set([...exposedValues(before, secrets).keys()].map(plainPath));
+    return [...exposedValues(next, secrets)].filter(([path]) => !plain.has(plainPath(path)));
+  });
+  return new Map(added);
+}
+
 /** The path of a leaf, and those of the maps and lists that contain it. */
 function placesOf({ path }: Leaf, isNested: boolean): readonly string[] {
   if (!isNested) return [plainPath(path)];

@@ -56,7 +56,10 @@ import { effectiveDraft } from './effective-draft.js';
 import { encryptReplacedSecrets, withEncryptedPaths } from './replaced-secrets.js';
 import { formatOf, problemOf, publicState, shownCurrent, shownDraft } from './shown-namespace.js';
 
-export type TextChange = (before: DocumentText, stored: StoredNamespace) => string | Promise<string>;
+export type TextChange = (
+  before: DocumentText & Pick<DraftRow, 'extends'>,
+  stored: StoredNamespace,
+) => string | Promise<string>;
 
 interface NextDraft {
   /** The release that the author saw in force; default: the current one. */
@@ -168,6 +171,7 @@ export class DraftService {
       stored,
       before,
       next,
+      bases: below,
       cleartext,
     });
     const basedOn = save.basedOn === undefined ? {} : { basedOn: BigInt(save.basedOn) };
@@ -192,7 +196,13 @@ export class DraftService {
     let encrypted: readonly string[] = [];
     const change: TextChange = async (before, stored) => {
       const next = { format: before.format, content: editDocument(before.format, before.content, edits) };
-      const text = await encryptReplacedSecrets(this.secrets, { ...request, stored, before, next });
+      const text = await encryptReplacedSecrets(this.secrets, {
+        ...request,
+        stored,
+        before,
+        next,
+        bases: before.extends,
+      });
       encrypted = text.encrypted;
       return text.content;
     };

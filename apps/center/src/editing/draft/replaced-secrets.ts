@@ -5,7 +5,9 @@ import {
   plainPath,
   secretsOf,
   valuesOf,
+  valuesOverSecrets,
   valuesToEncrypt,
+  type NamespaceRef,
 } from '@conclave/config-model';
 import { currentText, type DocumentSecrets } from '../../pipeline/keys/document-secrets.js';
 import { type StoredNamespace } from '../../platform/namespace/stored-namespace.js';
@@ -15,6 +17,8 @@ export interface DraftChange {
   /** The draft, or the current release if there is no draft. */
   readonly before: DocumentText;
   readonly next: DocumentText;
+  /** The bases of `next`. */
+  readonly bases: readonly NamespaceRef[];
   /** The paths that an edit sets. */
   readonly setPaths?: readonly string[];
   readonly cleartext: boolean | undefined;
@@ -37,11 +41,15 @@ export async function encryptReplacedSecrets(
   const { stored, before, setPaths, cleartext } = change;
   const current = currentText(stored);
   const secrets = [...secretsOf(before), ...secretsOf(current)];
-  if (secrets.length === 0) return { content: change.next.content, encrypted: [] };
+  const others = await documents.nearbyWithSecrets(stored.id, change.bases);
+  if (secrets.length + others.length === 0) return { content: change.next.content, encrypted: [] };
   const next = { ...change.next, content: await withRespelledSecrets(documents, change, secrets) };
   if (cleartext === true) return { content: next.content, encrypted: [] };
   if (valuesOf(next) === undefined) checkInvalidText(change, secrets);
-  const values = valuesToEncrypt(next, before, current, setPaths);
+  const values = new Map([
+    ...valuesOverSecrets(next, before, others),
+    ...valuesToEncrypt(next, before, current, setPaths),
+  ]);
   if (values.size === 0) return { content: next.content, encrypted: [] };
   const cipher = await documents.forEncrypting(stored.id);
   return { content: cipher.write(next, values, secrets), encrypted: [...values.keys()] };

@@ -11,10 +11,10 @@ import {
   refText,
   type ReleaseRow,
   secretsOf,
+  exposedValues,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { currentText } from '../../pipeline/keys/document-secrets.js';
-import { cleartextAt } from '../../pipeline/keys/namespace-cipher.js';
 import { readInForce } from '../../pipeline/publishing/in-force.js';
 import { type Principal } from '../../platform/access/principal.js';
 import { audited } from '../../platform/audit-log/audit-entry.js';
@@ -74,7 +74,8 @@ export class CleartextPurgeService {
     for await (const { key, text, lease } of entriesUnder(this.client, releasesPrefix(stored.id))) {
       if (secrets.length === 0) break;
       const row = decodeRelease(text);
-      const exposed = row.number === stored.current?.row.release ? [] : [...cleartextAt(row, secrets).keys()];
+      const exposed =
+        row.number === stored.current?.row.release ? [] : [...exposedValues(row, secrets).keys()];
       const cleaned = withoutPreviews(row, secrets);
       for (const path of exposed) paths.add(path);
       if (exposed.length > 0) {

@@ -16,10 +16,11 @@ import {
   refText,
   secretsOf,
   valueAt,
+  exposedValues,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { currentText, DocumentSecrets } from '../../pipeline/keys/document-secrets.js';
-import { cleartextAt, misplacedError } from '../../pipeline/keys/namespace-cipher.js';
+import { misplacedError } from '../../pipeline/keys/namespace-cipher.js';
 import { type Principal } from '../../platform/access/principal.js';
 import { readNamespace, readRelease } from '../../platform/namespace/stored-namespace.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
@@ -44,7 +45,7 @@ export class SecretService {
     const encrypt: TextChange = async (before, stored) => {
       const values = new Map(secrets.flatMap((secret) => cleartextOf(before, secret)));
       const current = currentText(stored);
-      wasReleasedInCleartext = current !== undefined && cleartextAt(current, secrets).size > 0;
+      wasReleasedInCleartext = current !== undefined && exposedValues(current, secrets).size > 0;
       const cipher = await this.documents.forEncrypting(id);
       return cipher.write(before, values, [...secretsOf(before), ...secretsOf(current)]);
     };

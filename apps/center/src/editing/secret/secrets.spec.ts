@@ -1,7 +1,8 @@
 import { compareReleases, type EditDraft, planPromotion } from '@conclave/center-api';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { CloneService } from '../lifecycle/clone.service.js';
-import { billing, pay, root, SecretWorld } from '../../testing/secret-world.js';
+import { RolloutService } from '../../release/rollout/rollout.service.js';
+import { billing, pay, root, SecretWorld, shared } from '../../testing/secret-world.js';
 import { userWith } from '../../testing/test-center.js';
 import { CleartextPurgeService } from './cleartext-purge.service.js';
 
@@ -107,6 +108,23 @@ describe('a plain value at an encrypted path', () => {
     await world.save(billing, `${await world.content(billing)}b: 2\n`);
     expect(await world.content(billing)).toContain('p: public');
     expect((await edit({ p: 'public' })).encrypted).toEqual(['p']);
+  });
+
+  it('is encrypted where it overrides the secret of a base, unless it was cleartext before', async () => {
+    await world.set(shared, 'p', 'one');
+    await world.release(shared);
+    await world.save(billing, 'a: 1\n', ['shop/shared']);
+    expect((await edit({ p: 'hunter2' })).encrypted).toEqual(['p']);
+    expect(await world.stored()).not.toContain('hunter2');
+    await edit({ p: 'public' }, true);
+    expect((await edit({ a: 2 })).encrypted).toBeUndefined();
+  });
+
+  it('is encrypted while only a running rollout has the secret', async () => {
+    await world.set(billing, 'p', 'one');
+    const plan = { steps: ['1'], manual: true };
+    await world.center.app.get(RolloutService).start(root, { env: 'prod', documents: [billing], plan });
+    expect((await edit({ p: 'hunter2' })).encrypted).toEqual(['p']);
   });
 
   it('is encrypted by a promotion', async () => {

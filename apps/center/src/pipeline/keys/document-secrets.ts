@@ -3,6 +3,11 @@ import {
   type Actor,
   dataKeyIdOf,
   dataKeyIdsIn,
+  decodeGray,
+  grayKey,
+  type NamespaceRef,
+  rolloutRulePrefix,
+  exposedValues,
   differenceOf,
   type DocumentText,
   type FoundSecret,
@@ -20,7 +25,7 @@ import { Protections } from '../protection/protections.js';
 import { KeyReaders } from './key-readers.js';
 import { isUnchanged, KeyStore, type StoredKeys } from './key-store.js';
 import { isSecretsDisabled } from './master-keyring.js';
-import { cleartextAt, misplacedError, NamespaceCipher, newSecrets } from './namespace-cipher.js';
+import { misplacedError, NamespaceCipher, newSecrets } from './namespace-cipher.js';
 
 /** What drafts, rollbacks, promotions and clones do with the secrets in their documents. */
 @Injectable()
@@ -53,6 +58,23 @@ export class DocumentSecrets {
     return [isUnchanged(keys)];
   }
 
+  /** The namespace's running rollout and the current releases of its bases, as far as they have secrets. */
+  async nearbyWithSecrets(id: NamespaceId, bases: readonly NamespaceRef[]): Promise<readonly DocumentText[]> {
+    const prefix = grayKey(id, rolloutRulePrefix);
+    const [gray, ...released] = await Promise.all([
+      this.client.kv.range(prefix, { prefix: true }),
+      ...bases.map((base) => readNamespace(this.client, { ...base, env: id.env }, { includesDeleted: true })),
+    ]);
+    const rollouts = gray.entries.map(({ key, text }) =>
+      decodeGray(text, rolloutRulePrefix + key.slice(prefix.length)),
+    );
+    return [...rollouts, ...released.map(currentText)].flatMap((document) =>
+      document?.content === undefined || dataKeyIdsIn(document.content).length === 0
+        ? []
+        : { format: document.format, content: document.content },
+    );
+  }
+
   /** Without the master key, it checks only that the keys are the namespace's own. */
   async checkPlaced(id: NamespaceId, stored: StoredKeys, secrets: readonly FoundSecret[]): Promise<void> {
     const foreign = secrets.find(({ text }) => !stored.keys.some((key) => key.id === dataKeyIdOf(text)));
@@ -78,7 +100,7 @@ export class DocumentSecrets {
   ): Promise<string> {
     const secrets = secretsOf(currentText(stored));
     const document = { format: former.format, content: await this.withNewestKey(stored, former) };
-    if (secrets.length === 0 || cleartextAt(document, secrets).size === 0) return document.content;
+    if (secrets.length === 0 || exposedValues(document, secrets).size === 0) return document.content;
     const cipher = await (use === 'review' ? this.forDecrypting(stored.id) : this.forEncrypting(stored.id));
     return cipher.protect(document, secrets);
   }

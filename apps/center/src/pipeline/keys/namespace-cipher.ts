@@ -75,21 +75,13 @@ export class NamespaceCipher {
 
   /** Encrypts the cleartext that a document has at the paths of these secrets. */
   protect(document: DocumentText, secrets: readonly FoundSecret[]): string {
-    return this.write(document, cleartextAt(document, secrets), secrets);
+    return this.write(document, exposedValues(document, secrets), secrets);
   }
 
   private encrypt(path: string, cleartext: string, existing: readonly FoundSecret[]): string {
     const same = existing.find((secret) => secret.path === path && this.decrypt(secret) === cleartext);
     return same?.text ?? encryptSealed(this.keys.at(-1)!, sealedPlace(this.id, path), Buffer.from(cleartext));
   }
-}
-
-/** The unencrypted values that a document has at the paths of these secrets, by path with list indexes. */
-export function cleartextAt(
-  document: DocumentText,
-  secrets: readonly Pick<FoundSecret, 'path' | 'list'>[],
-): ReadonlyMap<string, string> {
-  return exposedValues(document, secrets);
 }
 
 /** The secrets of a document that none of the earlier ones has at the same path. */
