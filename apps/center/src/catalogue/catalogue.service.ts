@@ -14,6 +14,7 @@ import { type NamespaceRef } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../platform/access/principal.js';
 import { canViewReleased } from '../platform/namespace/sharing.js';
+import { Readership } from '../platform/store/readership.js';
 import { Catalogue } from './catalogue.js';
 import { CatalogueWriter } from './catalogue-writer.js';
 
@@ -23,6 +24,7 @@ export class CatalogueService {
   constructor(
     private readonly catalogue: Catalogue,
     private readonly writer: CatalogueWriter,
+    private readonly readership: Readership,
   ) {}
 
   async envs(principal: Principal): Promise<readonly Env[]> {
@@ -85,7 +87,9 @@ export class CatalogueService {
     change: ChangeNamespace,
   ): Promise<NamespaceSummary> {
     principal.check('admin', [wholeApp(ref.app)]);
-    return this.writer.changeNamespace(ref, change, principal.actor);
+    const changed = await this.writer.changeNamespace(ref, change, principal.actor);
+    if (change.isPublic === true) await this.readership.widened(ref);
+    return changed;
   }
 }
 

@@ -129,6 +129,23 @@ describe('a link to a namespace that has become private', () => {
     },
   );
 
+  it.each<[string, () => Promise<unknown>]>([
+    ['approves it', () => world.center.app.get(SharingService).decide(root, shared, 'pay', 'approved')],
+    ['makes it public', () => world.center.catalogue.changeNamespace(root, shared, { isPublic: true })],
+  ])('gets the key of a released secret as soon as the owner %s', async (_, share) => {
+    await released(shared, 'level: info\n');
+    await released(pay, 'own: 1\n', ['shop/shared']);
+    await world.center.catalogue.changeNamespace(root, shared, { isPublic: false });
+    await world.center.app.get(SharingService).decide(root, shared, 'pay', 'rejected');
+    await world.set(shared, 'password', 'hunter2');
+    await world.release(shared);
+    expect((await world.dataKeys.list(root, shared)).readers).toEqual([]);
+    await share();
+    expect((await world.dataKeys.list(root, shared)).readers).toEqual(['pay']);
+    const instance = await world.instance('pay', 'main', { appKey: await world.keyOf('pay') });
+    expect(instance.value('password')).toBe('hunter2');
+  });
+
   it('blocks the first secret until the owner has decided on it', async () => {
     await released(shared, 'level: info\n');
     await released(pay, 'own: 1\n', ['shop/shared']);

@@ -6,9 +6,10 @@ import {
   formatRef,
   type InstanceRow,
   type NamespaceId,
+  type NamespaceRef,
   namespacePrefix,
 } from '@conclave/config-model';
-import { Injectable } from '@nestjs/common';
+import { Injectable, type OnModuleInit } from '@nestjs/common';
 import { dependentsOf } from '../../platform/namespace/dependents.js';
 import { readAccess } from '../../platform/namespace/sharing.js';
 import { readNamespace } from '../../platform/namespace/stored-namespace.js';
@@ -20,6 +21,7 @@ import { Tombstones } from '../../platform/store/tombstones.js';
 import { ReadSet } from '../publishing/read-set.js';
 import { chunksOf, KeyCopies } from './key-copies.js';
 import { KeyStore, type StoredKeys } from './key-store.js';
+import { isSecretsDisabled } from './master-keyring.js';
 
 /** Apps that use a namespace. */
 export interface Users {
@@ -37,7 +39,7 @@ const nobody: Users = { linked: [], direct: [] };
  * Invariant: an app is recorded as a reader before it gets a copy, so a former reader is always noticed.
  */
 @Injectable()
-export class KeyReaders {
+export class KeyReaders implements OnModuleInit {
   constructor(
     private readonly client: StoreClient,
     private readonly writer: StoreWriter,
@@ -47,6 +49,20 @@ export class KeyReaders {
     private readonly keys: KeyStore,
     private readonly copies: KeyCopies,
   ) {}
+
+  onModuleInit(): void {
+    this.readership.onWidened((ref) => this.reconcile(ref));
+  }
+
+  /** Without the master key, the next release through a center that has it distributes the keys. */
+  private async reconcile(ref: NamespaceRef): Promise<void> {
+    const current = ofKind(await this.rows.read('config'), 'current');
+    try {
+      for (const { key } of current) if (formatRef(key.id) === formatRef(ref)) await this.distribute(key.id);
+    } catch (error) {
+      if (!isSecretsDisabled(error)) throw error;
+    }
+  }
 
   /** Gives the data keys to all authorized users. @param future users that a release is about to add. */
   distribute(id: NamespaceId, future = nobody): Promise<StoredKeys> {

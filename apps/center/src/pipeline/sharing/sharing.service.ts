@@ -21,6 +21,7 @@ import {
 } from '../../platform/namespace/sharing.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { LiveRows, ofKind } from '../../platform/store/live-rows.js';
+import { Readership } from '../../platform/store/readership.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { Tombstones } from '../../platform/store/tombstones.js';
 import { ExtendsGrants } from './extends-grants.js';
@@ -40,6 +41,7 @@ export class SharingService {
     private readonly grants: ExtendsGrants,
     private readonly writer: StoreWriter,
     private readonly tombstones: Tombstones,
+    private readonly readership: Readership,
   ) {}
 
   /** The links of which the caller can view either end, and the unused approvals for the caller's apps. */
@@ -92,6 +94,7 @@ export class SharingService {
         link.dependents.map((id) => ({ id, extends: [base] })),
         principal.actor,
       );
+      await this.readership.widened(base);
     }
     return shownLink(principal, link, new Set(), decision);
   }

@@ -1,4 +1,4 @@
-import { formatRef, type NamespaceId } from '@conclave/config-model';
+import { formatRef, type NamespaceId, type NamespaceRef } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { LinkGraph } from '../namespace/link-graph.js';
 import { readAccess } from '../namespace/sharing.js';
@@ -7,16 +7,29 @@ import { LastResults } from './last-results.js';
 import { LiveRows, ofKind } from './live-rows.js';
 import { PublicNamespaces } from './public-namespaces.js';
 
+/** Gives the readers of a namespace what they need to read it. It must be idempotent. */
+export type Reconciler = (ref: NamespaceRef) => Promise<void>;
+
 /** Applies `readAccess` to the rows in memory. It does not authorize. */
 @Injectable()
 export class Readership {
   private readonly graphs = new LastResults<LinkGraph>();
+  private readonly reconcilers: Reconciler[] = [];
 
   constructor(
     private readonly client: StoreClient,
     private readonly rows: LiveRows,
     private readonly publics: PublicNamespaces,
   ) {}
+
+  onWidened(reconciler: Reconciler): void {
+    this.reconcilers.push(reconciler);
+  }
+
+  /** Call it after a write that lets more apps read the namespace. If it fails, repeating the request completes it. */
+  async widened(ref: NamespaceRef): Promise<void> {
+    for (const reconcile of this.reconcilers) await reconcile(ref);
+  }
 
   async graph(env: string): Promise<LinkGraph> {
     const rows = await this.rows.read('config');
