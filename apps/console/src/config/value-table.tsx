@@ -21,6 +21,7 @@ import { useViolationsAt } from '../preflight/use-preflight.js';
 import { useTexts } from '../texts/texts.js';
 import { ago } from '../texts/time.js';
 import { AddKey } from './add-key.js';
+import { DiscardButton } from './discard-button.js';
 import { NotSaved } from './not-saved.js';
 import { PasteValues } from './paste-values.js';
 import { type TableEdits, useTableEdits } from './table-edits.js';
@@ -249,30 +250,22 @@ function Saved({
   readonly name: NamespaceName;
 }) {
   const { say, language } = useTexts();
-  const discarding = useMutation({
-    mutationFn: (seen: string) => center().discardDraft(name, seen),
-    onSuccess: () => queries.invalidateQueries({ queryKey: ['config'] }),
-  });
   if (draft === null) return null;
   return (
-    <p className="small faint row" style={{ marginTop: 10 }} role="status">
-      {isSaving ? (
-        say('saving')
-      ) : (
-        <span>
-          {say('draftSaved', { name: draft.savedBy.name, time: ago(draft.savedAt, language) })}
-          {say('sentenceGap')}
-          {say('notLive')}
-        </span>
-      )}
-      <WriteButton
-        className="button quiet"
-        needs={{ role: 'editor', scope: name }}
-        onClick={() => discarding.mutate(draft.revision)}
-      >
-        {say('discard')}
-      </WriteButton>
-    </p>
+    <div className="row" style={{ marginTop: 10 }}>
+      <span className="small faint" role="status">
+        {isSaving ? (
+          say('saving')
+        ) : (
+          <span>
+            {say('draftSaved', { name: draft.savedBy.name, time: ago(draft.savedAt, language) })}
+            {say('sentenceGap')}
+            {say('notLive')}
+          </span>
+        )}
+      </span>{' '}
+      <DiscardButton name={name} draft={draft} />
+    </div>
   );
 }
 

@@ -127,6 +127,8 @@ export const en = {
     'Another user edited this draft, and the edits were merged. You both changed {{paths}}; your version was kept.',
   pasteHint: 'The draft is saved automatically.',
   discard: 'Discard draft',
+  discardTitle: 'Discard the draft of {{name}}?',
+  discardText: 'All editors share this draft. You cannot restore its changes.',
   // Release
   releaseTitle_one: 'Release {{count, number}} change',
   releaseTitle_other: 'Release {{count, number}} changes',

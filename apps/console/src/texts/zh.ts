@@ -118,6 +118,8 @@ export const zh: Texts = {
   draftMoved: '其他人也修改了这份草稿，双方的修改已合并；{{paths}} 双方都改过，保留了你的值。',
   pasteHint: '草稿会自动保存。',
   discard: '放弃草稿',
+  discardTitle: '放弃 {{name}} 的草稿？',
+  discardText: '此草稿由所有编辑者共用，其中的变更无法恢复。',
   releaseTitle_one: '发布 {{count, number}} 项修改',
   releaseTitle_other: '发布 {{count, number}} 项修改',
   releaseTo: '所选命名空间将同时发布到 {{env}} 环境。',

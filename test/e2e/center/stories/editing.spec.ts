@@ -20,8 +20,12 @@ describe.skipIf(browserPath === undefined)('editing in the console', () => {
     it('is discarded', async () => {
       await billing.edit({ 'retry.max': 4 });
       await ui.openAs('cart-editor', '/dev/cart/billing');
-      await ui.deleteWith(ui.button('Discard draft'), '/envs/dev/apps/cart/namespaces/billing/draft');
-      await ui.button('Discard draft').waitFor({ state: 'detached' });
+      await ui.button('Discard draft').click();
+      await ui.deleteWith(
+        ui.dialog.getByRole('button', { name: 'Discard draft' }),
+        '/envs/dev/apps/cart/namespaces/billing/draft',
+      );
+      await ui.button('Discard draft').first().waitFor({ state: 'detached' });
       expect((await billing.team.viewer.namespace(billing.name)).draft).toBeNull();
     });
 
