@@ -24,7 +24,7 @@ export function valuesOf({ format, content }: DocumentText): ReadonlyMap<string,
 /**
  * Updates the notes of a draft after it was saved. Every path that differs from the document in force has a
  * note. A path that this save did not change keeps its note. When the text cannot be parsed, all notes are
- * kept until it can be parsed again.
+ * kept until it can be parsed again. A key rotation keeps the notes of earlier edits.
  *
  * @param former the previous draft with its notes; undefined when there was none.
  */
@@ -40,6 +40,8 @@ export function notesAfter(
   const before = (former && valuesOf(former)) ?? base;
   return new Map(
     differenceOf(base, values).map(({ path }) => {
+      if (note.isRotation === true)
+        return [path, former?.changes.get(path) ?? former?.changes.get(wholeDocument) ?? note];
       const kept = isSame(before.get(path), values.get(path)) ? former?.changes.get(path) : undefined;
       return [path, kept ?? note];
     }),

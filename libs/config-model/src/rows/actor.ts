@@ -14,6 +14,8 @@ export interface ChangeNote {
   readonly by: Actor;
   /** Milliseconds since the Unix epoch. */
   readonly at: number;
+  /** Set when the change only encrypts the released secrets with a newer key. */
+  readonly isRotation?: true;
 }
 
 /** The notes by path. Plain text has one note, at the empty path. */
@@ -29,9 +31,9 @@ export function readNotes(row: RowReader, field: string): ChangeNotes {
   return new Map(
     Object.entries(row.object(field)).map(([path, note]) => {
       const place = `${field}.${path}`;
-      const { by, at } = isTree(note) ? note : {};
+      const { by, at, isRotation } = isTree(note) ? note : {};
       if (typeof at !== 'number' || by === undefined || !isTree(by)) throw row.wrong(place, 'a note');
-      return [path, { by: actorOf(row, `${place}.by`, by), at }];
+      return [path, { by: actorOf(row, `${place}.by`, by), at, ...(isRotation === true && { isRotation }) }];
     }),
   );
 }
@@ -40,7 +42,7 @@ export function readNotes(row: RowReader, field: string): ChangeNotes {
 export function notesField(notes: ChangeNotes | undefined): ConfigTree | undefined {
   if (notes === undefined || notes.size === 0) return undefined;
   const field: Record<string, ConfigValue> = {};
-  for (const [path, { by, at }] of notes) setMember(field, path, { by: { ...by }, at });
+  for (const [path, note] of notes) setMember(field, path, { ...note, by: { ...note.by } });
   return field;
 }
 

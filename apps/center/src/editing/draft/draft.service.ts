@@ -69,7 +69,10 @@ interface NextDraft {
   readonly extends: DraftRow['extends'];
   /** The paths that the user has named. */
   readonly chosenPaths?: ReadonlySet<string>;
+  readonly isRotation?: boolean | undefined;
 }
+
+type Intent = Pick<NextDraft, 'chosenPaths' | 'isRotation'>;
 
 /**
  * The drafts of all namespaces. In each environment a namespace has one draft, which becomes its next
@@ -206,7 +209,7 @@ export class DraftService {
       encrypted = text.encrypted;
       return text.content;
     };
-    const draft = await this.rewrite(principal, id, change, request.setPaths);
+    const draft = await this.rewrite(principal, id, change, { chosenPaths: new Set(request.setPaths) });
     return withEncryptedPaths(draft, encrypted);
   }
 
@@ -218,18 +221,17 @@ export class DraftService {
     principal: Principal,
     id: NamespaceId,
     change: TextChange,
-    chosenPaths: readonly string[] = [],
+    intent: Intent = {},
   ): Promise<DraftDocument> {
     principal.check('editor', [id]);
-    const attempt = (): Promise<DraftDocument | undefined> =>
-      this.applyEdits(id, change, new Set(chosenPaths), principal);
+    const attempt = (): Promise<DraftDocument | undefined> => this.applyEdits(id, change, intent, principal);
     return this.editQueue.run(draftKey(id), () => this.writer.retry(`the draft of ${refText(id)}`, attempt));
   }
 
   private async applyEdits(
     id: NamespaceId,
     change: TextChange,
-    chosenPaths: ReadonlySet<string>,
+    intent: Intent,
     principal: Principal,
   ): Promise<DraftDocument | undefined> {
     const stored = await this.writable(principal, id);
@@ -237,9 +239,10 @@ export class DraftService {
     const before = draft ?? inForceText(stored);
     const { format, extends: below } = before;
     const next = { format, extends: below, content: await editedContent(before, stored, change) };
-    const isConflicting = draft?.conflicts.some(({ path }) => !chosenPaths.has(path)) === true;
+    const isConflicting =
+      draft?.conflicts.some(({ path }) => intent.chosenPaths?.has(path) !== true) === true;
     const base = isConflicting ? { basedOn: stored.draft!.row.basedOn } : {};
-    return this.write(stored, { ...next, ...base, chosenPaths }, principal.actor);
+    return this.write(stored, { ...next, ...base, ...intent }, principal.actor);
   }
 
   /** @param seen the revision of the draft that the user has read. */
@@ -285,7 +288,12 @@ export class DraftService {
       extends: next.extends,
       content: next.content,
       basedOn: next.basedOn ?? current?.row.release ?? 0n,
-      changes: notesAfter(inForce, draft?.row, next, note),
+      changes: notesAfter(
+        inForce,
+        draft?.row,
+        next,
+        next.isRotation === true ? { ...note, isRotation: true } : note,
+      ),
       savedAt,
       savedBy: by,
       earlierEditors: editorsOf(draft?.row).filter((name) => name !== by.name),

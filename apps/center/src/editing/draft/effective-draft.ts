@@ -2,6 +2,10 @@ import { type ConclaveClient, type Revision } from '@conclave/client';
 import {
   type ChangeNotes,
   ConfigModelError,
+  type DocumentText,
+  type DraftRow,
+  editDocument,
+  type MergedDraft,
   type DocumentFormat,
   formatRef,
   type MergeConflict,
@@ -32,8 +36,13 @@ export async function effectiveDraft(
 ): Promise<EffectiveDraft | undefined> {
   if (draft === undefined) return undefined;
   const { row, revision } = draft;
-  const plain = { revision, ...row, conflicts: [] };
-  if (current === undefined || row.basedOn === current.row.release) return plain;
+  const unmerged = { revision, ...row, conflicts: [] };
+  if (current === undefined || row.basedOn === current.row.release) return unmerged;
+  // Without a merge, a rotated secret may differ from the current one in more than its key.
+  const plain = {
+    ...unmerged,
+    changes: new Map([...row.changes].map(([path, { by, at }]) => [path, { by, at }])),
+  };
   // A draft that began before the first release must not delete that release's values.
   const empty = { format: row.format, content: row.format === 'json' ? '{}' : '', extends: [] };
   const base = row.basedOn === 0n ? empty : await readRelease(client, id, row.basedOn);
@@ -44,11 +53,31 @@ export async function effectiveDraft(
   if (row.content === base.content) return { ...plain, ...theirs, extends: bases };
   if (row.format !== theirs.format) return plain;
   try {
-    return { ...plain, ...mergeDrafts(base, row, theirs), extends: bases };
+    return { ...unmerged, ...merged(base, row, theirs), extends: bases };
   } catch (error) {
     if (error instanceof ConfigModelError) return plain;
     throw error;
   }
+}
+
+/** A key rotation is no edit, so a newer release of the same path replaces it without a conflict. */
+function merged(
+  base: DocumentText,
+  draft: DraftRow,
+  current: DocumentText,
+): MergedDraft & Pick<DraftRow, 'changes'> {
+  const { format, changes } = draft;
+  const result = mergeDrafts(base, draft, current);
+  const rotated = new Map(
+    result.conflicts.flatMap(({ mine: { path, before } }) =>
+      changes.get(path)?.isRotation === true ? [[path, before] as const] : [],
+    ),
+  );
+  if (rotated.size === 0) return { ...result, changes };
+  return {
+    ...mergeDrafts(base, { format, content: editDocument(format, draft.content, rotated) }, current),
+    changes: new Map([...changes].filter(([path]) => !rotated.has(path))),
+  };
 }
 
 export function sameExtends(a: Pick<EffectiveDraft, 'extends'>, b: Pick<EffectiveDraft, 'extends'>): boolean {

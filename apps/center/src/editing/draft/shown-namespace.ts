@@ -13,7 +13,7 @@ import {
   formatRef,
   parseDocument,
 } from '@conclave/config-model';
-import { changedValues } from '../../platform/namespace/changed-values.js';
+import { draftedValues } from '../../platform/namespace/changed-values.js';
 import { settingChanges } from '../../platform/namespace/inheritance.js';
 import { type InForceDocument, type StoredNamespace } from '../../platform/namespace/stored-namespace.js';
 import { type EffectiveDraft } from './effective-draft.js';
@@ -47,7 +47,7 @@ export function shownDraft(
     basedOn: basedOn.toString(),
     savedAt,
     savedBy,
-    changes: problem === undefined ? changedValues(inForce, draft, draft.changes) : [],
+    changes: problem === undefined ? draftedValues(inForce, draft, draft.changes) : [],
     ...settingChanges(current?.row, draft),
     ...(problem === undefined ? {} : { problem }),
     ...(aborted === undefined ? {} : { aborted }),
@@ -70,7 +70,7 @@ export function shownCurrent(
     releasedAt: release?.createdAt ?? 0,
     releasedBy: release?.by ?? { kind: 'person', name: release?.author ?? '', verified: false },
     comment: release?.comment ?? '',
-    lastChanges: Object.fromEntries(notes),
+    lastChanges: Object.fromEntries([...notes].map(([path, { by, at }]) => [path, { by, at }])),
   };
 }
 

@@ -21,7 +21,7 @@ import { isSharedWith } from '../../platform/namespace/sharing.js';
 import { readNamespace } from '../../platform/namespace/stored-namespace.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
-import { DraftService } from '../draft/draft.service.js';
+import { DraftService, type TextChange } from '../draft/draft.service.js';
 import { problemOf } from '../draft/shown-namespace.js';
 import { keysNeededError, usageOf } from './key-usage.js';
 
@@ -151,10 +151,11 @@ export class DataKeyService {
     const stored = await readNamespace(this.client, id);
     let reencrypted = 0;
     if (secretsOf(stored.draft?.row).length + secretsOf(currentText(stored)).length > 0) {
-      await this.drafts.rewrite(principal, id, (before) => {
+      const change: TextChange = (before) => {
         reencrypted = secretsOf(before).length;
         return cipher.replace(before, (text, path) => cipher.decrypt({ path, text }));
-      });
+      };
+      await this.drafts.rewrite(principal, id, change, { isRotation: true });
     }
     return { id: (await this.keys.read(id)).keys.at(-1)!.id, reencrypted };
   }

@@ -8,16 +8,19 @@ import {
   type NamespaceId,
   namespacePrefix,
   refText,
+  secretsOf,
 } from '@conclave/config-model';
 import { readInForce } from '../../pipeline/publishing/in-force.js';
 import { frozenPrefixOf } from '../../platform/namespace/frozen-keys.js';
-import { readNamespace, releasesPrefix } from '../../platform/namespace/stored-namespace.js';
+import { currentVersion, readNamespace, releasesPrefix } from '../../platform/namespace/stored-namespace.js';
 import { type StoreClient } from '../../platform/runtime/runtime.js';
 import { entriesUnder } from './entries-under.js';
 
+const abortedHolder = 'a secret whose aborted change is in the draft';
 const remedies = {
   'a rollout or trial': 'finish or abort the rollout or trial first',
   'a release in progress': 'try again when that release has finished',
+  [abortedHolder]: 'set that secret again or discard the draft, then rotate again and release',
   'the current release': 'release the draft of the rotation first, or rotate again if that draft is gone',
   'the draft': 'release or discard the draft first',
 } as const;
@@ -40,10 +43,16 @@ export async function usageOf(
 ): Promise<KeyUsage> {
   const uses = (text = ''): boolean => dataKeyIdsIn(text).some((keyId) => keyIds.includes(keyId));
   const { revision, entries } = await client.kv.range(namespacePrefix(id), { prefix: true });
-  const { draft, current } = await readNamespace(client, id);
+  const stored = await readNamespace(client, id);
+  const { draft, current } = stored;
   const [inForce] = await readInForce(client, [id]);
   const holders = new Set<Holder>();
   if (uses(current?.content)) holders.add('the current release');
+  // A release leaves these paths out, so it keeps their old ciphertext.
+  const withheld = secretsOf(currentVersion(stored)).filter(({ path }) =>
+    draft?.row.aborted?.paths.includes(path),
+  );
+  if (withheld.some(({ text }) => uses(text))) holders.add(abortedHolder);
   if (uses(draft?.row.content)) holders.add('the draft');
   if (entries.some(({ key, text }) => key !== currentKey(id) && uses(text)))
     holders.add('a rollout or trial');

@@ -50,7 +50,7 @@ export class SecretService {
       return cipher.write(before, values, [...secretsOf(before), ...secretsOf(current)]);
     };
     const chosenPaths = secrets.flatMap(({ path, value }) => (value === undefined ? [] : [path]));
-    const draft = await this.drafts.rewrite(principal, id, encrypt, chosenPaths);
+    const draft = await this.drafts.rewrite(principal, id, encrypt, { chosenPaths: new Set(chosenPaths) });
     return { draft, wasReleasedInCleartext };
   }
 

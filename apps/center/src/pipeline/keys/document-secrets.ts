@@ -4,17 +4,15 @@ import {
   dataKeyIdOf,
   dataKeyIdsIn,
   decodeGray,
-  grayKey,
-  type NamespaceRef,
-  rolloutRulePrefix,
-  exposedValues,
-  differenceOf,
   type DocumentText,
+  exposedValues,
   type FoundSecret,
+  grayKey,
   type NamespaceId,
+  type NamespaceRef,
   refText,
+  rolloutRulePrefix,
   secretsOf,
-  valuesOf,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../../platform/access/principal.js';
@@ -125,34 +123,6 @@ export class DocumentSecrets {
       if (!isSecretsDisabled(error)) throw error;
       return former.content;
     }
-  }
-
-  /**
-   * The content of `edited`, with the ciphertext of `base` wherever a key rotation is their only difference and
-   * `other` has changed that path. A merge would otherwise take the rotation for a competing edit.
-   */
-  async withoutRotation(
-    id: NamespaceId,
-    base: DocumentText,
-    edited: DocumentText,
-    other: DocumentText,
-  ): Promise<string> {
-    // A list is merged as one value, so a change next to its secret competes too.
-    const changed = new Set(
-      differenceOf(valuesOf(base) ?? new Map(), valuesOf(other) ?? new Map()).map(({ path }) => path),
-    );
-    const replaced = secretsOf(base).filter(({ path }) => changed.has(path));
-    const pairs = newSecrets(edited, base).flatMap((secret) =>
-      replaced.filter(({ path }) => path === secret.path).map((before) => [before, secret] as const),
-    );
-    if (pairs.length === 0) return edited.content;
-    const cipher = await this.forDecrypting(id);
-    return pairs
-      .filter(
-        ([before, after]) =>
-          cipher.decrypt(before) !== undefined && cipher.decrypt(before) === cipher.decrypt(after),
-      )
-      .reduce((content, [before, after]) => content.replaceAll(after.text, before.text), edited.content);
   }
 
   /** Encrypts for the target the secrets that a document has from the source's current release. */

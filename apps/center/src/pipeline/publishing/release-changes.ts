@@ -10,7 +10,7 @@ import {
   type ReleaseDiff,
 } from '@conclave/config-model';
 import { packPaths } from '../../platform/audit-log/changed-paths.js';
-import { changedValues } from '../../platform/namespace/changed-values.js';
+import { draftedValues } from '../../platform/namespace/changed-values.js';
 import { readRelease } from '../../platform/namespace/stored-namespace.js';
 import { type InForce } from './in-force.js';
 import { type DocumentToRelease } from './release-request.js';
@@ -37,7 +37,7 @@ export async function changesOf(
   const paths = new Map<string, readonly string[]>();
   for (const [at, document] of documents.entries()) {
     const before = await textOf(client, document.id, inForce[at]?.current);
-    const changes = changedValues(before, document, document.changes);
+    const changes = draftedValues(before, document, document.changes);
     // An item's old value may be the cleartext of a secret, which must not outlast the purge of its release.
     const first = changes.slice(0, previewedChanges).map((change) => ({ ...change, items: undefined }));
     const fits = byteLength(JSON.stringify(first)) <= previewBytesMax;

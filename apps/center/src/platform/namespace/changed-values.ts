@@ -1,4 +1,4 @@
-import { type ChangedValue, shownChange } from '@conclave/center-api';
+import { type ChangedValue, type LeafChange, shownChange } from '@conclave/center-api';
 import {
   type ChangeNotes,
   type ConfigValue,
@@ -21,5 +21,19 @@ export function changedValues(
   return differenceOf(from, to).map((change) => {
     const note = notes.get(change.path);
     return { ...shownChange(change), ...(note === undefined ? {} : { by: note.by, at: note.at }) };
+  });
+}
+
+/** Like {@link changedValues} for a draft and the release that it is merged with. Its notes show key rotations. */
+export function draftedValues(
+  current: DocumentText | undefined,
+  draft: DocumentText,
+  notes: ChangeNotes = new Map(),
+): readonly ChangedValue[] {
+  const rotated = <Leaf extends LeafChange>(leaf: Leaf): Leaf =>
+    leaf.secretChange === 'changed' ? { ...leaf, secretChange: 'reencrypted' } : leaf;
+  return changedValues(current, draft, notes).map((change) => {
+    if (notes.get(change.path)?.isRotation !== true) return change;
+    return change.items === undefined ? rotated(change) : { ...change, items: change.items.map(rotated) };
   });
 }

@@ -14,7 +14,6 @@ import {
   type DraftRow,
   editorsOf,
   encodeDraft,
-  mergeDrafts,
   type NamespaceId,
   valuesOf,
   wholeDocument,
@@ -24,6 +23,7 @@ import { problemOf } from '../../editing/draft/shown-namespace.js';
 import { type DocumentSecrets } from '../../pipeline/keys/document-secrets.js';
 import { currentVersion, readNamespace, readRelease } from '../../platform/namespace/stored-namespace.js';
 import { type StoreClient } from '../../platform/runtime/runtime.js';
+import { mergeWithSecrets } from './secret-merge.js';
 
 /** The marks must fit into a request next to a draft of the largest size. More paths mark the whole document. */
 const marksBytesMax = 16 * 1024;
@@ -38,7 +38,7 @@ export interface RestoreContext {
 
 /**
  * Combines an aborted rollout's content with the draft that users have started meanwhile. Where they overlap, a
- * newer edit or release takes precedence, but a key rotation does not. If they cannot be merged, neither is dropped.
+ * newer edit or release takes precedence, but a key rotation or an encryption does not. If they cannot be merged, neither is dropped.
  *
  * @param rollout marks the returned changes with this ID.
  */
@@ -101,8 +101,7 @@ async function rebased(
   const [base, current] = await Promise.all([baseOf(client, id, frozen), readRelease(client, id, basedOn)]);
   if (base === undefined || current?.format !== frozen.format) return frozen;
   try {
-    const released = { ...current, content: await secrets.withoutRotation(id, base, current, frozen) };
-    const { content, conflicts } = mergeDrafts(base, released, frozen);
+    const { content, conflicts } = await mergeWithSecrets(secrets, id, { base, newer: current, frozen });
     const dropped = new Set(conflicts.map(({ path }) => path));
     const changes = new Map([...frozen.changes].filter(([path]) => !dropped.has(path)));
     const bases = sameExtends(current, base) ? frozen.extends : current.extends;
@@ -132,12 +131,14 @@ async function merged(
   const base = await baseOf(client, id, frozen);
   if (base === undefined || newer.format !== frozen.format) return undefined;
   try {
-    const edited = { ...newer, content: await secrets.withoutRotation(id, base, newer, frozen) };
+    const edits = [...newer.changes].filter(
+      ([path, note]) => note.isRotation !== true || !frozen.changes.has(path),
+    );
     return {
       ...newer,
-      content: mergeDrafts(base, edited, frozen).content,
+      content: (await mergeWithSecrets(secrets, id, { base, newer, frozen })).content,
       extends: sameExtends(newer, base) ? frozen.extends : newer.extends,
-      changes: new Map([...frozen.changes, ...newer.changes]),
+      changes: new Map([...frozen.changes, ...edits]),
       earlierEditors: [...new Set([...editorsOf(frozen), ...editorsOf(newer)])],
     };
   } catch (error) {

@@ -1,5 +1,8 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { billing, root, SecretWorld } from '../../testing/secret-world.js';
+import { FrozenDrafts } from './frozen-drafts.js';
+import { RolloutEndings } from './rollout-endings.js';
+import { RolloutRows } from './rollout-rows.js';
 import { RolloutService } from './rollout.service.js';
 
 it('applies the key override of a rollout to its promotion, and keeps the key of its frozen secret', async () => {
@@ -100,3 +103,61 @@ it('keeps an aborted change next to a secret in a list when a key rotation is re
   await rollouts.abort(root, rollout);
   expect(await world.content(billing)).toContain('new-host');
 });
+
+async function rollOutPassword(world: SecretWorld) {
+  await world.set(billing, 'password', 'old');
+  await world.set(billing, 'token', 'same');
+  await world.release(billing);
+  await world.set(billing, 'password', 'new');
+  const plan = { steps: ['1'], manual: true };
+  return world.center.app.get(RolloutService).start(root, { env: 'prod', documents: [billing], plan });
+}
+
+it('keeps a promoted secret although the draft has a key rotation of the old one', async () => {
+  const world = await SecretWorld.open();
+  onTestFinished(() => world.close());
+  const rollout = await rollOutPassword(world);
+  await world.dataKeys.rotate(root, billing);
+  await world.center.app.get(RolloutService).promote(root, rollout);
+  const { draft } = await world.center.drafts.read(root, billing);
+  expect(draft?.changes).toMatchObject([{ path: 'token', secretChange: 'reencrypted' }]);
+  await world.release(billing);
+  expect(await world.reveal(billing, 'password')).toBe('new');
+});
+
+it('names an aborted secret that keeps a rotation from being released', async () => {
+  const world = await SecretWorld.open();
+  onTestFinished(() => world.close());
+  const { app } = world.center;
+  const rollout = await rollOutPassword(world);
+  const stored = async () => (await app.get(RolloutRows).get(rollout))!;
+  await app.get(RolloutEndings).abort(await stored(), { code: 'unhealthy' }, root.actor);
+  await app.get(FrozenDrafts).restore((await stored()).row);
+  await world.dataKeys.rotate(root, billing);
+  const { draft } = await world.center.drafts.read(root, billing);
+  expect(draft?.changes.map(({ secretChange }) => secretChange)).toEqual(['changed', 'reencrypted']);
+  await expect(world.dataKeys.retire(root, billing)).rejects.toThrow(
+    'set that secret again or discard the draft',
+  );
+});
+
+it.each([
+  ['password', 'password: old\n', 'password: new\n'],
+  ['db.0.password', 'db:\n  - { host: a, password: old }\n', 'db:\n  - { host: b, password: new }\n'],
+])(
+  'returns the aborted value of %s encrypted, if the old one was encrypted meanwhile',
+  async (path, old, next) => {
+    const world = await SecretWorld.open();
+    onTestFinished(() => world.close());
+    const rollouts = world.center.app.get(RolloutService);
+    await world.save(billing, old);
+    await world.release(billing);
+    await world.save(billing, next);
+    const plan = { steps: ['1'], manual: true };
+    const rollout = await rollouts.start(root, { env: 'prod', documents: [billing], plan });
+    await world.set(billing, path);
+    await rollouts.abort(root, rollout);
+    expect(await world.reveal(billing, path, 'draft')).toBe('new');
+    expect(await world.content(billing)).not.toContain('host: a');
+  },
+);
