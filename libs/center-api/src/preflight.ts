@@ -50,5 +50,7 @@ export interface Preflight {
   readonly state: 'passed' | 'rejected' | 'partly-checked' | 'not-checked';
   /** True when the rejections stop this request, or would stop it if it were not a dry run. */
   readonly isBlocked: boolean;
+  /** Set when the environment enforces preflight. */
+  readonly isEnforced?: true;
   readonly groups: readonly PreflightGroup[];
 }

@@ -65,6 +65,8 @@ export type RolloutReasonCode =
   | 'empty'
   | 'not-applied'
   | 'lost'
+  /** A canary's report expired, and the same process came back. */
+  | 'returned'
   | 'unstable'
   | 'no-replacement'
   | 'too-large'

@@ -98,9 +98,10 @@ export class EnforcedMeansChecked extends Checker {
     );
   }
 
-  /** During an incident, an undo is exempt. */
+  /** During an incident, or when the store fails its check, an undo is exempt. */
   private isCalm(state: Published, env: string): boolean {
     return (
+      this.world.faultedAt < this.request.at &&
       this.world.fleet.alive(env).every((each) => each.isHealthy && this.canValidate(each, state)) &&
       !this.hasSilentInstances(env)
     );

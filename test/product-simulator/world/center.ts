@@ -99,6 +99,7 @@ export class Center {
     const { pendingFault: fault } = this.world;
     if (fault === undefined || !isWrite(path, request) || fault.writes-- > 0) return false;
     this.world.pendingFault = undefined;
+    this.world.faultedAt = this.world.time.now;
     this.world.disturb(`fault: ${fault.kind}`);
     if (fault.kind === 'kill') this.kill();
     return true;

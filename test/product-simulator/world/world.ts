@@ -42,6 +42,8 @@ export class World {
   /** A privileged client that has no faults. */
   root!: ConclaveClient;
   pendingFault: PendingFault | undefined;
+  /** When a center last lost a response. */
+  faultedAt = -Infinity;
   /** The end of the last fault, release or change of the fleet. It is in the future during a freeze. */
   disturbedUntil = 0;
   private centers: Center[] = [];

@@ -104,19 +104,17 @@ function groupLines({
   ];
 }
 
-/** Prints the result to standard error. Without flags it prints only rejections, so existing output stays the same. */
+/** Prints the result to standard error. Without flags it prints only rejections, and what enforcement has not checked. */
 export function reportPreflight(
   terminal: Pick<Terminal, 'tell'>,
   { preflight }: Pick<ReleaseOutcome, 'preflight'>,
   options: PreflightOptions | undefined,
 ): void {
-  if (
-    preflight === undefined ||
-    (options === undefined && preflight.state !== 'rejected' && !preflight.isBlocked)
-  )
-    return;
+  if (preflight === undefined) return;
+  const { state, isBlocked, isEnforced } = preflight;
+  const isNotable = isBlocked || state === 'rejected' || (isEnforced === true && state !== 'passed');
+  if (options === undefined && !isNotable) return;
   for (const line of preflightLines(preflight)) terminal.tell(line);
-  if (options === undefined && !preflight.isBlocked) {
+  if (options === undefined && !isBlocked && state === 'rejected')
     terminal.tell('warning: these instances keep their previous values; add --check to stop such a release');
-  }
 }

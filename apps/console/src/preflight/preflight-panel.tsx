@@ -44,7 +44,8 @@ export function PreflightPanel({
   const { data, error, isFetching, isEnabled, refetch } = query;
   const state = (error === null ? data?.preflight?.state : undefined) ?? 'not-checked';
   const groups = data?.preflight?.groups ?? [];
-  const note = error?.message ?? (hasInstances ? undefined : say('preflightNoInstances'));
+  const note =
+    error?.message ?? (hasInstances || groups.length > 0 ? undefined : say('preflightNoInstances'));
   return (
     <section className="panel preflight" aria-label={say('preflight')}>
       <div className="head row">

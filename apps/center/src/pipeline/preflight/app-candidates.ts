@@ -15,6 +15,13 @@ import { readRelease } from '../../platform/namespace/stored-namespace.js';
 import { type LiveRow } from '../../platform/store/live-rows.js';
 import { type Candidate } from '../publishing/candidate.js';
 
+export interface AskedApp {
+  readonly app: string;
+  readonly reports: readonly Report[];
+  /** The instances run gray releases of these, but must validate the current ones, which new instances get. */
+  readonly gray: readonly string[];
+}
+
 /**
  * The documents that one app's instances need for a check. Undefined when the app may read none of them. An
  * instance writes its own report, so a report selects documents but never grants access to one.
@@ -23,8 +30,7 @@ export async function candidatesFor(
   client: Pick<ConclaveClient, 'kv'>,
   candidate: Candidate,
   graph: LinkGraph,
-  app: string,
-  reports: readonly Report[],
+  { app, reports, gray }: AskedApp,
 ): Promise<readonly CandidateRow[] | undefined> {
   const { env, documents } = candidate.proposal;
   const namespaces = reports.flatMap(({ row }) => [...row.namespaces]);
@@ -40,11 +46,25 @@ export async function candidatesFor(
     rows.push({ ref: id, format, content, extends: below, isBase: false });
   }
   if (rows.length === 0) return undefined;
-  for (const base of bases) {
+  for (const name of new Set(gray)) {
+    const id = { ...parseRef(name), env };
+    if (
+      includesRef(
+        documents.map((each) => each.id),
+        id,
+      )
+    )
+      continue;
+    if ((await readAccess(candidate.reads, graph, id, app)) !== undefined)
+      rows.push(...(await currentRow(client, candidate, id)));
+  }
+  const needed = rows.flatMap((row) => (requested.has(formatRef(row.ref)) ? row.extends : []));
+  for (const base of distinctRefs([...bases, ...needed])) {
     const id = { ...base, env };
     if (rows.some(({ ref }) => formatRef(ref) === formatRef(id))) continue;
-    if (await isSharedWith(candidate.reads, id, app))
-      rows.push(...(await currentBase(client, candidate, id)));
+    if (!(await isSharedWith(candidate.reads, id, app))) continue;
+    for (const row of await currentRow(client, candidate, id))
+      rows.push({ ...row, extends: [], isBase: true });
   }
   return rows;
 }
@@ -75,14 +95,14 @@ export function pinReleases(
   return revisions;
 }
 
-async function currentBase(
+async function currentRow(
   client: Pick<ConclaveClient, 'kv'>,
   { reads }: Candidate,
   id: NamespaceId,
 ): Promise<readonly CandidateRow[]> {
   const entry = await reads.get(currentKey(id));
   if (entry === null) return [];
-  const { format, release, content: inline } = decodeCurrent(entry.text);
+  const { format, release, content: inline, extends: bases } = decodeCurrent(entry.text);
   const content = inline ?? (await readRelease(client, id, release))?.content;
-  return content === undefined ? [] : [{ ref: id, format, content, extends: [], isBase: true }];
+  return content === undefined ? [] : [{ ref: id, format, content, extends: bases, isBase: false }];
 }

@@ -81,9 +81,13 @@ export class GroupChecks {
     if (first.targets.length === 0) return 'unsupported';
     if (budget !== undefined && (budget.apps -= 1) < 0) return 'limit';
     const graph = await this.readership.graph(env);
-    const candidates = (await candidatesFor(this.client, candidate, graph, app, reports))?.map(
-      encodeCandidate,
-    );
+    const candidates = (
+      await candidatesFor(this.client, candidate, graph, {
+        app,
+        reports,
+        gray: groups.flatMap(({ gray }) => gray),
+      })
+    )?.map(encodeCandidate);
     if (candidates === undefined) return 'not-shared';
     if (budget !== undefined && (budget.bytes -= byteLength(candidates.join(''))) < 0) return 'limit';
     const revisions = pinReleases(

@@ -15,6 +15,8 @@ export interface InstanceGroup {
   readonly targets: readonly CheckTarget[];
   /** The instances to ask when the targets are silent. */
   readonly reserves: readonly CheckTarget[];
+  /** The namespaces whose gray releases it runs. Empty if one of its instances runs only current releases. */
+  readonly gray: readonly string[];
   /** The names of all its instances. */
   readonly members: readonly string[];
 }
@@ -39,7 +41,7 @@ export function instanceGroups(reports: readonly Report[]): readonly InstanceGro
     group.members.push(report);
   }
   return [...groups.values()].map(({ first: { id, row }, members }) => {
-    const ordered = responds(row) ? newestFirst(members) : [];
+    const ordered = responds(row) ? bestFirst(members).map(targetOf) : [];
     const rest = ordered.slice(targetsPerGroup);
     // Instances that start together often run on one machine, and fail together.
     const stride = Math.ceil(rest.length / reservesPerGroup);
@@ -49,6 +51,7 @@ export function instanceGroups(reports: readonly Report[]): readonly InstanceGro
       instances: members.length,
       targets: ordered.slice(0, targetsPerGroup),
       reserves: rest.filter((_, at) => at % stride === 0),
+      gray: responds(row) && members.every(isGray) ? [...new Set(members.flatMap(grayNames))] : [],
       members: members.map((member) => member.id.instance),
     };
   });
@@ -58,9 +61,22 @@ function responds({ capabilities = [] }: InstanceRow): boolean {
   return capabilities.includes(preflightCapability);
 }
 
-/** During a deployment, the oldest instances are the ones that stop. */
-function newestFirst(members: readonly Report[]): readonly CheckTarget[] {
-  return [...members]
-    .sort((a, b) => (b.row.startedAt ?? 0) - (a.row.startedAt ?? 0))
-    .map(({ id, row }) => ({ name: id.instance, instanceId: row.sharedId?.instanceId ?? id.instance }));
+function grayNames({ row }: Report): readonly string[] {
+  return [...row.namespaces]
+    .flatMap(([name, applied]) => [[name, applied] as const, ...(applied.extends ?? [])])
+    .flatMap(([name, { gray }]) => (gray === undefined ? [] : name));
+}
+
+function isGray(report: Report): boolean {
+  return grayNames(report).length > 0;
+}
+
+/** A canary validates with values that a new instance does not get. During a deployment, the oldest instances stop. */
+function bestFirst(members: readonly Report[]): readonly Report[] {
+  const newest = [...members].sort((a, b) => (b.row.startedAt ?? 0) - (a.row.startedAt ?? 0));
+  return [...newest.filter((each) => !isGray(each)), ...newest.filter(isGray)];
+}
+
+function targetOf({ id, row }: Report): CheckTarget {
+  return { name: id.instance, instanceId: row.sharedId?.instanceId ?? id.instance };
 }

@@ -38,7 +38,12 @@ export class PreflightCheck {
     if (groups === undefined) return;
     const open = obstacles(groups).filter((group) => !isAccepted(group, preflight));
     const isBlocked = open.length > 0 && (preflight.block === true || isRequired);
-    candidate.preflight = { state: stateOf(groups), isBlocked, groups };
+    candidate.preflight = {
+      state: stateOf(groups),
+      isBlocked,
+      ...(isRequired && { isEnforced: true }),
+      groups,
+    };
     preflight.onResult?.(candidate.preflight);
     if (isBlocked && preflight.isDryRun !== true) throw blockedError(open);
     this.accepted.set(
@@ -76,7 +81,7 @@ export class PreflightCheck {
     return [...conflicts.flat(), ...groups];
   }
 
-  /** Undefined during an incident, when an undo must not wait. Other teams cannot delay it. */
+  /** Undefined during an incident, when an undo must not wait. Another team's silence neither blocks nor exempts it. */
   private async ofUndo(
     candidate: Candidate,
     isRequired: boolean,
@@ -87,9 +92,8 @@ export class PreflightCheck {
     const readers = await this.instances.readers(env, ids);
     const states = await Promise.all(readers.map((reader) => this.instances.stateOf(reader)));
     if (states.some((state) => state !== 'up-to-date')) return undefined;
-    const own = readers.filter((reader) => ids.some(({ app }) => app === reader.id.app));
-    const groups = await this.checks.run(candidate, own, 'undo');
-    return groups.some(isSilent) ? undefined : groups;
+    const groups = await this.checks.run(candidate, readers, 'undo');
+    return groups.some((group) => isSilent(group) && !group.isOtherApp) ? undefined : groups;
   }
 
   /** A job that is not running cannot validate anything, but its build has declared the types that it needs. */

@@ -412,6 +412,18 @@ describe('enforced preflight', () => {
       expect(await current(billing)).toBe('max: 12\n');
     });
 
+    it("needs an acknowledgement when another app's healthy instances reject the previous base", async () => {
+      await released(shared, 'max: 7\n');
+      await released(shared, 'max: 2\n');
+      await draft(mail, 'other: 1\n', [shared]);
+      await release(mail);
+      await instance({ app: 'mail' }, upTo(5, 'main'));
+      const undo = (preflight?: PreflightOptions) => center.rollbacks.rollback(ann, { ...shared, preflight });
+      await expect(undo()).rejects.toMatchObject({ reason: 'preflight-unacknowledged' });
+      await undo({ acknowledge: ['mail'] });
+      expect(await current(shared)).toBe('max: 7\n');
+    });
+
     it.each<[string, () => Promise<unknown>]>([
       ['rejects the current release', () => instance({}, upTo(3)).catch(() => conclave.advance('2s'))],
       [

@@ -118,7 +118,7 @@ export class ApprovalGate {
   private rowOf({ proposal, preflight }: Candidate, terms: Terms, id: string): RequestRow {
     const { caller, documents, comment = '' } = proposal;
     const at = this.clock.wall();
-    const includesAborted = terms.kind === 'release' && documents.some((each) => each.includesAborted);
+    const includesAborted = documents.some((each) => each.includesAborted);
     return {
       ...terms,
       id,

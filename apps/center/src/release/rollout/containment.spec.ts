@@ -52,6 +52,20 @@ describe('the end of a bake', () => {
     expect([...reached]).toEqual([]);
   });
 
+  it.each([
+    ['pauses', 25, { state: 'paused', step: 0, reason: { code: 'returned' } }],
+    ['restarts', 17, { state: 'running', step: 0 }],
+  ] as const)('%s when the canary comes back from a freeze of %i s', async (_, seconds, expected) => {
+    world = await RolloutWorld.open(3);
+    const rollout = await start();
+    await world.conclave.advance('10s');
+    world.instances.get('pod-1')!.clock.suspend();
+    await world.conclave.advance(`${seconds}s`);
+    world.instances.get('pod-1')!.clock.resume();
+    expect(await after('25s', rollout)).toMatchObject(expected);
+    expect(world.running(2)).toEqual(['pod-1']);
+  });
+
   it('waits a whole lease for an older SDK, and again after a leader change', async () => {
     world = await RolloutWorld.open(1);
     const rollout = await start({ plan: { steps: ['1'], bakeMs: 5_000 } });
@@ -137,6 +151,24 @@ it('pauses when a build that started meanwhile rejects the promotion, until a us
   expect(await promote({ preflight: { override: 'it is a test build' } })).toMatchObject({
     state: 'promoted',
   });
+});
+
+it('checks the release of a base against the current release while every instance is a canary', async () => {
+  world = await RolloutWorld.open(0);
+  const { drafts, releases } = world.any.center;
+  await drafts.save(ann, billing, { content: 'own: 1\n', extends: ['shop/limits'], seen: '0' });
+  await releases.release(ann, { env, documents: [billing] });
+  await startStrict('strict');
+  await world.edit({ version: 3 }, [billing]);
+  const gray = { steps: ['100%'], manual: true };
+  await world.whileTimePasses(world.any.rollouts.start(ann, { env, documents: [billing], plan: gray }));
+  await world.conclave.advance('2s');
+  const check = async (version: number) => {
+    await world.edit({ version }, [limits]);
+    const request = { env, documents: [limits], dryRun: true };
+    return (await world.whileTimePasses(releases.release(ann, request))).preflight?.state;
+  };
+  expect([await check(2), await check(4)]).toEqual(['rejected', 'passed']);
 });
 
 it('shows the values of a running rollout', async () => {

@@ -8,12 +8,14 @@ import {
   patienceMs,
   reasonOf,
 } from './assessment.js';
-import { additions, vacancies } from './cohort.js';
+import { additions, nameOf, vacancies } from './cohort.js';
 import { type RolloutProgress, type StoredReason } from './rollout-row.js';
 
 /** A deployment stops each canary once, but not its replacement. A liveness probe's kills stop those too. */
 const stoppedReplacementsMax = 2;
 const replacementsMax = 3;
+/** A shorter absence may be the lag of the driver's view behind the center that selected the canary. */
+const returnAfterMs = 5_000;
 
 /** What a driver remembers between decisions. It is lost with the driver, whose successor begins with a hold. */
 export interface DriverMemory {
@@ -51,13 +53,14 @@ export function initialMemory({ bakedMs }: RolloutProgress, isTakeover: boolean)
 /** Decides a rollout's next action. It is a pure function: time passes only through `observation.elapsedMs`. */
 export function decide(
   plan: Plan,
-  progress: RolloutProgress,
+  stored: RolloutProgress,
   before: DriverMemory,
   observation: Observation,
 ): Decision {
   const { elapsedMs, isLive } = observation;
-  const assessment = assess(progress.cohort, before.fleet, observation);
-  const memory = { ...before, fleet: assessment.fleet, hold: undefined };
+  const assessment = assess(stored.cohort, before.fleet, observation);
+  const { progress, bakedMs } = afterReturns(stored, before, assessment.canaries, isLive);
+  const memory = { ...before, bakedMs, fleet: assessment.fleet, hold: undefined };
   // No outage explains a rejection, so it does not wait for a hold.
   const rejected = assessment.canaries.find(({ state }) => state === 'rejected');
   if (rejected !== undefined) return { kind: 'abort', reason: reasonOf('rejected', rejected) };
@@ -87,6 +90,32 @@ export function decide(
   if (next.progress.pause !== undefined)
     return { ...next, memory: { ...next.memory, wasHealthy: false, stalledMs: 0 } };
   return advanced(plan, next, canaries, observation);
+}
+
+/**
+ * A canary whose report has expired was frozen or cut off, and the bake has counted the time until that expiry. If it
+ * returns and no outage explains its absence, the change may have frozen it, so a user decides.
+ */
+function afterReturns(
+  progress: RolloutProgress,
+  { fleet, hold, bakedMs }: DriverMemory,
+  canaries: readonly AssessedCanary[],
+  isLive: boolean,
+): Pick<Continue, 'progress'> & Pick<DriverMemory, 'bakedMs'> {
+  const returned = canaries.filter(
+    (each) =>
+      fleet.absentMs.has(nameOf(each.canary)) &&
+      !isLost(each) &&
+      each.state !== 'missing' &&
+      each.state !== 'left',
+  );
+  if (returned.length === 0) return { progress, bakedMs };
+  const isOutage = !isLive || hold?.reason === 'store-outage';
+  const frozen = isOutage
+    ? undefined
+    : returned.find(({ canary }) => fleet.absentMs.get(nameOf(canary))! >= returnAfterMs);
+  const pause = progress.pause ?? (frozen && reasonOf('returned', frozen));
+  return { progress: { ...progress, bakedMs: 0, pause }, bakedMs: 0 };
 }
 
 function held(
