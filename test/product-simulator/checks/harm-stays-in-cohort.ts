@@ -33,7 +33,9 @@ export class HarmStaysInCohort extends Checker {
   onRequest(request: Request): void {
     if (/^POST \/(releases|rollouts)$/.test(request.route)) this.request = request.body ?? {};
     const edit = editOf(request);
-    if (edit !== undefined) this.aborted = this.aborted.filter((each) => !edit.touches(each, each.path));
+    if (edit === undefined) return;
+    this.aborted = this.aborted.filter((each) => !edit.touches(each, each.path));
+    for (const { edits } of this.records.values()) edits.push(edit);
   }
 
   onInstance(instance: Instance, event: InstanceEvent): void {
@@ -140,7 +142,16 @@ export class HarmStaysInCohort extends Checker {
 
   private onFailure(record: RolloutRecord, reason: string): void {
     const { row, troubledApps, acknowledged } = record;
-    const changes = record.changes().filter(({ after }) => after !== undefined);
+    // A user who has set the same value again since the start has decided on it.
+    const changes = record
+      .changes()
+      .filter(
+        ({ name, path, after }) =>
+          after !== undefined &&
+          !record.edits.some(
+            (edit) => edit.env === row.env && edit.name === name && edit.leaves.get(path) === after,
+          ),
+      );
     this.aborted = [
       ...this.aborted,
       ...changes.map(({ name, path, after }) => ({ env: row.env, name, path, value: decrypted(after) })),

@@ -3,6 +3,7 @@ import { type Published } from '../model/published.js';
 import { type Difference, differences } from '../model/values.js';
 import { nameOf } from '../world/cast.js';
 import { type Instance, type InstanceEvent } from '../world/instance.js';
+import { type Edit } from './edits.js';
 
 /** Three failed health checks and their report take up to this long. */
 const detectionMs = 10_000;
@@ -19,6 +20,8 @@ export class RolloutRecord {
   harm: { readonly instance: string; readonly kind: string } | undefined;
   /** The apps with a canary that failed for any reason. */
   readonly troubledApps = new Set<string>();
+  /** The draft edits since its start. */
+  readonly edits: Edit[] = [];
   /** True after a user has resumed it. */
   isDecided = false;
   private readonly values: ReadonlySet<unknown>;

@@ -1,6 +1,6 @@
 import { type Instance as Listed } from '@conclave/center-api';
 import { envs, nameOf, userOf, apps } from '../world/cast.js';
-import { type Instance } from '../world/instance.js';
+import { type Instance, unknownRelease } from '../world/instance.js';
 import { Checker } from './checker.js';
 
 /** Within one lease TTL after faults stop, what the center reports about an instance equals what it runs. */
@@ -50,7 +50,7 @@ export class StatusIsTrue extends Checker {
           state === 'rejected' ? 'rejection-not-shown' : 'wrong-state',
           `${name} is ${state} on ${id}, and shown as ${shown?.state}`,
         );
-      else if (shownRelease !== release)
+      else if (shownRelease !== release && release !== unknownRelease)
         this.report(
           'wrong-release',
           `${id} runs release ${release} of ${name}, and is shown with ${shownRelease}`,

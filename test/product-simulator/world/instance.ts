@@ -39,6 +39,8 @@ export type InstanceEvent =
 
 const longReport = Array.from({ length: 400 }, (_, at) => `item ${at}: ${'is not allowed, '.repeat(260)}`);
 const harmfulFreezeMs = 60_000;
+/** No snapshot is emitted while another namespace loads, so a release that is kept after a rejection may never be seen. */
+export const unknownRelease = '?';
 const restartDelayMs = 5_000;
 
 /** One process of an application, with the production SDK. */
@@ -155,7 +157,11 @@ export class Instance {
         if (areSame(values, flatten(tree))) return [name, { release, values }];
         // A document's view also shows a release that its config class has rejected.
         this.emit({ kind: 'rejected' });
-        return [name, { release: this.running.get(name)?.release ?? '', values }];
+        const last = this.running.get(name);
+        return [
+          name,
+          { release: last && areSame(last.values, values) ? last.release : unknownRelease, values },
+        ];
       }),
     );
     if (this.options.isProbe === true) return;
