@@ -6,11 +6,11 @@ import {
   secretPathsOf,
 } from '@conclave/center-api';
 import { type ConfigValue, type KeyChecker, refText } from '@conclave/config-model';
-import { useMutation, useQuery } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
 import { useNavigate, useSearch } from '@tanstack/react-router';
 import { useVirtualizer } from '@tanstack/react-virtual';
 import { useMemo, useRef, useState } from 'react';
-import { center, queries } from '../center.js';
+import { center } from '../center.js';
 import { useKeyChecker } from '../declared/use-declared.js';
 import { Failure } from '../parts/failure.js';
 import { textOf } from '../parts/values.js';

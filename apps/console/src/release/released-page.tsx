@@ -53,6 +53,9 @@ export function ReleasedPage() {
   }
   if (current === undefined || current === null) return <div className="empty">{say('noHistory')}</div>;
   const takers = runningOf(instances, name);
+  // The progress also counts the instances of other teams, which the list leaves out.
+  const counted =
+    running === undefined ? 0 : running.applied + running.pending + running.rejected + (running.unknown ?? 0);
   return (
     <>
       <div className="title">
@@ -74,14 +77,9 @@ export function ReleasedPage() {
       </div>
       <Failure error={back.error} />
       {back.dialog}
-      {takers.length === 0 ? (
-        <div className="panel empty">{say('waitingForInstances')}</div>
-      ) : (
-        <>
-          {running !== undefined && <HowFar progress={running} />}
-          <Instances name={name} running={takers} changed={changed} />
-        </>
-      )}
+      {takers.length + counted === 0 && <div className="panel empty">{say('waitingForInstances')}</div>}
+      {running !== undefined && takers.length + counted > 0 && <HowFar progress={running} />}
+      {takers.length > 0 && <Instances name={name} running={takers} changed={changed} />}
     </>
   );
 }
