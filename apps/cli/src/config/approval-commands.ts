@@ -5,7 +5,7 @@ import { tableLines } from '../table.js';
 import { changedSettingLines, changeLines, counted, effectiveLines } from './changes.js';
 import { type MakeCommand } from './config-command.js';
 import { requireEnv } from './known-names.js';
-import { enforcementWarning, preflightLines } from './preflight-flags.js';
+import { enforcementWarning, preflightLines, reportPreflight } from './preflight-flags.js';
 import { type ConfigSession } from './session.js';
 import { utcTime } from './status-commands.js';
 
@@ -92,6 +92,7 @@ const decide =
 
 async function apply(session: ConfigSession, id: string): Promise<void> {
   const result = await session.center.approvals.apply({ env: session.env, id });
+  if ('preflight' in result) reportPreflight(session.terminal, result, undefined);
   session.show(result, () => [
     `applied request ${id} to ${result.documents.map(refText).join(', ')} in '${result.env}'`,
     ...('plan' in result
