@@ -20,7 +20,8 @@ const abortedHolder = 'a secret whose aborted change is in the draft';
 const remedies = {
   'a rollout or trial': 'finish or abort the rollout or trial first',
   'a release in progress': 'try again when that release has finished',
-  [abortedHolder]: 'set that secret again or discard the draft, then rotate again and release',
+  [abortedHolder]:
+    'set the secrets again that `conclave config diff` lists as aborted, or discard the draft in the console, then rotate again and release',
   'the current release': 'release the draft of the rotation first, or rotate again if that draft is gone',
   'the draft': 'release or discard the draft first',
 } as const;

@@ -10,18 +10,20 @@ import {
   checkEdits,
   type ConfigValue,
   type DocumentText,
+  exposedValues,
   isSealed,
   type NamespaceId,
   parseStored,
+  plainPath,
   refText,
   secretsOf,
   valueAt,
-  exposedValues,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { currentText, DocumentSecrets } from '../../pipeline/keys/document-secrets.js';
 import { misplacedError } from '../../pipeline/keys/namespace-cipher.js';
 import { type Principal } from '../../platform/access/principal.js';
+import { changedValues } from '../../platform/namespace/changed-values.js';
 import { readNamespace, readRelease } from '../../platform/namespace/stored-namespace.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
@@ -45,6 +47,7 @@ export class SecretService {
     const encrypt: TextChange = async (before, stored) => {
       const values = new Map(secrets.flatMap((secret) => cleartextOf(before, secret)));
       const current = currentText(stored);
+      checkNotReplaced(secrets, before, current, await this.documents.inRollout(id));
       wasReleasedInCleartext = current !== undefined && exposedValues(current, secrets).size > 0;
       const cipher = await this.documents.forEncrypting(id);
       return cipher.write(before, values, [...secretsOf(before), ...secretsOf(current)]);
@@ -94,6 +97,27 @@ function valueIn({ format, content }: DocumentText, path: string): ConfigValue |
 }
 
 /** Empty for a value that is already encrypted. */
+/** After the promotion, the draft would have the previous value in a form that no diff shows. */
+function checkNotReplaced(
+  secrets: readonly SecretValue[],
+  draft: DocumentText,
+  current: DocumentText | undefined,
+  rollout: DocumentText | undefined,
+): void {
+  if (current === undefined || rollout === undefined) return;
+  const changed = (document: DocumentText): readonly string[] =>
+    changedValues(current, document).map(({ path }) => plainPath(path));
+  const edited = new Set(changed(draft));
+  const replaced = changed(rollout).filter((path) => !edited.has(path));
+  const outdated = secrets.find(
+    ({ path, value }) =>
+      value === undefined && replaced.some((each) => `${plainPath(path)}.`.startsWith(`${each}.`)),
+  );
+  if (outdated === undefined) return;
+  const message = `a running rollout changes '${outdated.path}'; nothing was changed; promote or abort it first, or set the secret with its value`;
+  throw new CenterError({ code: 'conflict', message });
+}
+
 function cleartextOf(
   draft: DocumentText,
   { path, value }: SecretValue,

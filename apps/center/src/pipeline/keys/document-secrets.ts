@@ -58,19 +58,24 @@ export class DocumentSecrets {
 
   /** The namespace's running rollout and the current releases of its bases, as far as they have secrets. */
   async nearbyWithSecrets(id: NamespaceId, bases: readonly NamespaceRef[]): Promise<readonly DocumentText[]> {
-    const prefix = grayKey(id, rolloutRulePrefix);
-    const [gray, ...released] = await Promise.all([
-      this.client.kv.range(prefix, { prefix: true }),
-      ...bases.map((base) => readNamespace(this.client, { ...base, env: id.env }, { includesDeleted: true })),
+    const documents = await Promise.all([
+      this.inRollout(id),
+      ...bases.map(async (base) =>
+        currentText(await readNamespace(this.client, { ...base, env: id.env }, { includesDeleted: true })),
+      ),
     ]);
-    const rollouts = gray.entries.map(({ key, text }) =>
-      decodeGray(text, rolloutRulePrefix + key.slice(prefix.length)),
+    return documents.flatMap((each) =>
+      each !== undefined && dataKeyIdsIn(each.content).length > 0 ? each : [],
     );
-    return [...rollouts, ...released.map(currentText)].flatMap((document) =>
-      document?.content === undefined || dataKeyIdsIn(document.content).length === 0
-        ? []
-        : { format: document.format, content: document.content },
-    );
+  }
+
+  /** The document that the namespace's running rollout gives to its canaries. */
+  async inRollout(id: NamespaceId): Promise<DocumentText | undefined> {
+    const prefix = grayKey(id, rolloutRulePrefix);
+    const [entry] = (await this.client.kv.range(prefix, { prefix: true })).entries;
+    if (entry === undefined) return undefined;
+    const { format, content } = decodeGray(entry.text, rolloutRulePrefix + entry.key.slice(prefix.length));
+    return content === undefined ? undefined : { format, content };
   }
 
   /** Without the master key, it checks only that the keys are the namespace's own. */

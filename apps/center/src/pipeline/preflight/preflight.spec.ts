@@ -1,5 +1,5 @@
 import { type CreateRelease, type NamespaceName, type PreflightOptions } from '@conclave/center-api';
-import { configClass, type ConclaveClient, type ConfigOptions } from '@conclave/client';
+import { type ConclaveClient, configClass, type ConfigOptions } from '@conclave/client';
 import { type FakeConclave, fakeConclave } from '@conclave/client/testing';
 import {
   currentKey,
@@ -12,24 +12,13 @@ import {
 } from '@conclave/config-model';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type Principal } from '../../platform/access/principal.js';
+import { upTo } from '../../testing/limited-class.js';
 import { openTestCenter, person, type TestCenter, userWith } from '../../testing/test-center.js';
 
 const ann = person('Ann');
 const billing: NamespaceName = { env: 'prod', app: 'shop', namespace: 'billing' };
 const shared: NamespaceName = { ...billing, namespace: 'shared' };
 const mail: NamespaceName = { env: 'prod', app: 'mail', namespace: 'main' };
-
-function upTo(limit: number, namespace = 'billing') {
-  return configClass<{ max: number }>({
-    name: 'Retries',
-    namespace,
-    properties: { max: { env: 'MAX', parse: (value) => Number(value) } },
-    validate: ({ max }) =>
-      typeof max === 'number' && max <= limit
-        ? { value: { max } }
-        : { violations: [`max: must not be greater than ${limit}, is ${String(max)}`] },
-  });
-}
 
 let conclave: FakeConclave;
 let store: ConclaveClient;

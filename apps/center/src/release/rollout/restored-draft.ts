@@ -81,7 +81,10 @@ async function marksOf(
     (version) => (version && valuesOf(version)) ?? new Map<string, ConfigValue>(),
   );
   const returned = new Set(differenceOf(newer ? edited! : released!, restored!).map(({ path }) => path));
-  const paths = differenceOf(released!, own!).flatMap(({ path }) => (returned.has(path) ? path : []));
+  // A key rotation changes no value, and a mark would keep its old key in use.
+  const isEdit = (path: string): boolean =>
+    returned.has(path) && frozen.changes.get(path)?.isRotation !== true;
+  const paths = differenceOf(released!, own!).flatMap(({ path }) => (isEdit(path) ? path : []));
   const all = [...new Set([...(newer?.aborted?.paths ?? []), ...paths])];
   const hasBases =
     newer?.aborted?.extends === true || !sameExtends(draft, newer ?? current ?? { extends: [] });

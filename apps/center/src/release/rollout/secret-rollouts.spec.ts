@@ -1,4 +1,5 @@
-import { expect, it, onTestFinished } from 'vitest';
+import { type Rollout } from '@conclave/center-api';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { billing, root, SecretWorld } from '../../testing/secret-world.js';
 import { FrozenDrafts } from './frozen-drafts.js';
 import { RolloutEndings } from './rollout-endings.js';
@@ -113,6 +114,34 @@ async function rollOutPassword(world: SecretWorld) {
   return world.center.app.get(RolloutService).start(root, { env: 'prod', documents: [billing], plan });
 }
 
+/** @param meanwhile runs before the content returns to the draft. */
+async function abortAutomatically(
+  { center: { app } }: SecretWorld,
+  rollout: Rollout,
+  meanwhile?: () => Promise<unknown>,
+) {
+  const stored = async () => (await app.get(RolloutRows).get(rollout))!;
+  const frozen = app.get(FrozenDrafts);
+  const paused = vi.spyOn(frozen, 'restore').mockResolvedValue();
+  await app.get(RolloutEndings).abort(await stored(), { code: 'unhealthy' }, root.actor);
+  await meanwhile?.();
+  paused.mockRestore();
+  await frozen.restore((await stored()).row);
+}
+
+it('does not mark a key rotation as an aborted change', async () => {
+  const world = await SecretWorld.open();
+  onTestFinished(() => world.close());
+  await world.set(billing, 'token', 'same');
+  await world.release(billing);
+  await world.dataKeys.rotate(root, billing);
+  await world.center.drafts.edit(root, billing, { set: { mode: 'bad' } });
+  const request = { env: 'prod', documents: [billing], plan: { steps: ['1'], manual: true } };
+  await abortAutomatically(world, await world.center.app.get(RolloutService).start(root, request));
+  expect((await world.release(billing)).withheld).toMatchObject([{ paths: ['mode'] }]);
+  expect(await world.content(billing)).toContain((await world.dataKeys.list(root, billing)).keys.at(-1)!.id);
+});
+
 it('keeps a promoted secret although the draft has a key rotation of the old one', async () => {
   const world = await SecretWorld.open();
   onTestFinished(() => world.close());
@@ -128,17 +157,11 @@ it('keeps a promoted secret although the draft has a key rotation of the old one
 it('names an aborted secret that keeps a rotation from being released', async () => {
   const world = await SecretWorld.open();
   onTestFinished(() => world.close());
-  const { app } = world.center;
-  const rollout = await rollOutPassword(world);
-  const stored = async () => (await app.get(RolloutRows).get(rollout))!;
-  await app.get(RolloutEndings).abort(await stored(), { code: 'unhealthy' }, root.actor);
-  await app.get(FrozenDrafts).restore((await stored()).row);
+  await abortAutomatically(world, await rollOutPassword(world));
   await world.dataKeys.rotate(root, billing);
   const { draft } = await world.center.drafts.read(root, billing);
   expect(draft?.changes.map(({ secretChange }) => secretChange)).toEqual(['changed', 'reencrypted']);
-  await expect(world.dataKeys.retire(root, billing)).rejects.toThrow(
-    'set that secret again or discard the draft',
-  );
+  await expect(world.dataKeys.retire(root, billing)).rejects.toThrow('set the secrets again');
 });
 
 it.each([
@@ -155,8 +178,8 @@ it.each([
     await world.save(billing, next);
     const plan = { steps: ['1'], manual: true };
     const rollout = await rollouts.start(root, { env: 'prod', documents: [billing], plan });
-    await world.set(billing, path);
-    await rollouts.abort(root, rollout);
+    await expect(world.set(billing, path)).rejects.toThrow('a running rollout changes');
+    await abortAutomatically(world, rollout, () => world.set(billing, path));
     expect(await world.reveal(billing, path, 'draft')).toBe('new');
     expect(await world.content(billing)).not.toContain('host: a');
   },
