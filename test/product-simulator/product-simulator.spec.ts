@@ -57,6 +57,7 @@ describe('fixed seeds', () => {
 it.each([
   [81, 176],
   [92, 107],
+  [7979, 47],
 ])('seed %i stays free of violations', async (seed, count) => {
   expect((await run({ seed, operations: planOf(seed, count) })).violations).toEqual([]);
 });

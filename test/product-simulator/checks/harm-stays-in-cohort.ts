@@ -11,8 +11,6 @@ import { RolloutRecord } from './rollout-record.js';
 const failureReasons = ['rejected', 'unhealthy', 'restarted', 'absent', 'no-survivor'];
 /** The driver learns of a canary's values through its report, which is delayed by up to this long. */
 const reportDelayMs = 3_000;
-/** A new instance emits no snapshot while it waits for a namespace that it cannot get. */
-const startWaitMs = 5_000;
 
 interface AbortedValue {
   readonly env: string;
@@ -119,15 +117,14 @@ export class HarmStaysInCohort extends Checker {
         `a rollout was promoted after ${harm.instance} suffered from it (${harm.kind})`,
       );
     for (const instance of record.cohort.flatMap((id) => this.instances.get(id) ?? [])) {
-      const { id, app, build, foreign } = instance.options;
-      const readyAt = foreign === undefined ? 0 : instance.startedAt + startWaitMs;
+      const { id, app, build } = instance.options;
       const affected = ownNamespaces(app).filter((name) =>
         before.layers(row.env, name, id).some((layer) => names.includes(layer)),
       );
       // An instance that joins during a step does not restart its bake, or a growing fleet would never finish.
       const ages = affected
         .map((name) => this.changedAt.get(id + name)?.at ?? 0)
-        .filter((at) => at > Math.max(record.joinedAt.get(id)!, readyAt) + reportDelayMs)
+        .filter((at) => at > Math.max(record.joinedAt.get(id)!, instance.readyAt) + reportDelayMs)
         .map((at) => this.world.time.now - at);
       if (ages.some((age) => age > reportDelayMs && age < row.plan.bakeMs - reportDelayMs))
         this.report(

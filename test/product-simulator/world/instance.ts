@@ -39,6 +39,7 @@ export type InstanceEvent =
 
 const longReport = Array.from({ length: 400 }, (_, at) => `item ${at}: ${'is not allowed, '.repeat(260)}`);
 const harmfulFreezeMs = 60_000;
+const startWaitMs = 5_000;
 /** No snapshot is emitted while another namespace loads, so a release that is kept after a rejection may never be seen. */
 export const unknownRelease = '?';
 const restartDelayMs = 5_000;
@@ -81,6 +82,11 @@ export class Instance {
     });
     world.plant?.client?.(this.client);
     this.started = this.start();
+  }
+
+  /** Until then it may emit no snapshot, because it waits for a namespace that it cannot get. */
+  get readyAt(): number {
+    return this.options.foreign === undefined ? -Infinity : this.startedAt + startWaitMs;
   }
 
   get isHealthy(): boolean {
@@ -157,7 +163,8 @@ export class Instance {
         if (areSame(values, flatten(tree))) return [name, { release, values }];
         // A document's view also shows a release that its config class has rejected.
         this.emit({ kind: 'rejected' });
-        const last = this.running.get(name);
+        const mayHaveSkipped = this.world.time.now <= this.readyAt + 100;
+        const last = mayHaveSkipped ? undefined : this.running.get(name);
         return [
           name,
           { release: last && areSame(last.values, values) ? last.release : unknownRelease, values },

@@ -228,6 +228,7 @@ export class ConfigReader {
     this.stopping.abort(new ClosedError());
     for (const tracked of this.tracked.values()) {
       tracked.timer?.cancel();
+      tracked.retry?.cancel();
       tracked.feed?.close();
     }
     this.gate.close();
@@ -293,7 +294,7 @@ export class ConfigReader {
       {
         state: (state) => {
           // The namespaces that this one extends must be read too, before the gate can let it pass.
-          for (const below of extendedNames(state.release)) this.track(below);
+          for (const below of extendedNames(state.release)) this.watchAgain(this.track(below));
           tracked.failure = undefined;
           tracked.hasWarnedOfFailure = false;
           if (state.cause !== 'change') tracked.freshness = { kind: 'live' };
@@ -332,11 +333,16 @@ export class ConfigReader {
       'change',
       this.asked.filter(({ bases }) => bases.includes(tracked.name)),
     );
-    const { clock } = this.context;
-    pause(clock, retryFailedMs, this.stopping.signal).then(
-      () => this.watch(tracked),
-      () => undefined,
-    );
+    if (!this.stopping.signal.aborted)
+      tracked.retry = this.context.clock.setTimer(retryFailedMs, () => this.watchAgain(tracked));
+  }
+
+  /** The permission for a base is granted just before the release that needs it, so that release does not wait for the timer. */
+  private watchAgain(tracked: TrackedNamespace): void {
+    if (tracked.retry === undefined) return;
+    tracked.retry.cancel();
+    tracked.retry = undefined;
+    this.watch(tracked);
   }
 
   private onShown(states: readonly NamespaceState[]): void {

@@ -63,6 +63,8 @@ export class TrackedNamespace {
   /** The release that `goodRows` select. Meaningless while they are undefined. */
   goodRelease: LoadedRelease | undefined;
   timer: Timer | undefined;
+  /** Set while a failed watch waits to be opened again. */
+  retry: Timer | undefined;
 
   constructor(readonly name: string) {}
 
