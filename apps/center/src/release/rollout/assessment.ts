@@ -13,7 +13,7 @@ export interface Observation {
   /** False when the reports may be out of date, because the store or the driver was not responding. */
   readonly isLive: boolean;
   readonly readers: readonly Reader[];
-  /** The processes that have reported `stopping`. Their reports may be gone already. */
+  /** The processes that have reported `stopping`, or that run without the namespaces. Their reports may be gone already. */
   readonly stopped: Pick<ReadonlySet<string>, 'has'>;
   /** The time, and the start of the current step, in milliseconds since the Unix epoch. */
   readonly now: number;

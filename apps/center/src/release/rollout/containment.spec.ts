@@ -106,6 +106,24 @@ describe('the cohort', () => {
     expect(await after('2s', rollout)).toMatchObject({ canaries: [{ instance: 'pod-2', state: 'healthy' }] });
   });
 
+  it('does not count a canary as crashed when a release removes its link to the base', async () => {
+    world = await RolloutWorld.open(0);
+    const { drafts, releases } = world.any.center;
+    const link = async (bases: readonly string[]) => {
+      await drafts.save(ann, billing, { content: 'own: 1\n', extends: bases, seen: '0' });
+      await world.whileTimePasses(releases.release(ann, { env, documents: [billing] }));
+    };
+    await link(['shop/limits']);
+    await startStrict('strict');
+    await world.edit({ version: 3 }, [limits]);
+    const rollout = await world.whileTimePasses(
+      world.any.rollouts.start(ann, { env, documents: [limits], plan }),
+    );
+    await world.conclave.advance('5s');
+    await link([]);
+    expect(await after('40s', rollout)).toMatchObject({ state: 'running', canaries: [] });
+  });
+
   it('survives a deployment that replaces all of its canaries', async () => {
     world = await RolloutWorld.open(4);
     const rollout = await start({ plan: { ...plan, steps: ['100%'] } });

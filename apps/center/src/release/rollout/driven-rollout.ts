@@ -1,12 +1,13 @@
 import { type StateView } from '@conclave/client';
 import { currentKey } from '@conclave/config-model';
 import { type Instances } from '../../fleet/instance/instances.js';
+import { type Report } from '../../fleet/instance/taken-releases.js';
 import { type Term } from '../../platform/jobs/job.js';
 import { type CenterClock } from '../../platform/runtime/runtime.js';
 import { type LiveRow } from '../../platform/store/live-rows.js';
 import { type Readership } from '../../platform/store/readership.js';
 import { type Observation } from './assessment.js';
-import { nameOf } from './cohort.js';
+import { nameOf, processOf } from './cohort.js';
 import { decide, type Decision, type DriverMemory, initialMemory } from './decision.js';
 import { type FleetWatch } from './fleet-watch.js';
 import { type Reader, Readers } from './readers.js';
@@ -72,12 +73,13 @@ export class DrivenRollout {
     const isSuperseded = !looksIntact(row, config) && (await steps.intactGray(row)) === undefined;
     // It must precede the reports, which are part of the proof.
     const isConfirmed = await this.isConfirmed();
-    const readers = this.readers.of(await instances.readers(row.env, row.documents, fleet.reports(row.env)));
+    const reports = fleet.reports(row.env);
+    const readers = this.readers.of(await instances.readers(row.env, row.documents, reports));
     const { digest, revisions } = surroundingsOf(row, readers, await readership.graph(row.env), config);
     const now = clock.wall();
     const decision: Decision = isSuperseded
       ? { kind: 'abort', reason: { code: 'superseded' } }
-      : this.decide(row, { now, readers, surroundings: digest, isConfirmed });
+      : this.decide(row, { now, readers, surroundings: digest, isConfirmed }, unlinked(reports, readers));
     // The confirmation lasts until the end of the bake is written, so that a rejected write is repeated at once.
     if (decision.kind === 'continue' && !(isConfirmed && endsBake(row, decision.progress)))
       this.confirm(row.env, decision.progress, readers);
@@ -126,6 +128,7 @@ export class DrivenRollout {
   private decide(
     { plan, progress, startedAt }: RolloutRow,
     seen: Pick<Observation, 'now' | 'readers' | 'surroundings' | 'isConfirmed'>,
+    others: ReadonlySet<string>,
   ): Decision {
     const { fleet } = this.context;
     const gapMs = seen.now - this.decidedAt;
@@ -135,9 +138,16 @@ export class DrivenRollout {
       isLive: isContinuous && fleet.isLive,
       ...seen,
       stepBeganAt: progress.stepBeganAt ?? startedAt,
-      stopped: fleet.stopped,
+      stopped: { has: (process) => fleet.stopped.has(process) || others.has(process) },
     });
   }
+}
+
+/** The running processes that read none of the namespaces. A canary becomes one when a release removes its base. */
+function unlinked(reports: readonly Report[], readers: readonly Reader[]): ReadonlySet<string> {
+  const processes = new Set(reports.map(({ id, row }) => processOf({ ...id, startedAt: row.startedAt })));
+  for (const reader of readers) processes.delete(processOf(reader));
+  return processes;
 }
 
 function endsBake({ plan, progress }: RolloutRow, next: RolloutProgress): boolean {
