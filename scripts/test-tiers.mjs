@@ -22,9 +22,14 @@ export const overrides = {
     'libs/client/src/remote/tls/tls-source.spec.ts',
     // These take too much of the quick tier's budget.
     'apps/center/src/application/requests/requests.spec.ts',
+    'apps/server/src/engine/backend/lmdb-backend.spec.ts',
     'apps/server/src/engine/backend/lmdb-install.spec.ts',
+    'apps/server/src/engine/raft/cluster.spec.ts',
+    'apps/server/src/engine/replica/failover.spec.ts',
+    'apps/server/src/etcd-snapshot/conversion.spec.ts',
     'apps/server/src/restore/snapshot-command.spec.ts',
     'apps/server/src/supervisor/center-supervisor.spec.ts',
+    'libs/config-model/src/editing/generated-edits.spec.ts',
   ],
   // These keep whole clusters or simulations under load, so they do not share the cores with other specs.
   faults: [
