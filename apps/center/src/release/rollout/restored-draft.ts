@@ -21,6 +21,7 @@ import {
 import { sameExtends } from '../../editing/draft/effective-draft.js';
 import { problemOf } from '../../editing/draft/shown-namespace.js';
 import { type DocumentSecrets } from '../../pipeline/keys/document-secrets.js';
+import { changedValues } from '../../platform/namespace/changed-values.js';
 import { currentVersion, readNamespace, readRelease } from '../../platform/namespace/stored-namespace.js';
 import { type StoreClient } from '../../platform/runtime/runtime.js';
 import { mergeWithSecrets } from './secret-merge.js';
@@ -38,7 +39,8 @@ export interface RestoreContext {
 
 /**
  * Combines an aborted rollout's content with the draft that users have started meanwhile. Where they overlap, a
- * newer edit or release takes precedence, but a key rotation or an encryption does not. If they cannot be merged, neither is dropped.
+ * newer edit or release takes precedence, but a key rotation or an encryption does not. If they cannot be merged,
+ * neither is dropped.
  *
  * @param rollout marks the returned changes with this ID.
  */
@@ -134,12 +136,15 @@ async function merged(
   const base = await baseOf(client, id, frozen);
   if (base === undefined || newer.format !== frozen.format) return undefined;
   try {
+    const { content } = await mergeWithSecrets(secrets, id, { base, newer, frozen });
+    // The note of a rotation says that the value is unchanged, so it must not stay where the rollout's value returns.
+    const returned = new Set(changedValues(newer, { ...newer, content }).map(({ path }) => path));
     const edits = [...newer.changes].filter(
-      ([path, note]) => note.isRotation !== true || !frozen.changes.has(path),
+      ([path, note]) => note.isRotation !== true || !returned.has(path),
     );
     return {
       ...newer,
-      content: (await mergeWithSecrets(secrets, id, { base, newer, frozen })).content,
+      content,
       extends: sameExtends(newer, base) ? frozen.extends : newer.extends,
       changes: new Map([...frozen.changes, ...edits]),
       earlierEditors: [...new Set([...editorsOf(frozen), ...editorsOf(newer)])],

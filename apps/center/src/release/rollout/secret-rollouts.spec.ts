@@ -1,5 +1,7 @@
 import { type Rollout } from '@conclave/center-api';
+import { decodeDraft, encodeDraft } from '@conclave/config-model';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { frozenRoot } from '../../platform/namespace/frozen-keys.js';
 import { billing, root, SecretWorld } from '../../testing/secret-world.js';
 import { FrozenDrafts } from './frozen-drafts.js';
 import { RolloutEndings } from './rollout-endings.js';
@@ -140,6 +142,19 @@ it('does not mark a key rotation as an aborted change', async () => {
   await abortAutomatically(world, await world.center.app.get(RolloutService).start(root, request));
   expect((await world.release(billing)).withheld).toMatchObject([{ paths: ['mode'] }]);
   expect(await world.content(billing)).toContain((await world.dataKeys.list(root, billing)).keys.at(-1)!.id);
+});
+
+it('does not show an aborted secret as a rotation when the rollout has no notes by path', async () => {
+  const world = await SecretWorld.open();
+  onTestFinished(() => world.close());
+  const rollout = await rollOutPassword(world);
+  // A very large draft has one note for the whole document.
+  const [frozen] = (await world.client.kv.range(frozenRoot, { prefix: true })).entries;
+  await world.client.kv.put(frozen!.key, encodeDraft({ ...decodeDraft(frozen!.text), changes: new Map() }));
+  await world.dataKeys.rotate(root, billing);
+  await abortAutomatically(world, rollout);
+  const { draft } = await world.center.drafts.read(root, billing);
+  expect(draft?.changes.map(({ secretChange }) => secretChange)).toEqual(['changed', 'reencrypted']);
 });
 
 it('keeps a promoted secret although the draft has a key rotation of the old one', async () => {
