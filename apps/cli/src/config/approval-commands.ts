@@ -92,7 +92,9 @@ const decide =
 
 async function apply(session: ConfigSession, id: string): Promise<void> {
   const result = await session.center.approvals.apply({ env: session.env, id });
-  if ('preflight' in result) reportPreflight(session.terminal, result, undefined);
+  // This command has no --check to recommend, and the approval has covered any override.
+  if ('preflight' in result)
+    reportPreflight(session.terminal, result, result.preflight?.state === 'rejected' ? {} : undefined);
   session.show(result, () => [
     `applied request ${id} to ${result.documents.map(refText).join(', ')} in '${result.env}'`,
     ...('plan' in result

@@ -1,0 +1,16 @@
+import { type Preflight } from '@conclave/center-api';
+import { expect, it } from 'vitest';
+import { reportPreflight } from './preflight-flags.js';
+
+const warning = 'preflight: not checked: no running instance reads these namespaces';
+
+it.each<[Pick<Preflight, 'state' | 'isEnforced'>, readonly string[]]>([
+  [{ state: 'not-checked', isEnforced: true }, [warning]],
+  [{ state: 'not-checked' }, []],
+  [{ state: 'passed', isEnforced: true }, []],
+])('without flags, reports the preflight result %j as %j', (result, expected) => {
+  const lines: string[] = [];
+  const preflight = { ...result, isBlocked: false, groups: [] };
+  reportPreflight({ tell: (line) => void lines.push(line) }, { preflight }, undefined);
+  expect(lines).toEqual(expected);
+});
