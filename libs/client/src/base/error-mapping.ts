@@ -12,11 +12,9 @@ import {
 } from './errors.js';
 import { TransportError } from './transport.js';
 
-/**
- * With these errors the member refused the call before it proposed anything, so even a write may be made
- * again.
- */
-const refusedBeforePropose: ReadonlySet<ProtocolErrorName> = new Set([
+/** With these errors the call had no effect and can succeed later, so even a write may be retried. */
+const rejectedWithoutEffect: ReadonlySet<ProtocolErrorName> = new Set([
+  'AuthOldRevision',
   'NoLeader',
   'NotCapable',
   'NotSupportedForLearner',
@@ -64,11 +62,11 @@ export function classify(error: TransportError): Failure {
   const reason = protocolErrorNamed(error.message);
   if (reason !== undefined) {
     return {
-      notApplied: refusedBeforePropose.has(reason),
+      notApplied: rejectedWithoutEffect.has(reason),
       transient:
         error.code === GrpcStatus.Unavailable ||
         error.code === GrpcStatus.Canceled ||
-        refusedBeforePropose.has(reason),
+        rejectedWithoutEffect.has(reason),
       member: memberCannotServe.has(reason) ? 'unable' : 'fine',
       error,
     };
@@ -122,8 +120,10 @@ export function toConclaveError(error: TransportError, endpoint?: string): Concl
         details,
       );
     case 'AuthFailed':
-    case 'AuthOldRevision':
       return new UnauthorizedError(message, details);
+    // etcd rejects every request that overlaps a change of any user or role. The credentials are not at fault.
+    case 'AuthOldRevision':
+      return new UnavailableError(`${message}; users or roles kept changing during the call; retry`, details);
     default:
       return byCode(error, details);
   }

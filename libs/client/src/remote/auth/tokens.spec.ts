@@ -121,16 +121,27 @@ describe('tokens', () => {
     expect(puts()).toHaveLength(1);
   });
 
-  it('bears a change of the auth store, and a second one meanwhile, but not a third', async () => {
+  it('retries a write while users or roles keep changing', async () => {
     const { clock, door, client } = world();
     await client.kv.put('a', '1');
     door.refusesAll = 'AuthOldRevision';
     const put = outcomeOf(client.kv.put('a', '2'));
-    await clock.advance(10_000);
-    expect(put.error).toMatchObject({ code: 'unauthorized', reason: 'AuthOldRevision' });
-    expect(door.logins).toHaveLength(3);
+    await clock.advance(500);
+    expect(door.logins.length).toBeGreaterThan(3);
     door.refusesAll = undefined;
-    await client.kv.put('a', '3');
+    await clock.advance(2_000);
+    expect(put.error).toBeUndefined();
+    expect(put.value).toBeDefined();
+  });
+
+  it('does not blame the credentials when those changes outlast the call', async () => {
+    const { clock, door, client } = world();
+    await client.kv.put('a', '1');
+    door.refusesAll = 'AuthOldRevision';
+    const put = outcomeOf(client.kv.put('a', '2'));
+    await clock.advance(60_000);
+    expect(put.error).toMatchObject({ code: 'unavailable', reason: 'AuthOldRevision', retryable: true });
+    expect(door.logins.length).toBeLessThan(30);
   });
 
   it('a wrong password fails every call, and is offered again only after a pause', async () => {

@@ -51,8 +51,8 @@ export interface CallerOptions {
 }
 
 /**
- * How many refused tokens one call survives. The second renewal covers a change of users and roles during the
- * first. More would be a loop.
+ * How often one call renews its token without a delay. If users or roles change more often than that, the call
+ * backs off like any other retry.
  */
 const renewalsPerCall = 2;
 
