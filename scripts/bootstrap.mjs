@@ -31,6 +31,8 @@ if (!existsSync(marker) || readFileSync(marker, 'utf8') !== lockHash) {
   if (status !== 0) process.exit(status ?? 1);
   writeFileSync(marker, lockHash);
 }
+// CI checks the formatting during the build.
+if (process.argv.includes('--install-only')) process.exit(0);
 // Nothing is printed meanwhile, and the first time it takes half a minute.
 if (!existsSync('apps/server/dist')) console.log('Building …');
 await finish(compile(), buildConsole());

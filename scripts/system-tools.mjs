@@ -7,7 +7,7 @@ import { delimiter, join, resolve } from 'node:path';
 export const systemTools = {
   caddy: 'caddy',
   cc: 'gcc',
-  chromium: 'chromium',
+  'chromium-headless-shell': 'chromium-headless-shell',
   curl: 'curl',
   etcd: 'etcd-server',
   etcdctl: 'etcd-client',

@@ -59,9 +59,9 @@ function runVitest(selection, environment = {}, workers = 2) {
 const offline = isFull ? {} : { NODE_EXTRA_CA_CERTS: undefined };
 
 /** @type {NodeJS.ProcessEnv | undefined} */
-let packedEnvironment;
+let packedEnvironment = process.env['CONCLAVE_PACKAGES'] === undefined ? undefined : {};
 
-/** Packs once. Specs then start the packed server, because that is what users install. */
+/** Packs once, unless the caller has. Specs then start the packed server, because that is what users install. */
 function packed() {
   if (packedEnvironment !== undefined) return packedEnvironment;
   const out = join(folder, 'packages');

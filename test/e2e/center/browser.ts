@@ -2,8 +2,13 @@ import { spawnSync } from 'node:child_process';
 import axe, { type AxeResults } from 'axe-core';
 import { type Browser, chromium, type LaunchOptions, type Page } from 'playwright-core';
 
-/** The path of a browser on this machine. Undefined when there is none; tests that need one are skipped. */
-export const browserPath: string | undefined = ['chromium', 'google-chrome', 'chrome']
+/** The path of a browser on this machine, preferably the one that starts fastest. Without one, its tests are skipped. */
+export const browserPath: string | undefined = [
+  'chromium-headless-shell',
+  'chromium',
+  'google-chrome',
+  'chrome',
+]
   .map((name) => spawnSync('which', [name], { encoding: 'utf8' }).stdout?.trim())
   .find((path) => path !== undefined && path !== '');
 

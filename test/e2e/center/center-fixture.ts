@@ -34,7 +34,7 @@ export class CenterFixture {
   }
 
   static async start(kind: MemberKind): Promise<CenterFixture> {
-    const member = await MemberProcess.create(kind);
+    const member = await MemberProcess.create(kind, { flags: ['--bcrypt-cost=4'] });
     await member.start();
     if (kind === 'conclave') return new CenterFixture(member, member.url, undefined);
     const center = await CenterProcess.start(member.address);

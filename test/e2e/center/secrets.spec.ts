@@ -102,7 +102,9 @@ describe('a secret that is encrypted from its first write', () => {
   const reveal = async () => (await center.secrets.reveal(prod, { path: 'db.password' })).value;
 
   beforeAll(async () => {
-    member = await MemberProcess.create('conclave', { flags: ['--log-level=debug', '--restore-grace=1s'] });
+    member = await MemberProcess.create('conclave', {
+      flags: ['--log-level=debug', '--restore-grace=1s', '--bcrypt-cost=4'],
+    });
     await member.start();
     keyring = join(member.dataDirectory, 'center', 'master.keys');
     const anybody = new CenterClient({ url: member.url, author });

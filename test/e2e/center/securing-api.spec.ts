@@ -161,7 +161,7 @@ describe('the token of an app', () => {
 
 describe('a member that serves users only', () => {
   it.skipIf(!hasProgram('etcdctl'))('lets in whoever has the link in its data directory, once', async () => {
-    const member = await MemberProcess.create('conclave', { flags: ['--require-auth'] });
+    const member = await MemberProcess.create('conclave', { flags: ['--require-auth', '--bcrypt-cost=4'] });
     try {
       await member.start();
       const anybody = new CenterClient({ url: member.url, author });

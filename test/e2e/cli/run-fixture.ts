@@ -19,7 +19,7 @@ export class RunFixture {
   ) {}
 
   static async start(): Promise<RunFixture> {
-    const member = await MemberProcess.create('conclave');
+    const member = await MemberProcess.create('conclave', { flags: ['--bcrypt-cost=4'] });
     await member.start();
     const options = { url: member.url, author: { kind: 'program', name: 'test' } } as const;
     const open = new CenterClient(options);

@@ -124,7 +124,7 @@ describe.runIf(hasRelease(previousCommit)).each(kinds)(
     }
 
     beforeAll(async () => {
-      member = await MemberProcess.create(kind);
+      member = await MemberProcess.create(kind, { flags: ['--bcrypt-cost=4'] });
       cleanups.push(() => member.remove());
       cleanups.push(() => member.stop());
       url = await (kind === 'conclave' ? startConclave() : startEtcd());

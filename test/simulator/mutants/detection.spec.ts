@@ -31,7 +31,8 @@ describe('mutants', () => {
     expect(readTable().map(({ name }) => name)).toEqual(mutants.map(({ name }) => name));
   });
 
-  const quick = readTable().filter(({ cpuSeconds }) => cpuSeconds <= 7);
+  const cpuSecondsMax = process.env['CONCLAVE_FULL'] === '1' ? 7 : 3.5;
+  const quick = readTable().filter(({ cpuSeconds }) => cpuSeconds <= cpuSecondsMax);
   it.each(quick)('$name is found', ({ name }) => {
     const mutant = mutants.find((each) => each.name === name)!;
     const { found } = search(mutant, '1..40', 30);
