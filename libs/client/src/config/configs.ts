@@ -30,7 +30,13 @@ import { BuildId } from './build-id.js';
 import { cacheWarning } from './cache-warning.js';
 import { evaluateClass } from './class-values.js';
 import { type ConfigClassDefinition, type ConfigClassRef, definitionOf } from './config-class.js';
-import { type ConfigOptions, type ConfigSettings, settingsOf, shownName } from './config-options.js';
+import {
+  type ConfigOptions,
+  type ConfigSettings,
+  namespaceName,
+  settingsOf,
+  shownName,
+} from './config-options.js';
 import { ConfigReader, type ReaderDependencies, type ViewChange } from './config-reader.js';
 import { type ConfigRef, LiveConfigRef, type RefSource, rejectionOf } from './config-ref.js';
 import { Declarations } from './declarations.js';
@@ -165,6 +171,21 @@ export class Configs {
       );
       return merge(view === undefined ? EMPTY : of(view), later$).pipe(finalize(this.running.open(name)));
     });
+  }
+
+  /**
+   * The newest document of a requested namespace that all its config classes have accepted, which can come from
+   * the cache. Undefined until there is one. It does not request the namespace, and it still works after `close`.
+   *
+   * @throws InvalidArgumentError for a malformed name.
+   */
+  current(namespace: string): DocumentView | undefined {
+    return this.reader?.find(namespaceName(this.reader.settings, namespace))?.current;
+  }
+
+  /** The app and the environment that this client reads. Undefined for a client without an app. */
+  get identity(): { readonly app: string; readonly env: string } | undefined {
+    return this.settings && { app: this.settings.app, env: this.settings.env };
   }
 
   /**
@@ -323,6 +344,7 @@ export class Configs {
     this.tellOfCache(change);
     tracedApplying(this.context.telemetry, change, () => {
       const announcements = [...change.views].flatMap(([name, view]) => this.adopt(name, view, change.cause));
+      for (const name of change.views.keys()) this.reader?.find(name)?.keepView();
       for (const announce of announcements) announce();
       this.changes.next(change);
     });
@@ -373,6 +395,7 @@ export class Configs {
         if (reason === undefined) kept = tracked.view ?? kept;
         this.judge(reader, tracked, definition, reason === undefined ? undefined : { reason, kept });
       };
+      if (startReason !== undefined) tracked.keepView(view);
       judge(startReason);
       if (startReason !== undefined) reader.rejectedAtStart(tracked);
       this.running.started(name, definition);

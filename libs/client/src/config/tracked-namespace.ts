@@ -66,7 +66,19 @@ export class TrackedNamespace {
   /** Set while a failed watch waits to be opened again. */
   retry: Timer | undefined;
 
+  private lastAccepted: DocumentView | undefined;
+
   constructor(readonly name: string) {}
+
+  /** The newest view that all config classes have accepted. Unlike {@link running}, it never mixes their decisions. */
+  get current(): DocumentView | undefined {
+    return this.refusals.size === 0 ? this.view : this.lastAccepted;
+  }
+
+  /** Call this after all config classes have validated the view. */
+  keepView(view = this.current): void {
+    this.lastAccepted = view;
+  }
 
   /** The newest release if it is not in force, with the reason. */
   get rejection(): Rejection | undefined {

@@ -1,10 +1,16 @@
-import { type ConfigTree, mergeNamespaces } from '@conclave/config-model';
+import { type ConfigValue, mergeNamespaces } from '@conclave/config-model';
+import { type ModulesContainer } from '@nestjs/core';
 import { firstValueFrom, Subscription } from 'rxjs';
 import { ConfigUnavailableError } from '../../base/errors.js';
-import { createClient } from '../../client.js';
-import { type DocumentView } from '../../config/document-view.js';
+import { type ConclaveClient, createClient } from '../../client.js';
+import { definitionOf } from '../../config/config-class.js';
+import { refsOf } from '../config/load-refs.js';
 import { type ConclaveModuleOptions } from '../module/options.js';
+import { fixedOptionsOf, namespaceClassesOf, type ProviderWrapper } from '../module/registrations.js';
 import { clientOptionsOf } from '../module/started-client.js';
+import { loadOf, registerLoad } from './config-host.js';
+import { type ConfigServiceBridge } from './config-service-bridge.js';
+import { LiveLayer, readDocuments } from './live-layer.js';
 
 export interface ConfigCenterLoaderOptions extends Omit<ConclaveModuleOptions, 'isGlobal' | 'configService'> {
   /**
@@ -15,43 +21,85 @@ export interface ConfigCenterLoaderOptions extends Omit<ConclaveModuleOptions, '
 }
 
 /**
- * Loads values of the config center for `ConfigModule.forRoot({ load: [configCenterLoader({ … })] })`. They
- * serve code that reads configuration before the application runs, such as constructors and factories. These
- * values never change; `ConclaveModule` provides the live ones.
+ * Makes `ConfigService` wait for released values: `ConfigModule.forRoot({ load: [configCenterLoader({ … })] })`.
+ * Constructors and factories then read the release that the application's config classes accept. A connection of
+ * `ConclaveModule` for the same app and environment keeps these values live.
  *
- * @throws ConfigUnavailableError, InvalidArgumentError (the returned function rejects, and the start fails).
+ * Called in any other way, the returned function resolves with the newest values, which no class has validated.
+ *
+ * @throws ConfigInvalidError, ConfigUnavailableError, InvalidArgumentError (the start fails).
  */
 export function configCenterLoader(
   options: ConfigCenterLoaderOptions,
 ): () => Promise<Record<string, unknown>> {
-  const { namespaces, ...connection } = options;
-  return async () => {
-    // This client must not report, because the application's own client does.
-    const all: ConclaveModuleOptions = { ...connection, report: false };
-    const client = (options.clientFactory ?? ((given) => createClient(clientOptionsOf(given))))(all);
-    const asking = new Subscription();
-    try {
-      for (const namespace of namespaces) asking.add(client.config.document$(namespace).subscribe());
-      const views = await firstValueFrom(client.config.snapshot$());
-      const statuses = await firstValueFrom(client.config.status$);
-      const documents = namespaces.map((namespace) => {
-        const view = views.get(namespace);
-        if (view !== undefined) return view;
-        const why =
-          statuses.get(namespace)?.error ?? 'the store was not reached, and the cache does not have it';
-        throw new ConfigUnavailableError(`the configuration '${namespace}' cannot be loaded: ${why}`);
-      });
-      const tree = mergeNamespaces(documents.map(treeOf));
-      // ConfigModule copies only enumerable members. The objects that flat names stand for are not enumerable
-      // in the tree, so they are copied here.
-      return Object.fromEntries(Object.getOwnPropertyNames(tree).map((name) => [name, tree[name]]));
-    } finally {
-      asking.unsubscribe();
-      await client.close();
-    }
-  };
+  // Nest calls a factory as a method of its provider.
+  async function factory(this: ProviderWrapper | undefined): Promise<Record<string, unknown>> {
+    // ConfigModule would copy the values over the application's own, where no release could remove them.
+    if (this?.metatype === factory && loadOf(this) !== undefined) return {};
+    const tree = mergeNamespaces((await loadLayers(options)).map((layer) => layer.tree));
+    // ConfigModule copies only enumerable members. The objects that flat names stand for are not enumerable
+    // in the tree, so they are copied here.
+    return Object.fromEntries(Object.getOwnPropertyNames(tree).map((name) => [name, tree[name]]));
+  }
+  registerLoad(factory, (bridge, modules) => loadValidated(options, bridge, modules));
+  return factory as () => Promise<Record<string, unknown>>;
 }
 
-function treeOf(view: DocumentView): ConfigTree {
-  return view.format === 'text' ? {} : view.tree;
+/** Nothing can read the service yet, so it may hold the layers before they are validated. */
+async function loadValidated(
+  options: ConfigCenterLoaderOptions,
+  bridge: ConfigServiceBridge,
+  modules: ModulesContainer,
+): Promise<void> {
+  const moduleValues = (path: string): ConfigValue | undefined => bridge.classFallback(path);
+  await loadLayers({ moduleValues, ...options }, async (client, layers) => {
+    bridge.values.addLoaded(layers);
+    const classes = namespaceClassesOf(modules, options.name).filter((configClass) => {
+      const definition = definitionOf(configClass);
+      const layer = layers.find((each) => each.matches(client, definition.namespace ?? ''));
+      layer?.addClass(definition);
+      return layer !== undefined;
+    });
+    try {
+      await refsOf(client, classes);
+    } catch (error) {
+      // With other sources, the connection can still accept the release. If it does not, it fails the start itself.
+      if (hasSameSources(options, fixedOptionsOf(modules, options.name))) throw error;
+    }
+  });
+}
+
+function hasSameSources(
+  loader: ConclaveModuleOptions,
+  connection: ConclaveModuleOptions | undefined,
+): boolean {
+  const sources = ['app', 'env', 'overrideFile', 'environment', 'moduleValues'] as const;
+  return connection !== undefined && sources.every((option) => loader[option] === connection[option]);
+}
+
+/** The connection's options can depend on these values, so this needs a client of its own. Both use one cache. */
+async function loadLayers(
+  { namespaces, ...connection }: ConfigCenterLoaderOptions,
+  validate?: (client: ConclaveClient, layers: readonly LiveLayer[]) => Promise<void>,
+): Promise<readonly LiveLayer[]> {
+  // This client must not report, because the application's own client does.
+  const all: ConclaveModuleOptions = { ...connection, report: false };
+  const client = (all.clientFactory ?? ((given) => createClient(clientOptionsOf(given))))(all);
+  const reading = new Subscription();
+  try {
+    const layers = namespaces.map((namespace) => new LiveLayer(client, namespace, all.environment));
+    for (const namespace of namespaces) reading.add(readDocuments(client, namespace));
+    await firstValueFrom(client.config.snapshot$());
+    const statuses = await firstValueFrom(client.config.status$);
+    const missing = layers.find(({ view }) => view === undefined)?.namespace;
+    if (missing !== undefined) {
+      const why = statuses.get(missing)?.error ?? 'the store was not reached, and the cache does not have it';
+      throw new ConfigUnavailableError(`the configuration '${missing}' cannot be loaded: ${why}`);
+    }
+    await validate?.(client, layers);
+    return layers;
+  } finally {
+    reading.unsubscribe();
+    await client.close();
+  }
 }

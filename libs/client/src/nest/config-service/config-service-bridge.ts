@@ -1,8 +1,8 @@
 import { type ConfigValue, isTree, merge } from '@conclave/config-model';
 import { filter, map, merge as mergeEvents, type Observable } from 'rxjs';
-import { type Connections } from '../module/connections.js';
 import { logger } from '../module/started-client.js';
-import { type LiveValues } from './live-values.js';
+import { LiveValues } from './live-values.js';
+import { StartupReads } from './startup-reads.js';
 
 /** The part of ConfigService of @nestjs/config that is used. */
 export interface ConfigServiceLike {
@@ -18,21 +18,37 @@ interface ServiceChange {
   readonly newValue: unknown;
 }
 
+/** What the SDK has added to one ConfigService. */
+export interface ConfigServiceBridge {
+  readonly values: LiveValues;
+  readonly startupReads: StartupReads;
+  /** The value that a config class gets for a path that its namespace lacks. */
+  readonly classFallback: (path: string) => ConfigValue | undefined;
+}
+
+const bridges = new WeakMap<ConfigServiceLike, ConfigServiceBridge>();
+
 /**
- * Makes the application's own ConfigService read the store first. `get` and `getOrThrow` look into the newest
+ * Makes the application's own ConfigService read the store first. `get` and `getOrThrow` look into the current
  * release, then where they always looked, and merge objects of both member by member. `changes$` also emits
  * the changes of the store. Nothing is written into the service or into the environment of the process.
  */
-export function attachConfigService(service: ConfigServiceLike, connections: Connections): void {
-  const { values } = connections;
-  values.attachService();
-  const own = service.get.bind(service);
-  connections.configs.applicationValue = (path) => own(path) as ConfigValue | undefined;
+export function bridgeOf(service: ConfigServiceLike): ConfigServiceBridge {
+  const bridge = bridges.get(service) ?? extend(service);
+  bridges.set(service, bridge);
+  return bridge;
+}
+
+function extend(service: ConfigServiceLike): ConfigServiceBridge {
+  const values = new LiveValues(true);
+  const own = service.get.bind(service) as (path: unknown, ...rest: unknown[]) => ConfigValue | undefined;
+  const startupReads = new StartupReads(values, own, (message) => logger.warn(message));
   define(service, 'get', {
     value: (path: unknown, ...rest: unknown[]) => {
-      const stored = typeof path === 'string' ? values.get(path) : undefined;
-      if (stored !== undefined && !isTree(stored)) return stored;
-      return merge(own(path, ...rest) as ConfigValue | undefined, stored);
+      if (typeof path !== 'string') return own(path, ...rest);
+      const stored = values.get(path);
+      startupReads.served(path, stored, rest);
+      return stored === undefined || isTree(stored) ? merge(own(path, ...rest), stored) : stored;
     },
   });
   const set = service.set?.bind(service);
@@ -42,6 +58,7 @@ export function attachConfigService(service: ConfigServiceLike, connections: Con
     const merged$ = mergedChanges(changes$, values, own);
     define(service, 'changes$', { get: () => merged$ });
   }
+  return { values, startupReads, classFallback: (path) => merge(own(path), values.loadedFallback(path)) };
 }
 
 /**

@@ -1,16 +1,12 @@
-import { Module, type Type } from '@nestjs/common';
-import { DiscoveryModule, DiscoveryService } from '@nestjs/core';
-import { isConclaveError } from '../../base/errors.js';
+import { Global, Module, type Type } from '@nestjs/common';
+import { ModulesContainer } from '@nestjs/core';
 import { Connections } from '../module/connections.js';
-import { optionalPeer } from '../module/optional-peer.js';
-import { attachConfigService, type ConfigServiceLike } from './config-service-bridge.js';
+import { providersOf } from '../module/registrations.js';
+import { extendedNestConfig, injectedObjects, type NestConfig } from './config-host.js';
+import { bridgeOf, type ConfigServiceLike } from './config-service-bridge.js';
 
-interface NestConfig {
-  readonly ConfigModule: Type;
-  readonly ConfigService: Type<ConfigServiceLike>;
-}
-
-const attached = Symbol('ConfigService reads the store');
+/** Connections wait for this provider, because their config classes fall back to the values of ConfigService. */
+export const configServiceAttached = Symbol('ConfigService reads the store');
 
 let made: readonly Type[] | undefined;
 
@@ -25,31 +21,40 @@ export function configServiceModules(): readonly Type[] {
 }
 
 function makeModules(): readonly Type[] {
-  let peer: NestConfig;
-  try {
-    peer = optionalPeer('@nestjs/config', 'ConfigService');
-  } catch (error) {
-    if (isConclaveError(error)) return [];
-    throw error;
-  }
-  const { ConfigModule, ConfigService } = peer;
+  const peer = extendedNestConfig();
+  if (peer === undefined) return [];
 
+  @Global()
   @Module({
-    imports: [ConfigModule, DiscoveryModule],
+    imports: [peer.ConfigModule],
     providers: [
       {
-        provide: attached,
-        inject: [ConfigService, Connections, DiscoveryService],
-        useFactory: (service: ConfigServiceLike, connections: Connections, discovery: DiscoveryService) => {
-          // The plain import of ConfigModule above only adds an alias. ConfigModule.forRoot and forFeature
-          // have a provider of their own, so its presence shows that the application uses ConfigService.
-          const isUsed = discovery.getProviders().some((one) => one.token === ConfigService && !one.isAlias);
-          if (isUsed) attachConfigService(service, connections);
-          return isUsed;
-        },
+        provide: configServiceAttached,
+        inject: [peer.ConfigService, Connections, ModulesContainer],
+        useFactory: (service: ConfigServiceLike, connections: Connections, modules: ModulesContainer) =>
+          attach(service, connections, modules, peer),
       },
     ],
+    exports: [configServiceAttached],
   })
   class ConclaveConfigServiceModule {}
   return [ConclaveConfigServiceModule];
+}
+
+/** Returns whether the application uses ConfigService. */
+function attach(
+  service: ConfigServiceLike,
+  connections: Connections,
+  modules: ModulesContainer,
+  peer: NestConfig,
+): boolean {
+  const { values, startupReads, classFallback } = bridgeOf(service);
+  connections.lifecycle.onStart(() => startupReads.endStartup(injectedObjects(modules, peer)));
+  // The plain import of ConfigModule above only adds an alias. ConfigModule.forRoot and forFeature
+  // have a provider of their own, so its presence shows that the application uses ConfigService.
+  if (!providersOf(modules).some(({ token, isAlias }) => token === peer.ConfigService && !isAlias))
+    return false;
+  connections.values = values;
+  connections.configs.applicationValue = classFallback;
+  return true;
 }

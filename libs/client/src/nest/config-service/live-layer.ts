@@ -1,64 +1,82 @@
 import { type ConfigTree, type ConfigValue, valueAt } from '@conclave/config-model';
-import { evaluateClass, type ValueFallbacks } from '../../config/class-values.js';
+import { type Subscription } from 'rxjs';
+import { type ConclaveClient } from '../../client.js';
 import { type ConfigClassDefinition } from '../../config/config-class.js';
+import { namespaceName } from '../../config/config-options.js';
 import { type DocumentView } from '../../config/document-view.js';
 import { type DocumentValues, withEnvironment } from '../../config/environment-layer.js';
+import { type ConclaveModuleOptions } from '../module/options.js';
+
+const noValues: ConfigTree = {};
 
 /**
- * The document of one namespace, for ConfigService.
- *
- * Invariant: every config class of the namespace has accepted the shown document as a whole.
+ * The document of one namespace, for ConfigService. It asks the client on every read, so it never lags behind the
+ * config classes, and it keeps no document that they have rejected.
  */
 export class LiveLayer {
-  /** The config classes that validate the document. Their environment variables take precedence over it. */
-  readonly definitions = new Set<ConfigClassDefinition<object>>();
+  private readonly definitions = new Set<ConfigClassDefinition<object>>();
   private seen: DocumentView | undefined;
   private shown: DocumentValues | undefined;
 
+  /** @param loaded the document of `configCenterLoader`, which counts until the client has one. */
   constructor(
+    readonly client: ConclaveClient,
     readonly namespace: string,
-    private readonly surroundings: ValueFallbacks,
+    private readonly environment: ConclaveModuleOptions['environment'],
+    private readonly loaded?: DocumentView,
   ) {}
 
-  /** True when a document of the namespace has arrived. */
-  get isKnown(): boolean {
-    return this.seen !== undefined;
+  get view(): DocumentView | undefined {
+    return this.client.config.current(this.namespace) ?? this.loaded;
   }
 
-  /** Empty until a document has arrived. */
+  get hasClasses(): boolean {
+    return this.definitions.size > 0;
+  }
+
+  /** Empty until a document has arrived. The same object until the values can differ. */
   get tree(): ConfigTree {
-    return this.shown?.tree ?? {};
+    return this.values()?.tree ?? noValues;
   }
 
   /** Returns a value, or a part of the document. */
   get(path: string): ConfigValue | undefined {
-    if (this.shown === undefined) return undefined;
-    const { values, tree } = this.shown;
-    return values.get(path) ?? (isPath(path) ? valueAt(tree, path) : undefined) ?? undefined;
+    const shown = this.values();
+    if (shown === undefined) return undefined;
+    return shown.values.get(path) ?? (isPath(path) ? valueAt(shown.tree, path) : undefined) ?? undefined;
   }
 
-  /**
-   * Takes over a document. Returns false when it is the current one, is plain text, or is refused by a config
-   * class.
-   */
-  adopt(view: DocumentView): boolean {
-    if (view === this.seen) return false;
-    this.seen = view;
-    if (view.format === 'text') return false;
-    const isRefused = [...this.definitions].some(
-      (definition) => 'violations' in evaluateClass(definition, view, this.surroundings),
-    );
-    if (isRefused) return false;
-    this.shown = withEnvironment(view, this.definitions, this.surroundings.environment);
-    return true;
+  /** True when the client means this layer's document by that name. */
+  matches(client: ConclaveClient, namespace: string): boolean {
+    const [own, other] = [this.client.config.identity, client.config.identity];
+    if (own === undefined || own.app !== other?.app || own.env !== other.env) return false;
+    return namespaceName(own, namespace) === namespaceName(own, this.namespace);
   }
 
-  /** Validates the document again, because another config class reads the namespace now. */
-  judgeAgain(view: DocumentView | undefined): void {
+  /** The environment variables of a config class take precedence over the document. */
+  addClass(definition: ConfigClassDefinition<object>): void {
+    this.definitions.add(definition);
     this.seen = undefined;
-    this.shown = undefined;
-    if (view !== undefined) this.adopt(view);
   }
+
+  private values(): DocumentValues | undefined {
+    const { view } = this;
+    if (view === undefined || view.format === 'text') return undefined;
+    if (view !== this.seen)
+      this.shown = withEnvironment(view, this.definitions, this.environment ?? process.env);
+    this.seen = view;
+    return this.shown;
+  }
+}
+
+/** Requests a namespace. @throws InvalidArgumentError for a malformed name. */
+export function readDocuments(client: ConclaveClient, namespace: string, next?: () => void): Subscription {
+  let rejection: unknown;
+  const reading = client.config
+    .document$(namespace)
+    .subscribe({ next, error: (error) => (rejection = error) });
+  if (rejection !== undefined) throw rejection;
+  return reading;
 }
 
 /**

@@ -3,16 +3,15 @@ import {
   type ConfigValue,
   flatten,
   merge,
-  mergeTrees,
+  mergeNamespaces,
   plainPath,
   sameValue,
 } from '@conclave/config-model';
 import { firstValueFrom, type Observable, Subject, Subscription } from 'rxjs';
 import { type ConclaveClient } from '../../client.js';
 import { type ConfigClassDefinition } from '../../config/config-class.js';
-import { type DocumentView } from '../../config/document-view.js';
 import { type ConclaveModuleOptions } from '../module/options.js';
-import { LiveLayer } from './live-layer.js';
+import { LiveLayer, readDocuments } from './live-layer.js';
 
 /**
  * A change of a value in the store. `path` is the path that ConfigService is asked for. The value is
@@ -26,124 +25,136 @@ export interface ValueChange {
 
 type Values = ReadonlyMap<string, ConfigValue>;
 
-/** One connection with its namespaces. */
-interface Source {
-  readonly layers: LiveLayer[];
-  readonly arrived: Promise<unknown>;
-  newest: ReadonlyMap<string, DocumentView>;
-}
-
 /**
  * The values of the store for ConfigService. They come from several namespaces, in the order in which these
- * were named. The first namespace that has a path takes precedence; objects are merged member by member.
+ * were named, and then from those of `configCenterLoader`. The first namespace that has a path takes precedence;
+ * objects are merged member by member.
  *
  * Invariant: all values of a release are in place before any of its changes is emitted, and each path is
  * emitted once.
  */
 export class LiveValues {
-  private readonly sources = new Map<ConclaveClient, Source>();
-  private readonly layers: LiveLayer[] = [];
-  private readonly told = new Subject<ValueChange>();
-  private hasService = false;
+  private readonly followed: LiveLayer[] = [];
+  private readonly loaded: LiveLayer[] = [];
+  /** The followed layers, then the loaded ones that no followed layer replaces. */
+  private layers: readonly LiveLayer[] = [];
+  private readonly arrivals = new Map<ConclaveClient, Promise<unknown>>();
+  private readonly changes = new Subject<ValueChange>();
+  private readonly updates = new Subject<void>();
   private readonly subscriptions = new Subscription();
+  /** The tree of each layer when `flat` was computed; undefined before its first document. */
+  private trees = new Map<LiveLayer, ConfigTree | undefined>();
   private flat: Values = new Map();
   /** Hot. Emits changes, but not the first values. */
-  readonly changes$: Observable<ValueChange> = this.told.asObservable();
+  readonly changes$: Observable<ValueChange> = this.changes.asObservable();
+  /** Hot. Emits once whenever values may differ, also for the first ones. */
+  readonly updates$: Observable<void> = this.updates.asObservable();
+
+  /** @param hasService ConfigService can read any key, so no key of these namespaces counts as unknown. */
+  constructor(private readonly hasService: boolean) {}
 
   get(path: string): ConfigValue | undefined {
-    return this.layers.reduceRight<ConfigValue | undefined>(
-      (below, layer) => merge(below, layer.get(path)),
-      undefined,
+    return valueIn(this.layers, path);
+  }
+
+  /** Config classes fall back to loaded namespaces, but not to their own: a removed key must not return. */
+  loadedFallback(path: string): ConfigValue | undefined {
+    return valueIn(
+      this.loaded.filter((layer) => !layer.hasClasses),
+      path,
     );
   }
 
-  /**
-   * Starts to follow a namespace. Resolves when its first document, or the fallback of the start, is there.
-   *
-   * @throws InvalidArgumentError (rejects) for a malformed name.
-   */
-  async follow(
+  /** A later loader takes precedence, as in the `load` option of ConfigModule. */
+  addLoaded(layers: readonly LiveLayer[]): void {
+    this.loaded.unshift(...layers);
+    this.rearrange();
+  }
+
+  /** The loaded namespaces that this client can follow. */
+  loadedFor(client: ConclaveClient): readonly string[] {
+    return this.loaded
+      .filter((layer) => layer.matches(client, layer.namespace))
+      .map((layer) => layer.namespace);
+  }
+
+  /** Starts to read a namespace without showing it. @throws InvalidArgumentError for a malformed name. */
+  request(client: ConclaveClient, namespace: string): void {
+    this.subscriptions.add(readDocuments(client, namespace, () => this.update()));
+  }
+
+  /** Shows namespaces that {@link request} or a config class reads. Classes of other namespaces have no effect. */
+  follow(
     client: ConclaveClient,
-    options: ConclaveModuleOptions,
-    namespace: string,
-    definition?: ConfigClassDefinition<object>,
-  ): Promise<void> {
-    // A class has already started the reading, and declared its keys.
-    if (definition === undefined || this.hasService) this.readAll(client, namespace);
-    const source = this.sources.get(client) ?? this.addSource(client);
-    let layer = source.layers.find((one) => one.namespace === namespace);
-    if (layer === undefined) {
-      const { environment = process.env, moduleValues = () => undefined } = options;
-      layer = new LiveLayer(namespace, { environment, moduleValue: moduleValues });
-      source.layers.push(layer);
-      this.layers.push(layer);
+    { environment }: ConclaveModuleOptions,
+    namespaces: readonly string[],
+    definitions: readonly ConfigClassDefinition<object>[],
+  ): void {
+    for (const namespace of namespaces) {
+      if (this.layerOf(client, namespace) !== undefined) continue;
+      if (this.hasService) this.request(client, namespace);
+      const loaded = this.loaded.find((layer) => layer.matches(client, namespace))?.view;
+      this.followed.push(new LiveLayer(client, namespace, environment, loaded));
     }
-    if (definition !== undefined) layer.definitions.add(definition);
-    layer.judgeAgain(source.newest.get(namespace));
-    this.flat = this.flattened();
-    await source.arrived;
+    for (const definition of definitions)
+      if (definition.namespace !== undefined)
+        this.layerOf(client, definition.namespace)?.addClass(definition);
+    this.rearrange();
+  }
+
+  /** Resolves when the client's namespaces have their first documents, or the start's time limit is over. */
+  async arrived(client: ConclaveClient): Promise<void> {
+    if (!this.arrivals.has(client)) {
+      const snapshots$ = client.config.snapshot$();
+      // This subscription keeps the process running, as a server would.
+      this.subscriptions.add(snapshots$.subscribe());
+      this.arrivals.set(client, firstValueFrom(snapshots$, { defaultValue: undefined }));
+    }
+    await this.arrivals.get(client);
   }
 
   close(): void {
     this.subscriptions.unsubscribe();
-    this.told.complete();
+    this.changes.complete();
+    this.updates.complete();
   }
 
-  /** ConfigService can read any key, so from now on no key of these namespaces counts as unknown. */
-  attachService(): void {
-    this.hasService = true;
-    for (const [client, { layers }] of this.sources)
-      for (const { namespace } of layers) this.readAll(client, namespace);
+  private layerOf(client: ConclaveClient, namespace: string): LiveLayer | undefined {
+    return this.followed.find((layer) => layer.client === client && layer.matches(client, namespace));
   }
 
-  private readAll(client: ConclaveClient, namespace: string): void {
-    let refusal: unknown;
-    // The subscription starts the reading. A malformed name fails at once.
-    const asking = client.config.document$(namespace).subscribe({ error: (error) => (refusal = error) });
-    if (refusal !== undefined) throw refusal;
-    this.subscriptions.add(asking);
+  private rearrange(): void {
+    const isReplaced = ({ client, namespace }: LiveLayer): boolean =>
+      this.followed.some((layer) => layer.matches(client, namespace));
+    this.layers = [...this.followed, ...this.loaded.filter((layer) => !isReplaced(layer))];
+    this.trees.clear();
+    this.update();
   }
 
-  private addSource(client: ConclaveClient): Source {
-    const snapshots$ = client.config.snapshot$();
-    const source: Source = {
-      layers: [],
-      newest: new Map(),
-      arrived: firstValueFrom(snapshots$, { defaultValue: undefined }),
-    };
-    this.sources.set(client, source);
-    this.subscriptions.add(snapshots$.subscribe((views) => this.onSnapshot(source, views)));
-    return source;
-  }
-
-  private onSnapshot(source: Source, views: ReadonlyMap<string, DocumentView>): void {
-    source.newest = views;
-    let isChanged = false;
-    for (const layer of source.layers) {
-      const view = views.get(layer.namespace);
-      if (view === undefined) continue;
-      const isFirst = !layer.isKnown;
-      if (!layer.adopt(view)) continue;
-      if (isFirst) this.flat = this.flattened();
-      else isChanged = true;
-    }
-    if (isChanged) this.tell();
-  }
-
-  private tell(): void {
+  private update(): void {
+    if (!this.hasService) return;
+    const known = this.trees;
+    this.trees = new Map(this.layers.map((layer) => [layer, layer.view && layer.tree]));
+    const changed = this.layers.filter((layer) => known.get(layer) !== this.trees.get(layer));
+    if (changed.length === 0) return;
     const before = this.flat;
-    this.flat = this.flattened();
-    const paths = new Set([...before.keys(), ...this.flat.keys()]);
-    for (const path of paths) {
-      const oldValue = before.get(path);
-      const newValue = this.flat.get(path);
-      if (sameValue(oldValue ?? null, newValue ?? null)) continue;
-      this.told.next({ path, oldValue, newValue });
-    }
+    const tree = mergeNamespaces(this.layers.map((layer) => layer.tree));
+    this.flat = new Map([...flatten(tree)].map(([path, value]) => [plainPath(path), value]));
+    if (changed.some((layer) => known.get(layer) !== undefined)) this.emitChanges(before, this.flat);
+    this.updates.next();
   }
 
-  private flattened(): Values {
-    const tree = this.layers.reduceRight<ConfigTree>((below, layer) => mergeTrees(below, layer.tree), {});
-    return new Map([...flatten(tree)].map(([path, value]) => [plainPath(path), value]));
+  private emitChanges(before: Values, after: Values): void {
+    for (const path of new Set([...before.keys(), ...after.keys()])) {
+      const [oldValue, newValue] = [before.get(path), after.get(path)];
+      if (!sameValue(oldValue ?? null, newValue ?? null)) this.changes.next({ path, oldValue, newValue });
+    }
   }
+}
+
+function valueIn(layers: readonly LiveLayer[], path: string): ConfigValue | undefined {
+  return layers.reduceRight<ConfigValue | undefined>(
+    (below, layer) => merge(below, layer.get(path)),
+    undefined,
+  );
 }

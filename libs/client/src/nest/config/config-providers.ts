@@ -1,13 +1,13 @@
 import { type FactoryProvider } from '@nestjs/common';
 import { type ConclaveClient } from '../../client.js';
-import { type ConfigClassRef, definitionOf } from '../../config/config-class.js';
+import { type ConfigClassRef } from '../../config/config-class.js';
 import { type ConfigRef } from '../../config/config-ref.js';
+import { FollowedNamespaces } from '../config-service/followed-namespaces.js';
 import { type Connections } from '../module/connections.js';
 import { fromClient } from '../module/from-client.js';
 import { getConfigProxyToken, getConfigToken } from '../module/tokens.js';
 import { configProxy } from './config-proxy.js';
-
-type LoadedRefs = ReadonlyMap<ConfigClassRef<object>, ConfigRef<object>>;
+import { type LoadedRefs, refsOf } from './load-refs.js';
 
 /** The providers for config classes: their refs, and the proxies that always read the newest value. */
 export function configProviders(
@@ -41,36 +41,19 @@ export function configProviders(
   ];
 }
 
-/** Loads all refs at once, so that a failed start reports every problem of the configuration. */
 async function loadRefs(
   configClasses: readonly ConfigClassRef<object>[],
   name: string,
   client: ConclaveClient,
   connections: Connections,
 ): Promise<LoadedRefs> {
-  const results = await Promise.allSettled(
-    configClasses.map((configClass) => client.config.ref(configClass)),
-  );
-  const errors = results.filter((one) => one.status === 'rejected').map((one) => one.reason as Error);
-  if (errors.length > 0) {
+  const refs = await refsOf(client, configClasses).catch(async (error: unknown) => {
     await connections.abandon();
-    throw errors.length === 1
-      ? errors[0]
-      : new AggregateError(errors, errors.map((error) => error.message).join('\n'));
-  }
-  const options = connections.options(name);
-  const isFollowed = options.configService !== false && options.configService?.namespaces === undefined;
-  const refs = new Map<ConfigClassRef<object>, ConfigRef<object>>();
-  results.forEach((result, index) => {
-    const configClass = configClasses[index];
-    if (result.status !== 'fulfilled' || configClass === undefined) return;
-    refs.set(configClass, result.value);
-    connections.configs.add({ name, configClass, ref: result.value });
+    throw error;
   });
-  for (const configClass of isFollowed ? configClasses : []) {
-    const definition = definitionOf(configClass);
-    if (definition.namespace !== undefined)
-      await connections.values.follow(client, options, definition.namespace, definition);
-  }
+  for (const [configClass, ref] of refs) connections.configs.add({ name, configClass, ref });
+  await new FollowedNamespaces(connections.values, client, connections.options(name)).addClasses(
+    configClasses,
+  );
   return refs;
 }

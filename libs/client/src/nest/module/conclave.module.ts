@@ -1,8 +1,9 @@
 import { type DynamicModule, Module, type Provider } from '@nestjs/common';
+import { ModulesContainer } from '@nestjs/core';
 import { type ConclaveClient } from '../../client.js';
 import { type ConfigClassRef } from '../../config/config-class.js';
 import { configProviders } from '../config/config-providers.js';
-import { configServiceModules } from '../config-service/config-service.module.js';
+import { configServiceAttached, configServiceModules } from '../config-service/config-service.module.js';
 import { Connections } from './connections.js';
 import { ConclaveCoreModule } from './core.module.js';
 import {
@@ -12,6 +13,7 @@ import {
 } from './options.js';
 import { fromClient } from './from-client.js';
 import { declareName } from './named-scopes.js';
+import { registrationProvider } from './registrations.js';
 import { startedClient } from './started-client.js';
 import {
   defaultConnection,
@@ -43,7 +45,9 @@ export class ConclaveModule {
    */
   static forRoot(options: ConclaveModuleOptions): DynamicModule {
     const { name, isGlobal } = options;
-    return this.forRootAsync({ ...defined({ name, isGlobal }), useFactory: () => options });
+    const module = this.forRootAsync({ ...defined({ name, isGlobal }), useFactory: () => options });
+    module.providers?.push(registrationProvider({ name: name ?? defaultConnection, options }));
+    return module;
   }
 
   /** Configures a connection with options that depend on other providers. */
@@ -67,7 +71,16 @@ export class ConclaveModule {
         },
         // Versions before 11 treat modules with the same description as one. The number keeps them apart.
         { provide: Symbol('registration'), useValue: `${name} ${(registrations += 1)}` },
-        { provide: started, inject: [getOptionsToken(name), Connections], useFactory: startedClient },
+        {
+          provide: started,
+          inject: [
+            getOptionsToken(name),
+            Connections,
+            ModulesContainer,
+            { token: configServiceAttached, optional: true },
+          ],
+          useFactory: startedClient,
+        },
       ],
       exports: [getOptionsToken(name), started],
     };
@@ -114,7 +127,7 @@ export class ConclaveModule {
     return {
       module: ConclaveFeatureModule,
       imports: [ConclaveCoreModule],
-      providers,
+      providers: [...providers, registrationProvider({ name, classes: configClasses })],
       exports: providers.map((provider) => provider.provide),
     };
   }

@@ -28,8 +28,8 @@ export class Connections {
   private readonly byName = new Map<string, NamedConnection>();
   private readonly named: NamedFeature[] = [];
   readonly configs = new ConfigRefs();
-  /** The values of the store for ConfigService. */
-  readonly values = new LiveValues();
+  /** The values of the store for ConfigService. Those of the service replace them before a connection starts. */
+  values = new LiveValues(false);
   readonly lifecycle = new Lifecycle();
 
   /** @throws InvalidArgumentError when there is no connection of that name. */

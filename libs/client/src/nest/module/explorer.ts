@@ -10,6 +10,7 @@ import { DiscoveryService, MetadataScanner } from '@nestjs/core';
 import { InvalidArgumentError } from '../../base/errors.js';
 import { ConclaveMetrics } from '../metrics/conclave-metrics.js';
 import { bindInstance, Connections, setRunning } from './connections.js';
+import { type ProviderWrapper as Wrapper } from './registrations.js';
 import { watchForShutdownHooks } from './shutdown-hooks.js';
 import { clockOf } from './started-client.js';
 
@@ -51,8 +52,6 @@ function features(): Map<symbol, Feature> {
   const holder = globalThis as unknown as Record<symbol, Map<symbol, Feature> | undefined>;
   return (holder[key] ??= new Map());
 }
-
-type Wrapper = ReturnType<DiscoveryService['getProviders']>[number];
 
 /** Finds the instances of the application, and their methods with the SDK's decorators. */
 @Injectable()

@@ -1,4 +1,5 @@
 import { Logger } from '@nestjs/common';
+import { type ModulesContainer } from '@nestjs/core';
 import { settledWithin } from '../../base/cancellation.js';
 import { durationMs } from '../../base/duration.js';
 import { ConfigUnavailableError, InvalidArgumentError } from '../../base/errors.js';
@@ -6,9 +7,11 @@ import { type ClientWarning } from '../../base/host.js';
 import { type Clock, nodeRuntime } from '../../base/runtime.js';
 import { type ClientOptions, type ConclaveClient, createClient } from '../../client.js';
 import { type ConfigOptions } from '../../config/config-options.js';
+import { FollowedNamespaces } from '../config-service/followed-namespaces.js';
 import { meteredTelemetry } from '../metrics/metrics-options.js';
 import { type Connections } from './connections.js';
 import { type ConclaveModuleOptions } from './options.js';
+import { namespaceClassesOf } from './registrations.js';
 import { defaultConnection } from './tokens.js';
 
 export const logger = new Logger('Conclave');
@@ -28,6 +31,7 @@ export function clockOf(options: ConclaveModuleOptions): Clock {
 export async function startedClient(
   given: ConclaveModuleOptions,
   connections: Connections,
+  modules: ModulesContainer,
 ): Promise<ConclaveClient> {
   const telemetry = meteredTelemetry(given.telemetry, given.metrics);
   const options: ConclaveModuleOptions = {
@@ -39,9 +43,10 @@ export async function startedClient(
   const client = (options.clientFactory ?? ((all) => createClient(clientOptionsOf(all))))(options);
   connections.add(options.name ?? defaultConnection, client, options);
   if (options.start?.mode === 'require-live') await reached(client, options, connections);
-  const namespaces = options.configService === false ? [] : (options.configService?.namespaces ?? []);
   try {
-    await Promise.all(namespaces.map((one) => connections.values.follow(client, options, one)));
+    await new FollowedNamespaces(connections.values, client, options).start(
+      namespaceClassesOf(modules, options.name),
+    );
   } catch (error) {
     await connections.abandon();
     throw error;

@@ -1,0 +1,50 @@
+import { type ConclaveClient } from '../../client.js';
+import { type ConfigClassRef, definitionOf } from '../../config/config-class.js';
+import { refsOf } from '../config/load-refs.js';
+import { type ConclaveModuleOptions } from '../module/options.js';
+import { type LiveValues } from './live-values.js';
+
+type Classes = readonly ConfigClassRef<object>[];
+
+/** Decides which namespaces of one connection ConfigService reads. */
+export class FollowedNamespaces {
+  constructor(
+    private readonly values: LiveValues,
+    private readonly client: ConclaveClient,
+    private readonly options: ConclaveModuleOptions,
+  ) {}
+
+  /**
+   * Follows the namespaces that the options or a loader name. They are shown only after the application's classes
+   * have validated them.
+   *
+   * @throws ConfigInvalidError, ConfigUnavailableError, InvalidArgumentError (rejects).
+   */
+  async start(classes: Classes): Promise<void> {
+    const { values, client, options } = this;
+    if (options.configService === false) return;
+    const named = options.configService?.namespaces ?? [];
+    const loaded = values.loadedFor(client);
+    if (named.length + loaded.length === 0) return;
+    for (const namespace of [...named, ...loaded]) values.request(client, namespace);
+    await refsOf(client, classes);
+    await this.follow([...named, ...this.namespacesOf(classes), ...loaded], classes);
+  }
+
+  /** Call this after the classes have their values. */
+  async addClasses(classes: Classes): Promise<void> {
+    if (this.options.configService !== false) await this.follow(this.namespacesOf(classes), classes);
+  }
+
+  private namespacesOf(classes: Classes): readonly string[] {
+    const { configService } = this.options;
+    if (configService === false || configService?.namespaces !== undefined) return [];
+    return classes.flatMap((configClass) => definitionOf(configClass).namespace ?? []);
+  }
+
+  private async follow(namespaces: readonly string[], classes: Classes): Promise<void> {
+    const { values, client } = this;
+    values.follow(client, this.options, namespaces, classes.map(definitionOf));
+    if (namespaces.length > 0) await values.arrived(client);
+  }
+}

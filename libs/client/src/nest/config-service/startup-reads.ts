@@ -1,0 +1,99 @@
+import { type ConfigValue, flatten, isTree, plainPath, sameValue } from '@conclave/config-model';
+import { type LiveValues } from './live-values.js';
+
+type Value = ConfigValue | undefined;
+type ReadOwn = (path: string, ...rest: unknown[]) => Value;
+
+/** A path that the application read once, and may have kept. */
+interface Read {
+  readonly path: string;
+  /** The part of the value that came from the store. */
+  readonly stored: Value;
+  /** The other arguments of `get`, such as a default. */
+  readonly rest: readonly unknown[];
+}
+
+const pathsShownMax = 10;
+
+/**
+ * Warns when the store changes a value that the application is likely to have kept from its startup. Warnings name
+ * paths and never values, which can be secrets.
+ */
+export class StartupReads {
+  private readonly reads = new Map<string, Read>();
+  private injected: readonly Read[] = [];
+  private isStarting = true;
+  /** The value of each path at its last warning. */
+  private readonly warned = { reads: new Map<string, Value>(), injected: new Map<string, Value>() };
+
+  constructor(
+    private readonly values: LiveValues,
+    private readonly own: ReadOwn,
+    private readonly warn: (message: string) => void,
+  ) {
+    values.updates$.subscribe(() => this.check());
+  }
+
+  served(path: string, stored: Value, rest: readonly unknown[]): void {
+    if (this.isStarting && !this.reads.has(path)) this.reads.set(path, { path, stored, rest });
+  }
+
+  /** @param injected the names of the `registerAs` objects that providers have injected by their KEY. */
+  endStartup(injected: readonly string[]): void {
+    this.isStarting = false;
+    this.injected = injected.map((path) => ({ path, stored: undefined, rest: [] }));
+    this.check();
+  }
+
+  private check(): void {
+    const read = this.newlyChanged([...this.reads.values()], this.warned.reads);
+    if (read !== undefined) {
+      this.warn(
+        `the current release changes ${read}, which ConfigService served during startup; code that kept the earlier value uses it until a restart (changed-since-startup)`,
+      );
+    }
+    const injected = this.newlyChanged(this.injected, this.warned.injected);
+    if (injected !== undefined) {
+      this.warn(
+        `the current release sets ${injected}, but a registerAs object that is injected by its KEY has no released values; read it from ConfigService or a config class (injected-config-differs)`,
+      );
+    }
+  }
+
+  /** Lists the paths that differ from their startup value and from their last warning. */
+  private newlyChanged(reads: readonly Read[], warned: Map<string, Value>): string | undefined {
+    const changed = new Map(reads.flatMap((read) => this.changesOf(read)));
+    const paths = [...changed.keys()].filter(
+      (path) => !warned.has(path) || !isSame(warned.get(path), changed.get(path)),
+    );
+    warned.clear();
+    for (const [path, value] of changed) warned.set(path, value);
+    if (paths.length === 0) return undefined;
+    const more = paths.length > pathsShownMax ? ` and ${paths.length - pathsShownMax} more` : '';
+    return (
+      paths
+        .slice(0, pathsShownMax)
+        .map((path) => `'${path}'`)
+        .join(', ') + more
+    );
+  }
+
+  private changesOf({ path, stored, rest }: Read): [string, Value][] {
+    const [before, now] = [leavesOf(path, stored), leavesOf(path, this.values.get(path))];
+    return [...new Set([...before.keys(), ...now.keys()])].flatMap((leaf): [string, Value][] => {
+      const own = leaf === path ? this.own(path, ...rest) : this.own(leaf);
+      return isSame(before.get(leaf) ?? own, now.get(leaf) ?? own) ? [] : [[leaf, now.get(leaf)]];
+    });
+  }
+}
+
+function leavesOf(path: string, value: Value): ReadonlyMap<string, Value> {
+  if (value === undefined || !isTree(value)) return new Map([[path, value]]);
+  return new Map([...flatten(value)].map(([below, leaf]) => [`${path}.${plainPath(below)}`, leaf]));
+}
+
+/** The application's own values often come from the environment, where the number 5 is the string '5'. */
+function isSame(a: Value, b: Value): boolean {
+  if (a === undefined || b === undefined) return a === b;
+  return typeof a === 'object' || typeof b === 'object' ? sameValue(a, b) : String(a) === String(b);
+}
