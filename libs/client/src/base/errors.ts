@@ -285,3 +285,29 @@ export class ConfigUnavailableError extends ConclaveError {
     super('config-unavailable', message, true, details);
   }
 }
+
+// An error is named after its class. Minifiers rename classes, but not the keys of an object.
+for (const [name, errorClass] of Object.entries({
+  ConclaveError,
+  InvalidArgumentError,
+  CancelledError,
+  ClosedError,
+  UnavailableError,
+  TimeoutError,
+  MaybeAppliedError,
+  UnauthorizedError,
+  TlsError,
+  CompactedError,
+  StoreReplacedError,
+  LeaseExpiredError,
+  LockLostError,
+  LeadershipLostError,
+  NotLeaderError,
+  LockTimeoutError,
+  DeadlockError,
+  NotHeldError,
+  FencedOffError,
+  ConfigInvalidError,
+  ConfigUnavailableError,
+}))
+  Object.defineProperty(errorClass, 'name', { value: name });

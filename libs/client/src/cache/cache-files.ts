@@ -1,5 +1,7 @@
 import { type Buffer } from 'node:buffer';
-import { open, readFile, rename, rm } from 'node:fs/promises';
+import { fsync } from 'node:fs';
+import { type FileHandle, open, readFile, rename, rm } from 'node:fs/promises';
+import { promisify } from 'node:util';
 import { makeFolder } from './make-folder.js';
 
 /** The file operations of a cache. A test can stop between any two of them. All paths are absolute. */
@@ -18,6 +20,12 @@ export interface CacheFiles {
   syncFolder(path: string): Promise<void>;
   remove(path: string): Promise<void>;
 }
+
+/** How Windows and some network file systems report that they cannot open or sync a folder. */
+const noFolderSync = ['EPERM', 'EISDIR', 'EINVAL', 'ENOTSUP'];
+
+/** The file handles of Yarn Plug'n'Play have no working `sync`. */
+const sync = (file: FileHandle): Promise<void> => promisify(fsync)(file.fd);
 
 export const nodeCacheFiles: CacheFiles = {
   async read(path) {
@@ -38,7 +46,7 @@ export const nodeCacheFiles: CacheFiles = {
       // `writeFile` applies the mode only to a new file.
       await file.chmod(0o600);
       await file.writeFile(content);
-      await file.sync();
+      await sync(file);
     } finally {
       await file.close();
     }
@@ -47,11 +55,14 @@ export const nodeCacheFiles: CacheFiles = {
   rename,
 
   async syncFolder(path) {
-    const folder = await open(path, 'r');
+    let folder: FileHandle | undefined;
     try {
-      await folder.sync();
+      folder = await open(path, 'r');
+      await sync(folder);
+    } catch (error) {
+      if (!noFolderSync.includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
     } finally {
-      await folder.close();
+      await folder?.close();
     }
   },
 

@@ -1,4 +1,4 @@
-import {
+import fs, {
   chmodSync,
   existsSync,
   mkdtempSync,
@@ -8,9 +8,10 @@ import {
   statSync,
   writeFileSync,
 } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type ConfigWarning } from '../base/config-warning.js';
 import { type CacheFiles, nodeCacheFiles } from './cache-files.js';
 import { type CachedState } from './cache-store.js';
@@ -56,6 +57,31 @@ describe('P31 the file cache', () => {
     chmodSync(join(folder, name), 0o644);
     await cacheWith({ directory: folder }).save(id, state);
     expect(statSync(join(folder, name)).mode & 0o777).toBe(0o600);
+  });
+
+  it('lets several caches write one file at once, below missing folders', async () => {
+    for (let round = 0; round < 10; round += 1) {
+      const folder = join(directory, `${round}/a/b/c`);
+      await Promise.all([1, 2, 3, 4].map(() => cacheWith({ directory: folder }).save(id, state)));
+      expect([warnings, readdirSync(folder)]).toEqual([[], [name]]);
+    }
+  });
+
+  it("writes with the file handles of Yarn Plug'n'Play, and where a folder cannot be synced", async () => {
+    const { open } = fs.promises;
+    const missing = () => Promise.reject(new Error('Method not implemented.'));
+    vi.spyOn(fs.promises, 'open').mockImplementation(async (path, ...rest) => {
+      if (path === directory) throw Object.assign(new Error('as on Windows'), { code: 'EPERM' });
+      return Object.assign(await open(path, ...rest), { sync: missing, datasync: missing });
+    });
+    syncBuiltinESMExports();
+    onTestFinished(() => {
+      vi.restoreAllMocks();
+      syncBuiltinESMExports();
+    });
+    await cacheWith().save(id, state);
+    expect(fs.promises.open).toHaveBeenCalledTimes(2);
+    expect([warnings, await cacheWith().load(id)]).toEqual([[], state]);
   });
 
   it('has nothing to say when there is no file', async () => {

@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto';
 import { encodeSegment } from '@conclave/config-model';
 import { join, resolve } from 'node:path';
 import { type ConfigWarningCode, type OnConfigWarning, processWarning } from '../base/config-warning.js';
@@ -151,9 +152,8 @@ class FileCache implements CacheStore {
   }
 
   private async write(path: string, id: readonly string[], state: CachedState): Promise<void> {
-    // The process id in the name keeps processes that share the folder apart. The file of a crashed process
-    // is overwritten by the next one with the same id.
-    const beside = `${path}.${process.pid}.tmp`;
+    // A process ID would not keep writers apart: clients and threads share one, and so do containers.
+    const beside = `${path}.${randomBytes(6).toString('hex')}.tmp`;
     await this.files.makeFolder(this.directory, this.isTemporary);
     try {
       await this.files.write(beside, encodeCachedState(id, state, this.secrets));
