@@ -1,7 +1,19 @@
 import { randomBytes } from 'node:crypto';
-import { lstatSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  closeSync,
+  fsyncSync,
+  ftruncateSync,
+  lstatSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { UsageError } from '../exit-codes.js';
+import { copyPermissions } from './file-permissions.js';
 
 const temporaryName = /^\.conclave-(\d+)-[\da-f]{8}-(.*)$/s;
 
@@ -15,7 +27,7 @@ export class FileWriteError extends Error {
   }
 }
 
-/** The file that the command reads. It and its temporary copies have mode 0600 from their creation. */
+/** The file that the command reads. It has mode 0600 unless it existed before, and so do its temporary copies. */
 export class ConfigFile {
   private readonly temporaries = new Set<string>();
 
@@ -40,11 +52,12 @@ export class ConfigFile {
     return file;
   }
 
-  /** A reader sees the old or the new content, never a part. */
+  /** A reader sees the old or the new content, never a part, unless the file itself is a mount point. */
   replace(content: string): void {
     const candidate = this.writeCandidate(content);
     try {
-      renameSync(candidate, this.path);
+      copyPermissions(this.path, candidate);
+      if (!renameUnlessMounted(candidate, this.path)) overwrite(this.path, content);
     } catch (error) {
       throw new FileWriteError(this.path, error);
     } finally {
@@ -86,6 +99,28 @@ export class ConfigFile {
       const [, pid, target] = temporaryName.exec(name) ?? [];
       if (target === basename(this.path) && !isOtherProcess(Number(pid))) this.discard(join(folder, name));
     }
+  }
+}
+
+function renameUnlessMounted(from: string, to: string): boolean {
+  try {
+    renameSync(from, to);
+    return true;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'EBUSY') return false;
+    throw error;
+  }
+}
+
+/** Truncates last, so that a reader never finds the file empty. */
+function overwrite(path: string, content: string): void {
+  const file = openSync(path, 'r+');
+  try {
+    writeFileSync(file, content);
+    ftruncateSync(file, Buffer.byteLength(content));
+    fsyncSync(file);
+  } finally {
+    closeSync(file);
   }
 }
 

@@ -33,7 +33,7 @@ export function addRunOptions(command: Command): Command {
     .option('--app <app>', "app that this instance belongs to (default: the first namespace's)")
     .option('--prefix <prefix>', 'pass values as variables; with APP, retry.max becomes APP_RETRY_MAX')
     .option('--vars <names>', 'pass only these comma-separated variables, such as RETRY_MAX', addNames)
-    .option('--file <path>', 'write the configuration to this file, with mode 0600')
+    .option('--file <path>', 'write the configuration to this file; a new file has mode 0600')
     .addOption(format.choices(fileFormats))
     .option('--signal <signal>', 'send this signal, such as HUP, after the file has changed', parseSignal)
     .option('--restart', 'restart the command after a change')
