@@ -10,9 +10,12 @@ import { type VariableOptions, variablesOf } from './variables.js';
 const executingName =
   /^(?:S?RANDOM|SECONDS|OPTIND|HISTCMD|LINENO|MAILCHECK|MAILPATH|BASHPID|BASH_.*|PS[0-4]|PROMPT_COMMAND|ENV|IFS|PATH|LD_.*|DYLD_.*|NODE_OPTIONS)$/;
 
+/** systemd does not accept a byte order mark or a Unicode noncharacter. */
+const notForSystemd = /[\uFEFF\p{Noncharacter_Code_Point}]/gu;
+
 /**
- * Renders a file that the dotenv package, Node's `util.parseEnv` and a POSIX shell all read to the same values.
- * They share no escape sequence, so a value is only ever put in quotes within which all of it is literal.
+ * Renders a file that the dotenv package, Node's `util.parseEnv`, a POSIX shell, systemd and Compose all read to
+ * the same values. They share no escape sequence, so a value is only ever put in quotes within which all of it is literal.
  *
  * @throws UnrepresentableError when no such quotes exist, and as `renderVariables` does.
  */
@@ -29,21 +32,24 @@ export function renderDotenv(tree: ConfigTree, options: VariableOptions): string
   return file;
 }
 
-/** JSON has its own escape for the single quote, so every list fits in single quotes. */
+/** JSON has its own escapes, so every list fits in single quotes. */
 function textOf({ value, text }: NamedValue): string {
-  return typeof value === 'string' ? text : text.replaceAll("'", unicodeEscape);
+  if (typeof value === 'string') return text;
+  const escaped = (character: string): string => character.split('').map(unicodeEscape).join('');
+  return text.replaceAll("'", escaped).replaceAll(notForSystemd, escaped);
 }
 
 function problemOf(name: string, text: string): string | undefined {
   if (executingName.test(name)) return `would set ${name}, which can execute code (use a prefix)`;
   if (text.includes('\r')) return 'contains a carriage return';
+  if (text.search(notForSystemd) >= 0) return 'contains a byte order mark or a Unicode noncharacter';
+  // Compose and the dotenv package take the backslash for an escape of the closing quote.
+  if (text.endsWith('\\')) return 'ends with a backslash';
   return text.includes("'") && /["$`\\]/.test(text)
     ? 'contains a single quote together with a double quote, dollar sign, backtick or backslash'
     : undefined;
 }
 
 function inQuotes(text: string): string {
-  if (text.includes("'")) return `"${text}"`;
-  // After \' the dotenv package tries the next single quote as the end. The one in this comment cannot be it.
-  return text.endsWith('\\') ? `'${text}' # the value's last character is a backslash` : `'${text}'`;
+  return text.includes("'") ? `"${text}"` : `'${text}'`;
 }
