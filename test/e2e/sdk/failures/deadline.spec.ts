@@ -4,7 +4,7 @@ import { Fixture } from '../../client/fixture.js';
 import { targets } from '../../client/targets.js';
 import { Belief } from './belief.js';
 import { ClientLine } from '../../../robustness/mutual-exclusion/client-line.js';
-import { ms, seen } from './failure-table.js';
+import { expectDocumented } from './failure-table.js';
 import { HolderProcess } from './holder-process.js';
 import { KeyWitness } from './key-witness.js';
 import { monotonicMs } from '../../../robustness/mutual-exclusion/monotonic.js';
@@ -46,16 +46,11 @@ describe.each(servers)('a holder that can say nothing to %s', (kind) => {
       thawedAt = monotonicMs();
       process.kill(pid, 'SIGCONT');
     }
-    const goneAt = await witnessOf(handle.key).goneAt;
+    await witnessOf(handle.key).goneAt;
     // A frozen server deletes nothing, so the key existed until the server continued.
     expect(belief.until).toBeLessThan(thawedAt);
     expect(belief.kinds).toEqual(['held', 'suspect', 'lost']);
-    seen(
-      'server frozen',
-      kind,
-      'held, suspect, lost: lease-expired-local; the key expired later',
-      `by ${ms(goneAt - belief.until)}`,
-    );
+    expectDocumented('server frozen');
   });
 
   it.each(['toServer', 'toClient'] as const)(
@@ -69,15 +64,10 @@ describe.each(servers)('a holder that can say nothing to %s', (kind) => {
       const witness = witnessOf(handle.key);
       line[direction].condition = { kind: 'lost' };
       expect(await belief.lost).toBe('lease-expired-local');
-      const goneAt = await witness.goneAt;
+      await witness.goneAt;
       expect(belief.until).toBeLessThan(witness.presentAt);
       expect(belief.kinds).toEqual(['held', 'suspect', 'lost']);
-      seen(
-        direction === 'toServer' ? 'requests dropped' : 'responses dropped',
-        kind,
-        'held, suspect, lost: lease-expired-local; the key expired later',
-        `by ${ms(goneAt - belief.until)}`,
-      );
+      expectDocumented(direction === 'toServer' ? 'requests dropped' : 'responses dropped');
     },
   );
 
@@ -89,19 +79,14 @@ describe.each(servers)('a holder that can say nothing to %s', (kind) => {
     const witness = witnessOf(key);
     holder.signal('SIGSTOP');
     const next = await fixture.client().locks.mutex(name).acquire();
-    const goneAt = await witness.goneAt;
+    await witness.goneAt;
     holder.look();
     holder.signal('SIGCONT');
     const looked = await holder.report('looked');
     expect(looked).toMatchObject({ isHeld: false, guarded: 'lock-lost' });
     expect(holder.deadline).toBeLessThan(witness.presentAt);
     expect(next.isHeld()).toBe(true);
-    seen(
-      'client frozen',
-      kind,
-      'the deadline passed before the key expired; not held at the first check; guarded transaction rejected',
-      `by ${ms(goneAt - holder.deadline)}`,
-    );
+    expectDocumented('client frozen');
   });
 
   it('knows by the clock after a computation of twice the TTL, in the same turn of the event loop', async () => {
@@ -120,12 +105,7 @@ describe.each(servers)('a holder that can say nothing to %s', (kind) => {
     // The process checked after another one had the lock. Only its own clock could tell it about the loss.
     expect(nextAt).toBeLessThan(looked.at);
     expect(next.isHeld()).toBe(true);
-    seen(
-      'event loop stalls',
-      kind,
-      'not held by the clock, although no timer had fired yet; guarded transaction rejected',
-      `${ms(looked.at - holder.deadline)} after the deadline`,
-    );
+    expectDocumented('event loop stalls');
   });
 
   it('says the error of the function when the release cannot be sent, and leaves the rest to the TTL', async () => {
@@ -142,17 +122,11 @@ describe.each(servers)('a holder that can say nothing to %s', (kind) => {
       return Promise.reject(new Error('of the function'));
     });
     await expect(running).rejects.toThrow('of the function');
-    const endedAt = monotonicMs();
-    const goneAt = (await witness?.goneAt) ?? 0;
+    await witness?.goneAt;
     expect(belief?.until).toBeLessThan(witness?.presentAt ?? 0);
     const next = await fixture.client().locks.mutex(name).acquire();
     expect(next.isHeld()).toBe(true);
-    seen(
-      'release fails',
-      kind,
-      'run rejected with the original error; the key expired with its lease',
-      `${ms(goneAt - endedAt)} after run settled`,
-    );
+    expectDocumented('release fails');
   });
 
   it('repeats a release until it gets through', async () => {
@@ -169,6 +143,6 @@ describe.each(servers)('a holder that can say nothing to %s', (kind) => {
     line.condition = { kind: 'open' };
     await releasing;
     expect((await firstValueFrom(client.connection$)).kind).toBe('connected');
-    seen('release response lost', kind, 'release retried after reconnecting; key deleted immediately');
+    expectDocumented('release response lost');
   });
 });

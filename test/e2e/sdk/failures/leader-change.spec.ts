@@ -5,7 +5,7 @@ import { etcdctl } from '../../client/etcdctl.js';
 import { hasEtcdctl, targets } from '../../client/targets.js';
 import { ClusterFixture } from '../../cluster/cluster-fixture.js';
 import { Belief } from './belief.js';
-import { seen } from './failure-table.js';
+import { expectDocumented } from './failure-table.js';
 
 const full = process.env['CONCLAVE_FULL'] === '1';
 const servers = full ? targets : targets.filter((kind) => kind === 'conclave');
@@ -43,7 +43,7 @@ describe.each(servers)('a change of the leader of %s', (kind) => {
     expect(await fixture.client([heir]).locks.mutex('m').tryAcquire()).toBeNull();
     await handle.release();
     expect(await client.locks.mutex('m').tryAcquire()).not.toBeNull();
-    seen('leadership transfer', kind, 'held throughout, with the same token; released normally');
+    expectDocumented('leadership transfer');
   });
 
   it('leaves the lock with its holder when the leader is killed', async () => {
@@ -57,6 +57,6 @@ describe.each(servers)('a change of the leader of %s', (kind) => {
     expect(await fixture.client(others).locks.mutex('m').tryAcquire()).toBeNull();
     await handle.release();
     expect(await fixture.client(others).locks.mutex('m').tryAcquire()).not.toBeNull();
-    seen('leader killed', kind, 'held throughout, with the same token; released normally');
+    expectDocumented('leader killed');
   });
 });

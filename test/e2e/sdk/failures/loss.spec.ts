@@ -3,7 +3,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { Fixture } from '../../client/fixture.js';
 import { targets } from '../../client/targets.js';
 import { Belief } from './belief.js';
-import { ms, seen } from './failure-table.js';
+import { expectDocumented } from './failure-table.js';
 import { monotonicMs } from '../../../robustness/mutual-exclusion/monotonic.js';
 
 /** The next keep-alive is a third of this time away. So another event must report the loss. */
@@ -27,8 +27,7 @@ describe.each(targets)('a holder from which %s takes the lock away', (kind) => {
     expect(['key-deleted', 'revoked']).toContain(await belief.lost);
     expect(belief.toldAt - revokedAt).toBeLessThan(ttlMs / 3);
     await expect(handle.guardTxn((txn) => txn)).rejects.toMatchObject({ code: 'lock-lost' });
-    const text = 'lost at once, not at the next keep-alive; guarded transaction rejected';
-    seen('lease revoked', kind, text, `${ms(belief.toldAt - revokedAt)} after the request`);
+    expectDocumented('lease revoked');
   });
 
   it('hears at once that its key was deleted, and deletes no other key when it releases', async () => {
@@ -42,8 +41,7 @@ describe.each(targets)('a holder from which %s takes the lock away', (kind) => {
     const next = await waiting;
     await handle.release();
     await next.verify();
-    const text = 'lost: key-deleted, at once; the next holder is unaffected by the late release';
-    seen('key deleted by hand', kind, text, `${ms(belief.toldAt - deletedAt)} after the request`);
+    expectDocumented('key deleted by hand');
   });
 
   it('hears that the store was replaced, even by one with the same addresses and name', async () => {
@@ -58,8 +56,7 @@ describe.each(targets)('a holder from which %s takes the lock away', (kind) => {
     expect(['store-replaced', 'revoked']).toContain(await belief.lost);
     expect(handle.isHeld()).toBe(false);
     const next = await fixture.client().locks.mutex('m').acquire();
-    const isSame = next.fence().clusterId === handle.fence().clusterId;
-    const text = `lost on reconnect; the new store has ${isSame ? 'the same cluster id and a lower revision' : 'another cluster id'}`;
-    seen('store wiped', kind, text);
+    expect(next.fence().clusterId).toBe(handle.fence().clusterId);
+    expectDocumented('store wiped');
   });
 });

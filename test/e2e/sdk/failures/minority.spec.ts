@@ -5,7 +5,7 @@ import { between } from '../../../robustness/cluster/member-network.js';
 import { TestedCluster } from '../../../robustness/cluster/tested-cluster.js';
 import { targets } from '../../client/targets.js';
 import { Belief } from './belief.js';
-import { seen } from './failure-table.js';
+import { expectDocumented } from './failure-table.js';
 
 const full = process.env['CONCLAVE_FULL'] === '1';
 
@@ -39,6 +39,6 @@ describe.runIf(full).each(targets)('a holder whose member of %s is cut off from 
     expect(await waiting.locks.mutex('m').tryAcquire()).toBeNull();
     await handle.release();
     expect(await waiting.locks.mutex('m').tryAcquire()).not.toBeNull();
-    seen('member partitioned', kind, 'held throughout, through another member');
+    expectDocumented('member partitioned');
   });
 });

@@ -4,7 +4,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { Fixture } from '../../client/fixture.js';
 import { targets } from '../../client/targets.js';
 import { ClientLine } from '../../../robustness/mutual-exclusion/client-line.js';
-import { seen } from './failure-table.js';
+import { expectDocumented } from './failure-table.js';
 
 /** A network that delivers every message of a stream twice. */
 const doubling: TransportFactory = (endpoint, options) => {
@@ -58,11 +58,7 @@ describe.each(targets)('watches on %s', (kind) => {
     const resync = await firstValueFrom(batches.pipe(filter(({ cause }) => cause === 'resync')));
     const changes = resync.changes.map((change) => `${change.type} ${change.key}`).sort();
     expect(changes).toEqual(['delete c/deleted', 'put c/kept']);
-    seen(
-      'compaction under a watch',
-      kind,
-      'one batch with cause resync: the put and the delete that were missed',
-    );
+    expectDocumented('compaction under a watch');
   });
 
   it('deliver each change once when the network gives each message twice', async () => {
@@ -84,7 +80,7 @@ describe.each(targets)('watches on %s', (kind) => {
     // A duplicate arrives in the same turn as the original, so after this call none can follow.
     await client.kv.get('d/x');
     expect(told).toEqual(written);
-    seen('duplicate delivery', kind, 'each change once, in order');
+    expectDocumented('duplicate delivery');
   });
 
   it('go on for all others, and for the one itself, when a handler throws', async () => {
@@ -109,10 +105,6 @@ describe.each(targets)('watches on %s', (kind) => {
     expect(thrown).toBeGreaterThan(1);
     await expect.poll(() => errors.length).toBe(thrown);
     expect(errors.every((error) => (error as Error).message === 'of a handler')).toBe(true);
-    seen(
-      'handler throws',
-      kind,
-      'reported as an uncaught error; both subscribers received all later updates',
-    );
+    expectDocumented('handler throws');
   });
 });
