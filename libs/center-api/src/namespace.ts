@@ -138,6 +138,8 @@ export interface SaveDraft {
   readonly secretsFrom?: string;
   /** Stores plain values as they are. By default, one that replaces a secret is encrypted. */
   readonly cleartext?: boolean;
+  /** Paths whose values are encrypted before the draft is stored, even with `cleartext`. Empty values stay empty. */
+  readonly encrypt?: readonly string[];
 }
 
 /** Changes single values of a document. Comments, order and all other values stay as they are. */
@@ -146,4 +148,6 @@ export interface EditDraft {
   readonly remove?: readonly string[];
   /** Stores plain values as they are. By default, one that replaces a secret is encrypted. */
   readonly cleartext?: boolean;
+  /** Paths whose values are encrypted before the draft is stored, even with `cleartext`. Empty values stay empty. */
+  readonly encrypt?: readonly string[];
 }

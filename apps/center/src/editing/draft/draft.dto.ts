@@ -6,6 +6,8 @@ import { IsInt64, IsOptionalInt64 } from '../../platform/dto/int64.js';
 
 const cleartextDescription =
   'Store plain values as they are. By default, one that replaces a secret is encrypted.';
+const encryptDescription =
+  'Paths whose values are encrypted before the draft is stored, even with cleartext.';
 
 export class SaveDraftDto implements SaveDraft {
   @ApiProperty({ description: 'The whole document.', example: 'retry:\n  max: 5\n' })
@@ -40,6 +42,12 @@ export class SaveDraftDto implements SaveDraft {
   @IsOptional()
   @IsBoolean()
   readonly cleartext?: boolean;
+
+  @ApiPropertyOptional({ description: encryptDescription, example: ['db.password'] })
+  @IsOptional()
+  @IsArray()
+  @IsString({ each: true })
+  readonly encrypt?: readonly string[];
 }
 
 export class EditDraftDto implements EditDraft {
@@ -58,6 +66,12 @@ export class EditDraftDto implements EditDraft {
   @IsOptional()
   @IsBoolean()
   readonly cleartext?: boolean;
+
+  @ApiPropertyOptional({ description: encryptDescription, example: ['db.password'] })
+  @IsOptional()
+  @IsArray()
+  @IsString({ each: true })
+  readonly encrypt?: readonly string[];
 }
 
 export class EffectiveQuery {

@@ -176,6 +176,7 @@ export class DraftService {
       next,
       bases: below,
       cleartext,
+      encrypt: save.encrypt,
     });
     const basedOn = save.basedOn === undefined ? {} : { basedOn: BigInt(save.basedOn) };
     const written = await this.write(
@@ -195,7 +196,7 @@ export class DraftService {
   async edit(principal: Principal, id: NamespaceId, edit: EditDraft): Promise<DraftDocument> {
     principal.check('editor', [id]);
     const edits = editsOf(edit);
-    const request = { setPaths: [...edits.keys()], cleartext: edit.cleartext };
+    const request = { setPaths: [...edits.keys()], cleartext: edit.cleartext, encrypt: edit.encrypt };
     let encrypted: readonly string[] = [];
     const change: TextChange = async (before, stored) => {
       const next = { format: before.format, content: editDocument(before.format, before.content, edits) };

@@ -1,9 +1,12 @@
 import { CenterError, type DraftDocument } from '@conclave/center-api';
 import {
   type DocumentText,
+  exposedValues,
   type FoundSecret,
+  parseStored,
   plainPath,
   secretsOf,
+  valueAt,
   valuesOf,
   valuesOverSecrets,
   valuesToEncrypt,
@@ -22,37 +25,67 @@ export interface DraftChange {
   /** The paths that an edit sets. */
   readonly setPaths?: readonly string[];
   readonly cleartext: boolean | undefined;
+  /** The paths that the request asks to encrypt. */
+  readonly encrypt: readonly string[] | undefined;
 }
 
 export interface ProtectedText {
   readonly content: string;
+  /** The paths that were encrypted although the request did not name them. */
   readonly encrypted: readonly string[];
 }
 
 /**
- * Encrypts the plain values that replace secrets, unless the request asks for cleartext.
+ * Encrypts the values that the request names, and the plain values that replace secrets unless it asks for cleartext.
  *
- * @throws CenterError (rejects) `invalid` when a syntax error prevents that.
+ * @throws CenterError (rejects) `invalid` when a syntax error prevents that, or a named path has no value.
  */
 export async function encryptReplacedSecrets(
   documents: DocumentSecrets,
   change: DraftChange,
 ): Promise<ProtectedText> {
   const { stored, before, setPaths, cleartext } = change;
+  const chosen = chosenValues(change.next, change.encrypt ?? []);
   const current = currentText(stored);
   const secrets = [...secretsOf(before), ...secretsOf(current)];
   const others = await documents.nearbyWithSecrets(stored.id, change.bases);
-  if (secrets.length + others.length === 0) return { content: change.next.content, encrypted: [] };
+  if (secrets.length + others.length + chosen.size === 0)
+    return { content: change.next.content, encrypted: [] };
   const next = { ...change.next, content: await withRespelledSecrets(documents, change, secrets) };
-  if (cleartext === true) return { content: next.content, encrypted: [] };
-  if (valuesOf(next) === undefined) checkInvalidText(change, secrets);
-  const values = new Map([
-    ...valuesOverSecrets(next, before, others),
-    ...valuesToEncrypt(next, before, current, setPaths),
-  ]);
+  if (cleartext !== true && valuesOf(next) === undefined) checkInvalidText(change, secrets);
+  const replacing =
+    cleartext === true
+      ? []
+      : [...valuesOverSecrets(next, before, others), ...valuesToEncrypt(next, before, current, setPaths)];
+  const values = new Map([...replacing, ...chosen]);
   if (values.size === 0) return { content: next.content, encrypted: [] };
   const cipher = await documents.forEncrypting(stored.id);
-  return { content: cipher.write(next, values, secrets), encrypted: [...values.keys()] };
+  const encrypted = [...values.keys()].filter((path) => !chosen.has(path));
+  return { content: cipher.write(next, values, secrets), encrypted };
+}
+
+/** A misspelled path fails the request, because the intended value would otherwise be stored in cleartext. */
+function chosenValues(next: DocumentText, paths: readonly string[]): ReadonlyMap<string, string> {
+  if (paths.length === 0) return new Map();
+  const invalid = (problem: string, remedy: string): CenterError =>
+    new CenterError({
+      code: 'invalid',
+      message: `${problem}; nothing was saved; ${remedy}`,
+      field: 'encrypt',
+    });
+  // The parser's own error may quote a secret.
+  if (valuesOf(next) === undefined)
+    throw invalid(
+      'the text has a syntax error, so its values cannot be encrypted',
+      'correct the syntax first',
+    );
+  const { values, tree } = parseStored(next.format, next.content);
+  const missing = paths.find((path) => !values.has(path) && valueAt(tree, path) === undefined);
+  if (missing !== undefined) throw invalid(`there is no value to encrypt at '${missing}'`, 'check the path');
+  return exposedValues(
+    next,
+    paths.map((path) => ({ path })),
+  );
 }
 
 export function withEncryptedPaths(draft: DraftDocument, encrypted: readonly string[]): DraftDocument {

@@ -11,6 +11,30 @@ let world: SecretWorld;
 beforeEach(async () => void (world = await SecretWorld.open()));
 afterEach(() => world.close());
 
+describe('a write that names paths to encrypt', () => {
+  const content = 'user: app\npassword: hunter2\nempty: ""\n';
+  const save = (text: string, encrypt: readonly string[]) =>
+    world.center.drafts.save(root, billing, { content: text, seen: '0', encrypt });
+
+  it('stores only their ciphertext, also when it asks for cleartext elsewhere', async () => {
+    await save(content, ['password', 'empty']);
+    expect(await world.content(billing)).toMatch(/^user: app\npassword: .?enc:v1:.*\nempty: ""\n$/);
+    expect(await world.stored()).not.toContain('hunter2');
+    const edit = { set: { password: 'open', token: 'hunter3' }, encrypt: ['token'], cleartext: true };
+    expect((await world.center.drafts.edit(root, billing, edit)).content).toContain('open');
+    expect(await world.reveal(billing, 'token', 'draft')).toBe('hunter3');
+    expect(await world.stored()).not.toContain('hunter3');
+  });
+
+  it.each([
+    [content, 'pasword', "no value to encrypt at 'pasword'"],
+    ['password: "hunter2', 'password', 'syntax error'],
+  ])('saves nothing if it cannot encrypt %j at %s', async (text, path, message) => {
+    await expect(save(text, [path])).rejects.toThrow(message);
+    expect(await world.stored()).not.toContain('hunter2');
+  });
+});
+
 describe('setting a secret', () => {
   it.each([
     ['yaml', '# kept\ndb:\n  user: app\n', 'db.password'],
