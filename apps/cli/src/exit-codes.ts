@@ -10,6 +10,8 @@ export const exitCodes = {
   notApplied: 4,
   /** A check blocked the release, or it awaits approval. Nothing was released. */
   blocked: 5,
+  /** A file differs from the current release. */
+  drift: 6,
 } as const;
 
 /** Codes of `conclave lock` and `run`. Commands rarely use them, so a script can tell them from a command's own. */

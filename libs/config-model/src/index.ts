@@ -117,6 +117,9 @@ export {
 export { byteLength, checkDepth, documentBytesMax, LimitError } from './limits.js';
 export { merge, mergeTrees } from './merge.js';
 export { type EffectiveDocument, overlay, type OverlayLayer } from './overlay.js';
+export { type EnvFile, parseEnvFile } from './pasted/env-file.js';
+export { envFileName, isEnvFile } from './pasted/env-file-name.js';
+export { likelySecrets } from './pasted/likely-secrets.js';
 export { kindOfPasted, type PastedKind, pastedKinds, readPasted } from './pasted/pasted-values.js';
 export { readValue } from './read-value.js';
 export { type Actor, type ChangeNote, type ChangeNotes } from './rows/actor.js';

@@ -1,4 +1,5 @@
 import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { CenterClient } from '@conclave/center-api';
 import { planImport, readExport, readSource, singleFile, writeImport } from '@conclave/center-api/archive';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -122,6 +123,86 @@ describe('the plan', () => {
     const { code, text } = await fixture.import(folder, '--create', '--dry-run', '--user', `ann:${password}`);
     expect(text).toMatch(/rejected pay\/main\.yaml: you do not have permission.*nothing was imported/s);
     expect(code).toBe(1);
+  });
+});
+
+describe('a .env file', () => {
+  const text = 'ZIP=007\nDEBUG=true\nDB_PASSWORD=hunter2\nAPI_TOKEN=abc\n# OLD=hunter1\n';
+  const name = (namespace: string) => ({ env, app: 'shop', namespace });
+  async function planEnv(
+    user: User,
+    namespace: string,
+    file: string,
+    secrets: readonly string[] = [],
+    isReadOnly = false,
+  ) {
+    const options = { ...name(namespace), secrets, isSingleFile: true };
+    const { documents } = await readSource(as(user), [singleFile('.env', new Blob([file]))], options);
+    return planImport(as(user), documents, { env, create: true, compareReleases: isReadOnly, isReadOnly });
+  }
+  const importEnv = async (...given: Parameters<typeof planEnv>) =>
+    (await writeImport(as(given[0]), await planEnv(...given))).documents[0];
+  const drift = async (user: User, namespace: string, file: string, secrets: readonly string[] = []) =>
+    (await planEnv(user, namespace, file, secrets, true)).documents[0]?.release;
+  const release = (namespace: string) => as('root').release({ env, documents: [{ app: 'shop', namespace }] });
+
+  it.each(['yaml', 'json', 'properties'] as const)(
+    'encrypts the chosen values in %s, and can be repeated',
+    async (format) => {
+      await as('ann').createNamespace('shop', { name: format, format });
+      const first = await importEnv('editor', format, text, ['DB_PASSWORD']);
+      expect(first).toMatchObject({ outcome: 'new', format, cleartextSecrets: ['API_TOKEN'] });
+      expect(JSON.stringify(await as('root').namespace(name(format)))).not.toContain('hunter');
+      await release(format);
+      expect(await as('root').secrets.reveal(name(format), { path: 'DB_PASSWORD' })).toEqual({
+        value: 'hunter2',
+      });
+      expect((await planEnv('ann', format, text, ['DB_PASSWORD'])).documents).toMatchObject([
+        { outcome: 'same' },
+      ]);
+      expect(await importEnv('editor', format, text, ['DB_PASSWORD'])).toMatchObject({ outcome: 'same' });
+      expect(await importEnv('editor', format, text.replace('hunter2', 'hunter3'))).toMatchObject({
+        outcome: 'changed',
+      });
+      const { notices } = (await importEnv('editor', format, 'ZIP=007'))!;
+      expect(notices).toContain('keeps the secrets that the file omits: DB_PASSWORD');
+      expect(notices).toContain('removes the keys that the file omits: DEBUG, API_TOKEN');
+      const kept = await as('root').secrets.reveal(name(format), { path: 'DB_PASSWORD', from: 'draft' });
+      expect(kept).toEqual({ value: 'hunter3' });
+    },
+  );
+
+  it('is compared with the release, whatever the draft has', async () => {
+    await importEnv('ann', 'drift', text, ['DB_PASSWORD']);
+    expect(await drift('ann', 'drift', text)).toEqual({ state: 'none' });
+    await release('drift');
+    const changed = text.replace('hunter2', 'hunter3').replace('007', '7');
+    await importEnv('ann', 'drift', changed);
+    expect(await drift('ann', 'drift', text)).toEqual({ state: 'same' });
+    expect(await drift('ann', 'drift', changed)).toEqual({ state: 'differs', paths: ['ZIP', 'DB_PASSWORD'] });
+    expect(await drift('ann', 'drift', text, ['API_TOKEN'])).toEqual({
+      state: 'differs',
+      paths: ['API_TOKEN'],
+    });
+    expect(await drift('viewer', 'drift', text)).toEqual({ state: 'unknown', uncompared: ['DB_PASSWORD'] });
+    expect(await drift('viewer', 'drift', text.replace('hunter2', ''))).toEqual({ state: 'same' });
+    expect((await importEnv('ann', 'drift', text, ['API_TOKEN']))?.notices.join()).toMatch(
+      /released in cleartext.*API_TOKEN/,
+    );
+  });
+
+  it('has an exit code for drift, and for a secret that cannot be compared', async () => {
+    const file = join(fixture.folder({ '.env.dev': text }), '.env.dev');
+    const check = (user: User, ...flags: readonly string[]) =>
+      fixture.import(file, '--app', 'shop', '--user', `${user}:${password}`, '--fail-on-drift', ...flags);
+    const unreleased = await check('ann', '--secret', 'DB_PASSWORD', '--output', 'json');
+    expect(unreleased.text).toMatch(/'API_TOKEN' would be stored in cleartext[^]*"state": "none"/);
+    expect(unreleased.text).not.toContain('hunter');
+    await importEnv('ann', 'env', text, ['DB_PASSWORD']);
+    await release('env');
+    const [same, unknown] = await Promise.all([check('ann'), check('viewer')]);
+    expect(unknown.text).toMatch(/cannot compare the secrets DB_PASSWORD.*config:revealer:dev\/shop\/env/);
+    expect([unreleased.code, same.code, unknown.code]).toEqual([6, 0, 1]);
   });
 });
 

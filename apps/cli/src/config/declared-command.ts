@@ -72,7 +72,7 @@ function warningLine(name: NamespaceName, { path, kind, suggestion, expected }: 
   return visible(`warning: ${refText(name)}: ${problem}`);
 }
 
-function cleartextLine(name: NamespaceName, path: string): string {
+export function cleartextLine(name: NamespaceName, path: string): string {
   return visible(
     `warning: ${refText(name)}: the secret '${path}' is stored in cleartext; change the credential, and set the new one with \`conclave config set --secret\``,
   );

@@ -6,6 +6,7 @@ import {
   noDocuments,
   outcomeOf,
   planImport,
+  type PlannedDocument,
   readSource,
   type RejectedDocument,
   writeImport,
@@ -16,16 +17,21 @@ import { exitCodes, UsageError } from '../exit-codes.js';
 import { tableLines } from '../table.js';
 import { counted } from './changes.js';
 import { cleartextFlag } from './cleartext.js';
+import { cleartextLine } from './declared-command.js';
+import { driftCounts, driftNotices, exitCodeOfDrift, releaseStates } from './import-drift.js';
 import { openSource } from './import-source.js';
 import { progressLines } from './progress.js';
 import { type ConfigSession } from './session.js';
 
 interface ImportFlags {
   readonly dryRun?: boolean;
+  readonly failOnDrift?: boolean;
   readonly create?: boolean;
   readonly cleartext?: boolean;
   readonly keepGoing?: boolean;
   readonly app?: string;
+  readonly namespace?: string;
+  readonly secret?: readonly string[];
   readonly layout?: Layout;
   readonly encoding?: string;
   readonly forceEncoding?: boolean;
@@ -33,12 +39,20 @@ interface ImportFlags {
 
 export function importArguments(command: Command): void {
   command
-    .argument('<source>', 'a folder, a zip archive or a single file')
-    .option('--dry-run', 'print the plan and write nothing')
+    .argument('<source>', 'a folder, a zip archive or a single file such as billing.yaml or .env')
+    .option('--dry-run', 'print the plan, compare the files with the current releases, and change nothing')
+    .addOption(
+      new Option(
+        '--fail-on-drift',
+        'exit with 6 if a file differs from the current release; implies --dry-run',
+      ).implies({ dryRun: true }),
+    )
     .option('--create', 'create missing environments, apps and namespaces')
     .option(...cleartextFlag)
     .option('--keep-going', 'import the valid documents of a folder even if others are rejected')
     .option('--app <app>', 'app of a single file, or of the files at the top of a folder')
+    .option('--namespace <name>', 'namespace of a .env file (default: env, or billing for billing.env)')
+    .option('--secret <name...>', 'variables of a .env file to encrypt before they are stored')
     .option('--encoding <name>', 'encoding of files that are not UTF-8, such as gbk or windows-1252')
     .option('--force-encoding', 'also apply --encoding to files that are valid UTF-8')
     .addOption(new Option('--layout <layout>', 'layout of the source; detected by default').choices(layouts));
@@ -66,28 +80,52 @@ export async function importFiles(
   }
   const { dryRun = false } = flags;
   const result = dryRun ? plan : await writeImport(center, plan, progressLines(terminal, 'saved'));
-  for (const { file, notices } of result.documents) {
-    for (const notice of notices) terminal.tell(`note: ${file}: ${notice}`);
-  }
+  report(session, result, dryRun);
+  const exitCode = exitCodeOfRejections(result.rejected);
+  return exitCode === exitCodes.done && flags.failOnDrift === true
+    ? exitCodeOfDrift(result.documents)
+    : exitCode;
+}
+
+function report(session: ConfigSession, result: ImportPlan, dryRun: boolean): void {
+  const { terminal } = session;
+  for (const line of result.documents.flatMap((document) => noticeLines(document, dryRun)))
+    terminal.tell(line);
   for (const { file, reason } of result.rejected) terminal.tell(`rejected ${file}: ${reason}`);
   const drafted = result.documents.filter(({ outcome }) => outcome !== 'same');
-  session.show(drafted.map(outcomeOf), () => outcomeLines(result, drafted.length, dryRun));
+  const listed = result.documents.filter(
+    ({ outcome, release }) => outcome !== 'same' || (release?.state ?? 'same') !== 'same',
+  );
+  session.show(listed.map(outcomeOf), () => outcomeLines(result, drafted.length, dryRun));
   // Without this notice, the next `release` would report that nothing changed.
   const others = new Set(drafted.map(({ env }) => env).filter((env) => env !== session.env));
   if (others.size > 0)
     terminal.tell(`some drafts are in other environments; select each with --env: ${[...others].join(', ')}`);
-  return exitCodeOfRejections(result.rejected);
+}
+
+function noticeLines(document: PlannedDocument, dryRun: boolean): readonly string[] {
+  const { file, notices, cleartextSecrets = [], outcome, variables } = document;
+  const remedy = (path: string): string =>
+    variables === undefined
+      ? 'remove it, and set it with `conclave config set --secret`'
+      : `add --secret ${path}`;
+  return [
+    ...[...notices, ...driftNotices(document)].map((notice) => `note: ${file}: ${notice}`),
+    ...cleartextSecrets.map((path) =>
+      dryRun && outcome !== 'same'
+        ? `warning: ${refText(document)}: the secret '${path}' would be stored in cleartext; ${remedy(path)}`
+        : cleartextLine(document, path),
+    ),
+  ];
 }
 
 async function readAndPlan(
   { center, env, terminal }: ConfigSession,
   source: string,
-  { app, layout, encoding, forceEncoding, create, cleartext }: ImportFlags,
+  flags: ImportFlags,
 ): Promise<{ readonly plan: ImportPlan; readonly isArchive: boolean }> {
-  if (app !== undefined && !isImportableName(app))
-    throw new UsageError("--app must have 1 to 255 bytes, and be neither '.' nor '..'");
-  if (forceEncoding === true && encoding === undefined)
-    throw new UsageError('--force-encoding requires --encoding, such as --encoding gbk');
+  checkFlags(flags);
+  const { app, namespace, layout, encoding, forceEncoding, create, cleartext } = flags;
   const [storedEnvs, apps] = await Promise.all([center.envs(), center.apps()]);
   const envs = [env, ...storedEnvs.map(({ name }) => name)];
   const local = await openSource(
@@ -101,6 +139,8 @@ async function readAndPlan(
     name: basename(resolve(source)),
     env,
     app,
+    namespace,
+    secrets: flags.secret?.flatMap((names) => names.split(',')),
     layout,
     encoding,
     forceEncoding,
@@ -115,9 +155,20 @@ async function readAndPlan(
     env,
     create,
     cleartext,
+    compareReleases: flags.dryRun,
+    isReadOnly: flags.failOnDrift,
     onProgress,
   });
   return { plan: { documents, rejected: [...local.rejected, ...read.rejected, ...rejected] }, isArchive };
+}
+
+function checkFlags({ app, namespace, encoding, forceEncoding }: ImportFlags): void {
+  for (const [flag, name] of Object.entries({ app, namespace })) {
+    if (name !== undefined && !isImportableName(name))
+      throw new UsageError(`--${flag} must have 1 to 255 bytes, and be neither '.' nor '..'`);
+  }
+  if (forceEncoding === true && encoding === undefined)
+    throw new UsageError('--force-encoding requires --encoding, such as --encoding gbk');
 }
 
 function exitCodeOfRejections(rejected: readonly RejectedDocument[]): number {
@@ -135,15 +186,19 @@ function outcomeLines(
     each.env,
     refText(each),
     each.outcome === 'same' ? 'unchanged' : each.outcome,
+    ...(each.release === undefined ? [] : [releaseStates[each.release.state]]),
   ]);
   const counts = [
     `${counted(drafted, 'document')} ${dryRun ? 'would be drafted' : 'drafted'}`,
     ...(documents.length > drafted ? [`${documents.length - drafted} unchanged`] : []),
     ...(rejected.length > 0 ? [`${rejected.length} rejected`] : []),
+    ...driftCounts(documents),
   ];
   const next = dryRun || drafted === 0 ? '' : '; publish drafts with `conclave config release`';
   return [
-    ...(rows.length === 0 ? [] : tableLines(['env', 'namespace', 'result'], rows)),
+    ...(rows.length === 0
+      ? []
+      : tableLines(['env', 'namespace', 'result', ...(dryRun ? ['release'] : [])], rows)),
     counts.join(', ') + next,
   ];
 }

@@ -11,7 +11,7 @@ import {
   type SourceFile,
   type SourceOptions,
 } from '@conclave/center-api/archive';
-import { isIgnoredName } from '@conclave/config-model';
+import { isEnvFile, isIgnoredName } from '@conclave/config-model';
 import { UsageError } from '../exit-codes.js';
 import { visible } from '../table.js';
 
@@ -63,7 +63,8 @@ export async function openSource(
 function layoutPath(source: string, { envs, apps }: KnownNames): string {
   const segments = resolve(source).split(sep);
   const tail = segments.slice(isEnvName(segments.at(-2) ?? '', envs) ? -3 : -2);
-  const isTyped = !isAbsolute(source) && normalize(source) === tail.join(sep);
+  // The folder of `backend/.env` belongs to a project, not to this layout.
+  const isTyped = !isEnvFile(basename(source)) && !isAbsolute(source) && normalize(source) === tail.join(sep);
   const [app = ''] = tail;
   const isApolloExport = tail.length === 3 && basename(source).startsWith(`${app}+`);
   return isTyped || isApolloExport || apps.includes(app) ? tail.join('/') : basename(source);

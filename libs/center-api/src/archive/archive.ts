@@ -1,9 +1,11 @@
+import { isEnvFile } from '@conclave/config-model';
 import { unzipSync } from 'fflate';
 import { type CenterClient } from '../center-client.js';
 import { CenterError } from '../failure.js';
 import { type ApolloDeclaration, readApolloDocuments } from './apollo-archive.js';
 import { storedBases, withInheritance } from './apollo-inheritance.js';
 import { type Archive, type DocumentRejection, type ImportSource } from './archived-document.js';
+import { type EnvFileOptions, readEnvDocument } from './env-document.js';
 import { checkEncoding, type EncodingOptions } from './file-text.js';
 import { type FolderOptions, readFolderDocuments } from './folder-archive.js';
 import { readNacosDocuments } from './nacos-archive.js';
@@ -19,12 +21,12 @@ import { ignoredPart, isNeeded, type LayoutHints, layoutOf, type SourceLayout } 
 import { SourceReading } from './source-reading.js';
 import { damagedZip, entryPath, isZip, zipFiles } from './zip-files.js';
 
-export interface SourceOptions extends FolderOptions, LayoutHints, EncodingOptions {
+export interface SourceOptions extends FolderOptions, LayoutHints, EncodingOptions, EnvFileOptions {
   readonly onProgress?: (done: number, total: number) => void;
 }
 
 export const noDocuments =
-  'no documents were found; nothing was imported; use an export of Apollo or Nacos, or files at <app>/<namespace>.yaml';
+  'no documents were found; nothing was imported; use an export of Apollo or Nacos, files at <app>/<namespace>.yaml, or a single .env file';
 
 /** The files of a zip archive, or undefined for any other file. */
 export async function archivedFiles(
@@ -55,15 +57,31 @@ export async function readSource(
   checkEncoding(options.encoding);
   const paths = [...new Set(files.map(({ path }) => path))];
   const layout = layoutOf(paths, options);
-  const needed = files.filter(({ path }) => isNeeded(path, layout));
+  const envFile = chosenEnvFile(paths, layout, options);
+  const needed = files.filter(({ path }) => path === envFile || isNeeded(path, layout));
   const reading = new SourceReading(await readFiles(needed, options.onProgress), options);
-  const declarations = readDocuments(reading, paths, layout, options);
+  if (envFile !== undefined) readEnvDocument(reading, envFile, options);
+  const declarations = envFile === undefined ? readDocuments(reading, paths, layout, options) : [];
   const { documents, skipped, rejected } = reading;
   const notices = [...layout.notices, ...needed.flatMap(({ notice }) => notice ?? [])];
   const source = { kind: layout.kind, documents, skipped, rejected, notices };
   if (layout.kind !== 'apollo') return source;
   const stored = await storedBases(center, documents, options.env);
   return { ...source, documents: withInheritance(documents, declarations, stored) };
+}
+
+/** In a folder or an archive, a `.env` file is more likely a leftover with credentials than a document. */
+function chosenEnvFile(
+  [path = '']: readonly string[],
+  { kind }: SourceLayout,
+  { isSingleFile, namespace, secrets = [] }: SourceOptions,
+): string | undefined {
+  if (isSingleFile === true && kind === 'folder' && isEnvFile(path)) return path;
+  if (namespace === undefined && secrets.length === 0) return undefined;
+  throw invalidSource(
+    'a namespace (--namespace) and secrets (--secret) apply only to a single .env file',
+    'choose a file such as .env, .env.production or production.env',
+  );
 }
 
 /**

@@ -19,6 +19,12 @@ export interface ArchivedDocument {
   readonly description?: string;
   /** Present when the manifest of a Conclave export lists the document. */
   readonly exported?: { readonly isProduction?: boolean; readonly appDescription?: string };
+  /** Present for a `.env` file: its values by name. The import renders them in the format of the namespace. */
+  readonly variables?: ReadonlyMap<string, string>;
+  /** The paths that the config center encrypts before it stores the draft. */
+  readonly encrypt?: readonly string[];
+  /** The paths that are probably secrets, but are not encrypted. */
+  readonly cleartextSecrets?: readonly string[];
   /** What the user should know about how the file was read. */
   readonly notices?: readonly string[];
 }

@@ -43,11 +43,7 @@ const ambiguity = /^line \d+, column \d+: (?:duplicate key|the alias \*|the merg
 export function convertDocument(given: DocumentText, wasReleased = false): ConvertedDocument {
   const { format } = given;
   checkSize(given.content);
-  if (given.content.includes('\0') && !wasReleased) {
-    throw new DocumentRejection(
-      'it contains NUL characters; if it is UTF-16, set the encoding (--encoding) to utf-16le or utf-16be',
-    );
-  }
+  if (!wasReleased) checkNoNul(given.content);
   // Earlier SDKs do not treat a single carriage return in YAML as a line ending.
   const content = format === 'yaml' ? given.content.replace(/\r(?!\n)/g, '\n') : given.content;
   const first = problemOf(format, content);
@@ -71,6 +67,14 @@ export function isReadAsKeys(document: DocumentText): boolean {
     if (error instanceof DocumentRejection) return false;
     throw error;
   }
+}
+
+/** @throws DocumentRejection */
+export function checkNoNul(content: string): void {
+  if (!content.includes('\0')) return;
+  throw new DocumentRejection(
+    'it contains NUL characters; if it is UTF-16, set the encoding (--encoding) to utf-16le or utf-16be',
+  );
 }
 
 function checkSize(content: string): void {

@@ -1,3 +1,4 @@
+import { plainPath } from '@conclave/config-model';
 import { type CenterClient } from '../center-client.js';
 import { CenterError } from '../failure.js';
 import { type ArchivedDocument } from './archived-document.js';
@@ -36,7 +37,7 @@ export async function writeImport(
   const names = await ExistingNames.read(center);
   const pending = plan.documents.filter(({ outcome }) => outcome !== 'same');
   const failed = new Map<PlannedDocument, RejectedDocument>();
-  let saved = 0;
+  const saved = new Map<PlannedDocument, PlannedDocument>();
   const attempt = async (document: PlannedDocument, write: () => Promise<void>): Promise<void> => {
     try {
       if (!failed.has(document)) await write();
@@ -51,17 +52,18 @@ export async function writeImport(
     for (const [at, document] of pending.entries()) {
       await attempt(document, async () => {
         await createNames(names, document);
-        await saveDraft(center, document);
-        saved += 1;
+        saved.set(document, await saveDraft(center, document));
       });
       onProgress?.(at + 1, pending.length);
     }
   } catch (error) {
     if (!(error instanceof CenterError)) throw error;
-    const message = `${error.message}; the import stopped after ${saved} of ${pending.length} drafts; run it again to continue`;
+    const message = `${error.message}; the import stopped after ${saved.size} of ${pending.length} drafts; run it again to continue`;
     throw new CenterError({ code: error.code, message }, { cause: error });
   }
-  const documents = plan.documents.filter((document) => !failed.has(document));
+  const documents = plan.documents
+    .filter((document) => !failed.has(document))
+    .map((document) => saved.get(document) ?? document);
   return { documents, rejected: [...plan.rejected, ...failed.values()] };
 }
 
@@ -87,8 +89,17 @@ export function outcomeOf({
   file,
   outcome,
   keptSecrets,
+  release,
 }: PlannedDocument): ImportedDocument {
-  return { env, app, namespace, file, outcome, ...(keptSecrets === undefined ? {} : { keptSecrets }) };
+  return {
+    env,
+    app,
+    namespace,
+    file,
+    outcome,
+    ...(keptSecrets === undefined ? {} : { keptSecrets }),
+    ...(release && { release }),
+  };
 }
 
 function checkAccepted({ rejected: [first] }: ImportPlan): void {
@@ -102,15 +113,24 @@ function createNames(names: ExistingNames, document: PlannedDocument): Promise<v
   return names.make(document, { format, isPublic, isImported: true, ...described }, document.exported);
 }
 
-async function saveDraft(center: CenterClient, document: PlannedDocument): Promise<void> {
-  const { content, format, extends: bases, seen, basedOn, cleartext } = document;
+/** Returns the document with what only the saved draft shows. */
+async function saveDraft(center: CenterClient, document: PlannedDocument): Promise<PlannedDocument> {
+  const { content, format, extends: bases, seen, basedOn, cleartext, encrypt = [], unchanged } = document;
   const extended = bases === undefined ? {} : { extends: bases };
-  await center.saveDraft(document, {
+  const draft = await center.saveDraft(document, {
     content,
     format,
     ...extended,
     seen,
     basedOn,
     ...(cleartext && { cleartext }),
+    // Earlier centers do not know the field, and reject the request.
+    ...(encrypt.length > 0 && { encrypt }),
   });
+  const encrypted = new Set(draft.encrypted?.map(plainPath));
+  return {
+    ...document,
+    cleartextSecrets: (document.cleartextSecrets ?? []).filter((path) => !encrypted.has(path)),
+    ...(draft.content === unchanged?.content && { outcome: 'same', notices: unchanged.notices }),
+  };
 }

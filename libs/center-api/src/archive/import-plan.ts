@@ -1,12 +1,14 @@
 import {
   byteLength,
+  type DocumentFormat,
   type DocumentText,
   draftBytesMax,
   familyOf,
   isImportableName,
   parseRef,
+  plainPath,
   refText,
-  valuesToEncrypt,
+  valuesOf,
 } from '@conclave/config-model';
 import { allows, type Grant } from '../access.js';
 import { type NamespaceSummary } from '../catalogue.js';
@@ -15,9 +17,11 @@ import { CenterError, type FailureCode } from '../failure.js';
 import { type NamespaceName, type NamespaceState } from '../namespace.js';
 import { type ArchivedDocument, DocumentRejection, type ListedFile } from './archived-document.js';
 import { type ConvertedDocument, convertDocument } from './convert-document.js';
+import { inFormat } from './env-document.js';
 import { ExistingNames } from './existing-names.js';
-import { withOmittedSecrets } from './omitted-secrets.js';
 import { checkRole } from './permissions.js';
+import { keptSecretsNotice, pathsNotice, withSecrets } from './planned-secrets.js';
+import { type Comparison, StoredComparison } from './stored-comparison.js';
 
 export interface PlanOptions {
   /** The environment of documents that do not name one. */
@@ -26,6 +30,10 @@ export interface PlanOptions {
   readonly create?: boolean | undefined;
   /** Stores plain values as they are. By default, one that replaces a secret is encrypted. */
   readonly cleartext?: boolean | undefined;
+  /** Also compares each document with its current release. */
+  readonly compareReleases?: boolean | undefined;
+  /** The plan will not be written, so it needs only the permission to view, and may have missing names. */
+  readonly isReadOnly?: boolean | undefined;
   readonly onProgress?: (done: number, total: number) => void;
 }
 
@@ -39,6 +47,8 @@ export interface ImportedDocument extends NamespaceName {
   readonly outcome: 'new' | 'changed' | 'same';
   /** The paths of the secrets that the file omits, and that the import keeps. */
   readonly keptSecrets?: readonly string[];
+  /** How the file compares with the current release, if the plan was asked for that. */
+  readonly release?: Comparison;
 }
 
 /** A document in the form in which it will be saved. */
@@ -51,6 +61,11 @@ export interface PlannedDocument extends Omit<ArchivedDocument, 'env'>, Imported
   readonly newBases?: readonly string[];
   /** Present when plain values replace secrets without being encrypted. */
   readonly cleartext?: true;
+  /**
+   * Present when only the config center may know whether the secrets change. It keeps the ciphertext of an unchanged
+   * secret, so the document was unchanged if the saved draft has this content.
+   */
+  readonly unchanged?: { readonly content: string; readonly notices: readonly string[] };
 }
 
 export interface RejectedDocument extends ListedFile {
@@ -71,6 +86,15 @@ interface Planning {
   readonly grants: readonly Grant[];
   readonly create: boolean;
   readonly cleartext: boolean;
+  readonly compareReleases: boolean;
+  readonly isReadOnly: boolean;
+}
+
+/** What the config center has for one document. */
+interface Target {
+  readonly summary: NamespaceSummary | undefined;
+  readonly state: NamespaceState | undefined;
+  readonly stored: StoredComparison;
 }
 
 const descriptionMax = 1_000;
@@ -79,7 +103,7 @@ const draftOverheadBytes = 8_192;
 /** These concern one document. Any other failure would repeat for the following ones. */
 const documentFailures: readonly FailureCode[] = ['invalid', 'not-found', 'conflict', 'forbidden'];
 
-/** The second step of an import: validates every document and compares it with the config center. Writes nothing. */
+/** The second step of an import: validates every document and compares it with the config center. Changes nothing. */
 export async function planImport(
   center: CenterClient,
   documents: readonly ArchivedDocument[],
@@ -92,6 +116,8 @@ export async function planImport(
     grants,
     create: options.create ?? false,
     cleartext: options.cleartext ?? false,
+    compareReleases: options.compareReleases ?? false,
+    isReadOnly: options.isReadOnly ?? false,
   };
   const located = documents.map((document): Located => {
     const env = document.env ?? options.env;
@@ -153,59 +179,80 @@ async function planDocument(planning: Planning, given: Located): Promise<Planned
   if (!allows(grants, 'viewer', given)) checkEditor(grants, given);
   const summary = await names.find(env, given);
   const state = (await names.has(given)) ? await center.namespace({ env, app, namespace }) : undefined;
+  const bases = (state?.draft ?? state?.current)?.extends ?? [];
+  const document = inFormat(withKeptBases(given, bases), state?.format ?? summary?.format);
+  const stored = new StoredComparison(center, grants, state, planning.cleartext);
+  const planned = await planDraft(planning, document, { summary, state, stored });
+  if (!planning.compareReleases) return planned;
+  // The planned text has the secrets of the draft, which may differ from those of the release.
+  const file = planned.keptSecrets === undefined ? planned : converted(document);
+  const released = withKeptBases(given, state?.current?.extends ?? []);
+  const compared = { ...released, format: file.format, content: file.content };
+  return { ...planned, release: await stored.compare(compared, 'current') };
+}
+
+async function planDraft(planning: Planning, document: Located, target: Target): Promise<PlannedDocument> {
+  const { summary, state } = target;
   const there = state?.draft ?? state?.current ?? undefined;
-  const document = withKeptBases(given, there?.extends ?? []);
-  const matches = ({ format, content }: Pick<ArchivedDocument, 'format' | 'content'>): boolean =>
-    there?.content === content &&
-    there.format === format &&
+  const hasSettings = (format: DocumentFormat): boolean =>
+    there?.format === format &&
     (document.extends === undefined || there.extends.join('\n') === document.extends.join('\n'));
+  const matches = ({ format, content }: DocumentText): boolean =>
+    there?.content === content && hasSettings(format);
   const seen = { seen: state?.draft?.revision ?? '0', basedOn: state?.current?.release ?? '0' };
   const notices = [...(document.notices ?? []), ...visibilityNotices(document, summary)];
   // A release that an earlier version accepted is left as it is.
-  if (state?.draft === null && matches(document)) return { ...document, ...seen, notices, outcome: 'same' };
-  const converted = convertDocument(document, document.exported !== undefined);
-  if (converted.format === 'text' && !matches(converted)) checkText(converted, document, summary, state);
-  const { notices: secretNotices, ...text } = withSecrets(converted, state, planning.cleartext);
+  if (state?.draft === null && document.variables === undefined && matches(document))
+    return { ...document, ...seen, notices, outcome: 'same' };
+  const file = converted(document);
+  if (file.format === 'text' && !matches(file)) checkText(file, document, summary, state);
+  const {
+    notices: secretNotices,
+    encrypts,
+    ...text
+  } = withSecrets(file, document, state, planning.cleartext);
   const { format, content } = text;
-  notices.push(...secretNotices);
-  if (matches(text)) return { ...document, ...seen, ...text, notices, outcome: 'same' };
-  checkEditor(grants, document);
+  const variables = await compareVariables(document, target);
+  const keptNotices = [...notices, ...pathsNotice(keptSecretsNotice, text.keptSecrets ?? [])];
+  if (variables === undefined ? matches(text) : variables.state === 'same')
+    return { ...document, ...seen, ...text, notices: keptNotices, outcome: 'same' };
+  if (!planning.isReadOnly) checkEditor(planning.grants, document);
   checkStoredSize(content, document.extends ?? there?.extends ?? []);
-  if (state === undefined) checkCreation(planning, document, summary);
+  if (state === undefined && !planning.isReadOnly) checkCreation(planning, document, summary);
   const saved = { ...document, ...text, ...(format === 'text' ? { extends: [] } : {}) };
   const newBases = (document.extends ?? []).filter((base) => state?.current?.extends.includes(base) !== true);
-  notices.push(...converted.notices, ...changeNotices({ ...converted, content }, state));
-  notices.push(...baseNotices(saved, there?.extends ?? []));
+  notices.push(...secretNotices, ...file.notices, ...changeNotices({ ...file, content }, state));
+  notices.push(...baseNotices(saved, there?.extends ?? []), ...variableNotices(saved, there, variables));
+  const unchanged = encrypts &&
+    there !== undefined &&
+    hasSettings(format) && { unchanged: { content: there.content, notices: keptNotices } };
   const outcome = there === undefined ? 'new' : 'changed';
-  return withShortDescriptions({ ...saved, ...seen, notices, newBases, outcome });
+  return withShortDescriptions({ ...saved, ...seen, ...unchanged, notices, newBases, outcome });
 }
 
-/** The text to save, with the secrets that the file omits, and notices about each secret that it affects. */
-function withSecrets(
-  file: DocumentText,
-  state: NamespaceState | undefined,
-  cleartext: boolean,
-): Pick<PlannedDocument, 'format' | 'content' | 'keptSecrets' | 'cleartext' | 'notices'> {
-  const current = state?.current ?? undefined;
-  const before = state?.draft?.problem === undefined ? (state?.draft ?? current) : current;
-  const { content, kept, removed } = withOmittedSecrets(file, before);
-  const text = { format: file.format, content };
-  const replaced = [...valuesToEncrypt(text, before, current).keys()];
-  const notice = (what: string, paths: readonly string[]): readonly string[] =>
-    paths.length === 0 ? [] : [`${what}: ${paths.map((path) => path || 'the whole text').join(', ')}`];
-  return {
-    ...text,
-    ...(kept.length === 0 ? {} : { keptSecrets: kept }),
-    ...(cleartext ? { cleartext } : {}),
-    notices: [
-      ...notice('keeps the secrets that the file omits', kept),
-      ...notice('removes list items with their secrets', removed),
-      ...notice(
-        cleartext ? 'replaces secrets with cleartext' : 'encrypts the values that replace secrets',
-        replaced,
-      ),
-    ],
-  };
+function converted(document: Located): ConvertedDocument {
+  return convertDocument(document, document.exported !== undefined);
+}
+
+/** The text of a `.env` file is not stored, so only its values can show that it is unchanged. */
+async function compareVariables(
+  document: Located,
+  { state, stored }: Target,
+): Promise<Comparison | undefined> {
+  if (document.variables === undefined) return undefined;
+  if (state?.draft?.problem !== undefined) return { state: 'differs' };
+  return stored.compare(document, state?.draft === null ? 'current' : 'draft');
+}
+
+function variableNotices(
+  saved: DocumentText,
+  there: DocumentText | undefined,
+  comparison: Comparison | undefined,
+): readonly string[] {
+  if (comparison === undefined || there === undefined) return [];
+  const remaining = new Set([...(valuesOf(saved)?.keys() ?? [])].map(plainPath));
+  const removed = [...(valuesOf(there)?.keys() ?? [])].map(plainPath).filter((path) => !remaining.has(path));
+  return pathsNotice('removes the keys that the file omits', removed);
 }
 
 function checkEditor(grants: readonly Grant[], document: Located): void {

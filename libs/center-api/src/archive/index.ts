@@ -38,3 +38,4 @@ export {
 } from './import-plan.js';
 export { checkFileCount, type SourceFile } from './source-files.js';
 export { isEnvName } from './source-layout.js';
+export { type Comparison } from './stored-comparison.js';

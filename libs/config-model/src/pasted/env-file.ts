@@ -1,9 +1,12 @@
 import { ConfigModelError } from '../error.js';
 import { positionAt } from '../formats/position.js';
 
-export interface EnvValue {
-  readonly text: string;
-  readonly isQuoted: boolean;
+export interface EnvFile {
+  readonly values: ReadonlyMap<string, string>;
+  /** The names that occur more than once. Their last value is used. */
+  readonly repeated: readonly string[];
+  /** The names whose unquoted value ends at a `#` without a space before it, as in a password or a color. */
+  readonly truncated: readonly string[];
 }
 
 const blankOrComment = /\s+|#.*/y;
@@ -14,13 +17,14 @@ const unquoted = /[^#\n]*/y;
 
 /**
  * Parses a `.env` file to the values that dotenv returns. The package itself needs Node's modules, which the
- * console lacks, and it skips malformed lines silently. If a name occurs twice, the last value is used.
+ * console lacks, and it skips malformed lines silently.
  *
  * @throws ConfigModelError `invalid-document` with the position of a malformed line.
  */
-export function parseEnvFile(file: string): ReadonlyMap<string, EnvValue> {
+export function parseEnvFile(file: string): EnvFile {
   const text = file.replace(/\r\n?/g, '\n');
-  const values = new Map<string, EnvValue>();
+  const values = new Map<string, string>();
+  const [repeated, truncated] = [new Set<string>(), new Set<string>()];
   for (let at = 0; at < text.length;) {
     const skipped = matchAt(blankOrComment, text, at);
     if (skipped !== null) {
@@ -33,10 +37,14 @@ export function parseEnvFile(file: string): ReadonlyMap<string, EnvValue> {
       throw new ConfigModelError('invalid-document', message, positionAt(text, at));
     }
     const start = at + head[0].length;
-    at = endOfQuoted(text, start) ?? start + matchAt(unquoted, text, start)![0].length;
-    values.set(head[1]!, decode(text.slice(start, at).trim()));
+    const name = head[1]!;
+    const quotedEnd = endOfQuoted(text, start);
+    at = quotedEnd ?? start + matchAt(unquoted, text, start)![0].length;
+    if (values.has(name)) repeated.add(name);
+    if (quotedEnd === undefined && /\S#/.test(text.slice(at - 1, at + 1))) truncated.add(name);
+    values.set(name, decode(text.slice(start, at).trim()));
   }
-  return values;
+  return { values, repeated: [...repeated], truncated: [...truncated] };
 }
 
 /**
@@ -56,13 +64,10 @@ function endOfQuoted(text: string, start: number): number | undefined {
 }
 
 /** The only escapes are `\n` and `\r` after a double quote. All other backslashes are literal. */
-function decode(raw: string): EnvValue {
+function decode(raw: string): string {
   const isQuoted = raw.length > 1 && /^['"`]/.test(raw) && raw.at(-1) === raw[0];
   const text = isQuoted ? raw.slice(1, -1) : raw;
-  return {
-    text: raw.startsWith('"') ? text.replaceAll('\\n', '\n').replaceAll('\\r', '\r') : text,
-    isQuoted,
-  };
+  return raw.startsWith('"') ? text.replaceAll('\\n', '\n').replaceAll('\\r', '\r') : text;
 }
 
 function matchAt(pattern: RegExp, text: string, offset: number): RegExpExecArray | null {

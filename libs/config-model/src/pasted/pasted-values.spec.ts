@@ -1,6 +1,8 @@
 import dotenv from 'dotenv';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { parseEnvFile } from './env-file.js';
+import { likelySecrets } from './likely-secrets.js';
 import { kindOfPasted, readPasted } from './pasted-values.js';
 
 describe('a pasted text', () => {
@@ -58,12 +60,12 @@ describe('a .env file', () => {
       EMPTY: '',
       ONLY: '',
       LINES: 'one\ntwo',
-      LAST: 2,
+      LAST: '2',
     });
   });
 
-  it('keeps quoted numbers as strings, and names that objects inherit', () => {
-    expect([...readPasted('env', 'PIN="1234"\nPAD=" 5"\nconstructor=a\n__proto__=b')]).toEqual([
+  it('keeps numbers as strings, and names that objects inherit', () => {
+    expect([...readPasted('env', 'PIN=1234\nPAD=" 5"\nconstructor=a\n__proto__=b')]).toEqual([
       ['PIN', '1234'],
       ['PAD', ' 5'],
       ['constructor', 'a'],
@@ -72,8 +74,6 @@ describe('a .env file', () => {
   });
 
   const runs = { numRuns: process.env['CONCLAVE_FULL'] === '1' ? 100_000 : 1_000, seed: 24 };
-  const asStrings = (text: string) =>
-    Object.fromEntries([...readPasted('env', text)].map(([name, value]) => [name, String(value)]));
   const pieces = [...'an01.-=:#$ü \t\\\'"`', '\\n', '\\r', '\\"', 'true', '${A}'];
   const textOf = (units: string[]) => fc.string({ unit: fc.constantFrom(...units), maxLength: 8 });
 
@@ -103,7 +103,7 @@ describe('a .env file', () => {
     const file = fc.array(line, { maxLength: 5 }).map((lines) => lines.flat().join(''));
     fc.assert(
       fc.property(file, (text) => {
-        expect(asStrings(text)).toEqual(dotenv.parse(text));
+        expect(read(text)).toEqual(dotenv.parse(text));
       }),
       runs,
     );
@@ -116,7 +116,7 @@ describe('a .env file', () => {
         const text = values.map((value, at) => `K${at}=${value}`).join('\n');
         let actual;
         try {
-          actual = asStrings(text);
+          actual = read(text);
         } catch (error) {
           expect((error as Error).message).toMatch(/^line \d+, column \d+: expected NAME=value/);
           return;
@@ -127,6 +127,31 @@ describe('a .env file', () => {
       runs,
     );
     expect(accepted).toBeGreaterThan(runs.numRuns / 2);
+  });
+
+  it('reports the names that lose a value or a part of it', () => {
+    const text = 'A=1\nA=2\nWORD=ab#cd\nCOLOR=#fff\nB=1 # note\nC="a#b"#note\nD= # none';
+    expect(parseEnvFile(text)).toMatchObject({ repeated: ['A'], truncated: ['WORD', 'COLOR'] });
+  });
+
+  it('has likely secrets by name, by value, and where a chosen one is copied', () => {
+    const likely = [
+      'DB_PASS=x',
+      'jwtSecret=x',
+      'STRIPE_API_KEY=x',
+      'DB=pg://app:x@db/a',
+      'DSN=pwd=long-enough',
+    ];
+    const others = [
+      'TOKEN_TTL=5',
+      'BYPASS=x',
+      'SECRET=',
+      'USE_TOKEN=true',
+      'URL=http://a:80/@b',
+      'TOKEN=enc:v1:k:x',
+    ];
+    const { values } = parseEnvFile([...likely, ...others, 'PASSWORD=long-enough'].join('\n'));
+    expect(likelySecrets(values, ['PASSWORD'])).toEqual(likely.map((line) => line.split('=')[0]));
   });
 
   it('names the line that sets nothing', () => {

@@ -35,8 +35,8 @@ export function kindOfPasted(text: string): PastedKind {
 }
 
 /**
- * Parses a pasted text into values by path. `.env` files and properties have no types, so an unquoted number,
- * `true` or `false` is converted if that preserves its spelling.
+ * Parses a pasted text into values by path. In properties, a number, `true` or `false` is converted if that
+ * preserves its spelling. The values of a `.env` file stay strings, as in `process.env`.
  *
  * @throws ConfigModelError `invalid-document` with the position.
  */
@@ -46,14 +46,7 @@ export function readPasted(kind: PastedKind, text: string): ReadonlyMap<string, 
       `the text exceeds the limit of ${documentBytesMax} bytes; split it into several namespaces`,
     );
   }
-  if (kind === 'env') {
-    return new Map(
-      [...parseEnvFile(text)].map(([name, value]) => [
-        name,
-        value.isQuoted ? value.text : plainValue(value.text),
-      ]),
-    );
-  }
+  if (kind === 'env') return parseEnvFile(text).values;
   const { values } = parseDocument(kind, text);
   if (kind !== 'properties') return values;
   return new Map([...values].map(([path, value]) => [path, plainValue(String(value))]));

@@ -1,0 +1,134 @@
+import {
+  ConfigModelError,
+  type DocumentFormat,
+  editDocument,
+  encodeFileName,
+  type EnvFile,
+  envFileName,
+  isSealed,
+  likelySecrets,
+  parseEnvFile,
+  pathSegment,
+  placeOf,
+} from '@conclave/config-model';
+import { type ArchivedDocument, DocumentRejection } from './archived-document.js';
+import { checkNoNul } from './convert-document.js';
+import { type FolderOptions } from './folder-archive.js';
+import { isEnvName } from './source-layout.js';
+import { type SourceReading } from './source-reading.js';
+
+export interface EnvFileOptions {
+  /** The namespace of a `.env` file. By default, the file's name gives it. */
+  readonly namespace?: string | undefined;
+  /** The variables of a `.env` file that are encrypted before they are stored. */
+  readonly secrets?: readonly string[] | undefined;
+}
+
+const defaultNamespace = 'env';
+
+/** Reads a `.env` file that the user chose. Its comments are dropped, because they often contain old credentials. */
+export function readEnvDocument(
+  reading: SourceReading,
+  file: string,
+  options: FolderOptions & EnvFileOptions,
+): void {
+  reading.read(file, (text) => {
+    const { stem = '', suffix = '' } = envFileName(file) ?? {};
+    // The files of all environments belong in one namespace.
+    const named = /^(?:\.|$)/.test(stem) || isEnvName(stem, [options.env]) ? defaultNamespace : stem;
+    const id = placeOfEnvFile(file, options);
+    const parsed = parse(text);
+    const chosen = [...new Set(options.secrets)];
+    checkChosen(parsed.values, chosen);
+    return {
+      file,
+      ...id,
+      namespace: options.namespace ?? named,
+      format: 'yaml',
+      content: render('yaml', parsed.values),
+      variables: parsed.values,
+      encrypt: chosen.filter((name) => !isSealed(parsed.values.get(name)!)),
+      cleartextSecrets: likelySecrets(parsed.values, chosen),
+      notices: [...envNotices([stem, ...suffix.split('.')], id.env), ...valueNotices(parsed, chosen)],
+    };
+  });
+}
+
+/** A `.env` file has no format of its own, so it takes that of its namespace. @throws DocumentRejection */
+export function inFormat<Document extends ArchivedDocument>(
+  document: Document,
+  format: DocumentFormat | undefined,
+): Document {
+  const { variables } = document;
+  if (variables === undefined || format === undefined || format === document.format) return document;
+  if (format !== 'text') return { ...document, format, content: render(format, variables) };
+  throw new DocumentRejection(
+    `the namespace '${document.namespace}' is text, which has no keys; choose another namespace (--namespace)`,
+  );
+}
+
+function placeOfEnvFile(file: string, { app, env, onlyEnv }: FolderOptions): { env: string; app: string } {
+  const folder = app === undefined ? file.slice(0, file.lastIndexOf('/') + 1) : `${encodeFileName(app)}/`;
+  const place = placeOf(`${folder}${defaultNamespace}.yaml`, env);
+  if (place.kind !== 'document')
+    throw new DocumentRejection('its path does not name an app; specify the app (--app)');
+  if (onlyEnv === true && place.id.env !== env)
+    throw new DocumentRejection(`it belongs to another environment; import it with --env ${place.id.env}`);
+  return place.id;
+}
+
+function parse(text: string): EnvFile {
+  checkNoNul(text);
+  return rejecting(() => parseEnvFile(text));
+}
+
+function render(format: DocumentFormat, values: ReadonlyMap<string, string>): string {
+  const pathOf = (name: string): string => (format === 'properties' ? name : pathSegment(name));
+  return rejecting(() =>
+    editDocument(format, '', new Map([...values].map(([name, value]) => [pathOf(name), value]))),
+  );
+}
+
+function rejecting<Result>(action: () => Result): Result {
+  try {
+    return action();
+  } catch (error) {
+    throw error instanceof ConfigModelError ? new DocumentRejection(error.message) : error;
+  }
+}
+
+function checkChosen(values: ReadonlyMap<string, string>, chosen: readonly string[]): void {
+  const missing = chosen.filter((name) => !values.has(name));
+  if (missing.length === 0) return;
+  // `--secret $PASSWORD` and `--secret PASSWORD=…` must not put the value into a log.
+  const texts = new Set(values.values());
+  if (missing.some((name) => !/^[\w.-]+$/.test(name) || texts.has(name)))
+    throw new DocumentRejection(
+      'a secret (--secret) is not the name of a variable; give names without values',
+    );
+  throw new DocumentRejection(
+    `it does not set ${missing.join(', ')}; correct the names of the secrets (--secret)`,
+  );
+}
+
+/** A file's name never selects the environment, so that a staging job cannot write production drafts. */
+function envNotices(nameParts: readonly string[], env: string): string[] {
+  const suggested = nameParts.find((part) => part !== 'local' && isEnvName(part, []));
+  if (suggested === undefined || env.toLowerCase().includes(suggested.toLowerCase().slice(0, 3))) return [];
+  return [
+    `its name suggests ${suggested}, but the environment is ${env}; to change that, select another (--env)`,
+  ];
+}
+
+function valueNotices({ values, repeated, truncated }: EnvFile, chosen: readonly string[]): string[] {
+  const notices: readonly (readonly [string, readonly string[]])[] = [
+    ['repeated names keep their last value', repeated],
+    ["an unquoted '#' starts a comment; if it belongs to the value, add quotes", truncated],
+    [
+      'references to other variables stay text',
+      [...values.keys()].filter((name) => /\$\{\w/.test(values.get(name)!)),
+    ],
+    ['empty values are not encrypted', chosen.filter((name) => values.get(name) === '')],
+  ];
+  return notices.flatMap(([text, names]) => (names.length === 0 ? [] : [`${text}: ${names.join(', ')}`]));
+}

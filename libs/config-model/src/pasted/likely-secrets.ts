@@ -1,0 +1,23 @@
+import { isSealed } from '../secrets/sealed-text.js';
+
+/** Only the end of a name counts, so that `TOKEN_TTL` and `PASSWORD_MIN_LENGTH` do not. */
+const secretName =
+  /(?:password|passwd|passphrase|secret|token|credentials?|(?:api|private|secret|access|encryption|signing|master|app)[_.-]?key(?:[_.-]?base)?|[_.-](?:pass|pwd|salt))$/i;
+const secretValue = /:\/\/[^\s/:@]*:[^\s/@]+@|PRIVATE KEY-----/;
+/** A shorter secret occurs in other values by coincidence. */
+const distinctiveLength = 8;
+
+/**
+ * The names that are not chosen for encryption, but probably should be: the name or the value looks like a
+ * credential, or the value contains a chosen one.
+ */
+export function likelySecrets(values: ReadonlyMap<string, string>, chosen: readonly string[]): string[] {
+  const secrets = chosen
+    .map((name) => values.get(name) ?? '')
+    .filter(({ length }) => length >= distinctiveLength);
+  const isLikely = (name: string, value: string): boolean =>
+    secretName.test(name) || secretValue.test(value) || secrets.some((secret) => value.includes(secret));
+  return [...values]
+    .filter(([name, value]) => !chosen.includes(name) && !/^(?:true|false|)$/.test(value) && !isSealed(value))
+    .flatMap(([name, value]) => (isLikely(name, value) ? [name] : []));
+}
