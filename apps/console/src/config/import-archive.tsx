@@ -1,10 +1,11 @@
+import { isEnvFile } from '@conclave/config-model';
 import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
 import { center, queries } from '../center.js';
 import { Failure } from '../parts/failure.js';
 import { WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
-import { ImportFields, type ImportSettings } from './import-fields.js';
+import { EnvFileFields, ImportFields, type ImportSettings } from './import-fields.js';
 import { ImportPreview, type Preview } from './import-preview.js';
 
 const archives = () => import('@conclave/center-api/archive');
@@ -26,6 +27,8 @@ async function preview(
   const archived = await archivedFiles(file.name, file, settings.encoding, settings.forceEncoding);
   const options = {
     ...settings,
+    // These fields are hidden for other files.
+    ...(isEnvFile(file.name) ? {} : { namespace: undefined, secrets: undefined }),
     env,
     envs,
     name: file.name,
@@ -64,7 +67,14 @@ export function ImportArchive({ env, onClose }: { readonly env: string; readonly
     onProgress(0, 0);
     if (next.file !== undefined) opening.mutate({ ...next, file: next.file });
   };
+  const fields = {
+    settings: choice,
+    disabled: importing.isPending,
+    onChange: (next: ImportSettings) => choose({ ...choice, ...next }),
+  };
   const shown = importing.data ?? opening.data;
+  // A click on the button also applies the field that it leaves. The earlier plan would not encrypt those secrets.
+  const isOutdated = opening.variables?.secrets !== choice.secrets;
   const count = shown === undefined ? 0 : draftCount(shown);
   return (
     <section className="panel" style={{ marginBottom: 16 }} aria-label={say('importTitle')}>
@@ -77,11 +87,8 @@ export function ImportArchive({ env, onClose }: { readonly env: string; readonly
       </div>
       <div className="body">
         <p className="dim">{choice.file?.name ?? say('importText', { env })}</p>
-        <ImportFields
-          settings={choice}
-          disabled={importing.isPending}
-          onChange={(next) => choose({ ...choice, ...next })}
-        />
+        <ImportFields {...fields} />
+        {isEnvFile(choice.file?.name ?? '') && <EnvFileFields {...fields} />}
         <Failure error={opening.error ?? importing.error} />
         {opening.isPending && <p role="status">{say('importChecking', progress)}</p>}
         {shown !== undefined && <ImportPreview {...shown} />}
@@ -89,7 +96,7 @@ export function ImportArchive({ env, onClose }: { readonly env: string; readonly
           <WriteButton
             className="button primary"
             needs={{ role: 'editor', scope: { env } }}
-            disabled={importing.isPending}
+            disabled={importing.isPending || isOutdated}
             onClick={() => importing.mutate(shown)}
           >
             {importing.isPending ? say('importSaving', progress) : say('importDocuments', { count })}

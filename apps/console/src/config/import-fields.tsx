@@ -1,8 +1,11 @@
 import { type Layout } from '@conclave/center-api/archive';
+import { useRef } from 'react';
 import { useTexts } from '../texts/texts.js';
 
 export interface ImportSettings {
   readonly app?: string | undefined;
+  readonly namespace?: string | undefined;
+  readonly secrets?: readonly string[] | undefined;
   readonly encoding?: string | undefined;
   readonly forceEncoding?: boolean | undefined;
   readonly layout?: Layout | undefined;
@@ -29,11 +32,6 @@ const encodings = [
 export function ImportFields({ settings, disabled, onChange }: Props) {
   const { app = '', encoding = '', forceEncoding = false, layout } = settings;
   const { say } = useTexts();
-  const given = (value: string): string | undefined => (value === '' ? undefined : value);
-  // Each change reads the source again, so the name is applied only when it is complete.
-  const changeApp = (name: string): void => {
-    if (name !== app) onChange({ app: given(name) });
-  };
   return (
     <div className="row" style={{ flexWrap: 'wrap', gap: '8px 20px', margin: '12px 0' }}>
       <label className="row">
@@ -75,19 +73,81 @@ export function ImportFields({ settings, disabled, onChange }: Props) {
           {say('importForceEncoding')}
         </label>
       )}
-      <label className="row">
-        {say('importApp')}
-        <input
-          className="field"
-          defaultValue={app}
-          disabled={disabled}
-          placeholder={say('importAppHint')}
-          onBlur={({ target }) => changeApp(target.value.trim())}
-          onKeyDown={({ key, currentTarget }) => {
-            if (key === 'Enter') changeApp(currentTarget.value.trim());
-          }}
-        />
-      </label>
+      <NameField
+        label={say('importApp')}
+        hint={say('importAppHint')}
+        value={app}
+        disabled={disabled}
+        onChange={(name) => onChange({ app: given(name) })}
+      />
     </div>
   );
+}
+
+/** The console's counterparts of `--namespace` and `--secret`. */
+export function EnvFileFields({ settings: { namespace = '', secrets = [] }, disabled, onChange }: Props) {
+  const { say } = useTexts();
+  return (
+    <div className="row" style={{ flexWrap: 'wrap', gap: '8px 20px', margin: '12px 0' }}>
+      <NameField
+        label={say('importNamespace')}
+        hint={say('importNamespaceHint')}
+        value={namespace}
+        disabled={disabled}
+        onChange={(name) => onChange({ namespace: given(name) })}
+      />
+      <NameField
+        label={say('importSecrets')}
+        hint="DB_PASSWORD, JWT_SECRET"
+        value={secrets.join(', ')}
+        disabled={disabled}
+        isWide
+        onChange={(names) => onChange({ secrets: names.split(/[\s,，]+/).filter((name) => name !== '') })}
+      />
+    </div>
+  );
+}
+
+/** Each change reads the source again, so a name is applied only when it is complete. */
+function NameField({
+  label,
+  hint,
+  value,
+  disabled,
+  isWide = false,
+  onChange,
+}: {
+  readonly label: string;
+  readonly hint: string;
+  readonly value: string;
+  readonly disabled: boolean;
+  readonly isWide?: boolean;
+  readonly onChange: (value: string) => void;
+}) {
+  const applied = useRef(value);
+  const apply = (input: HTMLInputElement): void => {
+    const text = input.value.trim();
+    if (text === applied.current) return;
+    applied.current = text;
+    onChange(text);
+  };
+  return (
+    <label className={isWide ? 'row grow' : 'row'}>
+      {label}
+      <input
+        className={isWide ? 'field grow' : 'field'}
+        defaultValue={value}
+        disabled={disabled}
+        placeholder={hint}
+        onBlur={({ target }) => apply(target)}
+        onKeyDown={({ key, currentTarget }) => {
+          if (key === 'Enter') apply(currentTarget);
+        }}
+      />
+    </label>
+  );
+}
+
+function given(value: string): string | undefined {
+  return value === '' ? undefined : value;
 }

@@ -7,12 +7,16 @@ export type Preview = ImportPlan & Pick<ImportSource, 'skipped' | 'notices'>;
 export function ImportPreview({ documents, rejected, skipped, notices }: Preview) {
   const { say } = useTexts();
   const isEmpty = documents.length + rejected.length === 0;
+  const cleartext = documents.flatMap(({ cleartextSecrets = [] }) => cleartextSecrets);
   return (
     <>
       {(isEmpty || rejected.length > 0) && (
         <div className="notice bad" role="alert">
           {isEmpty ? say('importEmpty') : say('importRejected', { count: rejected.length })}
         </div>
+      )}
+      {cleartext.length > 0 && (
+        <div className="notice">{say('likelySecrets', { paths: cleartext.join(say('listSeparator')) })}</div>
       )}
       {notices.map((notice) => (
         <p key={notice} className="small dim">

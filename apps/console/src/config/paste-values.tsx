@@ -1,15 +1,10 @@
-import { type ChangedValue, maskedChanges } from '@conclave/center-api';
+import { type EditDraft } from '@conclave/center-api';
 import {
-  type ConfigValue,
   decodeText,
-  differenceOf,
   type DocumentText,
-  editDocument,
   kindOfPasted,
-  parseStored,
   type PastedKind,
   pastedKinds,
-  readPasted,
   type SecretPaths,
 } from '@conclave/config-model';
 import { useMutation } from '@tanstack/react-query';
@@ -18,12 +13,8 @@ import { Failure } from '../parts/failure.js';
 import { Diff } from '../parts/values.js';
 import { WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
-
-interface Reading {
-  readonly values: Readonly<Record<string, ConfigValue>>;
-  readonly changes: readonly ChangedValue[];
-  readonly error?: unknown;
-}
+import { type PasteReading, readPaste } from './paste-reading.js';
+import { PasteSecrets } from './paste-secrets.js';
 
 /** Adds many pasted values at once. The changes are shown before they are made. */
 export function PasteValues({
@@ -34,26 +25,32 @@ export function PasteValues({
 }: {
   readonly document: DocumentText;
   readonly secrets: SecretPaths;
-  readonly take: (values: Readonly<Record<string, ConfigValue>>) => Promise<unknown>;
+  readonly take: (edit: EditDraft) => Promise<unknown>;
   readonly onClose: () => void;
 }) {
   const { say } = useTexts();
   const [text, setText] = useState('');
-  const [chosen, setChosen] = useState<PastedKind>();
-  const kind = chosen ?? kindOfPasted(text);
-  const { values, changes, error } = useMemo(
-    () => read(kind, text, { format, content }),
-    [kind, text, format, content],
+  const [chosenKind, setChosenKind] = useState<PastedKind>();
+  const [chosen, setChosen] = useState<readonly string[]>([]);
+  const kind = chosenKind ?? kindOfPasted(text);
+  const reading = useMemo(
+    () => readPaste({ kind, text, chosen }, { format, content }, secrets),
+    [kind, text, chosen, format, content, secrets],
   );
+  const { edit, changes, keys, error } = reading;
+  const count = changes.filter(
+    ({ after, isSecret, secretChange }) =>
+      after !== undefined || (isSecret === true && secretChange !== 'removed'),
+  ).length;
   const taking = useMutation({
-    mutationFn: () => take(values),
+    mutationFn: () => take(edit),
     onSuccess: onClose,
   });
   return (
     <section className="panel" style={{ marginBottom: 12 }} aria-label={say('pasteTitle')}>
       <div className="head row">
         <h2 className="grow">{say('pasteTitle')}</h2>
-        <KindSelect kind={kind} choose={setChosen} />
+        <KindSelect kind={kind} choose={setChosenKind} />
         <TextFile onText={setText} />
       </div>
       <div className="body">
@@ -62,6 +59,7 @@ export function PasteValues({
           aria-label={say('pasteTitle')}
           placeholder={'RETRY_MAX=5\nretry.max=5\nretry: { max: 5 }'}
           autoFocus
+          spellCheck={false}
           rows={8}
           value={text}
           onChange={({ target }) => setText(target.value)}
@@ -70,14 +68,16 @@ export function PasteValues({
         {text !== '' && error === undefined && changes.length === 0 && (
           <p className="dim">{say('pasteNothing')}</p>
         )}
-        <Diff name="" changes={maskedChanges(changes, secrets)} />
+        <EnvNotices reading={reading} />
+        <PasteSecrets keys={keys} choose={setChosen} />
+        <Diff name="" changes={changes} />
         <div className="row">
           <WriteButton
             className="button primary"
             disabled={changes.length === 0 || taking.isPending}
             onClick={() => taking.mutate()}
           >
-            {say('takeValues', { count: changes.filter(({ after }) => after !== undefined).length })}
+            {say('takeValues', { count })}
           </WriteButton>
           <button type="button" className="button quiet" onClick={onClose}>
             {say('cancel')}
@@ -88,26 +88,17 @@ export function PasteValues({
   );
 }
 
-/** The preview comes from the edit itself, so it also lists the keys that a pasted value replaces. */
-function read(kind: PastedKind, text: string, { format, content }: DocumentText): Reading {
-  if (text.trim() === '') return { values: {}, changes: [] };
-  try {
-    const present = parseStored(format, content).values;
-    const edits = new Map(
-      differenceOf(present, readPasted(kind, text)).flatMap(({ path, after }) =>
-        after === undefined ? [] : [[path, after] as const],
-      ),
-    );
-    const edited = parseStored(format, editDocument(format, content, edits)).values;
-    const changes = differenceOf(present, edited).map(({ path, before, after }) => ({
-      path,
-      ...(before === undefined ? {} : { before }),
-      ...(after === undefined ? {} : { after }),
-    }));
-    return { values: Object.fromEntries(edits), changes };
-  } catch (error) {
-    return { values: {}, changes: [], error };
-  }
+/** Reports the lines of a `.env` file that lose all or part of their value. */
+function EnvNotices({ reading: { repeated = [], truncated = [] } }: { readonly reading: PasteReading }) {
+  const { say } = useTexts();
+  const names = (list: readonly string[]) => ({ names: list.join(say('listSeparator')) });
+  if (repeated.length + truncated.length === 0) return null;
+  return (
+    <div className="notice" role="status" style={{ marginTop: 12 }}>
+      {repeated.length > 0 && <div>{say('pasteRepeated', names(repeated))}</div>}
+      {truncated.length > 0 && <div>{say('pasteTruncated', names(truncated))}</div>}
+    </div>
+  );
 }
 
 function KindSelect({

@@ -17,7 +17,7 @@ export interface TableEdits {
   readonly refusal: Error | null;
   /** The paths that the last edit encrypted, because they replace secrets. */
   readonly encrypted: readonly string[] | undefined;
-  /** Repeats the last edit without encryption. */
+  /** Repeats the last edit, and encrypts only the paths that it names. */
   readonly storeCleartext: () => void;
   /** Entered values that are not in the draft yet. */
   readonly typed: ReadonlyMap<string, ConfigValue>;
@@ -47,7 +47,12 @@ export function useTableEdits(name: NamespaceName): TableEdits {
     isWaiting: waiting.some(({ failures }) => failures > 0),
     refusal: editing.error,
     encrypted: editing.data?.encrypted,
-    storeCleartext: () => editing.mutate({ set: editing.variables?.set, cleartext: true }),
-    typed: new Map(waiting.flatMap(({ edit }) => Object.entries(edit.set ?? {}))),
+    storeCleartext: () =>
+      editing.mutate({ set: editing.variables?.set, encrypt: editing.variables?.encrypt, cleartext: true }),
+    typed: new Map(
+      waiting.flatMap(({ edit }) =>
+        Object.entries(edit.set ?? {}).filter(([path]) => edit.encrypt?.includes(path) !== true),
+      ),
+    ),
   };
 }

@@ -81,7 +81,7 @@ export function ValueTable({
           secrets={secretPathsOf(state)}
           document={state.draft ?? state.current ?? { format: state.format, content: '' }}
           onClose={() => setOpened(undefined)}
-          take={(set) => edit({ set })}
+          take={edit}
         />
       )}
       {shown.length === 0 ? (

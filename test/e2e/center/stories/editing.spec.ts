@@ -77,10 +77,18 @@ describe.skipIf(browserPath === undefined)('editing in the console', () => {
     it('are pasted in their own notation', async () => {
       await ui.openAs('mail-editor', '/dev/mail/billing');
       await ui.button(/Paste/).click();
-      await ui.page.locator('textarea').fill('export GREETING="a b"\nVERSION=1.10 # the newest');
-      await ui.button('Add 2 values to draft').click();
-      await ui.page.getByRole('link', { name: 'Release 2 changes' }).waitFor();
-      expect(await drafted('mail/billing')).toMatch(/GREETING {2}"a b"[^]*VERSION {2}"1\.10"/);
+      const text = 'export GREETING="a b"\nPORT=25\nPORT=80 # the newest\nSMTP_PASSWORD=hunter2';
+      await ui.page.locator('textarea').fill(text);
+      await ui.text('Repeated names keep their last value: PORT').waitFor();
+      await ui.text('look like secrets, but are not encrypted: SMTP_PASSWORD').waitFor();
+      await ui.page.getByRole('checkbox', { name: 'SMTP_PASSWORD' }).check();
+      expect(await ui.page.locator('.diff').innerText()).not.toContain('hunter2');
+      await ui.button('Add 3 values to draft').click();
+      await ui.page.getByRole('link', { name: 'Release 3 changes' }).waitFor();
+      expect(await drafted('mail/billing')).toMatch(/GREETING {2}"a b"[^]*PORT {2}"80"/);
+      const secret = { path: 'SMTP_PASSWORD', from: 'draft' };
+      expect(await billing.team.admin.secrets.reveal(billing.name, secret)).toEqual({ value: 'hunter2' });
+      await billing.team.editor.editDraft(billing.name, { remove: [secret.path] });
     });
 
     it('are copied from one environment to the draft of another', async () => {
@@ -147,6 +155,14 @@ describe.skipIf(browserPath === undefined)('editing in the console', () => {
       await ui.text('keeps the secrets that the file omits: password').waitFor();
       await draftOneDocument();
       expect(await drafted('mail/sender')).toMatch(/a@example\.com/);
+      await choose('.env', strToU8('PORT=25\nSMTP_PASSWORD=hunter2\nAPI_TOKEN=abc'));
+      await ui.page.getByRole('textbox', { name: 'App' }).fill('mail');
+      await ui.page.getByRole('textbox', { name: 'Variables to encrypt' }).fill('SMTP_PASSWORD');
+      await ui.page.keyboard.press('Enter');
+      await ui.text('encrypts: SMTP_PASSWORD').waitFor();
+      await ui.text('are not encrypted: API_TOKEN').waitFor();
+      await draftOneDocument();
+      expect(await drafted('mail/env')).toMatch(/SMTP_PASSWORD.*secret/);
     });
 
     it('come from a single file in another encoding, and a bad file is listed with its reason', async () => {
