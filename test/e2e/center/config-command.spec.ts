@@ -77,7 +77,9 @@ describe.each(quickTargets)('conclave config on %s', (kind) => {
     const path = 'apollo/SampleApp/DEV/SampleApp+default+application.properties';
     writeFileSync(archive, zipSync({ [path]: strToU8(JSON.stringify(items)) }));
     const tried = await fixture.config('import', archive, '--create', '--dry-run');
-    expect(tried.stdout.toString()).toMatch(/dev {2}SampleApp\/application {2}new\n1 document would be/);
+    expect(tried.stdout.toString()).toMatch(
+      /dev {2}SampleApp\/application {2}new +not released\n1 document would be/,
+    );
     await fixture.config('import', archive, '--create');
     const released = await fixture.config('release', 'SampleApp/application', '--env', 'dev');
     expect(released.code).toBe(0);
