@@ -15,6 +15,7 @@ export const overrides = {
   quick: ['test/architecture/', 'test/e2e/smoke.spec.ts'],
   // Unit specs that need a system package.
   system: [
+    'apps/center/src/identity/token/find-ca.spec.ts',
     'apps/server/src/certificates/certs-command.spec.ts',
     'apps/server/src/engine/backend/lmdb-space.spec.ts',
     'apps/server/src/http-api/gateway-etcd.spec.ts',

@@ -55,7 +55,16 @@ const sdkDirections: readonly Direction[] = [
   { folder: `${sdk}/admin`, mayImport: [], packages: ['@conclave/center-api', model] },
   {
     folder: `${sdk}/nest`,
-    mayImport: sdkFolders('base', 'telemetry', 'lease', 'config', 'concurrency', 'client.ts', 'index.ts'),
+    mayImport: sdkFolders(
+      'base',
+      'telemetry',
+      'lease',
+      'config',
+      'concurrency',
+      'client.ts',
+      'url-options.ts',
+      'index.ts',
+    ),
     packages: [model, 'rxjs', '@nestjs/', 'node:http', 'node:module', 'node:util'],
   },
   {

@@ -53,10 +53,22 @@ export interface CreateAppToken {
   readonly rights: readonly KeyRight[];
 }
 
+/** How clients reach the store, for a connection URL. */
+export interface StoreAddress {
+  /** The advertised client URLs of the voting members. Empty if the member list is unavailable. */
+  readonly endpoints: readonly string[];
+  /** The CA certificates (PEM) to trust. Empty if none is needed, and absent if the center does not have them. */
+  readonly ca?: readonly string[];
+  /** True if the center's own address does not serve the store. */
+  readonly isStandalone: boolean;
+}
+
 /** A new token. Its secret is shown once, and the store keeps only a hash. */
 export interface NewAppToken extends AppToken {
   /** `<name>:<password>`, the value of the variable `CONCLAVE_TOKEN`. */
   readonly token: string;
+  /** Absent in the response of an earlier release. */
+  readonly store?: StoreAddress;
 }
 
 /** A program that uses the store. */

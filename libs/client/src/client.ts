@@ -35,6 +35,7 @@ import { Services } from './services/services.js';
 import { Topics } from './services/topics.js';
 import { StoreAccess } from './store-access.js';
 import { logConnection, observedHost } from './telemetry/observed-host.js';
+import { resolveOptions } from './url-options.js';
 import { type Watches } from './watch/watches.js';
 
 export interface RetryOptions {
@@ -68,10 +69,10 @@ export interface ClientOptions extends NetworkOptions, MigrationOptions {
    */
   readonly telemetry?: TelemetryOptions;
   /**
-   * The app and environment whose configuration `client.config` reads. Without it only plain keys are
-   * available.
+   * The app and environment whose configuration `client.config` reads. Default: those in `CONCLAVE_URL`.
+   * Without an app, only plain keys are available.
    */
-  readonly config?: ConfigOptions;
+  readonly config?: Partial<ConfigOptions>;
   /** Opens connections to members. Default: gRPC over HTTP/2, from `grpcTransport`. */
   readonly transport?: TransportFactory;
 }
@@ -129,12 +130,18 @@ const backgroundClock: Clock = {
   setTimer: (delayMs, callback) => nodeRuntime.clock.setTimer(delayMs, callback),
 };
 
-/** @throws InvalidArgumentError for options that cannot work. */
-export function createClient(options: ClientOptions): ConclaveClient {
-  checkClientOptions(options);
-  const isSimulated = options.clock !== undefined && options.clock !== nodeRuntime.clock;
+/**
+ * Without `endpoints`, the client connects with the variable `CONCLAVE_URL`.
+ *
+ * @throws InvalidArgumentError for options that cannot work.
+ */
+export function createClient(given: ClientOptions = {}): ConclaveClient {
+  checkClientOptions(given);
+  const options = { ...given, ...resolveOptions(given) };
+  const { clock } = options;
+  const isSimulated = clock !== undefined && clock !== nodeRuntime.clock;
   const runtime: Runtime = {
-    clock: isSimulated ? options.clock : backgroundClock,
+    clock: isSimulated ? clock : backgroundClock,
     random: options.random ?? nodeRuntime.random,
   };
   const backoff = backoffOf(options.retry ?? {});

@@ -8,6 +8,7 @@ export type ConfigModelErrorCode =
   | 'invalid-document'
   | 'invalid-overlay'
   | 'invalid-rule'
+  | 'invalid-url'
   /** A sealed value cannot be opened. */
   | 'invalid-secret';
 

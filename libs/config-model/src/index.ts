@@ -235,3 +235,10 @@ export {
 } from './output/variables.js';
 export { mergeNamespaces } from './output/merge-namespaces.js';
 export { type ParseCache, setParseCache } from './formats/parse-cache.js';
+export { certificatesIn } from './connection/certificates.js';
+export {
+  appKeyFor,
+  type ConnectionUrl,
+  formatConnectionUrl,
+  parseConnectionUrl,
+} from './connection/connection-url.js';

@@ -30,6 +30,17 @@ describe.skipIf(browserPath === undefined)('the console without authentication',
     await text('pod-1 applied the release').waitFor();
   });
 
+  it('creates a connection URL for the first service, whose module then needs no options', async () => {
+    await page.getByRole('button', { name: 'Create connection URL' }).click();
+    await page.getByRole('button', { name: 'Create token' }).click();
+    expect(await text(/^CONCLAVE_URL=/).innerText()).toContain(
+      `'conclave://${new URL(fixture.url).host}?env=dev&app=shop&scope=app&token=shop@dev/`,
+    );
+    expect(await obstacles(page)).toEqual([]);
+    await page.getByRole('button', { name: 'Done' }).click();
+    expect(await page.locator('pre').nth(1).innerText()).toContain('ConclaveModule.forRoot(),');
+  });
+
   it('turns single letters off, and has the focus back after a dialog', async () => {
     const hasFocus = (label: string): Promise<void> =>
       expect.poll(() => page.evaluate('document.activeElement.ariaLabel')).toBe(label);

@@ -57,6 +57,7 @@ export async function runCenter(options: CenterCommandOptions, environment = pro
       history: { releases, auditDays },
       index,
       ...(options.keyring === undefined ? {} : { keyring: { file: options.keyring } }),
+      certificates: { caFiles: options.cacert === undefined ? [] : [options.cacert] },
       onDefect: (error) => tell(error instanceof Error ? (error.stack ?? error.message) : String(error)),
     });
     const warning = exposureWarning(host, login !== undefined);

@@ -2,7 +2,7 @@ import { CenterClient } from '@conclave/center-api';
 import { readCredentials, type UserCredentials } from '../connection/credentials.js';
 import { httpsFetch } from '../connection/https-fetch.js';
 import { type SharedFlags, wantsJson } from '../connection/options.js';
-import { readTls } from '../connection/tls.js';
+import { readTls, type TlsMaterial } from '../connection/tls.js';
 import { type InteractiveTerminal } from '../terminal.js';
 
 /** The flags of every `conclave config` command. */
@@ -22,6 +22,8 @@ export class ConfigSession {
     private readonly flags: ConfigFlags,
     readonly center: CenterClient,
     readonly credentials: UserCredentials | undefined,
+    readonly url: string,
+    readonly tls: TlsMaterial | undefined,
   ) {
     this.env = flags.env;
   }
@@ -31,14 +33,15 @@ export class ConfigSession {
     const address = flags.center ?? terminal.environment['CONCLAVE_CENTER_URL'] ?? '127.0.0.1:2379';
     const tls = await readTls(flags, terminal.environment, [address]);
     const user = await readCredentials(flags, terminal);
+    const url = address.includes('://') ? address : `${tls === undefined ? 'http' : 'https'}://${address}`;
     const center = new CenterClient({
-      url: address.includes('://') ? address : `${tls === undefined ? 'http' : 'https'}://${address}`,
+      url,
       author: { kind: 'person', name: flags.author ?? terminal.userName },
       ...(user === undefined ? {} : { user }),
       ...(tls === undefined ? {} : { fetch: httpsFetch(tls) }),
       resolveLostResponses: { onProgress: ({ message }) => terminal.tell(message) },
     });
-    return new ConfigSession(terminal, flags, center, user);
+    return new ConfigSession(terminal, flags, center, user, url, tls);
   }
 
   /** Prints lines for people, or the result as JSON for programs. */

@@ -21,20 +21,21 @@ export function splitUser(text: string): { readonly name: string; readonly passw
 }
 
 /**
- * Precedence: `--user`, CONCLAVE_USER, CONCLAVE_TOKEN. An empty variable counts as unset. A missing password is
- * requested in a terminal, and is otherwise empty.
+ * Precedence: `--user`, the token of CONCLAVE_URL, CONCLAVE_USER, CONCLAVE_TOKEN. An empty variable counts as
+ * unset. A missing password is requested in a terminal, and is otherwise empty.
  *
  * @throws UsageError
  */
 export async function readCredentials(
   flags: SharedFlags,
   terminal: InteractiveTerminal,
+  urlToken?: string,
 ): Promise<UserCredentials | undefined> {
   const { environment } = terminal;
-  const user = flags.user ?? environment['CONCLAVE_USER'] ?? '';
+  const user = flags.user ?? (urlToken === undefined ? environment['CONCLAVE_USER'] : '') ?? '';
   if (user === '') {
     if (flags.password !== undefined) throw new UsageError('--password requires --user');
-    return tokenCredentials(withoutLineEnd(environment['CONCLAVE_TOKEN'] ?? ''));
+    return tokenCredentials(withoutLineEnd(urlToken ?? environment['CONCLAVE_TOKEN'] ?? ''));
   }
   const { name, password: inline } = splitUser(user);
   if (name === '') throw new UsageError('--user or CONCLAVE_USER has no name; use NAME or NAME:PASSWORD');

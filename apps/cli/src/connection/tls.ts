@@ -41,17 +41,24 @@ export function tlsFiles(
   return files;
 }
 
-/** Reads and validates the files of {@link tlsFiles}. Returns undefined when there are none. @throws UsageError */
+/**
+ * Reads and validates the files of {@link tlsFiles}. Returns undefined when there are none.
+ *
+ * @param urlCa the certificates of CONCLAVE_URL, which rank between `--cacert` and CONCLAVE_CACERT.
+ * @throws UsageError
+ */
 export async function readTls(
   flags: TlsFiles,
   environment: Terminal['environment'],
   addresses: readonly string[],
+  urlCa?: readonly string[],
 ): Promise<TlsMaterial | undefined> {
   const files = tlsFiles(flags, environment, addresses);
   const material: { -readonly [Field in keyof TlsMaterial]: Buffer } = {};
   for (const { field, flag, variable } of sources) {
     const path = files[flag];
-    if (path) material[field] = await readPem(flags[flag] === undefined ? variable : `--${flag}`, path);
+    if (field === 'ca' && urlCa !== undefined && !flags.cacert) material.ca = Buffer.from(urlCa.join('\n'));
+    else if (path) material[field] = await readPem(flags[flag] === undefined ? variable : `--${flag}`, path);
   }
   if (Object.keys(material).length === 0) return undefined;
   checkKeyPair(material);

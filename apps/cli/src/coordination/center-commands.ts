@@ -1,5 +1,6 @@
 import { Command, Option } from 'commander';
 import { centerCommands, type MakeCommand } from '../config/config-command.js';
+import { parseList } from '../operator/arguments.js';
 import { type InteractiveTerminal } from '../terminal.js';
 import { addPrefix, listPrefixes, removePrefix } from './prefix-commands.js';
 import {
@@ -72,7 +73,16 @@ function addTokenCommands(make: MakeCommand): void {
   make('create', 'create an app token and print its secret once', createToken)
     .argument('<app>', 'app name')
     .option('--proposed', 'also grant the permissions proposed from what the app uses')
-    .option('--grant <prefix...>', 'also grant read and write permission for these key prefixes');
+    .option('--grant <prefix...>', 'also grant read and write permission for these key prefixes')
+    .option('--url', 'print a CONCLAVE_URL with the token, endpoints, CA and app key; this is audited')
+    .option(
+      '--endpoints <list>',
+      'member addresses for --url (default: the advertised client URLs)',
+      parseList,
+    )
+    .option('--namespaces <list>', 'namespaces that `conclave run` reads, for --url', parseList)
+    .option('--prefix <prefix>', 'prefix of the variables that `conclave run` sets, for --url')
+    .option('--vars <names>', 'variables that `conclave run` sets, for --url', parseList);
   make('upgrade', 'grant an older token its app scope; the secret stays valid', upgradeToken).argument(
     ...name,
   );

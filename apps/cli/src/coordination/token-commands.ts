@@ -3,6 +3,12 @@ import { requireEnv } from '../config/known-names.js';
 import { type ConfigSession } from '../config/session.js';
 import { UsageError } from '../exit-codes.js';
 import { tableLines } from '../table.js';
+import { prepareUrl, type UrlFlags } from './token-url.js';
+
+interface CreateFlags extends UrlFlags {
+  readonly proposed?: boolean;
+  readonly grant?: readonly string[];
+}
 
 export async function listTokens(session: ConfigSession): Promise<void> {
   const tokens = await session.center.appTokens();
@@ -20,13 +26,14 @@ export async function listTokens(session: ConfigSession): Promise<void> {
 export async function createToken(
   session: ConfigSession,
   app: string,
-  { proposed = false, grant = [] }: { readonly proposed?: boolean; readonly grant?: readonly string[] },
+  { proposed = false, grant = [], ...flags }: CreateFlags,
 ): Promise<void> {
   const { center, env, terminal } = session;
   // An unset shell variable would otherwise grant every key.
   if (grant.includes(''))
     throw new UsageError('--grant: the prefix is empty; no token was created; pass a prefix, such as shop/');
   await requireEnv(session, env);
+  const urlOf = await prepareUrl(session, app, flags);
   const rights: readonly KeyRight[] = [
     ...(proposed ? (await center.appRights(env, app)).used : []),
     ...grant.map((key): KeyRight => ({ key, isPrefix: true, access: 'readwrite' })),
@@ -34,8 +41,10 @@ export async function createToken(
   const created = await center.createAppToken({ app, env, rights });
   for (const { key, isPrefix, access } of rights)
     terminal.tell(`granted ${access} on ${key}${isPrefix ? '*' : ''}`);
-  terminal.tell(`created ${created.name}; set CONCLAVE_TOKEN to this secret, which is shown only once`);
-  session.show(created, () => [created.token]);
+  const url = urlOf?.(created);
+  const variable = url === undefined ? 'CONCLAVE_TOKEN' : 'CONCLAVE_URL';
+  terminal.tell(`created ${created.name}; set ${variable} to this secret, which is shown only once`);
+  session.show({ ...created, url }, () => [url ?? created.token]);
 }
 
 export async function upgradeToken(session: ConfigSession, name: string): Promise<void> {

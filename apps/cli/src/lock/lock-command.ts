@@ -13,7 +13,8 @@ import { LockedCommand } from './locked-command.js';
 
 const details = `
 The command receives the fencing token in CONCLAVE_FENCING_TOKEN. If the lock is
-lost, its process group receives SIGTERM, then SIGKILL.
+lost, its process group receives SIGTERM, then SIGKILL. CONCLAVE_URL supplies the
+connection and the defaults for --scope, --env and --app.
 
 Exit codes:
   the command's own status, or
@@ -30,9 +31,9 @@ export function addLockCommand(program: Command, define: DefineCommand): void {
     'lock <name> <command...>',
     'run a command while holding a lock',
     runLock,
-    (terminal) => {
+    (terminal, url) => {
       checkInvocation(program, lock);
-      return namingOptions(lock.opts<LockFlags>(), terminal);
+      return namingOptions(lock.opts<LockFlags>(), terminal, url);
     },
   );
   addLockOptions(lock).usage('[options] <name> -- <command...>').addHelpText('after', details);

@@ -1,4 +1,5 @@
 import { type ClientOptions } from '@conclave/client';
+import { type ConnectionUrl } from '@conclave/config-model';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { UsageError } from '../exit-codes.js';
 import { parseTimeout } from '../operator/arguments.js';
@@ -63,8 +64,15 @@ export function lockTimes({ ttl: ttlMs = defaultTtlMs, grace: graceMs = ttlMs / 
 }
 
 /** The SDK options that determine the lock's keys. @throws UsageError */
-export function namingOptions(flags: LockFlags, terminal: Terminal): Partial<ClientOptions> {
-  const { scope, app, keyPrefix, raw, env = terminal.environment['CONCLAVE_ENV'] || undefined } = flags;
+export function namingOptions(
+  flags: LockFlags,
+  terminal: Terminal,
+  url?: ConnectionUrl,
+): Partial<ClientOptions> {
+  const { keyPrefix, raw, app = url?.app } = flags;
+  const env = flags.env ?? url?.env ?? (terminal.environment['CONCLAVE_ENV'] || undefined);
+  // As in the SDK, a key prefix selects a global name.
+  const scope = flags.scope ?? (keyPrefix ? undefined : url?.scope);
   if (raw) return {};
   if (scope === undefined && keyPrefix === undefined && (env ?? app) !== undefined)
     terminal.tell(

@@ -67,8 +67,9 @@ export class LockedCommand {
 
   private environment(): Launch['environment'] {
     const { token, clusterId } = this.lock.fence();
+    const { CONCLAVE_URL: _url, ...inherited } = this.terminal.environment;
     return {
-      ...this.terminal.environment,
+      ...inherited,
       CONCLAVE_FENCING_TOKEN: String(token),
       CONCLAVE_CLUSTER_ID: String(clusterId),
       CONCLAVE_LOCK_NAME: this.name,

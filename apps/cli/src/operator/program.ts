@@ -1,4 +1,5 @@
 import { Command, CommanderError } from 'commander';
+import { readConnectionUrl } from '../connection/connection-url.js';
 import { addSharedOptions } from '../connection/options.js';
 import { exitCodes } from '../exit-codes.js';
 import { addLockCommand } from '../lock/lock-command.js';
@@ -70,7 +71,13 @@ export function operatorProgram(terminal: InteractiveTerminal, done: (exitCode: 
       .description(description)
       .action(async (...given: unknown[]) => {
         const flags = program.opts<OperatorFlags>();
-        const session = await OperatorSession.open(terminal, flags, await clientOptions?.(terminal));
+        const url = clientOptions && (await readConnectionUrl(flags, terminal.environment));
+        const session = await OperatorSession.open(
+          terminal,
+          flags,
+          await clientOptions?.(terminal, url),
+          url,
+        );
         try {
           done((await run(session, ...(given as never))) ?? exitCodes.done);
         } catch (error) {

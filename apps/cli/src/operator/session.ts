@@ -4,6 +4,7 @@ import {
   type ClientWarning,
   type ConclaveClient,
 } from '@conclave/client';
+import { type ConnectionUrl } from '@conclave/config-model';
 import { readCredentials } from '../connection/credentials.js';
 import { type SharedFlags, wantsJson } from '../connection/options.js';
 import { readTls, type TlsMaterial } from '../connection/tls.js';
@@ -56,12 +57,14 @@ export class OperatorSession {
     terminal: InteractiveTerminal,
     flags: OperatorFlags,
     options: Partial<ClientOptions> = {},
+    url?: ConnectionUrl,
   ): Promise<OperatorSession> {
     const { environment } = terminal;
-    const endpoints = parseList(flags.endpoints ?? (environment['CONCLAVE_ENDPOINTS'] || '127.0.0.1:2379'));
+    const endpoints =
+      url?.endpoints ?? parseList(flags.endpoints ?? (environment['CONCLAVE_ENDPOINTS'] || '127.0.0.1:2379'));
     if (endpoints.length === 0) throw new UsageError('--endpoints is empty; pass HOST:PORT[,HOST:PORT…]');
-    const tls = await readTls(flags, environment, endpoints);
-    const user = await readCredentials(flags, terminal);
+    const tls = await readTls(flags, environment, endpoints, url?.ca);
+    const user = await readCredentials(flags, terminal, url?.token);
     // Help and usage errors do not wait for the SDK to load.
     const { createClient, grpcTransport } = await import('@conclave/client');
     const client = createClient({

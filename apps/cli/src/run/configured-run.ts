@@ -5,7 +5,7 @@ import {
   type DocumentView,
   fileCache,
 } from '@conclave/client';
-import { formatRef, parseRef } from '@conclave/config-model';
+import { appKeyFor, type ConnectionUrl, formatRef, parseRef } from '@conclave/config-model';
 import { createHash } from 'node:crypto';
 import { basename } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -49,11 +49,12 @@ export class ConfiguredRun {
     namespaces: readonly string[],
     command: Launch['command'],
     private readonly flags: RunFlags & Pick<SharedFlags, 'user'>,
+    private readonly url?: ConnectionUrl,
   ) {
-    this.plan = planOf(namespaces, command, flags, terminal.environment);
+    this.plan = planOf(namespaces, command, flags, terminal.environment, url);
     this.file = this.plan.file === undefined ? undefined : ConfigFile.open(this.plan.file);
     this.checks = new Checks(this.plan, this.file, this.log);
-    this.diagnostics = new Diagnostics(terminal);
+    this.diagnostics = new Diagnostics(terminal, url?.token);
   }
 
   clientOptions(): Partial<ClientOptions> {
@@ -68,10 +69,12 @@ export class ConfiguredRun {
     const build = `run-${setup.digest('hex').slice(0, 8)}`;
     const identity = { app, env, labels, build, ...(instanceId === undefined ? {} : { instanceId }) };
     const { environment } = this.terminal;
+    const appKey = this.url && appKeyFor(this.url, { app, env });
+    const key = appKey === undefined ? {} : { appKey };
     return {
       scope: 'app',
       onWarning,
-      config: { ...identity, cache, environment, start: { timeout }, report: true },
+      config: { ...identity, ...key, cache, environment, start: { timeout }, report: true },
     };
   }
 

@@ -11,12 +11,16 @@ export class Diagnostics {
   private violations = '';
   private hasWarnedOfCache = false;
 
-  constructor(private readonly terminal: Terminal) {}
+  constructor(
+    private readonly terminal: Terminal,
+    private readonly urlToken?: string,
+  ) {}
 
   /** An app token is named `app@env/suffix`. It can have permissions elsewhere, so a mismatch is only a warning. */
   checkTokenEnv(env: string, userFlag: string | undefined): void {
     const { CONCLAVE_USER: user, CONCLAVE_TOKEN: token = '' } = this.terminal.environment;
-    const [, tokenEnv] = /^[^@:/]+@([^@:/]+)\/[^:]+(?::|$)/.exec((userFlag ?? user) || token) ?? [];
+    const [, tokenEnv] =
+      /^[^@:/]+@([^@:/]+)\/[^:]+(?::|$)/.exec((userFlag ?? this.urlToken ?? user) || token) ?? [];
     if (tokenEnv === undefined || tokenEnv === encodeSegment(env)) return;
     this.log(
       `warning: the token is for the environment '${tokenEnv}', but this command reads '${env}'; pass --env ${tokenEnv}, or use another token`,
@@ -80,7 +84,7 @@ export class Diagnostics {
   private cacheSuffix(message: string): string {
     if (message.startsWith('the store did not respond')) return this.causeSuffix();
     return message.startsWith('access to')
-      ? '; no release is applied until access is granted; check CONCLAVE_TOKEN and --env'
+      ? `; no release is applied until access is granted; check ${this.urlToken === undefined ? 'CONCLAVE_TOKEN' : 'CONCLAVE_URL'} and --env`
       : '';
   }
 

@@ -1,4 +1,5 @@
 import { type ClientOptions } from '@conclave/client';
+import { type ConnectionUrl } from '@conclave/config-model';
 import { type Command } from 'commander';
 import { UsageError } from '../exit-codes.js';
 import { type DefineCommand } from '../operator/define-command.js';
@@ -11,7 +12,9 @@ import { addRunOptions, type RunFlags } from './run-flags.js';
 const details = `
 Pass --prefix, --vars or --file. Earlier namespaces take precedence. Secrets are
 decrypted with CONCLAVE_SECRET_KEY. --check receives the candidate's variables,
-and the path of the candidate file in CONCLAVE_CONFIG_FILE.
+and the path of the candidate file in CONCLAVE_CONFIG_FILE. CONCLAVE_URL supplies
+the connection, the app key, and defaults for the namespaces, --env, --app,
+--prefix and --vars.
 
 Exit codes:
   the command's own status, or
@@ -22,15 +25,22 @@ Exit codes:
 
 export function addRunCommand(program: Command, define: DefineCommand): void {
   let configured: ConfiguredRun;
-  const prepare = async (terminal: Terminal): Promise<Partial<ClientOptions>> => {
+  const prepare = async (terminal: Terminal, url?: ConnectionUrl): Promise<Partial<ClientOptions>> => {
     if (!canSupervise) throw new UsageError('conclave run needs POSIX process groups; on Windows, use WSL');
     const [file, ...words] = wordsAfterSeparator(program) ?? [];
-    const namespaces = run.args.slice(0, -1 - words.length);
+    const named = run.args.slice(0, -1 - words.length);
+    const namespaces = named.length > 0 ? named : (url?.namespaces ?? []);
     if (!file || namespaces.length === 0)
       throw new UsageError('pass namespaces, then -- and the command: conclave run APP/NAMESPACE -- COMMAND');
     // Help and the other commands do not wait for the SDK and the parsers to load.
     const { ConfiguredRun } = await import('./configured-run.js');
-    configured = new ConfiguredRun(terminal, namespaces, [file, ...words], run.optsWithGlobals<RunFlags>());
+    configured = new ConfiguredRun(
+      terminal,
+      namespaces,
+      [file, ...words],
+      run.optsWithGlobals<RunFlags>(),
+      url,
+    );
     return configured.clientOptions();
   };
   const run: Command = define(
@@ -41,7 +51,7 @@ export function addRunCommand(program: Command, define: DefineCommand): void {
     prepare,
   );
   addRunOptions(run)
-    .usage('[options] <app/namespace...> -- <command...>')
+    .usage('[options] [app/namespace...] -- <command...>')
     .addHelpText('after', details)
     .showHelpAfterError('(put -- before the command and its options; add --help for usage)');
 }

@@ -1,4 +1,9 @@
-import { checkVariableOptions, parseRef, type VariableOptions } from '@conclave/config-model';
+import {
+  checkVariableOptions,
+  type ConnectionUrl,
+  parseRef,
+  type VariableOptions,
+} from '@conclave/config-model';
 import { extname, resolve } from 'node:path';
 import { UsageError } from '../exit-codes.js';
 import { type Launch } from '../supervision/messages.js';
@@ -43,9 +48,11 @@ const formatsByExtension: Readonly<Record<string, RunFlags['format']>> = {
 export function planOf(
   namespaces: readonly string[],
   command: Launch['command'],
-  flags: RunFlags,
+  given: RunFlags,
   environment: Terminal['environment'],
+  url?: ConnectionUrl,
 ): RunPlan {
+  const flags = withUrlVariables(given, url);
   checkFlags(flags);
   const { prefix, vars: only, signal, check, health, restart: restarts = false } = flags;
   const variables = (prefix ?? only) === undefined ? undefined : { prefix, only };
@@ -61,8 +68,8 @@ export function planOf(
     );
   return {
     ...{ namespaces, command, variables, file, signal, restarts, check, health },
-    env: flags.env ?? (environment['CONCLAVE_ENV'] || 'dev'),
-    app: flags.app ?? app,
+    env: flags.env ?? url?.env ?? (environment['CONCLAVE_ENV'] || 'dev'),
+    app: flags.app ?? url?.app ?? app,
     environment: { ...withoutCredentials(environment), CONCLAVE_CONFIG_FILE: file },
     format,
     isService: restarts || (signal ?? flags.settle) !== undefined,
@@ -71,6 +78,13 @@ export function planOf(
     graceMs: flags.grace ?? 10_000,
     checkTimeoutMs: flags.checkTimeout ?? 30_000,
   };
+}
+
+/** The flags replace the URL's choice as a whole, so that `--file` does not also set variables. */
+function withUrlVariables(flags: RunFlags, url: ConnectionUrl | undefined): RunFlags {
+  if ((flags.file ?? flags.prefix ?? flags.vars) !== undefined) return flags;
+  const { prefix, vars } = url ?? {};
+  return { ...flags, ...(prefix === undefined ? {} : { prefix }), ...(vars === undefined ? {} : { vars }) };
 }
 
 function checkFlags(flags: RunFlags): void {

@@ -4,7 +4,7 @@ import { type RunFlags } from './run-flags.js';
 
 type Environment = Terminal['environment'];
 
-const credentials = /^CONCLAVE_(TOKEN|USER|PASSWORD|SECRET_KEY|CERT|KEY)$/;
+const credentials = /^CONCLAVE_(URL|TOKEN|USER|PASSWORD|SECRET_KEY|CERT|KEY)$/;
 
 /** Loaders, runtimes and common libraries read these families to find code, trust anchors or proxies. */
 const reservedPrefix = new RegExp(

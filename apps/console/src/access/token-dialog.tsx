@@ -1,27 +1,53 @@
-import { type KeyRight, type NewAppToken } from '@conclave/center-api';
+import './access.css';
+import { type KeyRight, type NewAppToken, revealKeyForUrl } from '@conclave/center-api';
 import { useMutation } from '@tanstack/react-query';
+import { type ReactNode } from 'react';
 import { basePath } from '../base-path.js';
 import { center, queries } from '../center.js';
 import { Ask } from '../parts/ask.js';
 import { Copyable } from '../parts/copyable.js';
 import { useTexts } from '../texts/texts.js';
+import { ConnectionUrl } from './connection-url.js';
 import { shellWord } from './shell-commands.js';
 import { type AppInEnv } from './program-groups.js';
 import { TokenForm } from './token-form.js';
 
 /** Makes a token for an app, and shows its secret. */
-export function TokenDialog({ of, onClose }: { readonly of: AppInEnv; readonly onClose: () => void }) {
+export function TokenDialog({
+  of,
+  onClose,
+  onUrl,
+}: {
+  readonly of: AppInEnv;
+  readonly onClose: () => void;
+  /** Makes the dialog show only the connection URL, and is called when it does. */
+  readonly onUrl?: () => void;
+}) {
   const { say } = useTexts();
+  const revealing = useMutation({
+    mutationFn: () => revealKeyForUrl(center(), of),
+    onSuccess: () => onUrl?.(),
+  });
   const making = useMutation({
     mutationFn: (rights: readonly KeyRight[]) => center().createAppToken({ ...of, rights }),
-    onSuccess: () => queries.invalidateQueries({ queryKey: ['tokens'] }),
+    onSuccess: () => {
+      if (onUrl !== undefined) revealing.mutate();
+      return queries.invalidateQueries({ queryKey: ['tokens'] });
+    },
   });
+  const url = making.data && <ConnectionUrl made={making.data} revealing={revealing} />;
   return (
     <Ask title={say('tokenTitle', { app: of.app, env: of.env })} onClose={onClose}>
       {making.data === undefined ? (
         <TokenForm of={of} making={making} onClose={onClose} />
       ) : (
-        <Secret made={making.data} onClose={onClose} />
+        <>
+          <p>{say('secretOnce')}</p>
+          {onUrl === undefined ? <Secret made={making.data}>{url}</Secret> : url}
+          <button type="button" className="button token-part" onClick={onClose}>
+            {say('secretTaken')}
+          </button>
+        </>
       )}
     </Ask>
   );
@@ -29,19 +55,19 @@ export function TokenDialog({ of, onClose }: { readonly of: AppInEnv; readonly o
 
 function Secret({
   made: { name, token, env, app },
-  onClose,
+  children,
 }: {
   readonly made: NewAppToken;
-  readonly onClose: () => void;
+  readonly children: ReactNode;
 }) {
   const { say } = useTexts();
   const place = `envs/${encodeURIComponent(env)}/apps/${encodeURIComponent(app)}`;
   const url = `${location.origin}${basePath}/api/v1/${place}/config?namespace=NAME`;
   return (
     <>
-      <p>{say('secretOnce')}</p>
       <Copyable text={`CONCLAVE_TOKEN=${shellWord(token)}`} />
       <p className="dim token-part">{say('secretUse')}</p>
+      {children}
       <details className="token-part">
         <summary>{say('readOverHttp')}</summary>
         <div className="token-part">
@@ -57,9 +83,6 @@ function Secret({
           <dd className="mono">{token.slice(name.length + 1)}</dd>
         </dl>
       </details>
-      <button type="button" className="button token-part" onClick={onClose}>
-        {say('secretTaken')}
-      </button>
     </>
   );
 }

@@ -1,12 +1,14 @@
 import './first-run.css';
 import { useQuery } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
-import { lazy, Suspense, useEffect } from 'react';
+import { lazy, type ReactNode, Suspense, useEffect, useState } from 'react';
+import { TokenDialog } from '../access/token-dialog.js';
 import { basePath } from '../base-path.js';
 import { follow, read } from '../center.js';
 import { takenBy } from '../instances/taking.js';
 import { Copyable } from '../parts/copyable.js';
 import { NarrowTitle } from '../parts/narrow-title.js';
+import { WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
 import { type First } from './first-value.js';
 import { endpointOf, installCommand, moduleImport, modulePath, nestFile } from './snippet.js';
@@ -17,6 +19,8 @@ const Highlighted = lazy(() => import('./highlighted.js'));
 export function FirstInstance({ first }: { readonly first: First }) {
   const { say } = useTexts();
   const { env, app, namespace, path, value } = first;
+  const [isCreating, setIsCreating] = useState(false);
+  const [hasUrl, setHasUrl] = useState(false);
   useEffect(() => follow(env), [env]);
   return (
     <main className="narrow first-run">
@@ -24,7 +28,14 @@ export function FirstInstance({ first }: { readonly first: First }) {
         title={say('waitTitle')}
         text={say('waitText', { app, namespace, env, value: `${path} = ${value}` })}
       />
-      <Status first={first} />
+      <Status first={first}>
+        <WriteButton needs="root" className="button" onClick={() => setIsCreating(true)}>
+          {say('urlCreate')}
+        </WriteButton>
+      </Status>
+      {isCreating && (
+        <TokenDialog of={{ app, env }} onUrl={() => setHasUrl(true)} onClose={() => setIsCreating(false)} />
+      )}
       <ol>
         <li>
           <h2>{say('stepInstall')}</h2>
@@ -32,10 +43,10 @@ export function FirstInstance({ first }: { readonly first: First }) {
         </li>
         <li>
           <h2>{say('stepCreate', { file: modulePath(first) })}</h2>
-          <TypeScript code={nestFile(endpointOf(location), first)} />
+          <TypeScript code={nestFile(hasUrl ? undefined : endpointOf(location), first)} />
         </li>
         <li>
-          <h2>{say('stepImport', { file: 'src/app.module.ts' })}</h2>
+          <h2>{say(hasUrl ? 'stepImportUrl' : 'stepImport', { file: 'src/app.module.ts' })}</h2>
           <TypeScript code={moduleImport(first)} />
         </li>
       </ol>
@@ -54,7 +65,13 @@ function TypeScript({ code }: { readonly code: string }) {
 }
 
 /** Only an instance that applied this namespace counts as a success, not any instance of the app. */
-function Status({ first: { env, app, namespace } }: { readonly first: First }) {
+function Status({
+  first: { env, app, namespace },
+  children,
+}: {
+  readonly first: First;
+  readonly children: ReactNode;
+}) {
   const { say } = useTexts();
   const { data: instances = [] } = useQuery(read.instances(env, app));
   const reports = instances.flatMap((each) =>
@@ -75,6 +92,7 @@ function Status({ first: { env, app, namespace } }: { readonly first: First }) {
         <strong>{title}</strong>
         <div className="dim">{text}</div>
       </div>
+      {children}
       <Link
         to="/$env/$app/$namespace"
         params={{ env, app, namespace }}

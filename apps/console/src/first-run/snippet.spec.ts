@@ -71,7 +71,7 @@ it('compiles in a strict Nest project, for every kind of value and name', () => 
     const first = { ...suggested, ...entered };
     const [, module = ''] = /\{ (\w+) \}/.exec(moduleImport(first)) ?? [];
     return [
-      [`${at}/${modulePath(first)}`, nestFile('localhost:2379', first)],
+      [`${at}/${modulePath(first)}`, nestFile(at === 0 ? undefined : 'localhost:2379', first)],
       [
         `${at}/src/app.module.ts`,
         `${moduleImport(first)}\nexport class AppModule { imports = [${module}]; }`,

@@ -47,11 +47,15 @@ function quoted(text: string): string {
   return `'${JSON.stringify(text).slice(1, -1).replaceAll('\\"', '"').replaceAll("'", "\\'")}'`;
 }
 
-/** A Nest module with a service that reads the first value and logs its changes. */
-export function nestFile(endpoint: string, { env, app, namespace, path, value }: First): string {
+/** A Nest module with a service that reads the first value and logs its changes. Without an endpoint, it uses `CONCLAVE_URL`. */
+export function nestFile(endpoint: string | undefined, { env, app, namespace, path, value }: First): string {
   const name = classOf(namespace);
   const property = propertyOf(path);
   const [type, validator] = declarationOf(typedValue(value));
+  const options =
+    endpoint === undefined
+      ? ''
+      : `{ endpoints: [${quoted(endpoint)}], app: ${quoted(app)}, env: ${quoted(env)}, scope: 'app' }`;
   return `import { type ConfigRef } from '@conclave/client';
 import { ConclaveModule, ConfigClass, ConfigKey, InjectConfig } from '@conclave/client/nest';
 import { Injectable, Module } from '@nestjs/common';
@@ -72,7 +76,7 @@ export class ${name}Service {
 
 @Module({
   imports: [
-    ConclaveModule.forRoot({ endpoints: [${quoted(endpoint)}], app: ${quoted(app)}, env: ${quoted(env)}, scope: 'app' }),
+    ConclaveModule.forRoot(${options}),
     ConclaveModule.forFeature([${name}Config]),
   ],
   providers: [${name}Service],

@@ -108,6 +108,16 @@ export const accessEn = {
   secretOnce: 'Copy the token now. It cannot be shown again.',
   secretUse:
     'Set this environment variable on every instance, then restart them. No code changes are needed.',
+  urlOffer:
+    'Or use one variable that also contains the endpoints, the CA and the app key. Showing it is audited.',
+  urlShow: 'Show connection URL',
+  urlCreate: 'Create connection URL',
+  urlUse:
+    'With this variable, createClient() and ConclaveModule.forRoot() need no options. Passing endpoints disables it. Store it as a secret.',
+  urlNoKey:
+    'This URL cannot decrypt secrets, because the app does not exist or the config center has no keyring.',
+  urlNoCa:
+    'This URL has no CA certificate. If the members use a private CA, create the URL with: {{command}}',
   readOverHttp: 'Read the configuration without the SDK',
   otherClients: 'Credentials for other etcd clients',
   secretTaken: 'Done',
@@ -229,6 +239,13 @@ export const accessZh: Readonly<Record<keyof typeof accessEn, string>> = {
   createToken: '创建令牌',
   secretOnce: '请立即复制令牌，关闭后无法再次查看。',
   secretUse: '为每个实例设置这个环境变量，然后重启。代码无需修改。',
+  urlOffer: '也可以只用一个变量，其中还包含节点地址、CA 和应用密钥。查看操作会记入审计日志。',
+  urlShow: '显示连接 URL',
+  urlCreate: '创建连接 URL',
+  urlUse:
+    '设置此变量后，createClient() 和 ConclaveModule.forRoot() 无需任何选项。传入 endpoints 会使其失效。请作为机密妥善保存。',
+  urlNoKey: '此 URL 无法解密加密值，因为应用不存在或配置中心没有密钥环。',
+  urlNoCa: '此 URL 不含 CA 证书。如果节点使用私有 CA，请用以下命令创建 URL：{{command}}',
   readOverHttp: '不使用 SDK 读取配置',
   otherClients: '其他 etcd 客户端使用的凭证',
   secretTaken: '完成',

@@ -180,6 +180,7 @@ export const en = {
   stepInstall: 'Install the SDK in your NestJS project',
   stepCreate: 'Create {{file}}',
   stepImport: 'Import the module in {{file}}, and start your service',
+  stepImportUrl: 'Import it in {{file}}; start with CONCLAVE_URL',
   firstRejected: '{{instance}} rejected the release',
   waiting: 'Waiting for {{app}} to connect…',
   waitingText: 'Complete the steps below. This status updates automatically.',

@@ -165,6 +165,7 @@ export const zh: Texts = {
   stepInstall: '在 NestJS 项目中安装 SDK',
   stepCreate: '创建 {{file}}',
   stepImport: '在 {{file}} 中导入该模块，然后启动服务',
+  stepImportUrl: '在 {{file}} 中导入该模块，设置 CONCLAVE_URL 后启动服务',
   firstRejected: '{{instance}} 拒绝了本次发布',
   waiting: '等待 {{app}} 接入…',
   waitingText: '请完成以下步骤，状态会自动更新。',

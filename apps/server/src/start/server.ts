@@ -261,12 +261,15 @@ class RunningServer implements Server {
     const isInMemory = this.parts.openHome !== undefined;
     const directory = isInMemory ? undefined : join(dataDir, 'center');
     const own = directory === undefined ? undefined : join(directory, 'index.sqlite');
+    const { tls, peerTls } = this.options;
+    const caFiles = [tls, peerTls].flatMap((side) => side?.trustedCaFile || []);
     const center = new CenterSupervisor({
       version: productVersion,
       history: { releases, auditDays },
       directory,
       publicHosts: this.options.hostWhitelist,
       keyring: this.options.centerKeyring,
+      certificates: tls && { certFile: tls.certFile, caFiles },
       index: centerDatabase === '' ? own : centerDatabase,
       administratorLink: this.options.requireAuth ? administratorLinkOf(dataDir) : undefined,
       logger: this.parts.logger,

@@ -22,6 +22,7 @@ export interface CenterSupervisorOptions {
   readonly administratorLink?: string | undefined;
   /** See {@link RunningCenter}. */
   readonly publicHosts?: readonly string[];
+  readonly certificates?: RunningCenter['certificates'];
   /** The master keyring file; empty or undefined for the one in `directory`. */
   readonly keyring?: string;
   readonly logger: {
@@ -132,9 +133,18 @@ export class CenterSupervisor {
     const { program = centerProgram, version, history, administratorLink, publicHosts = [] } = this.options;
     const index = this.options.index ?? join(folder, 'index.sqlite');
     const link = administratorLink === undefined ? {} : { administratorLink };
-    const { keyring: file = '', directory = folder } = this.options;
+    const { keyring: file = '', directory = folder, certificates } = this.options;
     const keyring = { file: resolve(file || join(directory, 'master.keys')), isDefault: file === '' };
-    const place: RunningCenter = { folder, version, history, index, keyring, publicHosts, ...link };
+    const place: RunningCenter = {
+      folder,
+      version,
+      history,
+      index,
+      keyring,
+      publicHosts,
+      certificates,
+      ...link,
+    };
     return fork(program, [], {
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
       // Without a listener, SIGUSR1 opens a debugger in a process that has the master keys.

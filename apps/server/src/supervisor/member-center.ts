@@ -6,7 +6,7 @@ import { nodeRuntime } from '@conclave/grpc';
 import { openCenterSockets } from './center-folder.js';
 import { placeVariable, type RunningCenter, type CenterReport } from './running-center.js';
 
-const { folder, publicHosts, version, history, index, keyring, administratorLink } = JSON.parse(
+const { folder, publicHosts, version, history, index, keyring, certificates, administratorLink } = JSON.parse(
   process.env[placeVariable] ?? '',
 ) as RunningCenter;
 
@@ -55,6 +55,7 @@ const center = await serveCenter({
   history,
   index,
   keyring,
+  certificates,
   onDefect,
 });
 process.on('SIGTERM', () => void center.close().finally(() => process.exit(0)));

@@ -10,6 +10,8 @@ export interface RunningCenter {
   readonly folder: string;
   /** The host names under which users open the console, from `--host-whitelist`. */
   readonly publicHosts: readonly string[];
+  /** The certificate of the client ports, and the files that may contain its CA. Undefined without TLS. */
+  readonly certificates?: { readonly certFile: string; readonly caFiles: readonly string[] } | undefined;
   readonly version: string;
   readonly history: KeptHistory;
   /** The database for search and audit. */

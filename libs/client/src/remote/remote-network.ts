@@ -27,9 +27,10 @@ import { tlsSource } from './tls/tls-source.js';
 export interface NetworkOptions {
   /**
    * The addresses of members (`http://host:port`, `https://host:port`, or `host:port`, which is encrypted
-   * when `tls` is given), as a fixed or a changing list.
+   * when `tls` is given), as a fixed or a changing list. Default: those in the variable `CONCLAVE_URL`, which
+   * then also supplies the defaults for credentials, CA, scope, app, environment and app key.
    */
-  readonly endpoints: readonly string[] | Observable<readonly string[]>;
+  readonly endpoints?: readonly string[] | Observable<readonly string[]>;
   /** Time limit of a call with all its retries; default 5 s. */
   readonly requestTimeout?: Duration;
   /** How long one member may take to answer when connecting; default 2 s. */
@@ -39,13 +40,13 @@ export interface NetworkOptions {
   /** When true, the default, members without a leader refuse watches and leases of this client. */
   readonly requireLeader?: boolean;
   /**
-   * The credentials of the client. Default: the variable `CONCLAVE_TOKEN` of the process, `<user>:<password>`.
-   * Without either, or with `none`, a server with authentication refuses calls with UnauthorizedError.
+   * The credentials of the client. Default: the token in `CONCLAVE_URL`, or else the variable `CONCLAVE_TOKEN`,
+   * `<user>:<password>`. Without any, or with `none`, a server with authentication refuses calls with UnauthorizedError.
    */
   readonly auth?: Credentials | 'none';
   /**
-   * Certificates, as content or as files. Default: the authorities of the system, for endpoints that begin
-   * with `https://`.
+   * Certificates, as content or as files. Default: the CA in `CONCLAVE_URL`, or else the authorities of the
+   * system, for endpoints that begin with `https://`.
    */
   readonly tls?: TlsOptions | TlsFiles;
   /**
@@ -69,7 +70,10 @@ export interface NetworkOptions {
 }
 
 /** The network options of a client, and the transport. */
-interface RemoteOptions extends NetworkOptions {
+export interface RemoteOptions extends NetworkOptions {
+  readonly endpoints: NonNullable<NetworkOptions['endpoints']>;
+  /** The CA certificates (PEM) to trust unless `tls` names others. */
+  readonly defaultCa?: string | undefined;
   readonly transport?: TransportFactory;
   readonly config?: ReadsConfiguration | undefined;
 }
@@ -110,7 +114,7 @@ export function remoteNetwork(
       timeMs: positive(options.keepalive?.time ?? '10s', 'keepalive.time'),
       timeoutMs: positive(options.keepalive?.timeout ?? '3s', 'keepalive.timeout'),
     },
-    tls: tlsSource(options.tls, { clock, warn }),
+    tls: tlsSource(options.tls, { clock, warn, defaultCa: options.defaultCa }),
     tokens,
     warn,
   });
@@ -163,7 +167,7 @@ function discoveryOf(
 }
 
 /** Refuses certificates together with only unencrypted endpoints, which must be a mistake. */
-function checkEncryption({ endpoints, tls, discovery }: NetworkOptions): void {
+function checkEncryption({ endpoints, tls, discovery }: RemoteOptions): void {
   if (tls === undefined || discovery !== undefined || isObservable(endpoints)) return;
   const areClear =
     endpoints.length > 0 && endpoints.every((endpoint) => parseEndpoint(endpoint).scheme === 'http');

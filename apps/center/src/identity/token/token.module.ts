@@ -3,12 +3,13 @@ import { MemberModule } from '../../platform/member/member.module.js';
 import { StoreModule } from '../../platform/store/store.module.js';
 import { AppRightsFinder } from './app-rights.js';
 import { GrantRecords } from './grant-records.js';
+import { StoreAddresses } from './store-addresses.js';
 import { TokenController } from './token.controller.js';
 import { TokenService } from './token.service.js';
 
 @Module({
   imports: [MemberModule, StoreModule],
   controllers: [TokenController],
-  providers: [AppRightsFinder, GrantRecords, TokenService],
+  providers: [AppRightsFinder, GrantRecords, StoreAddresses, TokenService],
 })
 export class TokenModule {}

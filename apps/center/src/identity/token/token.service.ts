@@ -17,6 +17,7 @@ import { CenterRandom } from '../../platform/runtime/random.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { type AppPlace, AppRightsFinder, appScopeRight } from './app-rights.js';
+import { StoreAddresses } from './store-addresses.js';
 import { placeOf } from './token-names.js';
 import { includesRight, withCededKeys } from './used-rights.js';
 
@@ -39,6 +40,7 @@ export class TokenService {
     private readonly writer: StoreWriter,
     private readonly client: StoreClient,
     private readonly random: CenterRandom,
+    private readonly addresses: StoreAddresses,
   ) {}
 
   async list(principal: Principal): Promise<readonly AppToken[]> {
@@ -79,6 +81,7 @@ export class TokenService {
     const name = `${place}/${suffix}`;
     const password = this.random.bytes(passwordBytes).toString('base64url');
     const all = withCededKeys([...(await this.rights.always({ app, env })), ...rights]);
+    const store = await this.addresses.read();
     await this.users.addRole(name);
     try {
       for (const right of all) await this.users.grantRight(name, right);
@@ -92,7 +95,7 @@ export class TokenService {
       await this.remove(name).catch(() => undefined);
       throw error;
     }
-    return { name, app, env, rights: all, clients: 0, token: `${name}:${password}` };
+    return { name, app, env, rights: all, clients: 0, token: `${name}:${password}`, store };
   }
 
   /** Grants an older token its app scope. The secret stays valid. @throws CenterError (rejects) `not-found` */

@@ -11,6 +11,8 @@ export interface CenterOptions {
   readonly administratorLink?: string;
   /** Host names under which users open the console through a proxy. */
   readonly publicHosts?: readonly string[];
+  /** Where to find the CA for connection URLs. A standalone center has no `certFile`, only the CA that it trusts. */
+  readonly certificates?: { readonly certFile?: string; readonly caFiles: readonly string[] } | undefined;
   /** The file with the master keys. A single member generates its default one with the first secret. */
   readonly keyring?: { readonly file: string; readonly isDefault?: boolean };
 }

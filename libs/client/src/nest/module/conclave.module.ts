@@ -37,11 +37,12 @@ let registrations = 0;
 export class ConclaveModule {
   /**
    * Configures a connection. Import it in the root module. The client connects on first use. With
-   * `start.mode: 'require-live'` the start of the application waits for the connection.
+   * `start.mode: 'require-live'` the start of the application waits for the connection. Without `endpoints`, it
+   * uses the variable `CONCLAVE_URL`.
    *
    * @throws InvalidArgumentError, ConfigUnavailableError (the start of the application fails).
    */
-  static forRoot(options: ConclaveModuleOptions): DynamicModule {
+  static forRoot(options: ConclaveModuleOptions = {}): DynamicModule {
     const { name, isGlobal } = options;
     return this.forRootAsync({ ...defined({ name, isGlobal }), useFactory: () => options });
   }

@@ -6,6 +6,7 @@ import { type ClientWarning } from '../../base/host.js';
 import { type Clock, nodeRuntime } from '../../base/runtime.js';
 import { type ClientOptions, type ConclaveClient, createClient } from '../../client.js';
 import { type ConfigOptions } from '../../config/config-options.js';
+import { connectionUrlOf, scopeOptionOf } from '../../url-options.js';
 import { meteredTelemetry } from '../metrics/metrics-options.js';
 import { type Connections } from './connections.js';
 import { type ConclaveModuleOptions } from './options.js';
@@ -31,7 +32,7 @@ export async function startedClient(
 ): Promise<ConclaveClient> {
   const telemetry = meteredTelemetry(given.telemetry, given.metrics);
   const options: ConclaveModuleOptions = {
-    ...given,
+    ...withUrlIdentity(given),
     ...(telemetry === undefined ? {} : { telemetry }),
     ...(telemetry?.logger === undefined ? { onWarning: given.onWarning ?? toLog } : {}),
     moduleValues: given.moduleValues ?? ((path) => connections.configs.applicationValue(path)),
@@ -53,7 +54,9 @@ export async function startedClient(
  * Converts the options of a connection into those of the client, where the options of the configuration are
  * under `config`.
  */
-export function clientOptionsOf(options: ConclaveModuleOptions): ClientOptions {
+export function clientOptionsOf(
+  options: ConclaveModuleOptions,
+): ClientOptions & { readonly config?: ConfigOptions } {
   const {
     name: _name,
     isGlobal: _isGlobal,
@@ -63,7 +66,7 @@ export function clientOptionsOf(options: ConclaveModuleOptions): ClientOptions {
     scopes: _scopes,
     metrics: _metrics,
     ...rest
-  } = options;
+  } = withUrlIdentity(options);
   const { app, env, instanceId, labels, address, build, clientFactory: _clientFactory, ...others } = rest;
   const { appKey, secretKeys, ...unkeyed } = others;
   const { start, cache, overrideFile, moduleValues, environment, report, holdRelease, files, ...client } =
@@ -91,6 +94,17 @@ export function clientOptionsOf(options: ConclaveModuleOptions): ClientOptions {
   });
   const config: ConfigOptions = { app, ...identity, ...reading };
   return { ...client, config };
+}
+
+/**
+ * Adds the app, environment and scope of `CONCLAVE_URL`, which decorators and health checks read from the options.
+ * The credentials stay out of them, because providers can inject and log options.
+ */
+function withUrlIdentity(given: ConclaveModuleOptions): ConclaveModuleOptions {
+  const url = connectionUrlOf(given);
+  const app = given.app ?? url?.app;
+  const identity = app === undefined ? {} : defined({ app, env: given.env ?? url?.env });
+  return { ...given, ...identity, ...scopeOptionOf(given, url) };
 }
 
 /** Removes members whose value is undefined, because the client would refuse them. */

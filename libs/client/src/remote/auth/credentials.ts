@@ -48,13 +48,13 @@ export function withoutLineEnding(secret: string): string {
 const tokenVariable = 'CONCLAVE_TOKEN';
 
 /** Programs outside of Node have no variables. */
-function environment(): Readonly<Record<string, string | undefined>> {
+export function environment(): Readonly<Record<string, string | undefined>> {
   const { process } = globalThis as { readonly process?: Partial<NodeJS.Process> };
   return process?.env ?? {};
 }
 
 /** The name ends at the first colon, as for etcdctl. The message does not show the secret. */
-function credentialsIn(token: string): Credentials {
+export function credentialsIn(token: string): Credentials {
   const colon = token.indexOf(':');
   const [username, password] = [token.slice(0, colon), token.slice(colon + 1)];
   if (colon > 0 && password !== '') return { username, password };

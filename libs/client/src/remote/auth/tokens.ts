@@ -208,7 +208,7 @@ export class Tokens {
       return '';
     }
     if (reason === 'AuthFailed' || reason === 'UserEmpty' || reason === 'PermissionDenied') {
-      const message = `${endpoint} rejected the user '${secret.username}': ${error.message}; check auth.username and auth.password, or CONCLAVE_TOKEN`;
+      const message = `${endpoint} rejected the user '${secret.username}': ${error.message}; check auth.username and auth.password, or CONCLAVE_TOKEN or CONCLAVE_URL`;
       throw this.refuse(secret, new UnauthorizedError(message, { cause: error, endpoint, reason }));
     }
     this.options.unanswered(link, error);

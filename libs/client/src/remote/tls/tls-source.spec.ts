@@ -27,6 +27,18 @@ beforeAll(() => {
 });
 afterAll(() => rmSync(folder, { recursive: true }));
 
+it('trusts the default CA unless the options name another, also next to certificate files', async () => {
+  const defaultCa = pairs.two.cert.toString();
+  const caOf = async (tls: Parameters<typeof tlsSource>[0]) => {
+    const source = tlsSource(tls, { clock: new VirtualClock(), warn: () => undefined, defaultCa });
+    return (await source.next())?.ca;
+  };
+  const [certFile, keyFile] = [join(folder, 'one.pem'), join(folder, 'one.key')];
+  for (const tls of [undefined, pairs.one, { certFile, keyFile }]) expect(await caOf(tls)).toBe(defaultCa);
+  for (const tls of [{ ca: pairs.one.cert }, { caFile: certFile }])
+    expect(await caOf(tls)).toEqual(pairs.one.cert);
+});
+
 function world(options: Partial<TlsFiles> = {}) {
   const clock = new VirtualClock();
   const warnings: ClientWarning[] = [];

@@ -19,6 +19,8 @@ export interface TlsSource {
 export interface TlsSourceOptions {
   readonly clock: Clock;
   readonly warn: (warning: ClientWarning) => void;
+  /** The CA certificates (PEM) to trust unless the TLS options name others. */
+  readonly defaultCa?: string | undefined;
   /** Default: reads from the disk of this machine. */
   readonly readFile?: ReadPemFile;
 }
@@ -30,7 +32,12 @@ export interface TlsSourceOptions {
 export function tlsSource(tls: TlsOptions | TlsFiles | undefined, options: TlsSourceOptions): TlsSource {
   if (tls !== undefined) checkTls(tls);
   if (tls !== undefined && areFiles(tls)) return new FileTlsSource(tls, options);
-  return { next: () => Promise.resolve(tls), stop: () => undefined };
+  const fixed = withDefaultCa(tls, options);
+  return { next: () => Promise.resolve(fixed), stop: () => undefined };
+}
+
+function withDefaultCa(tls: TlsOptions | undefined, { defaultCa }: TlsSourceOptions): TlsOptions | undefined {
+  return defaultCa === undefined ? tls : { ...tls, ca: tls?.ca ?? defaultCa };
 }
 
 /**
@@ -63,7 +70,7 @@ class FileTlsSource implements TlsSource {
 
   async next(): Promise<TlsOptions | undefined> {
     const fault = await this.look();
-    if (this.good !== undefined) return this.good;
+    if (this.good !== undefined) return withDefaultCa(this.good, this.options);
     throw new TlsError('files', `tls: ${fault ?? 'the files could not be read'}`);
   }
 

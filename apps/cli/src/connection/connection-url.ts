@@ -1,0 +1,22 @@
+import { type ConnectionUrl } from '@conclave/config-model';
+import { UsageError } from '../exit-codes.js';
+import { type Terminal } from '../terminal.js';
+
+/**
+ * Reads CONCLAVE_URL. Explicit endpoints disable all of it, so that its credentials never reach another cluster.
+ *
+ * @throws UsageError
+ */
+export async function readConnectionUrl(
+  { endpoints }: { readonly endpoints?: string },
+  environment: Terminal['environment'],
+): Promise<ConnectionUrl | undefined> {
+  if (endpoints !== undefined || environment['CONCLAVE_ENDPOINTS']) return undefined;
+  // Help does not wait for the parsers to load.
+  const { parseConnectionUrl } = await import('@conclave/config-model');
+  try {
+    return parseConnectionUrl(environment['CONCLAVE_URL']);
+  } catch (error) {
+    throw new UsageError((error as Error).message);
+  }
+}

@@ -1,0 +1,64 @@
+import { type NewAppToken, revealKeyForUrl, tokenUrl, type TokenUrlOptions } from '@conclave/center-api';
+import { certificatesIn, formatConnectionUrl } from '@conclave/config-model';
+import { type ConfigSession } from '../config/session.js';
+import { UsageError } from '../exit-codes.js';
+import { checkVariablePolicy } from '../run/variable-policy.js';
+
+export interface UrlFlags {
+  readonly url?: boolean;
+  readonly endpoints?: readonly string[];
+  readonly namespaces?: readonly string[];
+  readonly prefix?: string;
+  readonly vars?: readonly string[];
+}
+
+/**
+ * Does everything for `--url` that can fail, because the secret of a token is lost if an error follows its creation.
+ * Returns the function that completes the URL, or undefined without `--url`.
+ *
+ * @throws UsageError, CenterError
+ */
+export async function prepareUrl(
+  { center, env, terminal, url: centerUrl, tls }: ConfigSession,
+  app: string,
+  flags: UrlFlags,
+): Promise<((created: NewAppToken) => string) | undefined> {
+  if (flags.url !== true) {
+    const stray = (['endpoints', 'namespaces', 'prefix', 'vars'] as const).find((name) => name in flags);
+    if (stray !== undefined) throw new UsageError(`--${stray} needs --url; no token was created`);
+    return undefined;
+  }
+  const choices = checkedChoices(app, flags, new URL(centerUrl).protocol);
+  const key = await revealKeyForUrl(center, { env, app });
+  const ca = certificatesIn(tls?.ca?.toString() ?? '');
+  return (created) => {
+    const { url, isCaMissing } = tokenUrl(created, { ...choices, centerUrl, key, ca });
+    if (key === undefined)
+      terminal.tell(
+        `warning: the URL cannot decrypt secrets, because ${app} does not exist or the config center has no keyring`,
+      );
+    if (isCaMissing)
+      terminal.tell(
+        'warning: the URL has no CA certificate; if the members use a private CA, create another with --cacert',
+      );
+    return url;
+  };
+}
+
+/** @param protocol for endpoints without a scheme. */
+function checkedChoices(
+  app: string,
+  flags: UrlFlags,
+  protocol: string,
+): Pick<TokenUrlOptions, 'endpoints' | 'namespaces' | 'prefix' | 'vars'> {
+  checkVariablePolicy(flags);
+  const endpoints = flags.endpoints?.map((one) => (one.includes('://') ? one : `${protocol}//${one}`));
+  const namespaces = flags.namespaces?.map((name) => (name.includes('/') ? name : `${app}/${name}`));
+  const { prefix, vars } = flags;
+  try {
+    formatConnectionUrl({ endpoints: endpoints ?? ['http://localhost'], namespaces, prefix, vars });
+  } catch (error) {
+    throw new UsageError(`no token was created: ${(error as Error).message.replace(/; correct it.*/, '')}`);
+  }
+  return { endpoints, namespaces, prefix, vars };
+}

@@ -1,0 +1,73 @@
+import { appKeyFor, type ConnectionUrl, parseConnectionUrl, type ScopeKind } from '@conclave/config-model';
+import { InvalidArgumentError } from './base/errors.js';
+import { type ConfigOptions } from './config/config-options.js';
+import { credentialsIn, environment } from './remote/auth/credentials.js';
+import { type NetworkOptions, type RemoteOptions } from './remote/remote-network.js';
+
+/** The options that `CONCLAVE_URL` supplies, or that decide whether it does. */
+interface GivenOptions extends Pick<NetworkOptions, 'endpoints' | 'auth'> {
+  readonly scope?: ScopeKind;
+  readonly keyPrefix?: string;
+  readonly config?: Partial<ConfigOptions>;
+}
+
+interface ResolvedOptions extends Pick<RemoteOptions, 'endpoints' | 'auth' | 'defaultCa'> {
+  readonly scope?: ScopeKind;
+  readonly config: ConfigOptions | undefined;
+}
+
+/**
+ * The `CONCLAVE_URL` of a client. Explicit endpoints disable all of it, so that its credentials never reach
+ * another cluster.
+ *
+ * @throws InvalidArgumentError
+ */
+export function connectionUrlOf({ endpoints }: Pick<GivenOptions, 'endpoints'>): ConnectionUrl | undefined {
+  if (endpoints !== undefined) return undefined;
+  try {
+    return parseConnectionUrl(environment()['CONCLAVE_URL']);
+  } catch (error) {
+    throw new InvalidArgumentError((error as Error).message);
+  }
+}
+
+/** A key prefix applies only to global names, so it overrides the URL's scope. */
+export function scopeOptionOf(given: GivenOptions, url: ConnectionUrl | undefined): { scope?: ScopeKind } {
+  const scope = given.scope ?? (given.keyPrefix ? undefined : url?.scope);
+  return scope === undefined ? {} : { scope };
+}
+
+/** Completes the given options from `CONCLAVE_URL`. @throws InvalidArgumentError */
+export function resolveOptions(given: GivenOptions): ResolvedOptions {
+  const url = connectionUrlOf(given);
+  const endpoints = given.endpoints ?? url?.endpoints;
+  if (endpoints === undefined) {
+    throw new InvalidArgumentError(
+      'endpoints: is missing, and CONCLAVE_URL is not set; pass endpoints, or set the variable to the output of `conclave tokens create APP --url`',
+    );
+  }
+  const auth = given.auth ?? (url?.token === undefined ? undefined : credentialsIn(url.token));
+  return {
+    endpoints,
+    ...(auth === undefined ? {} : { auth }),
+    defaultCa: url?.ca?.join('\n'),
+    ...scopeOptionOf(given, url),
+    config: configOf(given.config, url),
+  };
+}
+
+function configOf(given: GivenOptions['config'], url: ConnectionUrl | undefined): ConfigOptions | undefined {
+  const app = given?.app ?? url?.app;
+  if (app === undefined) {
+    if (given === undefined) return undefined;
+    throw new InvalidArgumentError('config.app: is missing; pass it, or use a CONCLAVE_URL with an app');
+  }
+  const env = given?.env ?? url?.env;
+  const appKey = given?.appKey ?? (url && appKeyFor(url, { app, env }));
+  return {
+    ...given,
+    app,
+    ...(env === undefined ? {} : { env }),
+    ...(appKey === undefined ? {} : { appKey }),
+  };
+}
