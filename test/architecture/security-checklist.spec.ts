@@ -30,6 +30,8 @@ describe('the server', () => {
     expect(filesWith(/from 'node:(tls|https|http2)'/)).toEqual([
       // Only outgoing requests to webhook receivers.
       'apps/center/src/activity/webhook/webhook-sender.ts',
+      // Only for the list of public root certificates. It opens no connection.
+      'apps/center/src/identity/token/find-ca.ts',
       'apps/server/src/health-check/health-check.ts',
       'apps/server/src/start/certificate-error.ts',
     ]);
