@@ -4,6 +4,7 @@ import { password } from '../../../production/team.js';
 import { browserPath, obstacles } from '../browser.js';
 import { startReceiver } from '../webhook-receiver.js';
 import { addBilling, type Billing } from './billing.js';
+import { connectionUrlStories } from './connection-url-stories.js';
 import { ProductionConsole } from './production-console.js';
 
 describe.skipIf(browserPath === undefined)('administration in the console', () => {
@@ -161,6 +162,8 @@ describe.skipIf(browserPath === undefined)('administration in the console', () =
       await expect(locks.mutex('any').acquire()).rejects.toMatchObject({ code: 'unauthorized' });
     });
   });
+
+  describe('connection URLs', () => connectionUrlStories(ui));
 
   it('adds, reports, tests and removes a webhook', async () => {
     const { page, dialog } = ui;
