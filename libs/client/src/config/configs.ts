@@ -52,6 +52,7 @@ import { redactReason } from './redaction.js';
 import { rolloutPresence } from './rollout-presence.js';
 import { RunningReleases } from './running-releases.js';
 import { sameStatuses, sameViews } from './snapshot-equality.js';
+import { startValue } from './start-value.js';
 import { type ClassIdentity, type ClassRejection, type TrackedNamespace } from './tracked-namespace.js';
 import { type ConfigValidator, type ValidatorOptions, Validators } from './validators.js';
 
@@ -387,7 +388,7 @@ export class Configs {
     const stopReading = this.running.open(name);
     try {
       const tracked = await reader.settled(name);
-      const { value, view, reason: startReason } = this.startValue(definition, reader, tracked);
+      const { value, view, reason: startReason } = startValue(definition, reader, tracked, this.running);
       // The view may be a fallback from the cache, which no change announces.
       this.secrets.remember([view], 'applied');
       let kept = view;
@@ -405,37 +406,6 @@ export class Configs {
       stopReading();
       throw error;
     }
-  }
-
-  /** The first value of a config class. @throws ConfigInvalidError, ConfigUnavailableError. */
-  private startValue<C extends object>(
-    definition: ConfigClassDefinition<C>,
-    reader: ConfigReader,
-    tracked: TrackedNamespace,
-  ): { readonly value: C; readonly view: DocumentView; readonly reason?: string } {
-    const { view, rejection } = tracked;
-    const shown = shownName(reader.settings, tracked.name);
-    const keepsLast = definition.onInvalid !== 'fail';
-    const documentIsRefused = rejection !== undefined && tracked.refusals.size === 0;
-    if (documentIsRefused && (view === undefined || !keepsLast)) {
-      throw new ConfigInvalidError(shown, tracked.live?.revision ?? 0n, [rejection.message]);
-    }
-    if (view === undefined) throw unavailable(shown, reader, tracked);
-    const result = evaluateClass(definition, view, reader.settings);
-    if (!('violations' in result)) return { value: result.value, view };
-    const reason = result.violations.join('; ');
-    const cached = keepsLast ? reader.cachedView(tracked.name) : undefined;
-    const instead = cached && evaluateClass(definition, cached, reader.settings);
-    if (cached === undefined || instead === undefined || 'violations' in instead) {
-      // The hint names the environment as `conclave config` does. A user who has released for another
-      // environment sees the mistake.
-      const place = `${tracked.name} in '${reader.settings.env}'`;
-      const hint = view.exists ? [] : [`nothing is released for ${place}`];
-      this.running.failedToStart(tracked, definition, reason);
-      reader.keepOutOfCache(tracked);
-      throw new ConfigInvalidError(shown, view.revision, [...result.violations, ...hint]);
-    }
-    return { value: instead.value, view: cached, reason };
   }
 
   private judge(
@@ -484,22 +454,6 @@ export class Configs {
     }
     return source;
   }
-}
-
-function unavailable(shown: string, reader: ConfigReader, tracked: TrackedNamespace): ConfigUnavailableError {
-  const { startMs, mode, cache } = reader.settings;
-  const cached =
-    mode === 'require-live'
-      ? 'start.mode is require-live'
-      : cache === undefined
-        ? 'there is no cache'
-        : 'the cache does not have it';
-  const stale = tracked.freshness?.kind === 'stale' ? tracked.freshness.error : undefined;
-  const cause = tracked.failure ?? stale;
-  return new ConfigUnavailableError(
-    `the configuration '${shown}' could not be read within ${startMs} ms${cause === undefined ? '' : ` (${cause.message})`}, and ${cached}`,
-    { cause },
-  );
 }
 
 function viewsOf(asked: readonly TrackedNamespace[]): ReadonlyMap<string, DocumentView> {
