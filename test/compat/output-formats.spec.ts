@@ -91,7 +91,9 @@ const readers: readonly [OutputFormat, string, Reader][] = [
 /** The documented rule, stated apart from the renderer. */
 function fitsDotenv(value: ConfigValue): boolean {
   if (typeof value !== 'string') return true;
-  return !/[\0\r\p{Surrogate}\ufeff\uffff]|\\$/u.test(value) && !(value.includes("'") && /["$`\\]/.test(value));
+  return (
+    !/[\0\r\p{Surrogate}\ufeff\uffff]|\\$/u.test(value) && !(value.includes("'") && /["$`\\]/.test(value))
+  );
 }
 
 function readsBack(format: OutputFormat, tree: ConfigTree, parsed: unknown): boolean {

@@ -243,7 +243,7 @@ export const accessZh: Readonly<Record<keyof typeof accessEn, string>> = {
   urlShow: '显示连接 URL',
   urlCreate: '创建连接 URL',
   urlUse:
-    '设置此变量后，createClient() 和 ConclaveModule.forRoot() 无需任何选项。传入 endpoints 会使其失效。请作为机密妥善保存。',
+    '设置此变量后，createClient 和 ConclaveModule.forRoot 无需任何选项。传入 endpoints 会使其失效。请作为机密妥善保存。',
   urlNoKey: '此 URL 无法解密加密值，因为应用不存在或配置中心没有密钥环。',
   urlNoCa: '此 URL 不含 CA 证书。如果节点使用私有 CA，请用以下命令创建 URL：{{command}}',
   readOverHttp: '不使用 SDK 读取配置',
