@@ -23,7 +23,7 @@ if (!existsSync(folder)) {
 function entries() {
   const { exports } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
   return Object.entries(exports)
-    .filter(([, target]) => target.import !== undefined)
+    .filter(([name, target]) => target.import !== undefined && name !== './register')
     .map(([name, target]) => [name === '.' ? 'client' : name.slice(2), join(folder, target.import.types)]);
 }
 

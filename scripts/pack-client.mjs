@@ -13,13 +13,21 @@ const source = 'libs/client';
  */
 const alias = { yaml: resolve('node_modules/yaml/browser/index.js') };
 
+/** These await at their top level, so they exist only as ES modules. They export nothing. */
+const programs = {
+  register: join(source, 'src/preload/register.ts'),
+  'conclave-check': join(source, 'src/preload/conclave-check.ts'),
+};
+const requiredPreload =
+  "throw new Error('@conclave/client/register must wait for the store, which require cannot do; use node --import, also for CommonJS');\n";
+
 /** Stages the package in the folder. */
 export async function stageClient(folder) {
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(folder, { recursive: true });
   const manifest = JSON.parse(readFileSync(join(source, 'package.json'), 'utf8'));
-  const entries = entriesOf(manifest);
-  const published = publishedManifest(manifest, entries);
+  const entries = entriesOf(manifest).filter(({ name }) => !Object.hasOwn(programs, name));
+  const published = publishedManifest(manifest, [...entries, { name: 'register', path: 'register' }]);
   const declared = Object.keys(published.peerDependencies);
   const input = Object.fromEntries(
     entries.map(({ name, path }) => [name, join(source, 'src', `${path}.ts`)]),
@@ -28,13 +36,17 @@ export async function stageClient(folder) {
   const inside = [];
   for (const format of ['esm', 'cjs']) {
     const dir = join(folder, 'dist');
-    inside.push(...(await bundle({ input, format, external, alias, keepsRequire: true, dir })).inside);
+    const all = format === 'esm' ? { ...input, ...programs } : input;
+    inside.push(...(await bundle({ input: all, format, external, alias, keepsRequire: true, dir })).inside);
   }
   const imported = packDeclarations({
     root: join(source, 'dist'),
     entries: entries.map(({ path }) => `${path}.d.ts`),
     out: join(folder, 'dist/types'),
   });
+  writeFileSync(join(folder, 'dist/register.cjs'), requiredPreload);
+  for (const extension of ['ts', 'cts'])
+    writeFileSync(join(folder, `dist/types/register.d.${extension}`), 'export {};\n');
   const undeclared = imported.filter(
     (name) => !name.startsWith('node:') && !declared.includes(packageOf(name)),
   );
@@ -76,6 +88,7 @@ function publishedManifest(manifest, entries) {
     type: 'module',
     // Decorators register what they need when their entry point is loaded.
     sideEffects: others.map((entry) => `./dist/${entry.name}*`),
+    bin: { 'conclave-check': 'dist/conclave-check.js' },
     main: './dist/index.cjs',
     module: './dist/index.js',
     types: types('index', 'cts'),

@@ -52,6 +52,11 @@ const sdkDirections: readonly Direction[] = [
     mayImport: sdkFolders('base', 'cache', 'kv', 'lease', 'watch'),
     packages: [protocol, model, 'rxjs', 'node:crypto', 'node:os', buffer],
   },
+  {
+    folder: `${sdk}/preload`,
+    mayImport: sdkFolders('base', 'config', 'client.ts', 'url-options.ts'),
+    packages: [model, 'rxjs', 'node:'],
+  },
   { folder: `${sdk}/admin`, mayImport: [], packages: ['@conclave/center-api', model] },
   {
     folder: `${sdk}/nest`,

@@ -16,6 +16,8 @@ export interface ExtendedNamespace {
   readonly state: 'applied' | 'pending' | 'rejected' | 'unknown';
   /** The release that the instance reported; absent when its SDK does not report this. */
   readonly release?: Int64;
+  /** The inherited paths among those that await a restart. */
+  readonly awaitsRestart?: readonly string[];
   /** The trial whose draft the instance runs, or should run. */
   readonly trial?: string;
 }
@@ -47,6 +49,8 @@ export interface InstanceNamespace {
    * center.
    */
   readonly overridden?: readonly string[];
+  /** Changed paths that keep their startup value until the instance restarts; at most 50. */
+  readonly awaitsRestart?: readonly string[];
   /** The trial whose draft the instance runs, or should run. */
   readonly trial?: string;
 }
@@ -68,7 +72,8 @@ export function stateOfRelease(
 }
 
 /** The most urgent thing to know about an instance. Later versions may add states. */
-export type InstanceState = 'rejected' | 'unhealthy' | 'from-cache' | 'pending' | 'up-to-date';
+export type InstanceState =
+  'rejected' | 'unhealthy' | 'from-cache' | 'pending' | 'restart-needed' | 'up-to-date';
 
 /** An instance is up to date only if nothing else applies. One failed health check counts as unhealthy. */
 export function instanceState({
@@ -81,7 +86,10 @@ export function instanceState({
   if (states.includes('rejected')) return 'rejected';
   if (health?.state === 'failing' || health?.state === 'unhealthy') return 'unhealthy';
   if (namespaces.some(({ source }) => source === 'cache')) return 'from-cache';
-  return states.includes('pending') ? 'pending' : 'up-to-date';
+  if (states.includes('pending')) return 'pending';
+  return namespaces.some(({ awaitsRestart }) => awaitsRestart !== undefined)
+    ? 'restart-needed'
+    : 'up-to-date';
 }
 
 /** A running process of an app. */
@@ -124,6 +132,8 @@ export interface Progress {
    * not report its state. They are not in the other numbers.
    */
   readonly unknown?: number;
+  /** The applied instances that keep the startup value of changed paths, and at most 50 of those paths. */
+  readonly restartNeeded?: { readonly instances: number; readonly paths: readonly string[] };
   /** The instances that do not run the release yet, at most a hundred. */
   readonly laggards: readonly {
     /** The app of the instance; absent when it is the app of the namespace. */

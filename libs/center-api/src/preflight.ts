@@ -42,6 +42,8 @@ export interface PreflightGroup {
   readonly checkedBy: readonly string[];
   /** Only the violations that you may view. */
   readonly violations: readonly PreflightViolation[];
+  /** Present when the group would apply changed keys only at a restart. It lists those that you may view. */
+  readonly restartKeys?: readonly { readonly namespace: string; readonly path: string }[];
 }
 
 /** The result of validating a release on running instances. */

@@ -69,6 +69,8 @@ export type RolloutReasonCode =
   | 'returned'
   | 'unstable'
   | 'no-replacement'
+  /** It changes restart-only keys, and no instance can restart its application. */
+  | 'restart-needed'
   | 'too-large'
   | 'preflight-failed'
   | 'missing-keys'

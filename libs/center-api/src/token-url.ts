@@ -3,7 +3,7 @@ import { type CenterClient } from './center-client.js';
 import { CenterError } from './failure.js';
 import { type NewAppToken, type StoreAddress } from './securing.js';
 
-export interface TokenUrlOptions extends Pick<ConnectionUrl, 'namespaces' | 'prefix' | 'vars'> {
+export interface TokenUrlOptions extends Pick<ConnectionUrl, 'namespaces' | 'prefix' | 'vars' | 'varsFile'> {
   /** The address at which the caller reaches the config center. */
   readonly centerUrl: string;
   /** The app key, from {@link revealKeyForUrl}. */
@@ -39,7 +39,7 @@ export async function revealKeyForUrl(center: CenterClient, owner: AppId): Promi
 
 /** The connection URL of a new token. Its scope is `app`, because that is what every token permits. */
 export function tokenUrl({ env, app, token, store }: NewAppToken, options: TokenUrlOptions): TokenUrl {
-  const { centerUrl, key, namespaces, prefix, vars } = options;
+  const { centerUrl, key, namespaces, prefix, vars, varsFile } = options;
   const endpoints = options.endpoints ?? defaultEndpoints(store, centerUrl);
   const own = options.ca?.length ? options.ca : undefined;
   // Other endpoints may be a proxy with a certificate from another CA.
@@ -47,7 +47,7 @@ export function tokenUrl({ env, app, token, store }: NewAppToken, options: Token
   const ca = endpoints.some(isEncrypted)
     ? [own, known].find((list) => list !== undefined && list.length <= certificatesMax)
     : [];
-  const contents = { endpoints, env, app, namespaces, prefix, vars, token, ca };
+  const contents = { endpoints, env, app, namespaces, prefix, vars, varsFile, token, ca };
   return {
     url: formatConnectionUrl({ ...contents, scope: 'app', key: key === undefined ? undefined : [key] }),
     isCaMissing: ca === undefined,

@@ -24,6 +24,8 @@ export interface TriedDraft {
   readonly state: 'applied' | 'pending' | 'rejected' | 'unknown';
   /** The reason of a rejection. */
   readonly error?: string;
+  /** The paths that keep their startup value, so the instance does not try them. */
+  readonly awaitsRestart?: readonly string[];
 }
 
 /**

@@ -148,6 +148,7 @@ const table = (): readonly Checked[] => [
   checked(Configs.prototype, {
     ref: promises(configClass),
     document$: gives(text('namespace')),
+    whenLive: promises(options),
     addValidator: gives(callback('validator'), options),
     value$: gives(text('key'), object('options')),
   }),

@@ -122,7 +122,7 @@ export {
 export { type ConfigIdentity, type ConfigOptions, type StartMode } from './config/config-options.js';
 export { type ConfigChange, type ConfigRef } from './config/config-ref.js';
 export { type ConfigValidator, type ValidationContext, type ValidatorOptions } from './config/validators.js';
-export { type Configs } from './config/configs.js';
+export { type Configs, type LiveOptions } from './config/configs.js';
 export {
   type ConfigFreshness,
   type ConfigSource,

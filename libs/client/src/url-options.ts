@@ -1,6 +1,7 @@
 import { appKeyFor, type ConnectionUrl, parseConnectionUrl, type ScopeKind } from '@conclave/config-model';
 import { InvalidArgumentError } from './base/errors.js';
-import { type ConfigOptions } from './config/config-options.js';
+import { type ConfigOptions, internal, type InternalConfigOptions } from './config/config-options.js';
+import { currentPreloaded } from './config/preloaded.js';
 import { credentialsIn, environment } from './remote/auth/credentials.js';
 import { type NetworkOptions, type RemoteOptions } from './remote/remote-network.js';
 
@@ -52,7 +53,7 @@ export function resolveOptions(given: GivenOptions): ResolvedOptions {
     ...(auth === undefined ? {} : { auth }),
     defaultCa: url?.ca?.join('\n'),
     ...scopeOptionOf(given, url),
-    config: configOf(given.config, url),
+    config: withPreloaded(configOf(given.config, url), endpoints),
   };
 }
 
@@ -70,4 +71,19 @@ function configOf(given: GivenOptions['config'], url: ConnectionUrl | undefined)
     ...(env === undefined ? {} : { env }),
     ...(appKey === undefined ? {} : { appKey }),
   };
+}
+
+/** A client of the preload's app, environment and cluster shares its startup values and its report. */
+function withPreloaded(
+  config: InternalConfigOptions | undefined,
+  endpoints: ResolvedOptions['endpoints'],
+): InternalConfigOptions | undefined {
+  const preloaded = currentPreloaded();
+  if (config === undefined || preloaded?.app !== config.app || preloaded.env !== (config.env ?? 'dev'))
+    return config;
+  const address = (endpoint: string): string => endpoint.replace(/^\w+:\/\/|\/$/g, '');
+  const known = preloaded.endpoints.map(address);
+  const isSameCluster =
+    !Array.isArray(endpoints) || (endpoints as string[]).some((one) => known.includes(address(one)));
+  return isSameCluster ? { ...config, [internal]: { ...config[internal], preloaded } } : config;
 }

@@ -77,6 +77,7 @@ export {
   encodeCandidate,
   encodeCheck,
   encodeVerdict,
+  type RestartKey,
   preflightCapability,
   probeCapability,
   type VerdictRow,
@@ -144,6 +145,8 @@ export {
   type AppliedRelease,
   decodeInstance,
   encodeInstance,
+  restartCapability,
+  restartLimits,
   type ExtendedRelease,
   type InstanceRow,
   type KeptRelease,
@@ -235,7 +238,14 @@ export {
   renderVariables,
   variableName,
   type VariableOptions,
+  variableNaming,
 } from './output/variables.js';
+export {
+  isRuntimePrefix,
+  isRuntimeVariable,
+  type VariableChoice,
+  variableOptionsOf,
+} from './output/variable-policy.js';
 export { mergeNamespaces } from './output/merge-namespaces.js';
 export { type ParseCache, setParseCache } from './formats/parse-cache.js';
 export { certificatesIn } from './connection/certificates.js';

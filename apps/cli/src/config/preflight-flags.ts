@@ -9,6 +9,7 @@ import {
 import { type Command } from 'commander';
 import { UsageError } from '../exit-codes.js';
 import { type Terminal } from '../terminal.js';
+import { visible } from '../table.js';
 import { counted } from './changes.js';
 
 export interface PreflightFlags {
@@ -90,6 +91,7 @@ function groupLines({
   reason,
   isRequired,
   violations,
+  restartKeys,
 }: PreflightGroup): readonly string[] {
   const name = build === undefined ? app : `${app}, build ${build}`;
   const isHidden = state === 'rejected' && !violations.some(({ isNew }) => isNew);
@@ -101,10 +103,16 @@ function groupLines({
         `    ${namespace === undefined ? '' : `${namespace}: `}${message}${isNew ? '' : ' (also in the current release)'}`,
     ),
     ...(isHidden ? [`    only viewers of ${app} can see the message`] : []),
+    ...(restartKeys === undefined ? [] : [`    ${restartText(restartKeys)}`]),
   ];
 }
 
-/** Prints the result to standard error. Without flags it prints only rejections, and what enforcement has not checked. */
+function restartText(keys: NonNullable<PreflightGroup['restartKeys']>): string {
+  const paths = [...new Set(keys.map(({ path }) => path))].join(', ');
+  return paths === '' ? 'restart needed' : `restart needed for ${visible(paths)}`;
+}
+
+/** Prints the result to standard error. Without flags it prints only rejections, restarts, and what enforcement has not checked. */
 export function reportPreflight(
   terminal: Pick<Terminal, 'tell'>,
   { preflight }: Pick<ReleaseOutcome, 'preflight'>,
@@ -112,7 +120,9 @@ export function reportPreflight(
 ): void {
   if (preflight === undefined) return;
   const { state, isBlocked, isEnforced } = preflight;
-  const isNotable = isBlocked || state === 'rejected' || (isEnforced === true && state !== 'passed');
+  const needsRestart = preflight.groups.some(({ restartKeys }) => restartKeys !== undefined);
+  const isNotable =
+    isBlocked || needsRestart || state === 'rejected' || (isEnforced === true && state !== 'passed');
   if (options === undefined && !isNotable) return;
   for (const line of preflightLines(preflight)) terminal.tell(line);
   if (options === undefined && !isBlocked && state === 'rejected')

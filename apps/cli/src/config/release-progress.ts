@@ -73,14 +73,20 @@ export function hasApplied({ applied, pending, rejected }: Progress, fraction: n
   return total === 0 || applied / total >= fraction;
 }
 
-export function progressLine({ applied, pending, rejected, ...name }: Progress): string {
+export function progressLine({ applied, pending, rejected, restartNeeded, ...name }: Progress): string {
+  const restarts = restartNeeded === undefined ? '' : `, restart needed on ${restartNeeded.instances}`;
   const rejections = rejected === 0 ? '' : `, ${rejected} rejected`;
-  return `${refText(name)}: applied ${applied} of ${applied + pending + rejected}${rejections}`;
+  return `${refText(name)}: applied ${applied} of ${applied + pending + rejected}${restarts}${rejections}`;
 }
 
 export function progressLines(progress: Progress): readonly string[] {
   const laggards = progress.laggards
     .slice(0, listedMax)
     .map(({ instance, state, error }) => `  ${state}  ${instance}${error === undefined ? '' : `: ${error}`}`);
-  return [progressLine(progress), ...laggards];
+  const paths = progress.restartNeeded?.paths.join(', ');
+  const restart =
+    paths === undefined
+      ? []
+      : [`  restart needed for ${paths}; \`conclave config instances\` lists the instances`];
+  return [progressLine(progress), ...laggards, ...restart];
 }

@@ -107,9 +107,17 @@ export async function instances(session: ConfigSession, app: string | undefined)
   );
 }
 
-function runningText({ namespace, release, state, trial, extends: bases = [] }: InstanceNamespace): string {
+function runningText({
+  namespace,
+  release,
+  state,
+  trial,
+  awaitsRestart,
+  extends: bases = [],
+}: InstanceNamespace): string {
   const notes = [
     ...(state === 'applied' ? [] : [state]),
+    ...(awaitsRestart === undefined ? [] : [`restart needed for ${awaitsRestart.join(', ')}`]),
     ...(trial === undefined ? [] : [selectionText(trial)]),
     ...bases.flatMap((base) =>
       base.trial === undefined ? [] : `${refText(base)}: ${selectionText(base.trial)}`,

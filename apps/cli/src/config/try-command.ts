@@ -68,9 +68,13 @@ const words = {
 } as const;
 
 function linesOf({ documents, instance }: Trial): readonly string[] {
-  return documents.map(({ app, namespace, state, error }) => {
+  return documents.map(({ app, namespace, state, error, awaitsRestart }) => {
+    const kept =
+      awaitsRestart === undefined
+        ? ''
+        : `; not tried, because they apply only at a restart: ${visible(awaitsRestart.join(', '))}`;
     const why = error === undefined ? '' : `: ${visible(error)}`;
-    return `${visible(instance)}  ${app}/${namespace}  ${words[state]}${why}`;
+    return `${visible(instance)}  ${app}/${namespace}  ${words[state]}${why}${kept}`;
   });
 }
 

@@ -80,9 +80,10 @@ function addTokenCommands(make: MakeCommand): void {
       'member addresses for --url (default: the advertised client URLs)',
       parseList,
     )
-    .option('--namespaces <list>', 'namespaces that `conclave run` reads, for --url', parseList)
-    .option('--prefix <prefix>', 'prefix of the variables that `conclave run` sets, for --url')
-    .option('--vars <names>', 'variables that `conclave run` sets, for --url', parseList);
+    .option('--namespaces <list>', 'namespaces for the preload and `conclave run`, for --url', parseList)
+    .option('--prefix <prefix>', 'prefix of the variables that a release may set, for --url')
+    .option('--vars <names>', 'variables that a release must set, for --url', parseList)
+    .option('--vars-file <path>', 'file on the instance that lists optional variables, for --url');
   make('upgrade', 'grant an older token its app scope; the secret stays valid', upgradeToken).argument(
     ...name,
   );

@@ -10,6 +10,7 @@ export interface UrlFlags {
   readonly namespaces?: readonly string[];
   readonly prefix?: string;
   readonly vars?: readonly string[];
+  readonly varsFile?: string;
 }
 
 /**
@@ -24,8 +25,11 @@ export async function prepareUrl(
   flags: UrlFlags,
 ): Promise<((created: NewAppToken) => string) | undefined> {
   if (flags.url !== true) {
-    const stray = (['endpoints', 'namespaces', 'prefix', 'vars'] as const).find((name) => name in flags);
-    if (stray !== undefined) throw new UsageError(`--${stray} needs --url; no token was created`);
+    const stray = (['endpoints', 'namespaces', 'prefix', 'vars', 'varsFile'] as const).find(
+      (name) => name in flags,
+    );
+    if (stray !== undefined)
+      throw new UsageError(`--${stray.replace('File', '-file')} needs --url; no token was created`);
     return undefined;
   }
   const choices = checkedChoices(app, flags, new URL(centerUrl).protocol);
@@ -50,15 +54,15 @@ function checkedChoices(
   app: string,
   flags: UrlFlags,
   protocol: string,
-): Pick<TokenUrlOptions, 'endpoints' | 'namespaces' | 'prefix' | 'vars'> {
+): Pick<TokenUrlOptions, 'endpoints' | 'namespaces' | 'prefix' | 'vars' | 'varsFile'> {
   checkVariablePolicy(flags);
   const endpoints = flags.endpoints?.map((one) => (one.includes('://') ? one : `${protocol}//${one}`));
   const namespaces = flags.namespaces?.map((name) => (name.includes('/') ? name : `${app}/${name}`));
-  const { prefix, vars } = flags;
+  const { prefix, vars, varsFile } = flags;
   try {
-    formatConnectionUrl({ endpoints: endpoints ?? ['http://localhost'], namespaces, prefix, vars });
+    formatConnectionUrl({ endpoints: endpoints ?? ['http://localhost'], namespaces, prefix, vars, varsFile });
   } catch (error) {
     throw new UsageError(`no token was created: ${(error as Error).message.replace(/; correct it.*/, '')}`);
   }
-  return { endpoints, namespaces, prefix, vars };
+  return { endpoints, namespaces, prefix, vars, varsFile };
 }

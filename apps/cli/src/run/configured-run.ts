@@ -64,7 +64,7 @@ export class ConfiguredRun {
     const cache = fileCache({ onWarning, ...(directory === undefined ? {} : { directory }) });
     // Preflight asks two instances per build, so instances that validate differently need different builds.
     const setup = createHash('sha256').update(
-      JSON.stringify([basename(command[0]), variables, format, check]),
+      JSON.stringify([basename(command[0]), variables, format, check, this.plan.restarts]),
     );
     const build = `run-${setup.digest('hex').slice(0, 8)}`;
     const identity = { app, env, labels, build, ...(instanceId === undefined ? {} : { instanceId }) };
@@ -74,7 +74,15 @@ export class ConfiguredRun {
     return {
       scope: 'app',
       onWarning,
-      config: { ...identity, ...key, cache, environment, start: { timeout }, report: true },
+      config: {
+        ...identity,
+        ...key,
+        cache,
+        environment,
+        start: { timeout },
+        report: true,
+        restartsApplication: this.plan.restarts,
+      },
     };
   }
 

@@ -10,11 +10,11 @@ import { type ConfiguredRun } from './configured-run.js';
 import { addRunOptions, type RunFlags } from './run-flags.js';
 
 const details = `
-Pass --prefix, --vars or --file. Earlier namespaces take precedence. Secrets are
-decrypted with CONCLAVE_SECRET_KEY. --check receives the candidate's variables,
-and the path of the candidate file in CONCLAVE_CONFIG_FILE. CONCLAVE_URL supplies
-the connection, the app key, and defaults for the namespaces, --env, --app,
---prefix and --vars.
+Pass --prefix, --vars, --vars-file or --file. Earlier namespaces take precedence.
+Secrets are decrypted with CONCLAVE_SECRET_KEY. --check receives the candidate's
+variables, and the path of the candidate file in CONCLAVE_CONFIG_FILE.
+CONCLAVE_URL supplies the connection, the app key, and defaults for the
+namespaces, --env, --app, --prefix, --vars and --vars-file.
 
 Exit codes:
   the command's own status, or

@@ -10,6 +10,7 @@ export interface RunFlags {
   readonly app?: string;
   readonly prefix?: string;
   readonly vars?: readonly string[];
+  readonly varsFile?: string;
   readonly file?: string;
   readonly format?: (typeof fileFormats)[number];
   readonly signal?: NodeJS.Signals;
@@ -33,6 +34,10 @@ export function addRunOptions(command: Command): Command {
     .option('--app <app>', "app that this instance belongs to (default: the first namespace's)")
     .option('--prefix <prefix>', 'pass values as variables; with APP, retry.max becomes APP_RETRY_MAX')
     .option('--vars <names>', 'pass only these comma-separated variables, such as RETRY_MAX', addNames)
+    .option(
+      '--vars-file <path>',
+      'pass the variables that a file such as .env.example lists; each is optional',
+    )
     .option('--file <path>', 'write the configuration to this file; a new file has mode 0600')
     .addOption(format.choices(fileFormats))
     .option('--signal <signal>', 'send this signal, such as HUP, after the file has changed', parseSignal)

@@ -1,9 +1,10 @@
 import {
-  checkVariableOptions,
   type ConnectionUrl,
   parseRef,
   type VariableOptions,
+  variableOptionsOf,
 } from '@conclave/config-model';
+import { readFileSync } from 'node:fs';
 import { extname, resolve } from 'node:path';
 import { UsageError } from '../exit-codes.js';
 import { type Launch } from '../supervision/messages.js';
@@ -22,6 +23,8 @@ export interface RunPlan {
   readonly environment: Launch['environment'];
   /** They go into a dotenv file if there is one, and otherwise into the environment. */
   readonly variables: VariableOptions | undefined;
+  /** The variables that need a key, or a default in the environment. */
+  readonly required: readonly string[];
   readonly file: string | undefined;
   readonly format: RunFlags['format'];
   readonly signal: NodeJS.Signals | undefined;
@@ -54,9 +57,8 @@ export function planOf(
 ): RunPlan {
   const flags = withUrlVariables(given, url);
   checkFlags(flags);
-  const { prefix, vars: only, signal, check, health, restart: restarts = false } = flags;
-  const variables = (prefix ?? only) === undefined ? undefined : { prefix, only };
-  asUsage(() => checkVariableOptions(variables ?? {}));
+  const { vars: required = [], signal, check, health, restart: restarts = false } = flags;
+  const variables = variablesOf(flags);
   const [app = ''] = namespaces.map((name) => asUsage(() => parseRef(name).app));
   const file = flags.file && resolve(flags.file);
   // The letter gives the file `.env` an extension.
@@ -67,10 +69,10 @@ export function planOf(
       'a dotenv file needs --prefix or --vars, so that a release cannot set variables such as PATH',
     );
   return {
-    ...{ namespaces, command, variables, file, signal, restarts, check, health },
+    ...{ namespaces, command, variables, required, file, signal, restarts, check, health },
     env: flags.env ?? url?.env ?? (environment['CONCLAVE_ENV'] || 'dev'),
     app: flags.app ?? url?.app ?? app,
-    environment: { ...withoutCredentials(environment), CONCLAVE_CONFIG_FILE: file },
+    environment: { ...withoutCredentials(environment), CONCLAVE_CONFIG_FILE: file, CONCLAVE_PRELOAD: 'off' },
     format,
     isService: restarts || (signal ?? flags.settle) !== undefined,
     staggerMs: flags.stagger ?? 60_000,
@@ -80,11 +82,30 @@ export function planOf(
   };
 }
 
+function variablesOf({ prefix, vars, varsFile }: RunFlags): VariableOptions | undefined {
+  if ((prefix ?? vars ?? varsFile) === undefined) return undefined;
+  // Existing commands read a key with the prefix under a name that has it twice, so `rendering.ts` sets both names.
+  if (varsFile === undefined)
+    return { ...asUsage(() => variableOptionsOf({ prefix, vars })), keepsNames: vars !== undefined };
+  try {
+    return variableOptionsOf({ prefix, vars, example: readFileSync(varsFile, 'utf8') });
+  } catch (error) {
+    throw new UsageError(
+      `cannot use the names in ${varsFile}: ${(error as Error).message}; correct the file or --vars-file`,
+    );
+  }
+}
+
 /** The flags replace the URL's choice as a whole, so that `--file` does not also set variables. */
 function withUrlVariables(flags: RunFlags, url: ConnectionUrl | undefined): RunFlags {
-  if ((flags.file ?? flags.prefix ?? flags.vars) !== undefined) return flags;
-  const { prefix, vars } = url ?? {};
-  return { ...flags, ...(prefix === undefined ? {} : { prefix }), ...(vars === undefined ? {} : { vars }) };
+  if ((flags.file ?? flags.prefix ?? flags.vars ?? flags.varsFile) !== undefined) return flags;
+  const { prefix, vars, varsFile } = url ?? {};
+  return {
+    ...flags,
+    ...(prefix === undefined ? {} : { prefix }),
+    ...(vars && { vars }),
+    ...(varsFile === undefined ? {} : { varsFile }),
+  };
 }
 
 function checkFlags(flags: RunFlags): void {
@@ -92,8 +113,10 @@ function checkFlags(flags: RunFlags): void {
   for (const name of ['file', 'check', 'health', 'cacheDir'] as const)
     if (flags[name]?.trim() === '')
       throw new UsageError(`--${name.replace('Dir', '-dir')} is empty; pass a value or omit the flag`);
-  if ((file ?? flags.prefix ?? flags.vars) === undefined)
-    throw new UsageError('choose how the command receives its configuration: --prefix, --vars or --file');
+  if ((file ?? flags.prefix ?? flags.vars ?? flags.varsFile) === undefined)
+    throw new UsageError(
+      'choose how the command receives its configuration: --prefix, --vars, --vars-file or --file',
+    );
   checkVariablePolicy(flags);
   if (file === undefined && flags.signal !== undefined)
     throw new UsageError('--signal needs --file; variables change only with --restart');

@@ -1,3 +1,4 @@
+import { isRuntimePrefix } from '@conclave/config-model';
 import { UsageError } from '../exit-codes.js';
 import { type Terminal } from '../terminal.js';
 import { type RunFlags } from './run-flags.js';
@@ -6,18 +7,7 @@ type Environment = Terminal['environment'];
 
 const credentials = /^CONCLAVE_(URL|TOKEN|USER|PASSWORD|SECRET_KEY|CERT|KEY)$/;
 
-/** Loaders, runtimes and common libraries read these families to find code, trust anchors or proxies. */
-const reservedPrefix = new RegExp(
-  `^(_|PYTHON|PERL|RUBY|(${[
-    'LD DYLD GLIBC GCONV MALLOC BASH PROMPT XDG CONCLAVE',
-    'NODE NPM YARN BUN DENO JAVA JDK DOTNET CORECLR GEM BUNDLE LUA PHP PIP',
-    'GIT SSH SSL OPENSSL CURL REQUESTS HTTP HTTPS ALL NO',
-  ]
-    .join(' ')
-    .replaceAll(' ', '|')})(_|$))`,
-  'i',
-);
-
+/** Shorter than the list for files, because an operator has named each of these variables. */
 const reservedName = /^(PATH|NODE_OPTIONS|NODE_PATH|BASH_ENV|(LD|DYLD|CONCLAVE)_.*)$/;
 
 /** Ensures that the operator, and never a release, chooses which variables can be set. @throws UsageError */
@@ -27,7 +17,7 @@ export function checkVariablePolicy({ prefix, vars }: Pick<RunFlags, 'prefix' | 
     throw new UsageError(`--vars: a release must not set ${reserved}; set it in the environment instead`);
   if (prefix === '') throw new UsageError('--prefix is empty; pass one such as APP, or list names in --vars');
   if (prefix === undefined) return;
-  if (vars === undefined && reservedPrefix.test(prefix))
+  if (vars === undefined && isRuntimePrefix(prefix))
     throw new UsageError(
       `--prefix ${prefix} would let a release set variables that control the runtime; use a prefix such as APP, or list names in --vars`,
     );

@@ -6,6 +6,7 @@ import { useTexts } from '../texts/texts.js';
 import { InstanceStatus } from './instance-status.js';
 import { labelsOf } from './instances-search.js';
 import { stateDots, stateWords } from './release-state.js';
+import { RestartNote } from './restart-note.js';
 
 /** Shows the complete report of one instance, beside the list. */
 export function InstancePanel({
@@ -97,6 +98,7 @@ function Running({
         <dd>
           {say(stateWords[state])}
           {error !== undefined && say('colon') + error} <Causes running={running} />
+          <RestartNote paths={running.awaitsRestart} />
           {running.keptRelease !== undefined && (
             <div>{say('stillRuns', { number: running.keptRelease })}</div>
           )}

@@ -6,6 +6,7 @@ import { stateOf } from './instances-search.js';
 const tones: Readonly<Record<InstanceState, string>> = {
   'up-to-date': 'good',
   pending: '',
+  'restart-needed': 'warn',
   'from-cache': 'warn',
   unhealthy: 'bad',
   rejected: 'bad',

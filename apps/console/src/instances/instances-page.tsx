@@ -21,6 +21,7 @@ import {
 
 const chips = {
   behind: 'behindOnly',
+  restart: 'instanceState_restart-needed',
   refused: 'refusedOnly',
   unhealthy: 'instanceState_unhealthy',
   cache: 'cacheOnly',

@@ -1,7 +1,7 @@
 import { type Instance, type InstanceState, instanceState } from '@conclave/center-api';
 
 /** The filters for instances that need attention. */
-export const shows = ['behind', 'refused', 'unhealthy', 'cache'] as const;
+export const shows = ['behind', 'restart', 'refused', 'unhealthy', 'cache'] as const;
 export type Show = (typeof shows)[number];
 
 /** The query parameters of the page. */
@@ -34,6 +34,7 @@ export function byName(a: Instance, b: Instance): number {
 
 const shownStates: Readonly<Record<Show, InstanceState>> = {
   behind: 'pending',
+  restart: 'restart-needed',
   refused: 'rejected',
   unhealthy: 'unhealthy',
   cache: 'from-cache',

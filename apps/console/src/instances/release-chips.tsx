@@ -9,6 +9,7 @@ export function ReleaseChips({ namespaces }: { readonly namespaces: readonly Ins
   return namespaces.map((running) => {
     const { app, namespace, release, state, error, trial } = running;
     const lacksBase = state === 'applied' && error !== undefined;
+    const awaitsRestart = state === 'applied' && running.awaitsRestart !== undefined;
     const kept =
       running.keptRelease === undefined
         ? ''
@@ -19,11 +20,13 @@ export function ReleaseChips({ namespaces }: { readonly namespaces: readonly Ins
         ? say('refused') + kept
         : state === 'pending'
           ? say('pending')
-          : '';
+          : awaitsRestart
+            ? say('restartInChip')
+            : '';
     return (
       <span
         key={`${app}/${namespace}`}
-        className={`chip ${lacksBase ? 'warn' : chips[state]}`}
+        className={`chip ${lacksBase || awaitsRestart ? 'warn' : chips[state]}`}
         style={{ marginRight: 4 }}
         title={error}
       >

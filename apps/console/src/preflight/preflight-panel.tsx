@@ -101,6 +101,7 @@ export function PreflightResult({
 function Group({ group }: { readonly group: PreflightGroup }) {
   const { say } = useTexts();
   const { app, build, instances, state, reason, checkedBy, violations, isRequired } = group;
+  const restartPaths = group.restartKeys && [...new Set(group.restartKeys.map(({ path }) => path))];
   const size = instances === 0 ? say('preflightDeclared') : say('instanceCount', { count: instances });
   const names = [app, build && say('preflightBuild', { build }), size];
   const notes = [
@@ -121,6 +122,13 @@ function Group({ group }: { readonly group: PreflightGroup }) {
             {isNew ? message : say('preflightKnown', { message })}
           </span>
         ))}
+        {restartPaths !== undefined && (
+          <span>
+            {restartPaths.length === 0
+              ? say('preflightRestartHidden')
+              : say('preflightRestart', { paths: restartPaths.join(say('listSeparator')) })}
+          </span>
+        )}
         <span className="small dim">{notes.filter(Boolean).join(say('sentenceGap'))}</span>
       </div>
       <span className={`chip ${isRequired ? 'bad' : tones[state]}`}>{say(`preflight_${state}`)}</span>

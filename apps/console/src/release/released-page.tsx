@@ -11,6 +11,7 @@ import { read } from '../center.js';
 import { Causes } from '../instances/instance-panel.js';
 import { byName, keyOf } from '../instances/instances-search.js';
 import { stateDots, stateWords } from '../instances/release-state.js';
+import { RestartNote } from '../instances/restart-note.js';
 import { isSame, overriddenOf, takenBy } from '../instances/taking.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { ProgressBar } from '../parts/progress-bar.js';
@@ -86,7 +87,7 @@ export function ReleasedPage() {
 
 function HowFar({ progress }: { readonly progress: Progress }) {
   const { say } = useTexts();
-  const { applied, pending, rejected, unknown } = progress;
+  const { applied, pending, rejected, unknown, restartNeeded } = progress;
   return (
     <div className="panel" style={{ marginBottom: 16 }} role="status">
       <div className="body">
@@ -98,6 +99,9 @@ function HowFar({ progress }: { readonly progress: Progress }) {
             <span className="chip bad">
               {rejected} {say('refused')}
             </span>
+          )}
+          {restartNeeded !== undefined && (
+            <span className="chip warn">{say('restartOn', { count: restartNeeded.instances })}</span>
           )}
           {pending > 0 && (
             <span className="chip">
@@ -194,6 +198,7 @@ function Line({
             {say(stateWords[state])}
             {state === 'rejected' && runs.error !== undefined && say('colon') + runs.error}{' '}
             {state === 'rejected' && <Causes running={runs} />}
+            {state === 'applied' && <RestartNote paths={(below ?? runs).awaitsRestart} />}{' '}
             {own.length > 0 && (
               <span className="dim">· {say('keepsOwn', { paths: own.join(say('listSeparator')) })}</span>
             )}

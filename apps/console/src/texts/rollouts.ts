@@ -67,6 +67,8 @@ export const rolloutsEn = {
   rolloutReason_lost: '{{who}} disappeared, and it has an older SDK or belongs to another app',
   rolloutReason_returned: '{{who}} stopped responding and came back, so the change may have frozen it',
   rolloutReason_unstable: 'canaries keep stopping',
+  'rolloutReason_restart-needed':
+    'it changes keys that apply only at a restart, and no instance runs under conclave run --restart; start one and resume, or promote without a canary',
   'rolloutReason_no-replacement':
     'a canary stopped, and no new instance has started to replace it; resume to use a running one',
   'rolloutReason_preflight-failed': 'preflight blocks the promotion; promote it yourself to see why',
@@ -155,6 +157,8 @@ export const rolloutsZh: Readonly<Record<keyof typeof rolloutsEn, string>> = {
   rolloutReason_lost: '{{who}} 已消失，且它使用旧版 SDK 或属于其他应用',
   rolloutReason_returned: '{{who}} 曾停止响应后又恢复，可能是该变更导致其卡住',
   rolloutReason_unstable: '金丝雀实例不断停止',
+  'rolloutReason_restart-needed':
+    '修改的配置项需重启才能生效，但没有实例通过 conclave run --restart 运行；请启动一个后继续，或跳过灰度直接全量发布',
   'rolloutReason_no-replacement': '灰度实例已停止，且没有新启动的实例可以替代；继续发布将改用运行中的实例',
   'rolloutReason_preflight-failed': '预检阻止了全量发布，请手动全量发布以查看原因',
   'rolloutReason_missing-keys': '部分实例缺少所需的密钥，请手动全量发布以查看是哪些实例',

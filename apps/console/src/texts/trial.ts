@@ -59,6 +59,13 @@ export const trialEn = {
   'instanceState_up-to-date': 'Up to date',
   instanceState_pending: 'Outdated',
   'instanceState_from-cache': 'From cache',
+  'instanceState_restart-needed': 'Restart needed',
+  restartFor: 'restart needed for {{paths}}',
+  restartOn: 'restart needed on {{count, number}}',
+  restartInChip: 'restart needed',
+  preflightRestart:
+    'These keys apply only at a restart: {{paths}}. A rollout tests them only under conclave run --restart.',
+  preflightRestartHidden: 'Some keys apply only at a restart.',
   instanceState_unhealthy: 'Unhealthy',
   instanceState_rejected: 'Rejected',
 } as const;
@@ -119,6 +126,13 @@ export const trialZh: Readonly<Record<keyof typeof trialEn, string>> = {
   'instanceState_up-to-date': '已是最新',
   instanceState_pending: '非最新配置',
   'instanceState_from-cache': '使用缓存',
+  'instanceState_restart-needed': '需要重启',
+  restartFor: '{{paths}} 需重启后生效',
+  restartOn: '{{count, number}} 个实例需要重启',
+  restartInChip: '需要重启',
+  preflightRestart:
+    '以下配置项需重启后生效：{{paths}}。灰度发布只能在通过 conclave run --restart 运行的实例上验证它们。',
+  preflightRestartHidden: '部分配置项需重启后生效。',
   instanceState_unhealthy: '不健康',
   instanceState_rejected: '已拒绝',
 };

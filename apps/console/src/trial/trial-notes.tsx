@@ -2,6 +2,7 @@ import { type NamespaceState, type Trial, type TriedDraft } from '@conclave/cent
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { authorName, center, queries, read } from '../center.js';
 import { useNeedsAll, WriteButton } from '../parts/write-button.js';
+import { RestartNote } from '../instances/restart-note.js';
 import { stateDots } from '../instances/release-state.js';
 import { useTexts } from '../texts/texts.js';
 import { until } from '../texts/time.js';
@@ -65,7 +66,7 @@ function Note({ trial, states }: { readonly trial: Trial; readonly states: reado
         </WriteButton>
       </div>
       <div className="list" style={{ borderTop: '1px solid var(--line)' }}>
-        {documents.map(({ app, namespace, state, error }) => (
+        {documents.map(({ app, namespace, state, error, awaitsRestart }) => (
           <div key={`${app}/${namespace}`}>
             <span className={`dot ${stateDots[state]}`} />
             <span className="grow">
@@ -73,7 +74,8 @@ function Note({ trial, states }: { readonly trial: Trial; readonly states: reado
               <span className={state === 'rejected' ? '' : 'dim'}>
                 {say(words[state])}
                 {error !== undefined && say('colon') + error}
-              </span>
+              </span>{' '}
+              <RestartNote paths={awaitsRestart} />
             </span>
           </div>
         ))}

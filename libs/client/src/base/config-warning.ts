@@ -15,7 +15,9 @@ export type ConfigWarningCode =
   /** What this instance runs could not be reported to the store. */
   | 'report-failed'
   /** An extended namespace cannot be read, so its values are missing or out of date. */
-  | 'base-unreadable';
+  | 'base-unreadable'
+  /** A release has changed keys that keep their startup value. */
+  | 'restart-needed';
 
 export interface ConfigWarning {
   readonly code: ConfigWarningCode;

@@ -1,4 +1,10 @@
-import { type CandidateRow, formatRef, type VerdictRow, type Violation } from '@conclave/config-model';
+import {
+  type CandidateRow,
+  formatRef,
+  type RestartKey,
+  type VerdictRow,
+  type Violation,
+} from '@conclave/config-model';
 import { createHash } from 'node:crypto';
 import { type Steps } from '../base/sliced-work.js';
 import { type ConfigReader } from './config-reader.js';
@@ -12,6 +18,12 @@ export interface CheckContext {
   readonly validators: Validators;
   /** The violations of each config class that reads the namespace. */
   readonly classViolations: (name: string, view: DocumentView) => readonly (readonly string[])[];
+  /** The changed paths that the instance would apply only at its next start. */
+  readonly restartPaths: (
+    name: string,
+    before: () => DocumentView | undefined,
+    after: DocumentView,
+  ) => readonly string[];
 }
 
 export interface LoadedCandidate {
@@ -23,6 +35,13 @@ export interface LoadedCandidate {
 export type Verdict = Omit<VerdictRow, 'hash'>;
 type Finding = Omit<Violation, 'isNew'>;
 type FindRelease = (name: string) => LoadedRelease | undefined;
+
+interface Findings {
+  readonly validators: number;
+  readonly found: readonly Finding[];
+  /** The affected documents that could be built, with their names. */
+  readonly views: readonly (readonly [string, DocumentView])[];
+}
 
 /** Parses a candidate like a release. @throws ConfigModelError when it cannot be parsed. */
 export function* loadCandidate(row: CandidateRow): Steps<LoadedCandidate> {
@@ -60,16 +79,30 @@ export async function checkCandidates(
     .filter((name) => documentsOf(reader.partsWith(name, proposed)).some((one) => changed.has(one.name)));
   if (affected.length === 0) return { validators: 0, violations: [] };
   const after = await findings(affected, proposed, context, signal);
+  const restartKeys = restartKeysOf(after.views, current, context);
+  const summary = { validators: after.validators, ...(restartKeys.length === 0 ? {} : { restartKeys }) };
   if (after.found.length > 0 && context.validators.count > 0) {
     const violations = after.found.map((finding) => ({ ...finding, isNew: true }));
-    await sendEarly?.({ validators: after.validators, violations, isProvisional: true });
+    await sendEarly?.({ ...summary, violations, isProvisional: true });
   }
   // Valid candidates are the common case, and need no second run of slow validators.
   const before = after.found.length === 0 ? [] : (await findings(affected, current, context, signal)).found;
   const isKnown = ({ namespace, message }: Finding): boolean =>
     before.some((known) => known.namespace === namespace && known.message === message);
   const violations = after.found.map((finding) => ({ ...finding, isNew: !isKnown(finding) }));
-  return { validators: after.validators, violations };
+  return { ...summary, violations };
+}
+
+function restartKeysOf(
+  views: Findings['views'],
+  current: FindRelease,
+  { reader, restartPaths }: CheckContext,
+): readonly RestartKey[] {
+  return views.flatMap(([namespace, view]) => {
+    const before = (): DocumentView | undefined =>
+      documentOrRefusal(reader.partsWith(namespace, current)).view;
+    return restartPaths(namespace, before, view).map((path) => ({ namespace, path }));
+  });
 }
 
 async function findings(
@@ -77,21 +110,22 @@ async function findings(
   find: FindRelease,
   { reader, validators, classViolations }: CheckContext,
   signal: AbortSignal,
-): Promise<{ readonly validators: number; readonly found: readonly Finding[] }> {
+): Promise<Findings> {
   const made = new Map(affected.map((name) => [name, documentOrRefusal(reader.partsWith(name, find))]));
   const found: Finding[] = [];
-  let count = validators.count;
+  let count = validators.applicationCount;
   for (const [namespace, { view, refusal }] of made) {
     const results = view === undefined ? [[refusal]] : classViolations(namespace, view);
     count += results.length;
     found.push(...[...new Set(results.flat())].map((message) => ({ namespace, message })));
   }
-  if (validators.count === 0) return { validators: count, found };
+  const built = [...made].flatMap(([name, { view }]) => (view === undefined ? [] : [[name, view] as const]));
+  if (validators.count === 0) return { validators: count, found, views: built };
   const views = reader.asked.flatMap(({ name, parts, view, live }) => {
     // `parts` lags behind the store while a release is being validated.
     const newest = live === undefined || parts?.pinned !== undefined ? parts : reader.partsWith(name, find);
     return made.get(name)?.view ?? (newest && documentOrRefusal(newest).view) ?? view ?? [];
   });
   const messages = await validators.run(views, { purpose: 'preflight', signal });
-  return { validators: count, found: [...found, ...messages.map((message) => ({ message }))] };
+  return { validators: count, found: [...found, ...messages.map((message) => ({ message }))], views: built };
 }

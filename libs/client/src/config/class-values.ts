@@ -58,6 +58,27 @@ export function evaluateClass<C extends object>(
   return { violations };
 }
 
+/**
+ * Evaluates a class with the values that the process would use. The release itself must be valid too, because the
+ * next start gets it.
+ *
+ * @param effective the view with the startup values of restart-only paths.
+ */
+export function evaluateEffective<C extends object>(
+  definition: ConfigClassDefinition<C>,
+  view: DocumentView,
+  effective: DocumentView,
+  surroundings: ValueFallbacks,
+): ConfigValidation<C> {
+  const released = evaluateClass(definition, view, surroundings);
+  if (effective === view || 'violations' in released) return released;
+  const result = evaluateClass(definition, effective, surroundings);
+  if (!('violations' in result)) return result;
+  return {
+    violations: result.violations.map((text) => `${text} (with the startup values of restart-only keys)`),
+  };
+}
+
 /** The paths of a class whose values come from environment variables. */
 export function environmentPaths<C extends object>(
   definition: ConfigClassDefinition<C>,

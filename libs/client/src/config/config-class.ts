@@ -16,6 +16,8 @@ export interface ConfigClassOptions {
    * start in any case. A later invalid release is not applied either.
    */
   readonly onInvalid?: 'keep-last' | 'fail';
+  /** The default of {@link ConfigPropertyOptions.restartOnly} for all properties. It needs a `namespace`. */
+  readonly restartOnly?: boolean;
 }
 
 /** Describes the source of one property. */
@@ -34,6 +36,11 @@ export interface ConfigPropertyOptions<T = unknown> {
    * used. The default of the property is not parsed.
    */
   readonly parse?: (value: ConfigValue) => T;
+  /**
+   * The path keeps its startup value, for every reader of the client. When a release changes it, the instance
+   * reports that it needs a restart. Default false.
+   */
+  readonly restartOnly?: boolean;
 }
 
 export type ConfigValidation<C> = { readonly value: C } | { readonly violations: readonly string[] };
@@ -90,6 +97,10 @@ export function describeConfigClass(
     },
     configurable: true,
   });
+}
+
+export function isConfigClass(value: unknown): value is ConfigClassRef<object> {
+  return typeof value === 'function' && definition in value;
 }
 
 /** @throws InvalidArgumentError when the class is not a config class. */

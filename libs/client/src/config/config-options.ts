@@ -1,10 +1,4 @@
-import {
-  type ConfigValue,
-  encodeSegment,
-  formatRef,
-  type InstanceTraits,
-  parseRef,
-} from '@conclave/config-model';
+import { type ConfigValue, encodeSegment, formatRef, parseRef } from '@conclave/config-model';
 import { hostname, networkInterfaces } from 'node:os';
 import { type OnConfigWarning } from '../base/config-warning.js';
 import { type Duration, durationMs } from '../base/duration.js';
@@ -12,6 +6,8 @@ import { InvalidArgumentError } from '../base/errors.js';
 import { type CacheFiles, nodeCacheFiles } from '../cache/cache-files.js';
 import { type CacheStore } from '../cache/cache-store.js';
 import { fileCache } from '../cache/file-cache.js';
+import { type Preloaded } from './preloaded.js';
+import { type ReaderTraits } from './release-choice.js';
 import { SecretKeys } from './secret-keys.js';
 
 /**
@@ -92,8 +88,29 @@ export interface ConfigOptions extends ConfigIdentity {
    * directly; default 500 ms.
    */
   readonly holdRelease?: Duration;
+  /**
+   * Paths that keep their startup value in all namespaces, together with everything below them. When a release
+   * changes one, the instance reports that it needs a restart.
+   */
+  readonly restartOnly?: readonly string[];
+  /**
+   * Reports that this client restarts the application for a release, as `conclave run --restart` does. A rollout of
+   * restart-only keys selects only such instances. The SDK itself never restarts a process.
+   */
+  readonly restartsApplication?: boolean;
   /** Reads the override file; default: from the disk of this machine. */
   readonly files?: Pick<CacheFiles, 'read'>;
+}
+
+/** The key of the options that only the SDK passes. */
+export const internal = Symbol('internal config options');
+
+export interface InternalConfigOptions extends ConfigOptions {
+  readonly [internal]?: {
+    readonly preloaded?: Preloaded;
+    /** Reads current releases although a gray rule matches. */
+    readonly ignoresGray?: boolean;
+  };
 }
 
 /** The checked options, with their defaults. */
@@ -101,7 +118,7 @@ export interface ConfigSettings {
   readonly app: string;
   readonly env: string;
   /** The report sets `alias` when it finds another client with the same id. */
-  readonly traits: InstanceTraits & { alias?: string };
+  readonly traits: ReaderTraits & { alias?: string };
   readonly mode: StartMode;
   readonly startMs: number;
   readonly holdMs: number;
@@ -113,11 +130,14 @@ export interface ConfigSettings {
   readonly report: boolean;
   readonly build: string | undefined;
   readonly secretKeys: SecretKeys;
+  readonly restartOnly: readonly string[];
+  readonly restartsApplication: boolean;
+  readonly preloaded: Preloaded | undefined;
   readonly warn: OnConfigWarning;
 }
 
 /** @throws InvalidArgumentError for options that cannot work. */
-export function settingsOf(options: ConfigOptions, warn: OnConfigWarning): ConfigSettings {
+export function settingsOf(options: InternalConfigOptions, warn: OnConfigWarning): ConfigSettings {
   const cache = options.cache ?? fileCache({ onWarning: warn });
   const instanceId = options.instanceId ?? `${hostname()}-${process.pid}`;
   const env = options.env ?? 'dev';
@@ -133,6 +153,7 @@ export function settingsOf(options: ConfigOptions, warn: OnConfigWarning): Confi
       instanceId: named(() => encodeSegment(instanceId, 'config.instanceId') && instanceId),
       labels: options.labels ?? {},
       address,
+      ...(options[internal]?.ignoresGray === true && { ignoresGray: true }),
     },
     mode: options.start?.mode ?? 'allow-cached',
     startMs: durationMs(options.start?.timeout ?? '5s', 'config.start.timeout'),
@@ -150,8 +171,17 @@ export function settingsOf(options: ConfigOptions, warn: OnConfigWarning): Confi
       options.appKey ?? environment['CONCLAVE_SECRET_KEY'],
       options.app,
     ),
+    restartOnly: checkedPaths(options.restartOnly ?? []),
+    restartsApplication: options.restartsApplication ?? false,
+    preloaded: options[internal]?.preloaded,
     warn,
   };
+}
+
+function checkedPaths(paths: readonly string[]): readonly string[] {
+  const given: unknown = paths;
+  if (Array.isArray(given) && given.every((path) => typeof path === 'string' && path !== '')) return paths;
+  throw new InvalidArgumentError("config.restartOnly: must be a list of paths, such as ['jwt.secret', 'db']");
 }
 
 /**

@@ -146,7 +146,12 @@ export class ConfigReader {
 
   /** The namespaces that the application has requested. */
   get asked(): readonly TrackedNamespace[] {
-    return [...this.tracked.values()].filter((tracked) => tracked.isAsked);
+    return this.all.filter((tracked) => tracked.isAsked);
+  }
+
+  /** The requested namespaces and their bases. */
+  get all(): readonly TrackedNamespace[] {
+    return [...this.tracked.values()];
   }
 
   isSettled(tracked: TrackedNamespace): boolean {
@@ -218,6 +223,13 @@ export class ConfigReader {
   cachedView(name: string): DocumentView | undefined {
     const parts = this.layers.cachedParts(name);
     return parts && documentOrRefusal(parts).view;
+  }
+
+  /** Saves at once, for a process that may exit without closing its client. */
+  async saveCache(): Promise<void> {
+    if (this.cache?.awaitsIdentity === true)
+      await settledWithin(this.context.clock, closeWaitsMs, this.identified);
+    await Promise.all([this.cache?.saveNow(), this.dataKeys.saved()]);
   }
 
   async close(): Promise<void> {

@@ -3,7 +3,7 @@ import { defer, distinctUntilChanged, map, type Observable, startWith, Subject }
 import { type Revision } from '../base/entry.js';
 import { heldWhileSubscribed, type Holder } from '../base/process-hold.js';
 import { type BatchCause } from '../watch/revision-batch.js';
-import { environmentPaths, evaluateClass, frozenValue, type ValueFallbacks } from './class-values.js';
+import { environmentPaths, evaluateEffective, frozenValue, type ValueFallbacks } from './class-values.js';
 import { type ConfigClassDefinition } from './config-class.js';
 import { type ConfigFreshness, type DocumentView } from './document-view.js';
 
@@ -41,6 +41,8 @@ export interface RefSource {
   freshness(): ConfigFreshness;
   /** Called with the reason when the newest view is refused, and with undefined when it is accepted. */
   judge(refusal: string | undefined): void;
+  /** The view with the startup values of restart-only paths. */
+  effective(view: DocumentView): DocumentView;
 }
 
 /** The ref for one config class. Invariant: `value` was accepted as a whole, and comes from one view. */
@@ -88,7 +90,7 @@ export class LiveConfigRef<C extends object> implements ConfigRef<C> {
    * called when all other refs have their values too. Returns undefined when nothing changed.
    */
   adopt(view: DocumentView, cause: BatchCause): (() => void) | undefined {
-    const result = evaluateClass(this.definition, view, this.surroundings);
+    const result = evaluateEffective(this.definition, view, this.source.effective(view), this.surroundings);
     if ('violations' in result) {
       this.source.judge(result.violations.join('; '));
       return undefined;
@@ -111,7 +113,7 @@ export class LiveConfigRef<C extends object> implements ConfigRef<C> {
 
   /** Validates a view without taking over its values. */
   violations(view: DocumentView): readonly string[] {
-    const result = evaluateClass(this.definition, view, this.surroundings);
+    const result = evaluateEffective(this.definition, view, this.source.effective(view), this.surroundings);
     if (!('violations' in result)) return [];
     return result.violations.length === 0 ? ['the configuration is invalid'] : result.violations;
   }

@@ -14,46 +14,37 @@ import {
   take,
 } from 'rxjs';
 import { type OnConfigWarning } from '../base/config-warning.js';
-import {
-  ClosedError,
-  ConfigInvalidError,
-  ConfigUnavailableError,
-  InvalidArgumentError,
-} from '../base/errors.js';
+import { type Duration, durationMs } from '../base/duration.js';
+import { ClosedError, InvalidArgumentError } from '../base/errors.js';
 import { heldUntil, heldWhileSubscribed, type Holder } from '../base/process-hold.js';
 import { type Telemetry } from '../base/telemetry.js';
 import { type Leases } from '../lease/leases.js';
-import { type BatchCause } from '../watch/revision-batch.js';
 import { type Codec } from '../watch/state.js';
 import { type Watches } from '../watch/watches.js';
 import { BuildId } from './build-id.js';
 import { cacheWarning } from './cache-warning.js';
-import { evaluateClass } from './class-values.js';
-import { type ConfigClassDefinition, type ConfigClassRef, definitionOf } from './config-class.js';
-import {
-  type ConfigOptions,
-  type ConfigSettings,
-  namespaceName,
-  settingsOf,
-  shownName,
-} from './config-options.js';
+import { ClassRefs } from './class-refs.js';
+import { type ConfigClassRef } from './config-class.js';
+import { type ConfigOptions, type ConfigSettings, namespaceName, settingsOf } from './config-options.js';
 import { ConfigReader, type ReaderDependencies, type ViewChange } from './config-reader.js';
-import { type ConfigRef, LiveConfigRef, type RefSource, rejectionOf } from './config-ref.js';
+import { type ConfigRef, rejectionOf } from './config-ref.js';
 import { Declarations } from './declarations.js';
-import { type DocumentView, type NamespaceStatus } from './document-view.js';
+import { type ConfigFreshness, type DocumentView, type NamespaceStatus } from './document-view.js';
+import { isTouched } from './environment-layer.js';
+import { FreezeWatch, firstWithin } from './freeze-watch.js';
 import { type HealthCheck, HealthChecks, type RolloutPresence } from './health-checks.js';
 import { InstanceReport } from './instance-report.js';
 import { KnownSecrets } from './known-secrets.js';
 import { tracedApplying } from './observed-config.js';
-import { PlainClassSource } from './plain-class-source.js';
 import { plainValue } from './plain-keys.js';
 import { PreflightResponder } from './preflight-responder.js';
+import { type Preloaded } from './preloaded.js';
 import { redactReason } from './redaction.js';
 import { rolloutPresence } from './rollout-presence.js';
 import { RunningReleases } from './running-releases.js';
 import { sameStatuses, sameViews } from './snapshot-equality.js';
-import { startValue } from './start-value.js';
-import { type ClassIdentity, type ClassRejection, type TrackedNamespace } from './tracked-namespace.js';
+import { attachStartupValues, StartupValues, type WithheldPath } from './startup-values.js';
+import { type TrackedNamespace } from './tracked-namespace.js';
 import { type ConfigValidator, type ValidatorOptions, Validators } from './validators.js';
 
 export interface ConfigContext extends ReaderDependencies {
@@ -70,7 +61,11 @@ export interface ConfigContext extends ReaderDependencies {
   readonly coordinationChanges$: Observable<void>;
 }
 
-type AnyRef = LiveConfigRef<object>;
+export interface LiveOptions {
+  /** Default: `config.start.timeout`. */
+  readonly timeout?: Duration;
+  readonly signal?: AbortSignal;
+}
 
 /**
  * Reads configuration: `client.config`. Publishing and rolling back belong to the center.
@@ -87,14 +82,16 @@ export class Configs {
   private readonly declarations = new Declarations();
   private readonly running = new RunningReleases({
     reader: () => this.reader,
-    variablePaths: (name, view) => this.refsOf(name).flatMap((ref) => ref.environmentPaths(view)),
+    variablePaths: (name, view) => this.variablePaths(name, view),
+    withheld: (name, view) => this.withheld(name, view),
     hasValidators: () => this.validators.count > 0,
     changed: () => this.report?.due(),
   });
-  private readonly refs = new Map<object, Promise<AnyRef>>();
-  /** The refs, keyed by `app/namespace`, or by `keys:` and the prefix of plain keys. */
-  private readonly adopting = new Map<string, Set<AnyRef>>();
-  private readonly plainSources = new Map<string, PlainClassSource>();
+  private readonly startup: StartupValues;
+  private readonly classes: ClassRefs;
+  private freezes: FreezeWatch | undefined;
+  /** The paths of the last restart warning, by `app/namespace`. */
+  private readonly warnedPaths = new Map<string, string>();
   private readonly changes = new Subject<ViewChange>();
   private readonly subscriptions = new Subscription();
   private readonly healthChecks: HealthChecks;
@@ -108,6 +105,16 @@ export class Configs {
   ) {
     this.validators = new Validators(context.clock, this.secrets);
     this.settings = options && settingsOf(options, context.warn);
+    this.startup = new StartupValues(this.settings);
+    attachStartupValues(this, this.startup);
+    const { settings, secrets, declarations, running, startup } = this;
+    this.classes = new ClassRefs({
+      ...context,
+      ...{ settings, secrets, declarations, running, startup },
+      reader: () => this.use(),
+      checkOpen: () => this.checkOpen(),
+      freshness: (watched) => this.freshness(watched),
+    });
     this.healthChecks = new HealthChecks({
       clock: context.clock,
       rollouts: () => this.rollouts(),
@@ -129,8 +136,10 @@ export class Configs {
    */
   readonly status$: Observable<ReadonlyMap<string, NamespaceStatus>> = this.held(() => {
     const reader = this.use();
-    return merge(of(undefined), reader.news$).pipe(
-      map(() => reader.statuses()),
+    const confirmed = ([name, status]: [string, NamespaceStatus]) =>
+      [name, { ...status, freshness: this.freshness(status.freshness) }] as const;
+    return this.statusChanges(reader).pipe(
+      map(() => new Map([...reader.statuses()].map(confirmed))),
       distinctUntilChanged(sameStatuses),
     );
   });
@@ -142,17 +151,7 @@ export class Configs {
    * @throws ConfigInvalidError, ConfigUnavailableError, InvalidArgumentError, ClosedError (rejects).
    */
   async ref<C extends object>(configClass: ConfigClassRef<C>): Promise<ConfigRef<C>> {
-    const definition = definitionOf(configClass);
-    let made = this.refs.get(configClass) as Promise<LiveConfigRef<C>> | undefined;
-    if (made === undefined) {
-      made =
-        definition.keys === undefined
-          ? this.makeRef(definition)
-          : this.makePlainRef(definition, definition.keys);
-      this.refs.set(configClass, made as unknown as Promise<AnyRef>);
-      made.catch(() => this.refs.delete(configClass));
-    }
-    const ref = made;
+    const ref = this.classes.ref(configClass);
     return heldUntil(this.context.holder, () => ref);
   }
 
@@ -170,7 +169,10 @@ export class Configs {
         map((change) => change.views.get(name)),
         filter((changed) => changed !== undefined),
       );
-      return merge(view === undefined ? EMPTY : of(view), later$).pipe(finalize(this.running.open(name)));
+      return merge(view === undefined ? EMPTY : of(view), later$).pipe(
+        map((released) => this.startup.effective(name, released)),
+        finalize(this.running.open(name)),
+      );
     });
   }
 
@@ -181,7 +183,26 @@ export class Configs {
    * @throws InvalidArgumentError for a malformed name.
    */
   current(namespace: string): DocumentView | undefined {
-    return this.reader?.find(namespaceName(this.reader.settings, namespace))?.current;
+    const tracked = this.reader?.find(namespaceName(this.reader.settings, namespace));
+    return tracked?.current && this.startup.effective(tracked.name, tracked.current);
+  }
+
+  /**
+   * Resolves when the store has confirmed all requested namespaces, and at once while they are live. Await it where
+   * the process may have been frozen, such as at the start of a serverless handler.
+   *
+   * @throws UnavailableError after the timeout, CancelledError, ClosedError, InvalidArgumentError (rejects).
+   */
+  async whenLive({ timeout, signal }: LiveOptions = {}): Promise<void> {
+    const reader = this.use();
+    const { clock, holder } = this.context;
+    const timeoutMs = durationMs(timeout ?? reader.settings.startMs, 'timeout');
+    const isLive = ({ freshness, view, isValidating }: TrackedNamespace): boolean =>
+      freshness !== undefined &&
+      this.freshness(freshness).kind === 'live' &&
+      !(isValidating && view?.freshness.kind !== 'live');
+    const live$ = this.statusChanges(reader).pipe(filter(() => reader.asked.every(isLive)));
+    await heldUntil(holder, () => firstWithin(live$, clock, timeoutMs, signal));
   }
 
   /** The app and the environment that this client reads. Undefined for a client without an app. */
@@ -199,7 +220,7 @@ export class Configs {
       const reader = this.use();
       return merge(of(undefined), this.changes, reader.news$).pipe(
         filter(() => reader.asked.length > 0 && reader.asked.every((tracked) => reader.isSettled(tracked))),
-        map(() => viewsOf(reader.asked)),
+        map(() => this.viewsOf(reader.asked)),
         distinctUntilChanged(sameViews),
         finalize(this.running.open()),
       );
@@ -253,11 +274,12 @@ export class Configs {
     this.announceStop();
     this.isClosed = true;
     this.subscriptions.unsubscribe();
-    for (const source of this.plainSources.values()) source.close();
+    this.classes.closeSources();
+    this.freezes?.close();
     this.responder?.close();
     await this.report?.close();
     await this.reader?.close();
-    for (const ref of [...this.adopting.values()].flatMap((refs) => [...refs])) ref.close();
+    this.classes.closeRefs();
     this.changes.complete();
   }
 
@@ -270,8 +292,43 @@ export class Configs {
     return rolloutPresence(this.reader?.asked ?? [], (name) => this.reader?.find(name));
   }
 
-  private use(): ConfigReader {
+  private checkOpen(): void {
     if (this.isClosed) throw new ClosedError();
+  }
+
+  private freshness(watched: ConfigFreshness): ConfigFreshness {
+    return this.freezes?.freshness(watched) ?? watched;
+  }
+
+  /** Also emits on subscription. */
+  private statusChanges(reader: ConfigReader): Observable<unknown> {
+    return merge(of(undefined), reader.news$, this.freezes?.changes$ ?? EMPTY);
+  }
+
+  private viewsOf(asked: readonly TrackedNamespace[]): ReadonlyMap<string, DocumentView> {
+    const views = asked.flatMap(({ name, view }) =>
+      view === undefined ? [] : this.startup.effective(name, view),
+    );
+    return new Map(views.map((view) => [view.namespace, view]));
+  }
+
+  /** The paths whose values come from environment variables. */
+  private variablePaths(name: string, view: DocumentView): readonly string[] {
+    const preset = this.settings?.preloaded?.overriddenPaths(name, view) ?? [];
+    return [...preset, ...this.classes.of(name).flatMap((ref) => ref.environmentPaths(view))];
+  }
+
+  /** A restart would not change a value that a variable overrides. */
+  private withheld(name: string, view: DocumentView): readonly WithheldPath[] {
+    return withoutOverridden(
+      this.startup.withheld(name, view),
+      ({ path }) => path,
+      () => this.variablePaths(name, view),
+    );
+  }
+
+  private use(): ConfigReader {
+    this.checkOpen();
     const { settings, context } = this;
     if (settings === undefined) {
       throw new InvalidArgumentError(
@@ -281,17 +338,41 @@ export class Configs {
     if (this.reader !== undefined) return this.reader;
     const reader = new ConfigReader(context, settings, {
       validators: this.validators,
-      classRejection: (name, view) => rejectionOf(this.refsOf(name), view),
+      classRejection: (name, view) => rejectionOf(this.classes.of(name), view),
     });
     this.reader = reader;
+    this.freezes = new FreezeWatch(context, reader);
     this.subscriptions.add(reader.changes$.subscribe((change) => this.onChange(change)));
     if (settings.report) this.startReporting(reader, settings);
+    if (this.report && settings.preloaded) this.followPreload(reader, this.report, settings.preloaded);
     return reader;
+  }
+
+  /** Reports and validates the preloaded namespaces as this client's own. Unlike a subscription, it lets the process exit. */
+  private followPreload(reader: ConfigReader, report: InstanceReport, preloaded: Preloaded): void {
+    const predecessor = preloaded.attach({
+      startedAt: report.startedAt,
+      saveCache: () => reader.saveCache(),
+      pause: () => {
+        report.pause();
+        this.responder?.close();
+      },
+    });
+    if (predecessor !== undefined) report.succeed(predecessor);
+    this.validators.add(preloaded.validate, {}, preloaded.hasSchema);
+    for (const name of preloaded.namespaces) {
+      this.declarations.addOpaque(reader.ask(name));
+      this.running.open(name);
+    }
   }
 
   private startReporting(reader: ConfigReader, settings: ConfigSettings): void {
     const { context, validators, declarations } = this;
-    const build = new BuildId(settings, () => declarations.signature);
+    const build = new BuildId(settings, () =>
+      settings.preloaded === undefined
+        ? declarations.signature
+        : [declarations.signature, settings.preloaded.signature],
+    );
     const report = new InstanceReport({
       ...context,
       settings,
@@ -318,7 +399,11 @@ export class Configs {
           settings,
           reader,
           validators,
-          classViolations: (name, view) => this.refsOf(name).map((ref) => ref.violations(view)),
+          classViolations: (name, view) => this.classes.of(name).map((ref) => ref.violations(view)),
+          restartPaths: (name, before, view) =>
+            withoutOverridden(this.startup.changedPaths(name, before, view), String, () =>
+              this.variablePaths(name, view),
+            ),
           report,
           passesHealthCheck: () => this.healthChecks.passesNow(),
           failed: () => report.due(),
@@ -343,120 +428,37 @@ export class Configs {
   private onChange(change: ViewChange): void {
     this.secrets.remember(change.views.values(), 'applied');
     this.tellOfCache(change);
+    for (const [name, view] of change.views) this.startup.received(name, view);
     tracedApplying(this.context.telemetry, change, () => {
-      const announcements = [...change.views].flatMap(([name, view]) => this.adopt(name, view, change.cause));
+      const announcements = [...change.views].flatMap(([name, view]) =>
+        this.classes.adopt(name, view, change.cause),
+      );
       for (const name of change.views.keys()) this.reader?.find(name)?.keepView();
       for (const announce of announcements) announce();
       this.changes.next(change);
     });
+    for (const name of change.views.keys()) this.warnOfRestart(name);
   }
 
-  private adopt(name: string, view: DocumentView, cause: BatchCause): (() => void)[] {
-    return this.refsOf(name).flatMap((ref) => ref.adopt(view, cause) ?? []);
-  }
-
-  private refsOf(name: string): readonly AnyRef[] {
-    return [...(this.adopting.get(name) ?? [])];
-  }
-
-  private register<C extends object>(
-    name: string,
-    definition: ConfigClassDefinition<C>,
-    source: RefSource,
-    start: { readonly value: C; readonly revision: bigint },
-  ): LiveConfigRef<C> {
-    const ref = new LiveConfigRef(definition, this.surroundings(), source, start.value, start.revision);
-    const refs = this.adopting.get(name) ?? new Set<AnyRef>();
-    this.adopting.set(name, refs.add(ref as unknown as AnyRef));
-    return ref;
-  }
-
-  private surroundings() {
-    const { environment, moduleValue } = this.settings ?? {
-      environment: process.env,
-      moduleValue: () => undefined,
-    };
-    return { environment, moduleValue, hold: this.context.holder.hold };
-  }
-
-  private async makeRef<C extends object>(definition: ConfigClassDefinition<C>): Promise<LiveConfigRef<C>> {
-    const reader = this.use();
-    const name = reader.ask(definition.namespace ?? '');
-    const secrets = this.secrets.all.map(({ text }) => text);
-    this.declarations.addClass(name, definition, reader.settings.environment, secrets);
-    // A ref reads until the client closes.
-    const stopReading = this.running.open(name);
-    try {
-      const tracked = await reader.settled(name);
-      const { value, view, reason: startReason } = startValue(definition, reader, tracked, this.running);
-      // The view may be a fallback from the cache, which no change announces.
-      this.secrets.remember([view], 'applied');
-      let kept = view;
-      const judge = (reason: string | undefined): void => {
-        if (reason === undefined) kept = tracked.view ?? kept;
-        this.judge(reader, tracked, definition, reason === undefined ? undefined : { reason, kept });
-      };
-      if (startReason !== undefined) tracked.keepView(view);
-      judge(startReason);
-      if (startReason !== undefined) reader.rejectedAtStart(tracked);
-      this.running.started(name, definition);
-      const source = { freshness: () => reader.freshness(name), judge };
-      return this.register(name, definition, source, { value, revision: view.revision });
-    } catch (error) {
-      stopReading();
-      throw error;
-    }
-  }
-
-  private judge(
-    reader: ConfigReader,
-    tracked: TrackedNamespace,
-    configClass: ClassIdentity,
-    refusal: ClassRejection | undefined,
-  ): void {
-    if (refusal !== undefined && tracked.refusals.get(configClass)?.reason !== refusal.reason) {
-      const namespace = shownName(reader.settings, tracked.name);
-      const message = `${configClass.name} keeps its last good value; release ${tracked.view?.release ?? ''} of '${namespace}' was rejected: ${refusal.reason}`;
-      reader.settings.warn({ code: 'release-rejected', message, namespace });
-    }
-    reader.judge(tracked.name, configClass, refusal);
-  }
-
-  private async makePlainRef<C extends object>(
-    definition: ConfigClassDefinition<C>,
-    prefix: string,
-  ): Promise<LiveConfigRef<C>> {
-    if (this.isClosed) throw new ClosedError();
-    const source = this.plainSource(prefix);
-    const startMs = this.settings?.startMs ?? 5_000;
-    const view = await source.first(startMs);
-    if (view === undefined) {
-      throw new ConfigUnavailableError(`the keys under '${prefix}' could not be read within ${startMs} ms`);
-    }
-    const result = evaluateClass(definition, view, this.surroundings());
-    if ('violations' in result) throw new ConfigInvalidError(prefix, view.revision, result.violations);
-    // The status covers no plain keys, so a refused value is dropped without a report.
-    const refSource: RefSource = { freshness: () => source.freshness, judge: () => undefined };
-    return this.register(`keys:${prefix}`, definition, refSource, {
-      value: result.value,
-      revision: view.revision,
-    });
-  }
-
-  private plainSource(prefix: string): PlainClassSource {
-    let source = this.plainSources.get(prefix);
-    if (source === undefined) {
-      const { prefixedWatches, clock } = this.context;
-      source = new PlainClassSource(prefix, prefixedWatches.state(prefix), clock, (view) => {
-        for (const announce of this.adopt(`keys:${prefix}`, view, 'change')) announce();
-      });
-      this.plainSources.set(prefix, source);
-    }
-    return source;
+  private warnOfRestart(name: string): void {
+    const view = this.reader?.find(name)?.current;
+    if (view === undefined) return;
+    const paths = this.withheld(name, view)
+      .map(({ path }) => `'${path}'`)
+      .join(', ');
+    if (paths === (this.warnedPaths.get(name) ?? '')) return;
+    this.warnedPaths.set(name, paths);
+    const { namespace } = view;
+    const message = `the configuration '${namespace}' has changed ${paths}; this process keeps the startup values until you restart it`;
+    if (paths !== '') this.context.warn({ code: 'restart-needed', namespace, message });
   }
 }
 
-function viewsOf(asked: readonly TrackedNamespace[]): ReadonlyMap<string, DocumentView> {
-  const views = asked.map((tracked) => tracked.view).filter((view) => view !== undefined);
-  return new Map(views.map((view) => [view.namespace, view]));
+function withoutOverridden<T>(
+  items: readonly T[],
+  pathOf: (item: T) => string,
+  overridden: () => readonly string[],
+): readonly T[] {
+  const paths = items.length === 0 ? [] : overridden();
+  return items.filter((item) => !isTouched(paths, pathOf(item)));
 }

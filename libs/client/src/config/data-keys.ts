@@ -75,6 +75,11 @@ export class DataKeys {
     }
   }
 
+  /** Resolves when the known keys are in the cache. */
+  saved(): Promise<void> {
+    return this.saving;
+  }
+
   async close(): Promise<void> {
     this.subscription?.unsubscribe();
     await this.saving;

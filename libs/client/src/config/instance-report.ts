@@ -5,6 +5,7 @@ import {
   type InstanceHealth,
   preflightCapability,
   probeCapability,
+  restartCapability,
 } from '@conclave/config-model';
 import { type Backoff } from '../base/backoff.js';
 import { pause, settledWithin } from '../base/cancellation.js';
@@ -15,6 +16,7 @@ import { type Leases } from '../lease/leases.js';
 import { capabilities } from './capabilities.js';
 import { DeclarationReport } from './declaration-report.js';
 import { type Declarations } from './declarations.js';
+import { type Predecessor } from './preloaded.js';
 import { type PlacementDependencies, RowPlacement } from './row-placement.js';
 import { sdkVersion } from '../base/sdk-version.js';
 
@@ -60,7 +62,8 @@ export class InstanceReport {
   private isStopAnnounced = false;
   private writing: Promise<void> = Promise.resolve();
   /** Identifies this process among those that have had the instance's name. */
-  readonly startedAt: number;
+  startedAt: number;
+  private predecessor: Predecessor | undefined;
 
   constructor(private readonly context: ReportDependencies) {
     this.startedAt = Math.round(context.clock.wall());
@@ -71,6 +74,18 @@ export class InstanceReport {
   /** The name in the key of the report. */
   get instance(): string {
     return this.placement.name;
+  }
+
+  /** Continues the report of another client of this process. Its row stays until this one has replaced it. */
+  succeed(predecessor: Predecessor): void {
+    this.predecessor = predecessor;
+    this.startedAt = predecessor.startedAt;
+  }
+
+  /** Ends the reports, but keeps the row. */
+  pause(): void {
+    this.stopping.abort();
+    this.placement.close();
   }
 
   /** Schedules a report, because something may have changed. */
@@ -95,10 +110,10 @@ export class InstanceReport {
 
   /** Deletes the key. Never rejects. */
   async close(): Promise<void> {
-    if (this.lease?.isAlive() === true && this.context.isInRollout())
+    if (this.lease?.isAlive() === true && this.context.isInRollout() && !this.stopping.signal.aborted)
       await settledWithin(this.context.clock, lastReportMs, this.write());
-    this.stopping.abort();
-    this.placement.close();
+    this.pause();
+    this.predecessor?.close();
     await this.lease?.revoke();
   }
 
@@ -155,9 +170,7 @@ export class InstanceReport {
       health,
       stopping: this.isStopAnnounced && this.context.isInRollout() ? true : undefined,
       coordination,
-      capabilities: this.context.respondsToChecks()
-        ? [...capabilities, preflightCapability, probeCapability]
-        : capabilities,
+      capabilities: this.capabilities(),
       keyIds: settings.secretKeys.ids,
       build,
       ...shared,
@@ -166,6 +179,17 @@ export class InstanceReport {
     const { signal } = this.stopping;
     await this.placement.write(row, lease.id, signal);
     this.told = row;
+    this.predecessor?.close();
+    this.predecessor = undefined;
+  }
+
+  private capabilities(): readonly string[] {
+    const { respondsToChecks, settings } = this.context;
+    return [
+      ...capabilities,
+      ...(respondsToChecks() ? [preflightCapability, probeCapability] : []),
+      ...(settings.restartsApplication ? [restartCapability] : []),
+    ];
   }
 
   private async leaseToUse(): Promise<Lease> {

@@ -125,7 +125,18 @@ export class NamespaceFeed {
     // The store is not reached. The gate will ask again, or the watch will deliver the state.
     const found = await this.read(revision).catch(() => undefined);
     this.isCatchingUp = false;
-    if (found === undefined || signal.aborted) return;
+    if (found !== undefined && !signal.aborted)
+      this.takeRead(found, revision === undefined ? 'store-replaced' : 'change');
+  }
+
+  /** Reads the namespace as it is now, and returns the revision. Its state arrives like any other. */
+  async readNewest(): Promise<bigint> {
+    const found = await this.read(undefined);
+    this.takeRead(found, 'change');
+    return found.revision;
+  }
+
+  private takeRead(found: Pick<RangeResult, 'revision' | 'entries'>, cause: Intake['cause']): void {
     const changes = found.entries.map((entry) => ({
       type: 'put' as const,
       key: entry.key,
@@ -136,7 +147,6 @@ export class NamespaceFeed {
       modRevision: entry.modRevision,
       version: entry.version,
     }));
-    const cause = revision === undefined ? 'store-replaced' : 'change';
     this.parsing.add(this.take({ revision: found.revision, cause, changes, complete: true }));
   }
 

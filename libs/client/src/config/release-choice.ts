@@ -33,6 +33,10 @@ export interface ReleaseChoice {
   readonly modRevision: Revision;
 }
 
+export interface ReaderTraits extends InstanceTraits {
+  readonly ignoresGray?: true;
+}
+
 /** The result of evaluating the rows. */
 export interface Choice {
   /** Undefined when nothing is released. */
@@ -46,7 +50,7 @@ export interface Choice {
  *
  * @throws ConfigModelError when the current release cannot be read and no gray rule matches.
  */
-export function chooseRelease(rows: StoredRows, traits: InstanceTraits): Choice {
+export function chooseRelease(rows: StoredRows, traits: ReaderTraits): Choice {
   const rules = new Map<string, GrayRow>();
   const unreadable: string[] = [];
   let current: StoredRow | undefined;
@@ -54,7 +58,7 @@ export function chooseRelease(rows: StoredRows, traits: InstanceTraits): Choice 
   for (const row of rows.values()) {
     const key = parseKey(row.key);
     if (key?.kind === 'current') current = row;
-    if (key?.kind !== 'gray') continue;
+    if (key?.kind !== 'gray' || traits.ignoresGray) continue;
     try {
       rules.set(key.rule, grayOf(row, key.rule));
       places.set(key.rule, row.modRevision);

@@ -3,11 +3,13 @@ import {
   type ExtendedRelease,
   type KeptRelease,
   type ReleaseSource,
+  restartLimits,
 } from '@conclave/config-model';
 import { type ConfigSource, type DocumentView } from './document-view.js';
 import { type DocumentLayers, extendedNames, inputsOf } from './effective-document.js';
 import { overriddenPaths } from './environment-layer.js';
 import { type LoadedRelease } from './release-content.js';
+import { type WithheldPath } from './startup-values.js';
 import { type TrackedNamespace } from './tracked-namespace.js';
 
 export interface ReleaseContext {
@@ -15,6 +17,7 @@ export interface ReleaseContext {
   readonly find: (name: string) => TrackedNamespace | undefined;
   /** Returns the paths of a view whose values come from environment variables. */
   readonly variablePaths: (view: DocumentView) => readonly string[];
+  readonly withheld: (view: DocumentView) => readonly WithheldPath[];
   /** The reason why a config class could not start with the current view. */
   readonly failedStart: string | undefined;
   /** True when the application has a validator of all namespaces. */
@@ -43,9 +46,12 @@ export function runningRelease(
   const source = inputs && sources[inputs.source];
   const overridden = view === undefined ? [] : [...overriddenPaths(view), ...context.variablePaths(view)];
   const paths = [...new Set(overridden)].sort().slice(0, pathsMax);
+  const withheld = view === undefined ? [] : context.withheld(view);
   const details = {
     ...(source === undefined ? {} : { source }),
-    ...basesOf(tracked.parts, context.find),
+    ...basesOf(tracked.parts, context.find, withheld),
+    ...awaited(withheld),
+    ...(withheld.some(({ isGray }) => isGray) ? { isGrayWithheld: true as const } : {}),
     ...(paths.length === 0 || source === 'pinned' ? {} : { overridden: paths }),
   };
   const rejection =
@@ -74,6 +80,11 @@ function shortened(message: string): string {
   return message.length <= messageMax ? message : `${message.slice(0, messageMax - 1)}…`;
 }
 
+function awaited(withheld: readonly WithheldPath[]): Pick<AppliedRelease, 'awaitsRestart'> {
+  const paths = withheld.map(({ path }) => path.slice(0, restartLimits.length)).sort();
+  return paths.length === 0 ? {} : { awaitsRestart: paths.slice(0, restartLimits.paths) };
+}
+
 function identityOf(loaded: LoadedRelease | undefined): KeptRelease {
   if (loaded === undefined) return { release: 0n, sha256: '' };
   const { head, gray } = loaded;
@@ -84,13 +95,18 @@ function identityOf(loaded: LoadedRelease | undefined): KeptRelease {
 function basesOf(
   inputs: DocumentLayers | undefined,
   find: ReleaseContext['find'],
+  withheld: readonly WithheldPath[] = [],
 ): Pick<KeptRelease, 'extends'> {
   const bases = extendedNames(inputs?.release).map((name): [string, ExtendedRelease] => {
     const loaded = inputs?.below.find((layer) => layer.name === name)?.release;
     const base = find(name);
     const absence = inputs?.source === 'cache' ? 'it is not in the cache' : 'it has no release';
     const error = base === undefined ? undefined : (problemOf(base) ?? (loaded ? undefined : absence));
-    return [name, { ...identityOf(loaded), ...(error === undefined ? {} : { error: shortened(error) }) }];
+    const inherited = awaited(withheld.filter(({ origin }) => origin === name));
+    return [
+      name,
+      { ...identityOf(loaded), ...inherited, ...(error === undefined ? {} : { error: shortened(error) }) },
+    ];
   });
   return bases.length === 0 ? {} : { extends: new Map(bases) };
 }

@@ -2,6 +2,7 @@ import { type AppliedRelease } from '@conclave/config-model';
 import { type ConfigReader } from './config-reader.js';
 import { type DocumentView } from './document-view.js';
 import { runningRelease } from './running-release.js';
+import { type WithheldPath } from './startup-values.js';
 import { type ClassIdentity, type TrackedNamespace } from './tracked-namespace.js';
 
 export interface RunningDependencies {
@@ -9,6 +10,7 @@ export interface RunningDependencies {
   readonly reader: () => ConfigReader | undefined;
   /** The paths of a view whose values come from environment variables. */
   readonly variablePaths: (name: string, view: DocumentView) => readonly string[];
+  readonly withheld: (name: string, view: DocumentView) => readonly WithheldPath[];
   readonly hasValidators: () => boolean;
   readonly changed: () => void;
 }
@@ -82,6 +84,7 @@ export class RunningReleases {
     return runningRelease(tracked, {
       find: (name) => this.context.reader()?.find(name),
       variablePaths: (view) => this.context.variablePaths(tracked.name, view),
+      withheld: (view) => this.context.withheld(tracked.name, view),
       hasValidators: this.context.hasValidators(),
       failedStart: isCurrent ? `${failed.configClass.name}: ${failed.reason}` : undefined,
     });

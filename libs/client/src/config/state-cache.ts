@@ -120,9 +120,13 @@ export class StateCache {
   }
 
   /** Saves what has not been saved yet. */
-  async close(): Promise<void> {
+  async saveNow(): Promise<void> {
     if (this.isDue && this.clusterId !== 0n) await this.save();
     await this.saving;
+  }
+
+  async close(): Promise<void> {
+    await this.saveNow();
     if (this.check === undefined) return;
     await this.checkSaved();
     if (this.isDue) await this.save();

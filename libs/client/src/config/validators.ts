@@ -29,6 +29,8 @@ export interface ValidatorOptions {
 interface Registered {
   readonly validate: ConfigValidator;
   readonly timeoutMs: number;
+  /** False for one that knows nothing about the application, so that passing it proves nothing. */
+  readonly isApplications: boolean;
 }
 
 /** The validators that the application has added. */
@@ -44,9 +46,13 @@ export class Validators {
     return this.registered.size;
   }
 
+  get applicationCount(): number {
+    return [...this.registered].filter(({ isApplications }) => isApplications).length;
+  }
+
   /** Returns a function that removes the validator. @throws InvalidArgumentError for a malformed timeout. */
-  add(validate: ConfigValidator, { timeout = '30s' }: ValidatorOptions): () => void {
-    const entry = { validate, timeoutMs: durationMs(timeout, 'timeout') };
+  add(validate: ConfigValidator, { timeout = '30s' }: ValidatorOptions, isApplications = true): () => void {
+    const entry = { validate, timeoutMs: durationMs(timeout, 'timeout'), isApplications };
     this.registered.add(entry);
     return () => void this.registered.delete(entry);
   }

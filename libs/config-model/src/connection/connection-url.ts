@@ -13,9 +13,11 @@ export interface ConnectionUrl {
   readonly scope?: ScopeKind | undefined;
   /** As `app/namespace`. */
   readonly namespaces?: readonly string[] | undefined;
-  /** With `vars`, the names of the variables that a release may set. */
+  /** With `vars` and `varsFile`, the names of the variables that a release may set. */
   readonly prefix?: string | undefined;
   readonly vars?: readonly string[] | undefined;
+  /** The path of a file such as `.env.example`, whose variables are optional. */
+  readonly varsFile?: string | undefined;
   /** As `name:password`. */
   readonly token?: string | undefined;
   /** App keys. There are two during a rotation. */
@@ -45,6 +47,7 @@ const parameters: Readonly<Record<ParameterName, Parameter>> = {
   namespaces: { expected: 'a list of APP/NAMESPACE', isList: true, read: readNamespace },
   prefix: { expected: 'the start of a variable name, such as APP', read: readVariable },
   vars: { expected: 'a list of variable names', isList: true, read: readVariable },
+  varsFile: { expected: 'the path of a file, such as .env.example', read: matching(/^[^\p{Cc}=]+$/u) },
   token: { expected: 'NAME:PASSWORD', read: matching(/^[^:]+:./s) },
   key: { expected: 'a complete app key', isList: true, read: matching(/^[\w.-]{1,63}:[\w-]{43}$/) },
   ca: { expected: 'a complete certificate in base64url', isList: true, read: expandCertificate },

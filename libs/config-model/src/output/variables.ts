@@ -10,9 +10,27 @@ export interface VariableOptions {
   readonly prefix?: string | undefined;
   /** Only the variables with these names, prefix included. Other values are ignored and cause no error. */
   readonly only?: readonly string[] | undefined;
+  /** A key that is a permitted name already, as after the import of a `.env` file, is neither converted nor prefixed. */
+  readonly keepsNames?: boolean;
 }
 
 const validName = /^[A-Za-z_][A-Za-z0-9_]*$/;
+
+export function isVariableName(name: string): boolean {
+  return validName.test(name);
+}
+
+/** Gives the variable of a path, and tells whether the options select a variable. */
+export function variableNaming({ prefix, only, keepsNames = false }: VariableOptions): {
+  readonly nameOf: (path: string) => string;
+  readonly permits: (name: string) => boolean;
+} {
+  const listed = only && new Set(only);
+  const start = variableName('', prefix);
+  const permits = (name: string): boolean => listed?.has(name) ?? name.startsWith(start);
+  const isKept = (path: string): boolean => keepsNames && validName.test(path) && permits(path);
+  return { nameOf: (path) => (isKept(path) ? path : variableName(path, prefix)), permits };
+}
 
 /** @throws ConfigModelError `invalid-name` for a prefix or name that no variable can have. */
 export function checkVariableOptions({ prefix, only = [] }: VariableOptions): void {
@@ -52,10 +70,8 @@ export function variablesOf(
   options: VariableOptions,
 ): { variables: NamedValue[]; problems: OutputProblem[] } {
   checkVariableOptions(options);
-  const only = options.only && new Set(options.only);
-  const variables = namedValues(tree, (path) => variableName(path, options.prefix)).filter(
-    ({ name }) => only?.has(name) ?? true,
-  );
+  const { nameOf, permits } = variableNaming(options);
+  const variables = namedValues(tree, nameOf).filter(({ name }) => permits(name));
   const problems = collisionsOf(variables);
   for (const variable of variables) {
     const reason = problemOf(variable);

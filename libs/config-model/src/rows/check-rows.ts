@@ -1,6 +1,7 @@
 import { type DocumentFormat, documentFormats } from '../formats/document.js';
 import { formatRef, type NamespaceRef, parseRef } from '../keyspace/namespace-ref.js';
 import { type ConfigValue, isTree } from '../value.js';
+import { restartLimits } from './instance-row.js';
 import { readReleaseNumbers, releaseNumbersField } from './release-numbers.js';
 import { RowReader, rowVersion } from './row-reader.js';
 
@@ -47,12 +48,20 @@ export interface Violation {
   readonly isNew: boolean;
 }
 
+/** A changed value that the instance would apply only at its next start. */
+export interface RestartKey {
+  /** `app/namespace`. */
+  readonly namespace: string;
+  readonly path: string;
+}
+
 /** The response of one instance. */
 export interface VerdictRow {
   readonly hash: string;
   /** The number of config classes and validators that ran. */
   readonly validators: number;
   readonly violations: readonly Violation[];
+  readonly restartKeys?: readonly RestartKey[];
   /** Set while the instance finds out which violations are new. Another verdict follows. */
   readonly isProvisional?: true;
   /** In the response to a probe, identifies the process like its report does. */
@@ -104,7 +113,8 @@ export function decodeCandidate(text: string): CandidateRow {
 }
 
 export function encodeVerdict(row: VerdictRow): string {
-  return JSON.stringify({ version: rowVersion, ...row, violations: bounded(row.violations) });
+  const restartKeys = row.restartKeys && boundedKeys(row.restartKeys);
+  return JSON.stringify({ version: rowVersion, ...row, violations: bounded(row.violations), restartKeys });
 }
 
 /** @throws ConfigModelError `invalid-row`, `newer-format`. */
@@ -121,9 +131,24 @@ export function decodeVerdict(text: string): VerdictRow {
     hash: row.string('hash'),
     validators: row.integer('validators'),
     violations: bounded(violations),
+    ...restartKeysOf(row.raw('restartKeys')),
     ...(row.raw('isProvisional') === true ? { isProvisional: true } : {}),
     ...(row.has('startedAt') ? { startedAt: row.integer('startedAt') } : {}),
   };
+}
+
+function restartKeysOf(list: ConfigValue | undefined): Pick<VerdictRow, 'restartKeys'> {
+  const keys = (Array.isArray(list) ? (list as readonly ConfigValue[]) : []).flatMap((item) => {
+    const { namespace, path } = isTree(item) ? item : {};
+    return typeof namespace === 'string' && typeof path === 'string' ? { namespace, path } : [];
+  });
+  return keys.length === 0 ? {} : { restartKeys: boundedKeys(keys) };
+}
+
+function boundedKeys(keys: readonly RestartKey[]): readonly RestartKey[] {
+  return keys
+    .slice(0, restartLimits.paths)
+    .map((key) => ({ ...key, path: key.path.slice(0, restartLimits.length) }));
 }
 
 /** New violations come first, so that the limit never turns a rejection into a pass. */

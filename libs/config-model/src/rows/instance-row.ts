@@ -18,10 +18,12 @@ export interface ExtendedRelease {
   readonly gray?: string;
   /** Why the inherited values are missing (the release is 0n then) or out of date. */
   readonly error?: string;
+  /** The inherited paths among those of {@link AppliedRelease.awaitsRestart}. */
+  readonly awaitsRestart?: readonly string[];
 }
 
 /** The configuration that an instance keeps while it rejects a newer one. */
-export interface KeptRelease extends Omit<ExtendedRelease, 'error'> {
+export interface KeptRelease extends Omit<ExtendedRelease, 'error' | 'awaitsRestart'> {
   readonly extends?: ReadonlyMap<string, ExtendedRelease>;
 }
 
@@ -51,7 +53,17 @@ export interface AppliedRelease {
   readonly causes?: readonly string[];
   /** Paths whose values come from another source, which takes precedence over the center. */
   readonly overridden?: readonly string[];
+  /** Changed paths that keep their startup value until the process restarts. Earlier centers ignore them. */
+  readonly awaitsRestart?: readonly string[];
+  /** Set when a gray release has changed one of those paths, so the instance cannot test it. */
+  readonly isGrayWithheld?: true;
 }
+
+/** The capability of an instance that restarts its application for a release, like `conclave run --restart`. */
+export const restartCapability = 'restarts';
+
+/** The number of paths awaiting a restart that a report or a verdict names, and their length. */
+export const restartLimits = { paths: 50, length: 200 } as const;
 
 /** The value of an instance's key, bound to its lease. */
 export interface InstanceRow {
@@ -218,15 +230,26 @@ function detailsOf(name: string, applied: ConfigTree): Partial<AppliedRelease> {
     ...(isTree(running) ? { running: { ...releaseOf(name, running), ...extendsOf(running) } } : {}),
     ...(isTexts(causes) ? { causes: causes.filter(isRef) } : {}),
     ...(isTexts(overridden) ? { overridden } : {}),
+    ...awaitedOf(applied),
+    ...(applied['isGrayWithheld'] === true ? { isGrayWithheld: true } : {}),
+  };
+}
+
+function awaitedOf({ awaitsRestart: paths }: ConfigTree): Pick<AppliedRelease, 'awaitsRestart'> {
+  if (!isTexts(paths) || paths.length === 0) return {};
+  return {
+    awaitsRestart: paths.slice(0, restartLimits.paths).map((path) => path.slice(0, restartLimits.length)),
   };
 }
 
 function extendsOf({ extends: below = null }: ConfigTree): Pick<AppliedRelease, 'extends'> {
   const extended = isTree(below) ? Object.entries(below).filter(([name]) => isRef(name)) : [];
   if (extended.length === 0) return {};
-  return {
-    extends: new Map(extended.map(([name, each]) => [name, releaseOf(name, isTree(each) ? each : {})])),
-  };
+  const baseOf = (name: string, base: ConfigTree): ExtendedRelease => ({
+    ...releaseOf(name, base),
+    ...awaitedOf(base),
+  });
+  return { extends: new Map(extended.map(([name, each]) => [name, baseOf(name, isTree(each) ? each : {})])) };
 }
 
 function isTexts(value: ConfigValue | undefined): value is readonly string[] {

@@ -1,5 +1,5 @@
 import { type Progress } from '@conclave/center-api';
-import { formatRef, type NamespaceRef } from '@conclave/config-model';
+import { formatRef, type NamespaceRef, restartLimits } from '@conclave/config-model';
 import { messageSources, type NamespaceFilter, shownMessage } from './report-messages.js';
 import { stateOfReport } from './report-states.js';
 import { type InForceByName, type Report } from './taken-releases.js';
@@ -22,11 +22,13 @@ export function progressOf(
   const name = formatRef({ app, namespace });
   const counts = { applied: 0, pending: 0, missing: 0, rejected: 0, unknown: 0 };
   const laggards: Progress['laggards'][number][] = [];
+  const awaited: (readonly string[])[] = [];
   for (const { id, row } of readers) {
     const taken = stateOfReport({ id, row }, inForce).taken.get(name);
     if (taken === undefined) continue;
     const { state, error, errorOf = name } = taken;
     counts[state] += 1;
+    if (state === 'applied' && taken.awaitsRestart !== undefined) awaited.push(taken.awaitsRestart);
     if (state === 'applied' || state === 'unknown' || laggards.length === laggardsMax) continue;
     if (id.app !== app && !isNamed(id.app)) continue;
     laggards.push({
@@ -45,6 +47,12 @@ export function progressOf(
     pending: pending + missing,
     rejected,
     ...(unknown === 0 ? {} : { unknown }),
+    ...restartNeededOf(awaited),
     laggards,
   };
+}
+
+function restartNeededOf(awaited: readonly (readonly string[])[]): Pick<Progress, 'restartNeeded'> {
+  const paths = [...new Set(awaited.flat())].sort().slice(0, restartLimits.paths);
+  return awaited.length === 0 ? {} : { restartNeeded: { instances: awaited.length, paths } };
 }

@@ -49,7 +49,7 @@ function runningNamespace(
   applied: AppliedRelease,
   inForce: InForceByName,
 ): InstanceNamespace {
-  const { state, release, gray, error, source, overridden } = applied;
+  const { state, release, gray, error, source, overridden, awaitsRestart } = applied;
   const expected = expectedFor(inForce.get(name), report);
   const below = extendedNamespaces(report, name, applied, inForce);
   const { app, namespace } = parseRef(name);
@@ -65,6 +65,7 @@ function runningNamespace(
     ...(source === undefined ? {} : { source }),
     ...(below.length === 0 ? {} : { extends: below }),
     ...(overridden === undefined ? {} : { overridden }),
+    ...(awaitsRestart === undefined ? {} : { awaitsRestart }),
     ...trialOf(expected),
   };
 }
@@ -126,6 +127,7 @@ function extendedNamespaces(
           ? 'rejected'
           : 'applied',
       release: running.release.toString(),
+      ...(running.awaitsRestart === undefined ? {} : { awaitsRestart: running.awaitsRestart }),
       ...trialOf(expected),
     };
   });
@@ -165,6 +167,7 @@ export interface TakenRelease {
   readonly error?: string;
   /** The requested namespace that has the error. */
   readonly errorOf?: string;
+  readonly awaitsRestart?: readonly string[];
   /** The trial whose draft the instance runs, or should run. */
   readonly trial?: string;
 }
@@ -180,17 +183,28 @@ export function takenReleases(namespaces: readonly InstanceNamespace[]): Readonl
   const taken = new Map<string, TakenRelease>();
   const take = (name: string, release: TakenRelease): void => {
     const known = taken.get(name);
-    if (known === undefined || worstFirst.indexOf(release.state) < worstFirst.indexOf(known.state)) {
+    const isWorse =
+      known === undefined || worstFirst.indexOf(release.state) < worstFirst.indexOf(known.state);
+    if (
+      isWorse ||
+      (known.state === release.state &&
+        known.awaitsRestart === undefined &&
+        release.awaitsRestart !== undefined)
+    )
       taken.set(name, release);
-    }
   };
   for (const running of namespaces) {
     const why = running.error === undefined ? {} : { error: running.error, errorOf: formatRef(running) };
-    for (const { app, namespace, trial } of [running, ...(running.extends ?? [])]) {
+    for (const { app, namespace, trial, awaitsRestart } of [running, ...(running.extends ?? [])]) {
       const ref = { app, namespace };
       const state = stateOfRelease(running, ref);
       const tried = trial === undefined ? {} : { trial };
-      take(formatRef(ref), { state, ...(state === 'rejected' ? why : {}), ...tried });
+      take(formatRef(ref), {
+        state,
+        ...(state === 'rejected' ? why : {}),
+        ...tried,
+        ...(awaitsRestart && { awaitsRestart }),
+      });
     }
   }
   return taken;

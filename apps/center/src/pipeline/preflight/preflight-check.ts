@@ -91,7 +91,7 @@ export class PreflightCheck {
     const ids = documents.map(({ id }) => id);
     const readers = await this.instances.readers(env, ids);
     const states = await Promise.all(readers.map((reader) => this.instances.stateOf(reader)));
-    if (states.some((state) => state !== 'up-to-date')) return undefined;
+    if (states.some((state) => state !== 'up-to-date' && state !== 'restart-needed')) return undefined;
     const groups = await this.checks.run(candidate, readers, 'undo');
     return groups.some((group) => isSilent(group) && !group.isOtherApp) ? undefined : groups;
   }

@@ -33,7 +33,8 @@ export function groupResult(
   const all = verdicts.flatMap(({ violations, isProvisional }) =>
     violations.filter((one) => isProvisional !== true || !old.has(keyOf(one))),
   );
-  const violations = [...new Map(all.map((one) => [JSON.stringify(one), one])).values()];
+  const violations = distinct(all);
+  const restartKeys = distinct(verdicts.flatMap((verdict) => verdict.restartKeys ?? []));
   const isRejected = violations.some(({ isNew }) => isNew);
   const reason = isRejected ? undefined : notCheckedReason(targets, responses, verdicts);
   return visibleGroup(caller, env, {
@@ -45,7 +46,12 @@ export function groupResult(
     ...(build === undefined ? {} : { build }),
     checkedBy: byInstance.map(([name]) => name).sort(),
     violations,
+    ...(restartKeys.length === 0 ? {} : { restartKeys }),
   });
+}
+
+function distinct<T>(items: readonly T[]): readonly T[] {
+  return [...new Map(items.map((item) => [JSON.stringify(item), item])).values()];
 }
 
 /** A message may quote any value of its namespace. One without a namespace may quote all values of the app. */
@@ -56,7 +62,7 @@ export function visibleGroup(
 ): PreflightGroup {
   const { app } = group;
   const isViewer = caller.may('viewer', { env, app });
-  const mayView = ({ namespace: name }: PreflightViolation): boolean => {
+  const mayView = ({ namespace: name }: Pick<PreflightViolation, 'namespace'>): boolean => {
     const ref = name === undefined ? undefined : refOf(name);
     const own = ref?.app === app ? ref.namespace : undefined;
     return caller.may('viewer', { env, app, namespace: name === undefined ? '*' : own });
@@ -66,6 +72,7 @@ export function visibleGroup(
     ...(isViewer && build !== undefined ? { build } : {}),
     checkedBy: isViewer ? group.checkedBy : [],
     violations: group.violations.filter(mayView),
+    ...(group.restartKeys && { restartKeys: group.restartKeys.filter(mayView) }),
   };
 }
 

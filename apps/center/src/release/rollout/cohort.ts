@@ -25,6 +25,17 @@ export function isEligible(reader: Reader): boolean {
   return reader.isTargeted && isAvailable(reader) && !isFailing(reader);
 }
 
+/** Excludes the instances that could not test the changes, because they would keep their startup values. */
+export function withoutRestartOnly(
+  readers: readonly Reader[],
+  restartApps: readonly string[] = [],
+): readonly Reader[] {
+  if (restartApps.length === 0) return readers;
+  return readers.map((reader) =>
+    reader.canRestart || !restartApps.includes(reader.app) ? reader : { ...reader, isTargeted: false },
+  );
+}
+
 /** Instances whose reports say the most come first. */
 function byPreference(a: Reader, b: Reader): number {
   return (
@@ -77,7 +88,7 @@ export function stateOf(canary: Canary, reader: Reader | undefined): RolloutCana
   if (reader === undefined || reader.startedAt !== canary.startedAt) return 'absent';
   if (reader.content === 'rejected') return 'rejected';
   if (reader.isStopping) return 'stopping';
-  if (reader.content !== 'applied') return 'pending';
+  if (reader.content !== 'applied' || reader.awaitsRestart) return 'pending';
   const health = reader.health?.state ?? 'healthy';
   return health === 'healthy' || health === 'unhealthy' ? health : 'pending';
 }

@@ -8,7 +8,7 @@ import {
   patienceMs,
   reasonOf,
 } from './assessment.js';
-import { additions, nameOf, vacancies } from './cohort.js';
+import { additions, isEligible, nameOf, vacancies, withoutRestartOnly } from './cohort.js';
 import { type RolloutProgress, type StoredReason } from './rollout-row.js';
 
 /** A deployment stops each canary once, but not its replacement. A liveness probe's kills stop those too. */
@@ -89,7 +89,22 @@ export function decide(
   if (next.kind !== 'continue') return next;
   if (next.progress.pause !== undefined)
     return { ...next, memory: { ...next.memory, wasHealthy: false, stalledMs: 0 } };
-  return advanced(plan, next, canaries, observation);
+  return withoutAwaiting(next, observation) ?? advanced(plan, next, canaries, observation);
+}
+
+/** Drops the canaries that await a restart, which preflight has not foreseen. Undefined if there are none. */
+function withoutAwaiting({ progress, memory }: Continue, { readers }: Observation): Continue | undefined {
+  const selected = new Set(progress.cohort.map(nameOf));
+  const awaiting = readers.filter((reader) => reader.awaitsRestart && selected.has(nameOf(reader)));
+  if (awaiting.length === 0) return undefined;
+  const dropped = new Set(awaiting.map(nameOf));
+  const cohort = progress.cohort.filter((canary) => !dropped.has(nameOf(canary)));
+  const restartApps = [...new Set([...(progress.restartApps ?? []), ...awaiting.map(({ app }) => app)])];
+  return {
+    kind: 'continue',
+    progress: { ...progress, cohort, restartApps, bakedMs: 0 },
+    memory: { ...memory, bakedMs: 0, wasHealthy: false },
+  };
 }
 
 /**
@@ -190,7 +205,10 @@ function advanced(
   canaries: readonly AssessedCanary[],
   observation: Observation,
 ): Decision {
-  const { readers, elapsedMs, stepBeganAt } = observation;
+  const { elapsedMs, stepBeganAt } = observation;
+  const readers = withoutRestartOnly(observation.readers, before.restartApps);
+  if (before.cohort.length === 0 && !readers.some(isEligible) && observation.readers.some(isEligible))
+    return { kind: 'continue', progress: { ...before, pause: { code: 'restart-needed' } }, memory };
   const step = plan.steps[before.step]!;
   // The content may have stopped the canary, so it must not go to an instance that was running well.
   const isReplacing = before.replacements > 0;

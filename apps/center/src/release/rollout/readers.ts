@@ -5,6 +5,7 @@ import {
   type InstanceHealth,
   matches,
   probeCapability,
+  restartCapability,
   rolloutRulePrefix,
 } from '@conclave/config-model';
 import { type ReaderReport } from '../../fleet/instance/instances.js';
@@ -23,6 +24,10 @@ export interface Reader {
   /** True when its SDK reports `stopping`. */
   readonly isNewSdk: boolean;
   readonly takesProbes: boolean;
+  /** True when it restarts its application for a release. */
+  readonly canRestart: boolean;
+  /** True when it has the content, but keeps startup values instead of some of it. */
+  readonly awaitsRestart: boolean;
   /** The number of the rollout's namespaces that it reads. */
   readonly coverage: number;
   /** True when it matches the plan's labels. */
@@ -92,6 +97,8 @@ export class Readers {
       startedAt: row.startedAt,
       isOwnApp,
       takesProbes: row.capabilities?.includes(probeCapability) === true,
+      canRestart: row.capabilities?.includes(restartCapability) === true,
+      awaitsRestart: uses.some((use) => use.content === 'applied' && use.applied.isGrayWithheld === true),
       isNewSdk: row.capabilities?.includes('rollouts') === true,
       coverage: new Set(uses.map(({ name }) => name)).size,
       isTargeted: matches('', { labels }, { instanceId: instance, labels: row.labels, address: row.address }),

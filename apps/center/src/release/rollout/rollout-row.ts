@@ -52,6 +52,8 @@ export interface RolloutProgress {
   readonly surroundings?: string | undefined;
   /** Set between the end of the bake time and the canaries' signs of life. */
   readonly isConfirming?: true | undefined;
+  /** The apps that apply some of the changes only at a restart. Earlier centers ignore it. */
+  readonly restartApps?: readonly string[] | undefined;
   readonly pause?: RolloutReason | undefined;
   readonly hold?: RolloutHold | undefined;
 }

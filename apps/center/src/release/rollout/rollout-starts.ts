@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { CenterError, type PromoteRollout, type RolloutPlan } from '@conclave/center-api';
+import { CenterError, type Preflight, type PromoteRollout, type RolloutPlan } from '@conclave/center-api';
 import { compare, type Comparison, op } from '@conclave/client';
 import {
   type Actor,
@@ -23,7 +23,7 @@ import { type StoredNamespace } from '../../platform/namespace/stored-namespace.
 import { CenterRandom } from '../../platform/runtime/random.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
-import { additions } from './cohort.js';
+import { additions, withoutRestartOnly } from './cohort.js';
 import { fitsTransaction, rowsOf, transactionBytesMax } from './gray-rows.js';
 import { type Reader, Readers } from './readers.js';
 import { auditOfRollout } from './rollout-audit.js';
@@ -72,21 +72,30 @@ export class RolloutStarts {
    * @returns undefined (resolves) when something has changed in the meantime.
    * @throws CenterError `invalid` (rejects) when a step would not fit into one transaction.
    */
-  async start(request: RolloutRequest, admit: () => Promise<Admission>): Promise<RolloutRow | undefined> {
+  async start(
+    request: RolloutRequest,
+    admit: () => Promise<Admission & { readonly preflight?: Preflight | undefined }>,
+  ): Promise<RolloutRow | undefined> {
     const documents = request.drafts.map(({ document }) => document);
     const heads = await this.headsOf(documents);
     const empty = this.rowOf(request, heads);
     const frozen = frozenRows(empty, request.drafts);
     const readers = new Readers(empty);
     checkSize(empty, heads, frozen, readers.of(await this.instances.readers(request.env, empty.documents)));
-    const { conditions, operations, approval } = await admit();
+    const { conditions, operations, approval, preflight } = await admit();
+    const restartApps = restartAppsOf(preflight);
     // The checks can take seconds, so the cohort comes from later reports.
     const cohort = additions(
       request.plan.steps[0]!,
       [],
-      readers.of(await this.instances.readers(request.env, empty.documents)),
+      withoutRestartOnly(readers.of(await this.instances.readers(request.env, empty.documents)), restartApps),
     );
-    const row = { ...empty, approval, startedAt: this.clock.wall(), progress: { ...empty.progress, cohort } };
+    const row = {
+      ...empty,
+      approval,
+      startedAt: this.clock.wall(),
+      progress: { ...empty.progress, cohort, restartApps },
+    };
     const revision = await this.writer.commit(
       [...conditions, ...documents.flatMap(conditionsOf)],
       [
@@ -129,6 +138,13 @@ export class RolloutStarts {
       progress: { step: 0, cohort: [], bakedMs: 0, replacements: 0 },
     };
   }
+}
+
+function restartAppsOf(preflight: Preflight | undefined): readonly string[] | undefined {
+  const apps = (preflight?.groups ?? []).flatMap(({ app, restartKeys }) =>
+    restartKeys === undefined ? [] : app,
+  );
+  return apps.length === 0 ? undefined : [...new Set(apps)];
 }
 
 function documentOf(

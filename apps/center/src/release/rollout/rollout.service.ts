@@ -131,7 +131,10 @@ export class RolloutService {
         comment: request.comment,
       } as const;
       const row = await this.starts
-        .start(request, () => this.pipeline.admit(proposal))
+        .start(request, async () => ({
+          ...(await this.pipeline.admit(proposal)),
+          preflight: checked.preflight,
+        }))
         .catch(replanOnConflict);
       return row && { ...(await this.views.detail(principal, row)), ...checked };
     });

@@ -158,10 +158,14 @@ export class TrialService {
   }
 }
 
-function stateOf(trial: string, taken: TakenRelease | undefined): Pick<TriedDraft, 'state' | 'error'> {
+function stateOf(
+  trial: string,
+  taken: TakenRelease | undefined,
+): Pick<TriedDraft, 'state' | 'error' | 'awaitsRestart'> {
   // The last report may be from before the trial.
   if (taken?.trial !== trial || taken.state === 'missing') return { state: 'pending' };
-  return { state: taken.state, ...(taken.error === undefined ? {} : { error: taken.error }) };
+  const { state, error, awaitsRestart } = taken;
+  return { state, ...(error === undefined ? {} : { error }), ...(awaitsRestart && { awaitsRestart }) };
 }
 
 function invalid(what: string): CenterError {

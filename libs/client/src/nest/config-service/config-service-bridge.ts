@@ -1,5 +1,6 @@
 import { type ConfigValue, isTree, merge } from '@conclave/config-model';
 import { filter, map, merge as mergeEvents, type Observable } from 'rxjs';
+import { currentPreloaded } from '../../config/preloaded.js';
 import { logger } from '../module/started-client.js';
 import { LiveValues } from './live-values.js';
 import { StartupReads } from './startup-reads.js';
@@ -45,7 +46,8 @@ function extend(service: ConfigServiceLike): ConfigServiceBridge {
   const startupReads = new StartupReads(values, own, (message) => logger.warn(message));
   define(service, 'get', {
     value: (path: unknown, ...rest: unknown[]) => {
-      if (typeof path !== 'string') return own(path, ...rest);
+      // The application has validated and converted a preloaded variable, and the environment may override it.
+      if (typeof path !== 'string' || currentPreloaded()?.permits(path) === true) return own(path, ...rest);
       const stored = values.get(path);
       startupReads.served(path, stored, rest);
       return stored === undefined || isTree(stored) ? merge(own(path, ...rest), stored) : stored;

@@ -26,6 +26,7 @@ export class FollowedNamespaces {
     const named = options.configService?.namespaces ?? [];
     const loaded = values.loadedFor(client);
     if (named.length + loaded.length === 0) return;
+    values.shareLoaded(client);
     for (const namespace of [...named, ...loaded]) values.request(client, namespace);
     await refsOf(client, classes);
     await this.follow([...named, ...this.namespacesOf(classes), ...loaded], classes);

@@ -10,6 +10,8 @@ import {
 import { firstValueFrom, type Observable, Subject, Subscription } from 'rxjs';
 import { type ConclaveClient } from '../../client.js';
 import { type ConfigClassDefinition } from '../../config/config-class.js';
+import { namespaceName } from '../../config/config-options.js';
+import { startupValuesOf } from '../../config/startup-values.js';
 import { type ConclaveModuleOptions } from '../module/options.js';
 import { LiveLayer, readDocuments } from './live-layer.js';
 
@@ -76,6 +78,16 @@ export class LiveValues {
     return this.loaded
       .filter((layer) => layer.matches(client, layer.namespace))
       .map((layer) => layer.namespace);
+  }
+
+  /** Factories may have read the loaded values already, so they are the client's startup values. */
+  shareLoaded(client: ConclaveClient): void {
+    const { identity } = client.config;
+    for (const layer of this.loaded) {
+      const { namespace, view } = layer;
+      if (identity !== undefined && view !== undefined && layer.matches(client, namespace))
+        startupValuesOf(client.config)?.seed(namespaceName(identity, namespace), view);
+    }
   }
 
   /** Starts to read a namespace without showing it. @throws InvalidArgumentError for a malformed name. */

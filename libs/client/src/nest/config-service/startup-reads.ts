@@ -49,7 +49,7 @@ export class StartupReads {
     const read = this.newlyChanged([...this.reads.values()], this.warned.reads);
     if (read !== undefined) {
       this.warn(
-        `the current release changes ${read}, which ConfigService served during startup; code that kept the earlier value uses it until a restart (changed-since-startup)`,
+        `the current release changes ${read}, which ConfigService served during startup; code that kept the earlier value uses it until a restart; if so, list the key in the option restartOnly (changed-since-startup)`,
       );
     }
     const injected = this.newlyChanged(this.injected, this.warned.injected);

@@ -1,6 +1,7 @@
 import { type ValueProvider } from '@nestjs/common';
 import { type DiscoveryService, type ModulesContainer } from '@nestjs/core';
 import { type ConfigClassRef, definitionOf } from '../../config/config-class.js';
+import { registrationToken } from '../../config/registration-token.js';
 import { type ConclaveModuleOptions } from './options.js';
 import { defaultConnection } from './tokens.js';
 
@@ -13,14 +14,12 @@ interface Registration {
   readonly options?: ConclaveModuleOptions | undefined;
 }
 
-const token = Symbol('Conclave registration');
-
 /**
  * A value provider can be read before Nest has created anything. Its value is a function, because Nest 10
  * serializes the description of a module.
  */
 export function registrationProvider(registration: Registration): ValueProvider<() => Registration> {
-  return { provide: token, useValue: () => registration };
+  return { provide: registrationToken, useValue: () => registration };
 }
 
 export function providersOf(modules: ModulesContainer): readonly ProviderWrapper[] {
@@ -46,7 +45,7 @@ export function fixedOptionsOf(
 
 function registrationsOf(modules: ModulesContainer, name: string): readonly Registration[] {
   return providersOf(modules)
-    .filter((wrapper) => wrapper.token === token)
+    .filter((wrapper) => wrapper.token === registrationToken)
     .map(({ instance }) => (instance as () => Registration)())
     .filter((registration) => registration.name === name);
 }

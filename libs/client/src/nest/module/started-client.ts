@@ -73,7 +73,7 @@ export function clientOptionsOf(
     ...rest
   } = withUrlIdentity(options);
   const { app, env, instanceId, labels, address, build, clientFactory: _clientFactory, ...others } = rest;
-  const { appKey, secretKeys, ...unkeyed } = others;
+  const { appKey, secretKeys, restartOnly, restartsApplication, ...unkeyed } = others;
   const { start, cache, overrideFile, moduleValues, environment, report, holdRelease, files, ...client } =
     unkeyed;
   const identity = defined({ env, instanceId, labels, address });
@@ -96,6 +96,8 @@ export function clientOptionsOf(
     build,
     appKey,
     secretKeys,
+    restartOnly,
+    restartsApplication,
   });
   const config: ConfigOptions = { app, ...identity, ...reading };
   return { ...client, config };

@@ -1,0 +1,17 @@
+import { type ReactElement } from 'react';
+import { useTexts } from '../texts/texts.js';
+
+/** Names the changed keys that keep their startup value. */
+export function RestartNote({
+  paths,
+}: {
+  readonly paths: readonly string[] | undefined;
+}): ReactElement | null {
+  const { say } = useTexts();
+  if (paths === undefined) return null;
+  return (
+    <span className="chip warn" style={{ height: 'auto', whiteSpace: 'normal', overflowWrap: 'anywhere' }}>
+      {say('restartFor', { paths: paths.join(say('listSeparator')) })}
+    </span>
+  );
+}

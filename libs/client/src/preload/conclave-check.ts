@@ -1,0 +1,51 @@
+#!/usr/bin/env node
+import { parseArgs } from 'node:util';
+import { checkBuild } from './deploy-check.js';
+
+const help = `Usage: conclave-check [--schema FILE] [MODULE...]
+
+Validates this build against the current releases of the environment in CONCLAVE_URL.
+It starts no providers and reports no instance.
+
+  MODULE         a compiled file that exports a Nest module or config classes,
+                 such as dist/app.module.js; not the file that starts the application
+  --schema FILE  a module that exports a Joi or Zod schema, or a validate function
+                 (default: CONCLAVE_SCHEMA)
+
+Exit codes: 0 valid, 1 violations, 2 the check could not be completed
+`;
+
+let hasViolations = false;
+
+async function main(): Promise<number> {
+  const options = { schema: { type: 'string' }, help: { type: 'boolean', short: 'h' } } as const;
+  const { values, positionals } = parseArgs({ options, allowPositionals: true });
+  if (values.help === true) {
+    process.stdout.write(help);
+    return 0;
+  }
+  const schema = (values.schema ?? process.env['CONCLAVE_SCHEMA']) || undefined;
+  for await (const { subject, violations } of checkBuild(positionals, schema)) {
+    hasViolations ||= violations.length > 0;
+    const lines = [
+      `${violations.length === 0 ? 'valid  ' : 'invalid'}  ${subject}`,
+      ...violations.map((text) => `  ${text}`),
+    ];
+    process.stdout.write(`${lines.join('\n')}\n`);
+  }
+  return hasViolations ? 1 : 0;
+}
+
+function failed(error: unknown): number {
+  process.stderr.write(`conclave-check: ${error instanceof Error ? error.message : String(error)}\n`);
+  return hasViolations ? 1 : 2;
+}
+
+/** The application's modules may have opened connections or timers while they loaded. */
+function exit(code: number): void {
+  process.stdout.write('', () => process.stderr.write('', () => process.exit(code)));
+}
+
+// ConfigModule.forRoot rejects while its module loads, before anything can await it.
+process.on('unhandledRejection', (error) => exit(failed(error)));
+exit(await main().catch(failed));

@@ -1,0 +1,120 @@
+import { type ConnectionUrl } from '@conclave/config-model';
+import { resolve } from 'node:path';
+import { ConfigInvalidError, InvalidArgumentError } from '../base/errors.js';
+import { type ConclaveClient, createClient } from '../client.js';
+import { type ConfigClassRef } from '../config/config-class.js';
+import { internal, type InternalConfigOptions } from '../config/config-options.js';
+import { KnownSecrets } from '../config/known-secrets.js';
+import { redactMessages } from '../config/redaction.js';
+import { connectionUrlOf } from '../url-options.js';
+import { filesIn, firstDocuments, processVariables, startTimeout, warn } from './application.js';
+import { type ConnectionOptions, declaredClasses, defaultConnection } from './declared-classes.js';
+import { hasVariables } from './preload-plan.js';
+import { importExports } from './schema.js';
+import { type Documents } from './variables.js';
+
+export interface CheckResult {
+  readonly subject: string;
+  readonly violations: readonly string[];
+}
+
+/**
+ * Validates a build against the current releases. It writes nothing, neither to the store nor to the cache.
+ *
+ * @throws ConclaveError (rejects) when something cannot be checked, and the errors of the modules.
+ */
+export async function* checkBuild(
+  modules: readonly string[],
+  schema: string | undefined,
+): AsyncGenerator<CheckResult> {
+  const url = connectionUrlOf({});
+  if (schema === undefined && modules.length === 0)
+    throw new InvalidArgumentError(
+      'nothing to check; name a compiled module such as dist/app.module.js, or pass --schema',
+    );
+  if (schema !== undefined && url === undefined)
+    throw new InvalidArgumentError('CONCLAVE_URL is not set; set it to the URL of the environment to check');
+  if (url !== undefined && (schema !== undefined || hasVariables(url, filesIn('.'))))
+    yield* checkVariables(url, schema);
+  const exported: unknown[] = [];
+  for (const path of modules) exported.push(...Object.values(await importExports(resolve(path))));
+  const connections = [...(await declaredClasses(exported))].filter(([, { classes }]) => classes.size > 0);
+  if (connections.length === 0 && schema === undefined)
+    throw new InvalidArgumentError(
+      `nothing to check: ${modules.join(', ')} has no config class; name the root module, or pass --schema`,
+    );
+  for (const [name, { classes, options }] of connections) {
+    if (options === undefined && name !== defaultConnection)
+      throw new InvalidArgumentError(
+        `the options of the connection '${name}' come from a factory; check its classes from a module that only exports them, with its CONCLAVE_URL`,
+      );
+    yield* checkClasses(options ?? {}, [...classes]);
+  }
+}
+
+/** It also sets the variables, because modules read them while they load. */
+async function* checkVariables(url: ConnectionUrl, schema: string | undefined): AsyncGenerator<CheckResult> {
+  const variables = processVariables(url, process.cwd(), schema);
+  const { app, env, namespaces } = variables.plan;
+  const client = readingClient({ app, env });
+  const subject = `${schema ?? 'variables'} (${namespaces.join(', ')} in '${env}')`;
+  try {
+    for (const name of namespaces) client.config.document$(name).subscribe();
+    const documents = await firstDocuments(client, variables.plan);
+    const violations = await variables.validate(documents);
+    await variables.apply(documents);
+    yield { subject, violations: redacted(violations, documents) };
+  } finally {
+    await client.close({ drain: 0 });
+  }
+}
+
+async function* checkClasses(
+  options: ConnectionOptions,
+  classes: readonly ConfigClassRef<object>[],
+): AsyncGenerator<CheckResult> {
+  const client = readingClient(options);
+  const env = client.config.identity?.env;
+  try {
+    for (const configClass of classes) {
+      const subject = env === undefined ? configClass.name : `${configClass.name} (in '${env}')`;
+      yield { subject, violations: await client.config.ref(configClass).then(() => [], violationsIn) };
+    }
+  } finally {
+    await client.close({ drain: 0 });
+  }
+}
+
+function violationsIn(error: unknown): readonly string[] {
+  if (error instanceof ConfigInvalidError) return error.violations;
+  throw error;
+}
+
+/** The output goes to the log of a pipeline. */
+function redacted(violations: readonly string[], documents: Documents): readonly string[] {
+  const secrets = new KnownSecrets();
+  secrets.remember(documents.values(), 'candidate');
+  return redactMessages(violations, secrets.all);
+}
+
+function readingClient(options: ConnectionOptions): ConclaveClient {
+  const config: Partial<InternalConfigOptions> = {
+    ...picked(options, ['app', 'env', 'appKey', 'secretKeys', 'overrideFile', 'environment', 'moduleValues']),
+    report: false,
+    cache: false,
+    start: { mode: 'require-live', timeout: startTimeout() },
+    [internal]: { ignoresGray: true },
+  };
+  const hasApp = (options.app ?? connectionUrlOf(options)?.app) !== undefined;
+  return createClient({
+    ...picked(options, ['endpoints', 'auth', 'tls', 'keyPrefix']),
+    ...(hasApp && { config }),
+    onWarning: ({ code, message }) => void (code === 'release-rejected' || warn(message)),
+  });
+}
+
+function picked<T extends object, K extends keyof T>(source: T, names: readonly K[]): Pick<T, K> {
+  return Object.fromEntries(
+    names.flatMap((name) => (source[name] === undefined ? [] : [[name, source[name]]])),
+  ) as Pick<T, K>;
+}

@@ -1,0 +1,68 @@
+import { type DocumentView } from '../config/document-view.js';
+import { type Predecessor, type Preloaded, type Reporter } from '../config/preloaded.js';
+import { type Documents, type Variables } from './variables.js';
+
+export interface InstanceContext {
+  /** The value of CONCLAVE_SCHEMA. */
+  readonly schema: string | undefined;
+  /** Called when a client of the application takes over the report. */
+  readonly replaced: () => void;
+  /** Closes the preload's own client. */
+  readonly close: () => void;
+}
+
+/** Connects the variables to the clients of this process. */
+export class PreloadedInstance implements Preloaded {
+  readonly app: string;
+  readonly env: string;
+  readonly endpoints: readonly string[];
+  readonly namespaces: readonly string[];
+  readonly signature: string;
+  readonly hasSchema: boolean;
+  private own: Reporter | undefined;
+  private isReplaced = false;
+
+  constructor(
+    private readonly variables: Variables,
+    private readonly context: InstanceContext,
+  ) {
+    const { plan } = variables;
+    ({ app: this.app, env: this.env, endpoints: this.endpoints, namespaces: this.namespaces } = plan);
+    this.signature = JSON.stringify([plan.variables, plan.required, context.schema]);
+    this.hasSchema = context.schema !== undefined;
+  }
+
+  readonly validate = (documents: Documents): Promise<readonly string[]> =>
+    this.variables.validate(documents);
+
+  startupView(name: string): DocumentView | undefined {
+    return this.variables.startupView(name);
+  }
+
+  covers(name: string, path: string): boolean {
+    return this.variables.covers(name, path);
+  }
+
+  permits(variable: string): boolean {
+    return this.variables.naming.permits(variable);
+  }
+
+  overriddenPaths(name: string, view: DocumentView): readonly string[] {
+    return this.variables.overriddenPaths(name, view);
+  }
+
+  attach(reporter: Reporter): Predecessor | undefined {
+    const { own, context } = this;
+    this.own ??= reporter;
+    if (own === undefined || this.isReplaced) return undefined;
+    this.isReplaced = true;
+    own.pause();
+    context.replaced();
+    return { startedAt: own.startedAt, close: context.close };
+  }
+
+  /** The application may exit at once, as a migration does, and the next start may meet an outage. */
+  async saveCache(): Promise<void> {
+    await this.own?.saveCache();
+  }
+}

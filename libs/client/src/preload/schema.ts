@@ -1,0 +1,128 @@
+import { existsSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { InvalidArgumentError } from '../base/errors.js';
+import { type Environment } from './marks.js';
+
+/** Returns the violations. */
+export type SchemaCheck = (variables: Environment) => Promise<readonly string[]>;
+
+export type Exports = Readonly<Record<string, unknown>>;
+
+interface Issue {
+  readonly message: string;
+  readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[];
+}
+
+/** The members by which the supported kinds of schema are recognized and called. */
+interface Schema {
+  readonly $_root?: unknown;
+  validate(
+    value: unknown,
+    options: object,
+  ): { readonly error?: Error & { readonly details?: readonly Issue[] } };
+  readonly '~standard'?: {
+    validate(value: unknown, options: unknown): Promise<{ readonly issues?: readonly Issue[] }>;
+  };
+  safeParse?(value: unknown): { readonly error?: { readonly issues: readonly Issue[] } };
+}
+
+const usualNames = ['validate', 'validationSchema', 'schema', 'default'];
+
+/** Imports a module of the application, whether it is CommonJS or an ES module. @throws InvalidArgumentError (rejects). */
+export async function importExports(path: string): Promise<Exports> {
+  if (!existsSync(path))
+    throw new InvalidArgumentError(
+      `${path} does not exist; build the application, and name the compiled .js file`,
+    );
+  loadReflectMetadata(path);
+  const { default: main, ...named } = (await import(pathToFileURL(path).href)) as Exports;
+  const isCommonJs = typeof main === 'object' && main !== null && !isSchema(main);
+  return isCommonJs ? { ...named, ...main } : { ...named, ...(main === undefined ? {} : { default: main }) };
+}
+
+/** Nest loads it before any module. Without it, decorators record no types, and the module stays cached that way. */
+function loadReflectMetadata(path: string): void {
+  try {
+    createRequire(path)('reflect-metadata');
+  } catch (error) {
+    if ((error as { code?: string }).code !== 'MODULE_NOT_FOUND') throw error;
+  }
+}
+
+/** @param name the value of CONCLAVE_SCHEMA: `FILE` or `FILE#EXPORT`. @throws InvalidArgumentError (rejects). */
+export async function loadSchema(name: string, root: string): Promise<SchemaCheck> {
+  const [, file = name, exported] = /^(.*)#([\w$]+)$/.exec(name) ?? [];
+  try {
+    return schemaIn(await importExports(resolve(root, file)), exported);
+  } catch (error) {
+    throw new InvalidArgumentError(`cannot use CONCLAVE_SCHEMA: ${(error as Error).message}`, {
+      cause: error,
+    });
+  }
+}
+
+/** @throws InvalidArgumentError */
+export function schemaIn(exports: Exports, chosen?: string): SchemaCheck {
+  const names = Object.keys(exports).filter((name) => name !== 'module.exports');
+  const schemas = names.filter((name) => isSchema(exports[name]));
+  const usable = [...schemas, ...names.filter((name) => typeof exports[name] === 'function')];
+  const [only] = [schemas, usable].find(({ length }) => length === 1) ?? [];
+  const name = chosen ?? usualNames.find((usual) => usable.includes(usual)) ?? only;
+  if (name === undefined || !usable.includes(name)) {
+    throw new InvalidArgumentError(
+      usable.length === 0
+        ? 'the module exports no Joi or Zod schema and no validate function'
+        : `choose the export with FILE#NAME, from ${[...new Set(usable)].join(', ')}`,
+    );
+  }
+  const options = exports['validationOptions'] as { readonly libraryOptions?: object } | undefined;
+  return (variables) => violationsOf(exports[name], { ...variables }, options).catch(messagesOf);
+}
+
+function isSchema(value: unknown): value is Schema {
+  const {
+    $_root: joi,
+    '~standard': standard,
+    safeParse,
+  } = (value ?? {}) as Partial<Record<keyof Schema, unknown>>;
+  return (joi ?? standard ?? safeParse) !== undefined;
+}
+
+/** Calls it as ConfigModule does: with all variables, and Joi with unknown names allowed and every violation. */
+async function violationsOf(
+  schema: unknown,
+  variables: Environment,
+  options: { readonly libraryOptions?: object } | undefined,
+): Promise<readonly string[]> {
+  if (!isSchema(schema)) {
+    await (schema as (all: Environment) => unknown)(variables);
+    return [];
+  }
+  if (schema.$_root !== undefined) {
+    const { error } = schema.validate(variables, {
+      abortEarly: false,
+      allowUnknown: true,
+      ...(options?.libraryOptions ?? options),
+    });
+    return error === undefined ? [] : (error.details ?? [error]).map(({ message }) => message);
+  }
+  const result =
+    (await schema['~standard']?.validate(variables, options)) ?? schema.safeParse?.(variables).error;
+  return (result?.issues ?? []).map(sentence);
+}
+
+function messagesOf(error: unknown): readonly string[] {
+  const { issues } = (error ?? {}) as { readonly issues?: unknown };
+  if (Array.isArray(issues) && issues.length > 0) return (issues as Issue[]).map(sentence);
+  return [
+    (error instanceof Error ? error.message : String(error)).replace(/\s+/g, ' ').trim() ||
+      'the validate function failed',
+  ];
+}
+
+function sentence({ message, path = [] }: Issue): string {
+  const where = path.map((step) => String(typeof step === 'object' ? step.key : step)).join('.');
+  return where === '' ? message : `${where}: ${message}`;
+}

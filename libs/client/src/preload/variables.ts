@@ -1,0 +1,149 @@
+import { mergeNamespaces, plainPath, renderVariables, variableNaming } from '@conclave/config-model';
+import { InvalidArgumentError } from '../base/errors.js';
+import { shownName } from '../config/config-options.js';
+import { type DocumentView } from '../config/document-view.js';
+import { type Environment, setMarked } from './marks.js';
+import { type PreloadPlan } from './preload-plan.js';
+import { type SchemaCheck } from './schema.js';
+
+/** By the names that the SDK shows, which omit the own app. */
+export type Documents = ReadonlyMap<string, DocumentView>;
+
+export interface VariablesContext {
+  readonly environment: Environment;
+  readonly root: string;
+  /** Undefined without a schema. */
+  readonly loadSchema: (() => Promise<SchemaCheck>) | undefined;
+  readonly warn: (message: string) => void;
+}
+
+/**
+ * Turns releases into variables of this process, once, and validates later releases for its next start.
+ *
+ * Invariant: a variable that was set before the preload is never changed.
+ */
+export class Variables {
+  readonly naming: ReturnType<typeof variableNaming>;
+  private readonly preset: ReadonlySet<string>;
+  private applied: ReadonlyMap<string, string> = new Map();
+  private views: ReadonlyMap<string, DocumentView> = new Map();
+  private schema: Promise<SchemaCheck> | undefined;
+  private readonly warned = new Set<string>();
+
+  constructor(
+    readonly plan: PreloadPlan,
+    private readonly context: VariablesContext,
+  ) {
+    this.naming = variableNaming(plan.variables);
+    this.preset = new Set(Object.keys(context.environment));
+  }
+
+  /** The document that the variables came from. @param name `app/namespace`. */
+  startupView(name: string): DocumentView | undefined {
+    return this.views.get(name);
+  }
+
+  /** Returns the violations. @throws for a release that gives no variables, or an unusable schema (rejects). */
+  async validate(documents: Documents): Promise<readonly string[]> {
+    const variables = this.render(documents);
+    const check = await this.schemaWith(variables);
+    const others = Object.entries(this.context.environment).filter(([name]) => !this.applied.has(name));
+    return (
+      (await check?.({ ...this.plan.fileValues, ...Object.fromEntries([...others, ...variables]) })) ?? []
+    );
+  }
+
+  /** Sets the variables. @throws as {@link validate} does (rejects). */
+  async apply(documents: Documents): Promise<void> {
+    const variables = this.render(documents);
+    await this.schemaWith(variables);
+    setMarked(this.context.environment, variables, this.context.root);
+    this.applied = variables;
+    this.views = this.viewsOf(documents);
+    for (const [name, view] of this.views) this.overriddenPaths(name, view);
+  }
+
+  /** True when a change of the path would change a variable. */
+  covers(name: string, path: string): boolean {
+    const { namespaces } = this.plan;
+    const earlier = namespaces.slice(0, namespaces.indexOf(name));
+    return (
+      this.naming.permits(this.naming.nameOf(path)) &&
+      !earlier.some((other) => this.views.get(other)?.values.has(path))
+    );
+  }
+
+  /** The paths whose variables were set before the preload, or have been replaced since. It warns of each once. */
+  overriddenPaths(name: string, view: DocumentView): readonly string[] {
+    if (!this.plan.namespaces.includes(name)) return [];
+    const paths = [...view.values.keys()].filter(
+      (path) => this.covers(name, path) && this.isOverridden(this.naming.nameOf(path)),
+    );
+    for (const path of paths) this.warnOf(this.naming.nameOf(path));
+    return paths.map(plainPath);
+  }
+
+  private isOverridden(variable: string): boolean {
+    const applied = this.applied.get(variable);
+    return applied === undefined ? this.preset.has(variable) : this.context.environment[variable] !== applied;
+  }
+
+  private warnOf(variable: string): void {
+    if (this.warned.has(variable)) return;
+    this.warned.add(variable);
+    this.context.warn(
+      this.preset.has(variable)
+        ? `${variable} is already set, so its released value is ignored; unset it to use the release`
+        : `the application has replaced the released value of ${variable}; check for a .env file that is loaded with override`,
+    );
+  }
+
+  /** The variables that the next start would set. */
+  private render(documents: Documents): ReadonlyMap<string, string> {
+    const { variables: options, required } = this.plan;
+    const tree = mergeNamespaces([...this.viewsOf(documents).values()].map((view) => view.tree));
+    const variables = renderVariables(tree, options);
+    const unset = required.filter((name) => !variables.has(name) && !this.preset.has(name));
+    if (unset.length > 0)
+      throw new InvalidArgumentError(
+        `no value for ${unset.join(', ')}; add the key, or set a default in the environment`,
+      );
+    return new Map([...variables].filter(([name]) => !this.preset.has(name)));
+  }
+
+  private viewsOf(documents: Documents): ReadonlyMap<string, DocumentView> {
+    const { plan } = this;
+    return new Map(
+      plan.namespaces.map((name) => {
+        const view = documents.get(shownName(plan, name));
+        if (view === undefined)
+          throw new InvalidArgumentError(`the variables also need ${name}, which is unavailable`);
+        if (!view.exists)
+          throw new InvalidArgumentError(
+            `nothing is released for ${name} in '${plan.env}'; release it, or correct CONCLAVE_URL`,
+          );
+        if (view.format === 'text')
+          throw new InvalidArgumentError(
+            `${name} is plain text, which has no variables; remove it from CONCLAVE_URL`,
+          );
+        return [name, view];
+      }),
+    );
+  }
+
+  /** The schema's module may read variables while it loads, so it loads with the first release in place. */
+  private async schemaWith(variables: ReadonlyMap<string, string>): Promise<SchemaCheck | undefined> {
+    const { environment, loadSchema } = this.context;
+    if (loadSchema === undefined || this.schema !== undefined) return this.schema;
+    Object.assign(environment, Object.fromEntries(variables));
+    this.schema = loadSchema().finally(() => {
+      for (const name of variables.keys()) Reflect.deleteProperty(environment, name);
+    });
+    return this.schema;
+  }
+
+  /** Rejects when the schema cannot be used, which no release could correct. */
+  async checkSchema(): Promise<void> {
+    await this.schema;
+  }
+}
