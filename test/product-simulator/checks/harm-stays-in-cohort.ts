@@ -2,7 +2,7 @@ import { type AuditEntry, type Commit, entryOf } from '../model/model.js';
 import { areSame, decrypted, leavesOf, type Values } from '../model/values.js';
 import { type Request } from '../world/api.js';
 import { brokenRules } from '../world/builds.js';
-import { ownNamespaces } from '../world/cast.js';
+import { ownNamespaces, restartOnlyPath } from '../world/cast.js';
 import { type Instance, type InstanceEvent } from '../world/instance.js';
 import { Checker, settleMs } from './checker.js';
 import { editOf } from './edits.js';
@@ -130,6 +130,16 @@ export class HarmStaysInCohort extends Checker {
         this.report(
           'bake-not-restarted',
           `a rollout was promoted ${Math.min(...ages)} ms after the values of ${id} changed`,
+        );
+      const valueFor = (name: string, reader: string): unknown =>
+        before.effective(row.env, name, reader).get(restartOnlyPath);
+      const isUntested = (name: string): boolean =>
+        instance.startup.has(name) &&
+        ![instance.startup.get(name), valueFor(name, 'outsider')].includes(valueFor(name, id));
+      if (instance.isResponsive && affected.some(isUntested))
+        this.report(
+          'advanced-without-restart',
+          `a rollout was promoted although ${id} kept its startup value`,
         );
       const broken = brokenRules(
         build,

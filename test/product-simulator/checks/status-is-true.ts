@@ -1,5 +1,5 @@
 import { type Instance as Listed } from '@conclave/center-api';
-import { envs, nameOf, userOf, apps } from '../world/cast.js';
+import { envs, nameOf, restartOnlyPath, userOf, apps } from '../world/cast.js';
 import { type Instance, unknownRelease } from '../world/instance.js';
 import { Checker } from './checker.js';
 
@@ -40,10 +40,21 @@ export class StatusIsTrue extends Checker {
     }
   }
 
-  private compareNamespaces({ options: { id }, running, status }: Instance, { namespaces }: Listed): void {
-    for (const [name, { release }] of running) {
+  private compareNamespaces(
+    { options: { id }, running, status, startup }: Instance,
+    { namespaces }: Listed,
+  ): void {
+    for (const [name, { release, values, used }] of running) {
       const shown = namespaces.find((each) => nameOf(each) === name);
       const state = status.get(name)?.state;
+      const awaitsRestart = used !== values.get(restartOnlyPath);
+      if (startup.has(name) && used !== startup.get(name))
+        this.report('startup-value-changed', `${id} has applied a restart-only key of ${name}`);
+      else if (state === 'applied' && awaitsRestart !== (shown?.awaitsRestart !== undefined))
+        this.report(
+          'wrong-restart-state',
+          `${id} ${awaitsRestart ? 'needs a' : 'needs no'} restart for ${name}`,
+        );
       const shownRelease = state === 'rejected' ? shown?.keptRelease : shown?.release;
       if (shown?.state !== state)
         this.report(

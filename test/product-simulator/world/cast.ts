@@ -10,6 +10,8 @@ export const namespaces: readonly string[] = ['shop/main', 'shop/db', common, 'b
 export const roles = ['viewer', 'editor', 'releaser', 'approver', 'admin'] as const;
 export type Role = (typeof roles)[number];
 
+export const restartOnlyPath = 'region';
+
 export const password = 'correct horse battery';
 export const masterKeys = [1, 2].map((fill) => ({ id: `mk-${fill}`, bytes: Buffer.alloc(32, fill) }));
 

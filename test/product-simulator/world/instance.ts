@@ -7,7 +7,7 @@ import {
 } from '@conclave/client';
 import { areSame, flatten, type Values } from '../model/values.js';
 import { type Build, type Harm, harmsOf, sizeViolations, totalViolations } from './builds.js';
-import { ownNamespaces } from './cast.js';
+import { ownNamespaces, restartOnlyPath } from './cast.js';
 import { Connection } from './connection.js';
 import { Process } from './time.js';
 import { type World } from './world.js';
@@ -30,7 +30,10 @@ export interface InstanceOptions {
 /** What an instance runs of one namespace. */
 export interface Running {
   readonly release: string;
+  /** A restart-only path has its released value here. */
   readonly values: Values;
+  /** The value that the instance has in use at {@link restartOnlyPath}. */
+  readonly used: unknown;
 }
 
 export type InstanceEvent =
@@ -57,6 +60,10 @@ export class Instance {
   isCutOff = false;
   running: ReadonlyMap<string, Running> = new Map();
   status: ReadonlyMap<string, NamespaceStatus> = new Map();
+  /** The first value of {@link restartOnlyPath}, by namespace. Empty if the path is live. */
+  readonly startup = new Map<string, unknown>();
+  /** Validators see its released value. Keyed by namespace and revision. */
+  private readonly released = new Map<string, unknown>();
   private readonly connection: Connection;
   private refs: readonly ConfigRef<object>[] = [];
   /** The harmful values that it runs, and whether they have taken effect. */
@@ -76,6 +83,7 @@ export class Instance {
       config: {
         ...{ env, app, build, instanceId: id, address: '127.0.0.1', cache: false, report: !isProbe },
         environment: { CONCLAVE_SECRET_KEY: appKey },
+        restartOnly: world.hasRestartOnlyKey(app) ? [restartOnlyPath] : [],
         // A denied reader keeps running, and reports the namespace that it cannot read.
         start: { mode: options.foreign === undefined ? 'allow-cached' : 'defaults' },
       },
@@ -123,7 +131,9 @@ export class Instance {
     const { app, build, foreign } = this.options;
     const names = ownNamespaces(app);
     config.addHealthCheck(() => this.isHealthy);
-    config.addValidator((views) => {
+    config.addValidator((views, { purpose }) => {
+      for (const [name, { revision, values }] of purpose === 'release' ? this.byFullName(views) : [])
+        this.released.set(`${name} ${revision}`, values.get(restartOnlyPath));
       const sizes = names.map((name) => this.byFullName(views).get(name)?.values.get('size'));
       return totalViolations(build, sizes);
     });
@@ -135,6 +145,8 @@ export class Instance {
     }
     if (this.state === 'ended') return;
     this.state = 'running';
+    if (this.world.hasRestartOnlyKey(app))
+      names.forEach((name, at) => this.startup.set(name, flatten(this.refs[at].value).get(restartOnlyPath)));
     // After a rejection, the SDK can emit the views before the config classes have their values.
     config.snapshot$().subscribe((views) => queueMicrotask(() => this.onViews(this.byFullName(views))));
     config.status$.subscribe((status) => this.onStatus(this.byFullName(status)));
@@ -158,16 +170,18 @@ export class Instance {
     if (this.state === 'ended') return;
     this.running = new Map(
       ownNamespaces(this.options.app).map((name, at) => {
-        const { release = '', tree = {} } = views.get(name) ?? {};
-        const values = flatten(this.refs[at].value);
-        if (areSame(values, flatten(tree))) return [name, { release, values }];
+        const { release = '', tree = {}, revision } = views.get(name) ?? {};
+        const ref = this.refs[at];
+        const values = this.asReleased(name, ref.value, ref.revision);
+        const used = flatten(ref.value).get(restartOnlyPath);
+        if (areSame(values, this.asReleased(name, tree, revision))) return [name, { release, values, used }];
         // A document's view also shows a release that its config class has rejected.
         this.emit({ kind: 'rejected' });
         const mayHaveSkipped = this.world.time.now <= this.readyAt + 100;
         const last = mayHaveSkipped ? undefined : this.running.get(name);
         return [
           name,
-          { release: last && areSame(last.values, values) ? last.release : unknownRelease, values },
+          { release: last && areSame(last.values, values) ? last.release : unknownRelease, values, used },
         ];
       }),
     );
@@ -177,6 +191,15 @@ export class Instance {
       harms.map((harm) => [harm.value, this.harms.get(harm.value) ?? this.incubate(harm)]),
     );
     this.emit({ kind: 'values' });
+  }
+
+  private asReleased(name: string, tree: object, revision: bigint | undefined): Values {
+    const values = new Map(flatten(tree));
+    if (!this.startup.has(name)) return values;
+    const released = this.released.get(`${name} ${revision}`);
+    if (released === undefined) values.delete(restartOnlyPath);
+    else values.set(restartOnlyPath, released);
+    return values;
   }
 
   private incubate(harm: Harm): { isActive: boolean } {

@@ -75,6 +75,11 @@ export class World {
     return this.fate.draw(name, this.draws.get(name));
   }
 
+  /** True when the instances of an app declare one path as restart-only. None restarts by itself. */
+  hasRestartOnlyKey(app: string): boolean {
+    return this.fate.below(3, `restart-only ${app}`, 0, 0) === 0;
+  }
+
   /** Replaces killed centers. */
   async startCenters(): Promise<void> {
     this.centers = this.centers.filter(({ process }) => !process.isKilled);

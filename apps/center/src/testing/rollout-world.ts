@@ -1,5 +1,5 @@
 import { type NamespaceName, type Rollout, type RolloutPlan } from '@conclave/center-api';
-import { type Clock, configClass, type ConclaveClient } from '@conclave/client';
+import { type Clock, configClass, type ConclaveClient, type ConfigOptions } from '@conclave/client';
 import { fakeConclave } from '@conclave/client/testing';
 import { RolloutService } from '../release/rollout/rollout.service.js';
 import { openTestCenter, person, type TestCenter } from './test-center.js';
@@ -110,10 +110,7 @@ export class RolloutWorld {
     this.centers.push({ center, rollouts: center.app.get(RolloutService), clock });
   }
 
-  async startInstance(
-    name: string,
-    options: { app?: string; labels?: Record<string, string> } = {},
-  ): Promise<void> {
+  async startInstance(name: string, options: Partial<ConfigOptions> = {}): Promise<void> {
     const clock = new ProcessClock(this.conclave.clock);
     const config = {
       app: 'shop',

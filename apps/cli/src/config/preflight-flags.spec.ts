@@ -14,3 +14,12 @@ it.each<[Pick<Preflight, 'state' | 'isEnforced'>, readonly string[]]>([
   reportPreflight({ tell: (line) => void lines.push(line) }, { preflight }, undefined);
   expect(lines).toEqual(expected);
 });
+
+it('names the keys that need a restart, also without flags', () => {
+  const lines: string[] = [];
+  const restartKeys = [{ namespace: 'shop/env', path: 'PORT' }];
+  const group = { app: 'shop', isOtherApp: false, instances: 1, checkedBy: [], violations: [], restartKeys };
+  const preflight: Preflight = { state: 'passed', isBlocked: false, groups: [{ ...group, state: 'passed' }] };
+  reportPreflight({ tell: (line) => void lines.push(line) }, { preflight }, undefined);
+  expect(lines).toContain('    restart needed for PORT');
+});

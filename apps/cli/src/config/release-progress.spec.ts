@@ -1,6 +1,6 @@
 import { CenterError, type Progress } from '@conclave/center-api';
 import { expect, it } from 'vitest';
-import { waitForInstances } from './release-progress.js';
+import { progressLines, waitForInstances } from './release-progress.js';
 
 const name = { app: 'shop', namespace: 'billing' };
 const outcome = {
@@ -37,4 +37,12 @@ it('returns the pending instances at the timeout', async () => {
 
 it('reports that the release was published when the center stays unreachable', async () => {
   await expect(wait(unavailable)).rejects.toThrow('the release was published');
+});
+
+it('does not wait for a restart, but names its keys', async () => {
+  const [progress] = await wait({ ...none, applied: 2, restartNeeded: { instances: 1, paths: ['PORT'] } });
+  expect(progressLines(progress)).toEqual([
+    'shop/billing: applied 2 of 2, restart needed on 1',
+    expect.stringContaining('restart needed for PORT'),
+  ]);
 });

@@ -32,7 +32,8 @@ describe('the command line of conclave run', () => {
   ])('accepts %j', (flags) => expect(plan(flags).variables).toBeDefined());
 
   it.for<[RunFlags, string]>([
-    [{}, '--prefix, --vars or --file'],
+    [{}, '--prefix, --vars, --vars-file or --file'],
+    [{ varsFile: '/nowhere/.env.example' }, 'cannot use the names in /nowhere/.env.example'],
     [{ vars: ['A', 'PATH'] }, 'must not set PATH'],
     [{ prefix: 'LD', vars: ['LD_PRELOAD'] }, 'must not set LD_PRELOAD'],
     [{ vars: ['NODE_OPTIONS'] }, 'must not set NODE_OPTIONS'],

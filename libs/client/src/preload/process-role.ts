@@ -24,9 +24,9 @@ export function roleOf({ environment, script, isMainThread: isMain }: ProcessFac
   const { CONCLAVE_PRELOAD: mode, NODE_ENV, JEST_WORKER_ID } = environment;
   const path = script.replaceAll('\\', '/');
   if (!isMain || mode === 'off' || launchers.test(path)) return 'none';
-  if (NODE_ENV === 'test' || JEST_WORKER_ID !== undefined || testRunners.test(path))
-    return mode === 'on' ? 'job' : 'test';
-  return jobs.test(path) ? 'job' : 'instance';
+  const isRunner = JEST_WORKER_ID !== undefined || testRunners.test(path);
+  if ((NODE_ENV === 'test' || isRunner) && mode !== 'on') return 'test';
+  return isRunner || jobs.test(path) ? 'job' : 'instance';
 }
 
 /** The role of this process. A test loses the variables that it has inherited from a preload. */

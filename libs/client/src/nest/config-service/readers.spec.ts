@@ -77,6 +77,22 @@ function early(path: string, inject: symbol[] = []) {
 }
 
 describe('readers of one release', () => {
+  it('a restart-only key keeps the value that the loader gave to a factory', async () => {
+    const options = connectedTo(center, { onWarning() {}, restartOnly: ['pool.size'] });
+    const useFactory = async (config: ConfigService) => {
+      served.push(config.get('pool.size'));
+      await publish('pool: { size: 7, idle: 1 }');
+      return options;
+    };
+    const config = await start(
+      theirs(loader(), pool),
+      ConclaveModule.forRootAsync({ inject: [ConfigService], useFactory }),
+      ConclaveModule.forFeature([Pool]),
+    );
+    expect([...served, config.get('pool.size'), classValue().value.size]).toEqual([5, 5, 5]);
+    expect(config.get('pool.idle')).toBe(1);
+  });
+
   it.each([
     ['before', () => [loader(), pool]],
     ['after', () => [pool, loader()]],

@@ -1,0 +1,99 @@
+import { type Rollout } from '@conclave/center-api';
+import { type ConfigOptions } from '@conclave/client';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { Instances } from '../../fleet/instance/instances.js';
+import { ann, billing, RolloutWorld } from '../../testing/rollout-world.js';
+
+const env = 'prod';
+const plan = { steps: ['1', '100%'], bakeMs: 30_000 };
+const keeping = { restartOnly: ['version'] };
+
+let world: RolloutWorld;
+beforeEach(async () => void (world = await RolloutWorld.open(0)));
+afterEach(async () => {
+  await world.close();
+  expect(world.defects).toEqual([]);
+});
+
+async function startInstance(name: string, options: Partial<ConfigOptions>): Promise<void> {
+  await world.startInstance(name, options);
+  await world.conclave.advance('2s');
+}
+
+async function start(set: Record<string, number> = { version: 2 }): Promise<Rollout> {
+  await world.edit(set, [billing]);
+  return world.whileTimePasses(world.any.rollouts.start(ann, { env, documents: [billing], plan }));
+}
+
+async function after(time: `${number}s`, rollout: Rollout): Promise<Rollout> {
+  await world.conclave.advance(time);
+  return world.any.rollouts.get(ann, rollout);
+}
+
+const fleet = (): Instances => world.any.center.app.get(Instances);
+const states = async () =>
+  (await fleet().list(env, () => true)).map(({ instance, state }) => `${instance} ${state}`);
+
+describe('a release of a restart-only key', () => {
+  it('is named by preflight, counts as applied, and shows who needs a restart', async () => {
+    await startInstance('kept', { ...keeping, build: '2' });
+    await startInstance('live', {});
+    await world.edit({ version: 2 }, [billing]);
+    const request = { env, documents: [billing], preflight: { block: true } };
+    const { preflight } = await world.whileTimePasses(world.any.center.releases.release(ann, request));
+    expect(preflight?.groups.map(({ state, restartKeys }) => [state, restartKeys])).toEqual([
+      ['passed', [{ namespace: 'shop/billing', path: 'version' }]],
+      ['passed', undefined],
+    ]);
+    await world.conclave.advance('2s');
+    expect(await states()).toEqual(['kept restart-needed', 'live up-to-date']);
+    expect(await fleet().progress(billing, { isNamed: () => true, canView: () => true })).toMatchObject({
+      applied: 2,
+      pending: 0,
+      restartNeeded: { instances: 1, paths: ['version'] },
+    });
+  });
+});
+
+describe('a rollout of a restart-only key', () => {
+  it('pauses without an instance that restarts, and completes with one', async () => {
+    await startInstance('kept', keeping);
+    const rollout = await start();
+    expect(rollout.selected).toBe(0);
+    expect(await after('600s', rollout)).toMatchObject({
+      state: 'paused',
+      reason: { code: 'restart-needed' },
+    });
+    await startInstance('supervised', { restartsApplication: true });
+    await world.any.rollouts.resume(ann, rollout);
+    expect((await after('5s', rollout)).canaries).toMatchObject([
+      { instance: 'supervised', state: 'healthy' },
+    ]);
+    expect(await after('70s', rollout)).toMatchObject({ state: 'promoted', selected: 1 });
+    expect(await states()).toEqual(['kept restart-needed', 'supervised up-to-date']);
+  });
+
+  it('drops a canary that preflight has not asked', async () => {
+    const rollout = await start();
+    await startInstance('kept', keeping);
+    expect(await after('100s', rollout)).toMatchObject({
+      state: 'paused',
+      reason: { code: 'restart-needed' },
+      selected: 0,
+      bakedMs: 0,
+    });
+    expect(await states()).toEqual(['kept up-to-date']);
+  });
+
+  it("is not held up by another app's restart-only key", async () => {
+    await startInstance('own', {});
+    await startInstance('foreign', { ...keeping, app: 'blog' });
+    expect(await after('70s', await start())).toMatchObject({ state: 'promoted', selected: 1 });
+  });
+});
+
+it('rolls out another key on an instance that awaits a restart', async () => {
+  await startInstance('kept', keeping);
+  await world.release({ version: 2 }, [billing]);
+  expect(await after('70s', await start({ max: 3 }))).toMatchObject({ state: 'promoted', selected: 1 });
+});

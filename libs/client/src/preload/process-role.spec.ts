@@ -1,0 +1,50 @@
+import { describe, expect, it } from 'vitest';
+import { type Environment, removeInherited, setMarked } from './marks.js';
+import { roleOf } from './process-role.js';
+
+describe('the role of a process', () => {
+  it.each<[string, Environment, string]>([
+    ['/app/dist/main.js', {}, 'instance'],
+    ['/app/dist/nest.js', {}, 'instance'],
+    ['', {}, 'instance'],
+    ['/app/dist/main.js', { CONCLAVE_PRELOAD: 'off' }, 'none'],
+    ['/usr/lib/node_modules/npm/bin/npm-cli.js', {}, 'none'],
+    ['/usr/share/nodejs/npm/bin/npx-cli.js', {}, 'none'],
+    ['/app/.yarn/releases/yarn-4.5.0.cjs', {}, 'none'],
+    ['/root/.cache/node/corepack/v1/pnpm/9.0.0/bin/pnpm.cjs', {}, 'none'],
+    ['C:\\app\\node_modules\\@nestjs\\cli\\bin\\nest.js', {}, 'none'],
+    ['/app/node_modules/typeorm/cli.js', {}, 'job'],
+    ['/app/node_modules/jest/bin/jest.js', {}, 'test'],
+    ['/app/dist/main.js', { JEST_WORKER_ID: '1' }, 'test'],
+    ['/app/dist/main.js', { NODE_ENV: 'test' }, 'test'],
+    ['/app/dist/main.js', { NODE_ENV: 'test', CONCLAVE_PRELOAD: 'on' }, 'instance'],
+  ])('%s with %j is %s', (script, environment, role) =>
+    expect(roleOf({ script, environment, isMainThread: true })).toBe(role),
+  );
+
+  it('is none in a thread', () =>
+    expect(roleOf({ script: '/app/main.js', environment: {}, isMainThread: false })).toBe('none'));
+});
+
+describe('marks', () => {
+  it('let a child remove released values, but not one that its parent has changed', () => {
+    const parent: Environment = { HOME: '/home' };
+    setMarked(
+      parent,
+      new Map([
+        ['PORT', '1'],
+        ['SECRET', 'one'],
+        ['EMPTY', ''],
+      ]),
+      '/app',
+    );
+    const child = { ...parent, PORT: '2' };
+    expect(removeInherited(child)).toBe('/app');
+    expect(child).toEqual({ HOME: '/home', PORT: '2' });
+  });
+
+  it.each(['', 'null', '{', '{"values":7}'])('are ignored when they are %j', (CONCLAVE_PRELOADED) => {
+    const environment = { CONCLAVE_PRELOADED, PORT: '1' };
+    expect([removeInherited(environment), environment]).toEqual([undefined, { PORT: '1' }]);
+  });
+});

@@ -1,0 +1,158 @@
+import { decodeInstance, instanceKey, parseConnectionUrl } from '@conclave/config-model';
+import Joi from 'joi';
+import { beforeEach, describe, expect, it } from 'vitest';
+import { type ConclaveClient } from '../client.js';
+import { internal, type InternalConfigOptions } from '../config/config-options.js';
+import { FakeCenter } from '../config/testing/fake-center.js';
+import { firstDocuments } from './application.js';
+import { PreloadedInstance } from './instance.js';
+import { type Environment } from './marks.js';
+import { planOf } from './preload-plan.js';
+import { schemaIn } from './schema.js';
+import { Variables } from './variables.js';
+
+const key = instanceKey({ env: 'dev', app: 'shop', instance: 'pod-1' });
+const schema = Joi.object({ PORT: Joi.number().port().required() });
+
+let center: FakeCenter;
+let files: Record<string, string>;
+let warnings: string[];
+
+beforeEach(() => {
+  center = new FakeCenter();
+  center.publish({
+    env: { content: 'PORT: "80"\napiKey: a\ndb: { host: h }\nNODE_OPTIONS: --inspect\nOTHER: 1' },
+  });
+  files = { '.env.example': '# Server\nPORT=3000\napiKey=\nDB_HOST=\nOPTIONAL=\nNODE_OPTIONS=\n' };
+  warnings = [];
+});
+
+function plan(query: string) {
+  return planOf(parseConnectionUrl(`conclave://localhost?app=shop&${query}`)!, (path) => files[path]);
+}
+
+async function preload(
+  environment: Environment = {},
+  { query = 'namespaces=shop/env', hasSchema = false } = {},
+) {
+  const loadSchema = hasSchema ? () => Promise.resolve(schemaIn({ schema })) : undefined;
+  const variables = new Variables(plan(query), {
+    environment,
+    root: '/app',
+    loadSchema,
+    warn: (text) => warnings.push(text),
+  });
+  const preloaded = new PreloadedInstance(variables, {
+    schema: hasSchema ? 'schema.js' : undefined,
+    replaced() {},
+    close: () => void own.close(),
+  });
+  const options: Partial<InternalConfigOptions> = { report: true, [internal]: { preloaded } };
+  const client = (): ConclaveClient => center.client(options);
+  const own = client();
+  await variables.apply(await firstDocuments(own, variables.plan));
+  await preloaded.saveCache();
+  const { CONCLAVE_PRELOADED: _marks, ...values } = environment;
+  return { values, own, client };
+}
+
+async function publish(content: string): Promise<void> {
+  center.publish({ env: { content } });
+  await center.clock.advance(2_000);
+}
+
+async function report() {
+  await center.clock.advance(2_000);
+  return decodeInstance((await center.world.client().kv.get(key))!.text);
+}
+
+const reported = async () => (await report()).namespaces.get('shop/env')!;
+
+describe('preloaded variables', () => {
+  it('are those in .env.example, with imported names unchanged, and never one of the runtime', async () => {
+    expect((await preload()).values).toEqual({ PORT: '80', apiKey: 'a', DB_HOST: 'h' });
+    expect(center.cache.states.size).toBe(1);
+  });
+
+  it('get a prefix, unless they have it', async () => {
+    await publish('APP_PORT: "1"\nretry: { max: 2 }');
+    const { values } = await preload({}, { query: 'namespaces=shop/env&prefix=APP' });
+    expect(values).toEqual({ APP_PORT: '1', APP_RETRY_MAX: '2' });
+  });
+
+  it('keep their values, and await a restart only for keys that a restart would change', async () => {
+    center.publish({ first: { content: 'DB_HOST: first' } });
+    await publish('PORT: "80"\napiKey: a\nDB_HOST: h');
+    const environment: Environment = { apiKey: '' };
+    await preload(environment, { query: 'namespaces=shop/first,shop/env' });
+    await publish('PORT: "81"\napiKey: b\nDB_HOST: hidden\nOPTIONAL: new\nOTHER: 2');
+    expect(environment).toMatchObject({ PORT: '80', apiKey: '', DB_HOST: 'first' });
+    expect(await reported()).toMatchObject({
+      state: 'applied',
+      awaitsRestart: ['OPTIONAL', 'PORT'],
+      overridden: ['apiKey'],
+    });
+    expect(warnings).toEqual([expect.stringContaining('apiKey is already set')]);
+  });
+
+  it('are reported as overridden when the application replaces them', async () => {
+    const environment: Environment = {};
+    await preload(environment);
+    environment['PORT'] = '3000';
+    expect((await reported()).overridden).toEqual(['PORT']);
+    expect(warnings).toEqual([expect.stringContaining('replaced the released value of PORT')]);
+  });
+
+  it('start from the last release that the schema accepted', async () => {
+    const { own } = await preload({}, { hasSchema: true });
+    await publish('PORT: "81"');
+    await publish('PORT: "99999"');
+    expect(await reported()).toMatchObject({ state: 'rejected', error: '"PORT" must be a valid port' });
+    await own.close();
+    expect((await preload({}, { hasSchema: true })).values).toEqual({ PORT: '81' });
+  });
+
+  it('are validated without the values of the previous release, but with those of .env', async () => {
+    const { own } = await preload({}, { hasSchema: true });
+    await publish('apiKey: a');
+    expect((await reported()).error).toBe('"PORT" is required');
+    await own.close();
+    files['.env'] = 'PORT=1';
+    expect((await preload({}, { hasSchema: true })).values).toEqual({ apiKey: 'a' });
+  });
+
+  it.each([
+    ['namespaces=shop/typo', "nothing is released for shop/typo in 'dev'"],
+    ['namespaces=shop/env&vars=PORT,MISSING', 'no value for MISSING'],
+    ['env=dev', 'add &namespaces=shop/env'],
+    ['namespaces=shop/env&varsFile=.env.dist', '.env.dist does not exist'],
+    ['namespaces=shop/env&vars=NODE_TLS_REJECT_UNAUTHORIZED', 'must not set NODE_TLS'],
+    ['namespaces=shop/env&prefix=NODE', 'control the runtime'],
+  ])('fail the start for %s', async (query, message) => {
+    const environment = {};
+    await expect(preload(environment, { query })).rejects.toThrow(message);
+    expect(environment).toEqual({});
+  });
+});
+
+describe("an application's own client", () => {
+  it('takes over the report without a gap, and keeps the startup values', async () => {
+    const { client } = await preload({}, { hasSchema: true });
+    const before = await report();
+    await publish('PORT: "81"\nOTHER: 2');
+    const changes: string[] = [];
+    center.world
+      .client()
+      .watch.events('/conclave/instances/', { prefix: true })
+      .subscribe((batch) => changes.push(...batch.changes.map((change) => `${change.type} ${change.key}`)));
+    const { config } = client();
+    config.document$('env').subscribe();
+    expect((await report()).startedAt).toBe(before.startedAt);
+    expect(config.current('env')?.tree).toMatchObject({ PORT: '80', OTHER: 2 });
+    expect((await reported()).awaitsRestart).toContain('PORT');
+    await publish('PORT: none');
+    expect((await reported()).error).toBe('"PORT" must be a number');
+    expect(new Set(changes)).toEqual(new Set([`put ${key}`]));
+    expect(center.store.liveLeases).toHaveLength(1);
+  });
+});
