@@ -7,6 +7,7 @@ import { PreflightCheck } from '../../apps/center/src/pipeline/preflight/preflig
 import { Principal } from '../../apps/center/src/platform/access/principal.js';
 import { FrozenDrafts } from '../../apps/center/src/release/rollout/frozen-drafts.js';
 import { RolloutEndings } from '../../apps/center/src/release/rollout/rollout-endings.js';
+import type { StartupValues } from '../../libs/client/src/config/startup-values.js';
 import { type Invariant } from './checks/invariants.js';
 import { type Plant } from './world/world.js';
 
@@ -32,6 +33,10 @@ function wrap<Target extends object, Name extends keyof Target>(
 ): void {
   const original = (target[name] as () => unknown).bind(target) as Target[Name];
   Reflect.set(target, name, (...args: Parameters<Method<Target[Name]>>) => wrapper(original, ...args));
+}
+
+function startupOf(config: object): StartupValues {
+  return Reflect.get(config, 'startup') as StartupValues;
 }
 
 /** At least one bug for each invariant. */
@@ -142,5 +147,24 @@ export const plantedBugs: readonly PlantedBug[] = [
     seed: 306,
     operations: 6,
     center: ({ app }) => wrap(app.get(FrozenDrafts), 'restore', () => Promise.resolve()),
+  },
+  {
+    name: 'restart-not-reported',
+    signature: 'status/wrong-restart-state',
+    seed: 145,
+    operations: 4,
+    client: ({ config }) => wrap(startupOf(config), 'withheld', () => []),
+  },
+  {
+    name: 'canary-needs-no-restart',
+    signature: 'harm/advanced-without-restart',
+    seed: 3683,
+    operations: 4,
+    client: ({ config }) => {
+      wrap(startupOf(config), 'changedPaths', () => []);
+      wrap(startupOf(config), 'withheld', (withheld, ...args) =>
+        withheld(...args).map((path) => ({ ...path, isGray: false })),
+      );
+    },
   },
 ];

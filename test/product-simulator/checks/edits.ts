@@ -7,6 +7,7 @@ interface EditBody {
   readonly remove?: readonly string[];
   readonly secrets?: readonly { readonly path: string; readonly value?: string }[];
   readonly cleartext?: boolean;
+  readonly encrypt?: readonly string[];
 }
 
 /** What a request asks to change in a draft. */
@@ -23,7 +24,7 @@ export interface Edit extends Place {
 
 export function editOf({ route, params = {}, body }: Request): Edit | undefined {
   if (route !== `PATCH ${ns}/draft` && route !== `POST ${ns}/secrets`) return undefined;
-  const { set = {}, remove = [], secrets = [], cleartext = false } = body as EditBody;
+  const { set = {}, remove = [], secrets = [], encrypt = [], cleartext = false } = body as EditBody;
   const { env, app, namespace } = params;
   const name = nameOf({ app, namespace });
   const entries = [...Object.entries(set), ...secrets.map(({ path, value }) => [path, value] as const)];
@@ -37,7 +38,7 @@ export function editOf({ route, params = {}, body }: Request): Edit | undefined 
       name,
       paths,
       leaves: leavesOf(new Map(values)),
-      isSecret: secrets.length > 0,
+      isSecret: secrets.length + encrypt.length > 0,
       asksForCleartext: cleartext,
     },
     touches: (place, path) =>

@@ -94,8 +94,12 @@ export const draftKinds: Kinds = {
     weight: 5,
     next: publish,
     args: (draw) => ({ path: draw.pick(secretPaths) }),
-    run: (world, each) =>
-      setSecret(world, each, { path: each.path, value: marked('secret', each.name, each.serial) }),
+    run: (world, { path, ...each }) => {
+      const value = marked('secret', each.name, each.serial);
+      // Paste and the import of a `.env` file encrypt within an ordinary edit.
+      if (path === 'token') return patch(world, each, { set: { [path]: value }, encrypt: [path] });
+      return setSecret(world, each, { path, value });
+    },
   }),
   encrypt: kind({
     weight: 2,
