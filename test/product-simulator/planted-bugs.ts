@@ -7,7 +7,6 @@ import { PreflightCheck } from '../../apps/center/src/pipeline/preflight/preflig
 import { Principal } from '../../apps/center/src/platform/access/principal.js';
 import { FrozenDrafts } from '../../apps/center/src/release/rollout/frozen-drafts.js';
 import { RolloutEndings } from '../../apps/center/src/release/rollout/rollout-endings.js';
-import type { StartupValues } from '../../libs/client/src/config/startup-values.js';
 import { type Invariant } from './checks/invariants.js';
 import { type Plant } from './world/world.js';
 
@@ -33,6 +32,12 @@ function wrap<Target extends object, Name extends keyof Target>(
 ): void {
   const original = (target[name] as () => unknown).bind(target) as Target[Name];
   Reflect.set(target, name, (...args: Parameters<Method<Target[Name]>>) => wrapper(original, ...args));
+}
+
+/** The SDK does not export its class for restart-only keys. */
+interface StartupValues {
+  withheld(name: string, view: object): readonly { readonly isGray: boolean }[];
+  changedPaths(): readonly string[];
 }
 
 function startupOf(config: object): StartupValues {

@@ -145,14 +145,17 @@ const table = (): readonly Checked[] => [
       options,
     ),
   }),
+  configMethods(),
+];
+
+const configMethods = (): Checked =>
   checked(Configs.prototype, {
     ref: promises(configClass),
     document$: gives(text('namespace')),
     whenLive: promises(options),
     addValidator: gives(callback('validator'), options),
     value$: gives(text('key'), object('options')),
-  }),
-];
+  });
 
 let isDone = false;
 

@@ -86,6 +86,8 @@ export class FreezeWatch {
   }
 
   private async confirm(tracked: TrackedNamespace, signal: AbortSignal): Promise<void> {
+    // Its first state has yet to arrive.
+    if (tracked.live === undefined) return;
     const revision = await this.readAgain(tracked, signal);
     while (tracked.failure === undefined && (tracked.live?.revision ?? 0n) < revision)
       await this.news(signal);

@@ -27,6 +27,8 @@ export interface PreloadPlan {
   readonly fileValues: Readonly<Record<string, string>>;
 }
 
+/** Where `conclave config import` puts a `.env` file. */
+const defaultNamespace = 'env';
 const defaultVarsFile = '.env.example';
 
 export function hasVariables({ namespaces, prefix, vars, varsFile }: ConnectionUrl, read: ReadFile): boolean {
@@ -35,11 +37,13 @@ export function hasVariables({ namespaces, prefix, vars, varsFile }: ConnectionU
 
 /** @throws InvalidArgumentError */
 export function planOf(url: ConnectionUrl, read: ReadFile): PreloadPlan {
-  const refs = (url.namespaces ?? []).map(parseRef);
+  const refs =
+    url.namespaces?.map(parseRef) ??
+    (url.app === undefined ? [] : [{ app: url.app, namespace: defaultNamespace }]);
   const [first] = refs;
   if (first === undefined) {
     throw new InvalidArgumentError(
-      `CONCLAVE_URL names no namespace; add &namespaces=${url.app ?? 'APP'}/env, or the namespace that has your variables`,
+      'CONCLAVE_URL names no app and no namespace; add namespaces=APP/NAMESPACE',
     );
   }
   return {

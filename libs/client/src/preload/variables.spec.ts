@@ -31,10 +31,7 @@ function plan(query: string) {
   return planOf(parseConnectionUrl(`conclave://localhost?app=shop&${query}`)!, (path) => files[path]);
 }
 
-async function preload(
-  environment: Environment = {},
-  { query = 'namespaces=shop/env', hasSchema = false } = {},
-) {
+async function preload(environment: Environment = {}, { query = 'env=dev', hasSchema = false } = {}) {
   const loadSchema = hasSchema ? () => Promise.resolve(schemaIn({ schema })) : undefined;
   const variables = new Variables(plan(query), {
     environment,
@@ -71,6 +68,9 @@ const reported = async () => (await report()).namespaces.get('shop/env')!;
 describe('preloaded variables', () => {
   it('are those in .env.example, with imported names unchanged, and never one of the runtime', async () => {
     expect((await preload()).values).toEqual({ PORT: '80', apiKey: 'a', DB_HOST: 'h' });
+    expect(warnings).toEqual([
+      expect.stringContaining('no variable is set for NODE_OPTIONS, OTHER in shop/env'),
+    ]);
     expect(center.cache.states.size).toBe(1);
   });
 
@@ -100,7 +100,7 @@ describe('preloaded variables', () => {
     await preload(environment);
     environment['PORT'] = '3000';
     expect((await reported()).overridden).toEqual(['PORT']);
-    expect(warnings).toEqual([expect.stringContaining('replaced the released value of PORT')]);
+    expect(warnings.slice(1)).toEqual([expect.stringContaining('replaced the released value of PORT')]);
   });
 
   it('start from the last release that the schema accepted', async () => {
@@ -124,7 +124,6 @@ describe('preloaded variables', () => {
   it.each([
     ['namespaces=shop/typo', "nothing is released for shop/typo in 'dev'"],
     ['namespaces=shop/env&vars=PORT,MISSING', 'no value for MISSING'],
-    ['env=dev', 'add &namespaces=shop/env'],
     ['namespaces=shop/env&varsFile=.env.dist', '.env.dist does not exist'],
     ['namespaces=shop/env&vars=NODE_TLS_REJECT_UNAUTHORIZED', 'must not set NODE_TLS'],
     ['namespaces=shop/env&prefix=NODE', 'control the runtime'],

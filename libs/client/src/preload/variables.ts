@@ -17,6 +17,8 @@ export interface VariablesContext {
   readonly warn: (message: string) => void;
 }
 
+const namedMax = 10;
+
 /**
  * Turns releases into variables of this process, once, and validates later releases for its next start.
  *
@@ -60,7 +62,10 @@ export class Variables {
     setMarked(this.context.environment, variables, this.context.root);
     this.applied = variables;
     this.views = this.viewsOf(documents);
-    for (const [name, view] of this.views) this.overriddenPaths(name, view);
+    for (const [name, view] of this.views) {
+      this.overriddenPaths(name, view);
+      this.warnOfIgnored(name, view);
+    }
   }
 
   /** True when a change of the path would change a variable. */
@@ -81,6 +86,16 @@ export class Variables {
     );
     for (const path of paths) this.warnOf(this.naming.nameOf(path));
     return paths.map(plainPath);
+  }
+
+  private warnOfIgnored(name: string, { values }: DocumentView): void {
+    const { nameOf, permits } = this.naming;
+    const ignored = [...values.keys()].filter((path) => !permits(nameOf(path))).map(plainPath);
+    if (ignored.length === 0) return;
+    const more = ignored.length > namedMax ? ` and ${ignored.length - namedMax} more` : '';
+    this.context.warn(
+      `no variable is set for ${ignored.slice(0, namedMax).join(', ')}${more} in ${name}; to permit a name, list it in .env.example or CONCLAVE_URL`,
+    );
   }
 
   private isOverridden(variable: string): boolean {

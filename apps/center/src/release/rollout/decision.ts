@@ -207,7 +207,9 @@ function advanced(
 ): Decision {
   const { elapsedMs, stepBeganAt } = observation;
   const readers = withoutRestartOnly(observation.readers, before.restartApps);
-  if (before.cohort.length === 0 && !readers.some(isEligible) && observation.readers.some(isEligible))
+  const needsRestart = !readers.some(isEligible) && observation.readers.some(isEligible);
+  // A canary that has left may be about to be replaced.
+  if (needsRestart && before.cohort.length === 0 && before.replacements === 0)
     return { kind: 'continue', progress: { ...before, pause: { code: 'restart-needed' } }, memory };
   const step = plan.steps[before.step]!;
   // The content may have stopped the canary, so it must not go to an instance that was running well.
