@@ -1,0 +1,15 @@
+import { Logger } from '@nestjs/common';
+import { ConfigService } from '@nestjs/config';
+import { NestFactory } from '@nestjs/core';
+import { FastifyAdapter } from '@nestjs/platform-fastify';
+import { AppModule } from './app.module';
+
+async function bootstrap(): Promise<void> {
+  const app = await NestFactory.create(AppModule, new FastifyAdapter());
+  const config = app.get(ConfigService);
+  app.enableShutdownHooks();
+  await app.listen(config.getOrThrow<number>('PORT'), config.getOrThrow<string>('HOST'));
+  Logger.log(`Listening on ${await app.getUrl()}`);
+}
+
+void bootstrap();
