@@ -1,0 +1,89 @@
+/** Small CommonJS programs next to the example's own, by file name. Each prints JSON lines. */
+export const programs: Readonly<Record<string, string>> = {
+  'print.js': `console.log(JSON.stringify(process.env));`,
+
+  'idle.js': `
+    setInterval(() => undefined, 1_000);
+    console.log('{}');`,
+
+  'mixed.module.js': `
+    const { configClass } = require('@conclave/client');
+    const { ConclaveModule } = require('@conclave/client/nest');
+    const { Module } = require('@nestjs/common');
+    const { ConfigModule } = require('@nestjs/config');
+
+    const TokenConfig = configClass({
+      name: 'TokenConfig',
+      namespace: 'env',
+      properties: { ttl: { path: 'JWT_TTL_SECONDS', parse: Number } },
+      validate: ({ ttl }) => (ttl <= 3600 ? { value: { ttl } } : { violations: ['ttl: at most one hour'] }),
+    });
+    class Provider {
+      constructor() {
+        console.log('provider started');
+      }
+    }
+    class MixedModule {}
+    Module({
+      imports: [
+        ConfigModule.forRoot(),
+        ConclaveModule.forRoot({ isGlobal: true }),
+        ConclaveModule.forFeature([TokenConfig]),
+      ],
+      providers: [Provider],
+    })(MixedModule);
+    exports.MixedModule = MixedModule;`,
+
+  'mixed.js': `
+    const { ConfigService } = require('@nestjs/config');
+    const { NestFactory } = require('@nestjs/core');
+    const { MixedModule } = require('./mixed.module.js');
+
+    NestFactory.createApplicationContext(MixedModule, { logger: ['error', 'warn'] }).then((app) => {
+      const config = app.enableShutdownHooks().get(ConfigService);
+      const print = () =>
+        console.log(
+          JSON.stringify({
+            service: config.get('JWT_SECRET'),
+            variable: process.env.JWT_SECRET,
+            live: config.get('BANNER'),
+          }),
+        );
+      process.stdin.on('data', print);
+      print();
+    });`,
+
+  'cluster.js': `
+    const cluster = require('node:cluster');
+
+    if (cluster.isPrimary) {
+      cluster.fork();
+      process.stdin.on('data', () => cluster.fork({ JWT_TTL_SECONDS: '5' }));
+    } else {
+      console.log(JSON.stringify(process.env));
+    }`,
+
+  'thread.js': `
+    const { isMainThread, Worker } = require('node:worker_threads');
+
+    if (isMainThread) process.stdin.once('data', () => new Worker(__filename));
+    else setInterval(() => undefined, 1_000);
+    console.log(JSON.stringify({ isMainThread, secret: process.env.JWT_SECRET }));`,
+
+  'frozen.js': `
+    const { createClient } = require('@conclave/client');
+
+    const { config } = createClient();
+    let status;
+    config.status$.subscribe((all) => (status = all.get('env')));
+    config.document$('env').subscribe();
+    const print = () =>
+      console.log(
+        JSON.stringify({ freshness: status.freshness.kind, banner: config.current('env').values.get('BANNER') }),
+      );
+    config.whenLive().then(print);
+    process.stdin.on('data', () => {
+      print();
+      config.whenLive({ timeout: '30s' }).then(print);
+    });`,
+};

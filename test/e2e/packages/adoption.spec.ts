@@ -1,0 +1,264 @@
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { freePorts } from '../../members/member-process.js';
+import {
+  AdoptedApp,
+  AdoptionFixture,
+  type Command,
+  firstSecret,
+  preload,
+  secondSecret,
+  type Session,
+  session,
+} from './adoption-fixture.js';
+
+const schema = 'dist/config/env.schema.js';
+const nodeOptions = { NODE_OPTIONS: preload.join(' ') };
+const firstSession = { secret: firstSecret, status: 200 };
+const secondSession = { secret: secondSecret, status: 200 };
+
+let fixture: AdoptionFixture;
+
+beforeAll(async () => void (fixture = await AdoptionFixture.start()));
+afterAll(() => fixture.end());
+
+/** A report that is left behind expires after 10 to 15 s, so a longer wait would prove nothing. */
+async function expectNoReport(app: AdoptedApp): Promise<void> {
+  await expect.poll(() => app.instances(), { timeout: 4_000 }).toEqual([]);
+}
+
+/** Makes the store unresponsive until the result is called, or the test ends. */
+function pauseStore(): () => void {
+  const resume = (): void => void process.kill(fixture.member.pid, 'SIGCONT');
+  onTestFinished(resume);
+  process.kill(fixture.member.pid, 'SIGSTOP');
+  return resume;
+}
+
+describe('an application that has moved from .env', () => {
+  it('migrates, rejects a bad port, keeps its secret until a restart, and starts during an outage', async () => {
+    const app = await fixture.adopt('shop');
+    expect(JSON.stringify(await fixture.center.namespace(app.namespace))).not.toContain(firstSecret);
+    await app.migrate();
+    expect(existsSync(app.path('released.sqlite'))).toBe(true);
+    await expectNoReport(app);
+
+    const running = app.preloaded('dist/main.js', { CONCLAVE_SCHEMA: schema });
+    const url = await running.url();
+    expect(await session(url)).toEqual(firstSession);
+    await app.reports('up-to-date');
+
+    await app.set({ PORT: '70000' });
+    const rejected = await app.conclave('config release shop/env --check').exits(5);
+    expect(rejected.output).toContain('"PORT" must be a valid port');
+
+    await app.set({ PORT: '0', JWT_SECRET: secondSecret });
+    const released = await app.conclave('config release shop/env --wait 100% --rollback-on-failure').exits(0);
+    expect(released.output).toContain('applied 1 of 1, restart needed on 1');
+    expect(released.output).toContain('restart needed for JWT_SECRET');
+    await app.reports('restart-needed');
+    expect(await session(url)).toEqual(firstSession);
+
+    running.signal('SIGTERM');
+    await running.exits('SIGTERM');
+    expect(running.output + released.output).not.toMatch(/jwt-secret/);
+    await expect.soft(expectNoReport(app)).resolves.toBeUndefined();
+
+    const resume = pauseStore();
+    const restarted = app.preloaded('dist/main.js', { CONCLAVE_START_TIMEOUT: '200ms' });
+    expect(await session(await restarted.url())).toEqual(secondSession);
+    resume();
+    await app.reports('up-to-date');
+  });
+
+  it('is one instance with ConclaveModule, whose ConfigService agrees with process.env', async () => {
+    const app = await fixture.adopt('mixed', { JWT_TTL_SECONDS: '900', BANNER: 'first' });
+    const reports = await fixture.recordReports(app.name);
+    const running = app.preloaded('mixed.js');
+    const kept = { service: firstSecret, variable: firstSecret };
+    expect(await running.json()).toEqual({ ...kept, live: 'first' });
+    await app.reports('up-to-date');
+
+    // BANNER is not in .env.example. It stays live, and shows that ConfigService has the release.
+    await app.release({ JWT_SECRET: secondSecret, BANNER: 'second' });
+    await app.reports('restart-needed');
+    running.write();
+    expect(await running.json(1)).toEqual({ ...kept, live: 'second' });
+
+    running.signal('SIGTERM');
+    await running.exits('SIGTERM');
+    await expectNoReport(app);
+    expect((await reports()).filter((key) => !key.includes('/_'))).toHaveLength(1);
+  });
+
+  it('is checked before a deployment, without a provider or an instance', async () => {
+    const app = await fixture.adopt('checked', { JWT_TTL_SECONDS: '900' });
+    const check = (...words: string[]): Command =>
+      app.start(['node', 'node_modules/.bin/conclave-check', ...words]);
+    const reports = await fixture.recordReports(app.name);
+
+    const valid = await check('--schema', schema, 'mixed.module.js').exits(0);
+    expect(valid.stdout).toMatch(/^valid +dist\/config\/env.schema.js .*\nvalid +TokenConfig .*\n$/);
+
+    await app.release({ PORT: '70000', DB_FILE: '', JWT_TTL_SECONDS: '7200' });
+    const bySchema = await check('--schema', schema).exits(1);
+    expect(bySchema.stdout).toContain('"PORT" must be a valid port');
+    expect(bySchema.stdout).toContain('"DB_FILE" is not allowed to be empty');
+    const byClass = await check('mixed.module.js').exits(1);
+    expect(byClass.stdout).toMatch(/^invalid +TokenConfig .*\n +ttl: at most one hour\n$/m);
+    expect(valid.output + byClass.output).not.toContain('provider started');
+
+    expect((await check('--schema', 'missing.js').exits(2)).output).toContain('missing.js does not exist');
+    expect((await check('missing.js').exits(2)).output).toContain('missing.js does not exist');
+    expect(await reports()).toEqual([]);
+  });
+
+  it('explains that node -r cannot wait for the store', async () => {
+    const app = new AdoptedApp(fixture, 'required');
+    const failed = await app.start(['node', '-r', '@conclave/client/register', 'print.js']).exits(1);
+    expect(failed.output).toContain('use node --import');
+    expect(failed.stdout).toBe('');
+  });
+});
+
+describe.runIf(process.env['CONCLAVE_FULL'] === '1')('in other setups, the preload', () => {
+  it('leaves .env.test to the tests', async () => {
+    const app = await fixture.adopt('tested');
+    const tests = await app.start(['npm', 'test'], nodeOptions).exits(0);
+    expect(tests.stdout).toMatch(/pass 2$/m);
+    expect(['test.sqlite', 'released.sqlite'].filter((name) => existsSync(app.path(name)))).toEqual([
+      'test.sqlite',
+    ]);
+    await app.start(['npm', 'test'], { ...nodeOptions, CONCLAVE_PRELOAD: 'on' }).exits(1);
+  });
+
+  it('takes precedence over a leftover .env, which fills in the rest', async () => {
+    const app = await fixture.adopt('leftover');
+    const [port] = await freePorts(1);
+    await fixture.center.editDraft(app.namespace, { remove: ['PORT'] });
+    await app.release({ JWT_TTL_SECONDS: '900' });
+    app.writeEnvFile({ PORT: String(port), DB_FILE: 'leftover.sqlite', JWT_SECRET: secondSecret });
+    await app.migrate();
+    const url = await app.preloaded('dist/main.js', { CONCLAVE_SCHEMA: schema }).url();
+    expect(url).toBe(`http://127.0.0.1:${port}`);
+    expect(await session(url)).toEqual(firstSession);
+    expect(existsSync(app.path('leftover.sqlite'))).toBe(false);
+  });
+
+  it('gives a new cluster worker the current release, and keeps what the primary has set for it', async () => {
+    const app = await fixture.adopt('clustered', { JWT_TTL_SECONDS: '900' });
+    const primary = app.preloaded('cluster.js');
+    expect(await primary.json()).toMatchObject({ JWT_SECRET: firstSecret, JWT_TTL_SECONDS: '900' });
+    await app.reports('up-to-date', 'up-to-date');
+    await app.release({ JWT_SECRET: secondSecret });
+    primary.write();
+    expect(await primary.json(1)).toMatchObject({ JWT_SECRET: secondSecret, JWT_TTL_SECONDS: '5' });
+    await app.reports('restart-needed', 'restart-needed', 'up-to-date');
+  });
+
+  it('gives a worker thread the variables of its process, and no report', async () => {
+    const app = await fixture.adopt('threaded');
+    const running = app.preloaded('thread.js');
+    await running.json();
+    await app.release({ JWT_SECRET: secondSecret });
+    running.write();
+    expect(await running.json(1)).toEqual({ isMainThread: false, secret: firstSecret });
+    await app.reports('restart-needed');
+  });
+
+  it('removes the report of a process that does not handle SIGTERM, or runs out of work', async () => {
+    const app = await fixture.adopt('plain');
+    const running = app.preloaded('idle.js');
+    await running.json();
+    await app.reports('up-to-date');
+    running.signal('SIGTERM');
+    await running.exits('SIGTERM');
+    await app.preloaded('print.js').exits(0);
+    await expectNoReport(app);
+  });
+
+  it.for([
+    ['nest', 'node node_modules/.bin/nest start'],
+    ['npm', 'npm run start'],
+  ])('reaches the application through NODE_OPTIONS and %s, as one instance', async ([name, line]) => {
+    const app = await fixture.adopt(name);
+    await app.start(['npm', 'run', 'migrate'], nodeOptions).exits(0);
+    if (name === 'nest') rmSync(app.path('dist'), { recursive: true });
+    expect(await session(await app.start(line.split(' '), nodeOptions).url())).toEqual(firstSession);
+    await app.reports('up-to-date');
+  });
+
+  it('pauses a rollout of the secret until a canary has restarted and is healthy', async () => {
+    const app = await fixture.adopt('rolled');
+    await app.migrate();
+    const preloadedUrl = await app.preloaded('dist/main.js').url();
+    await app.reports('up-to-date');
+    await app.set({ JWT_SECRET: secondSecret });
+    await app.conclave('config release rolled/env --rollout 1 --bake 1s').exits(0);
+    const rollout = async () =>
+      (await fixture.center.rollouts.list('dev')).toSorted((a, b) => a.startedAt - b.startedAt).at(-1);
+    await expect.poll(rollout).toMatchObject({ state: 'paused', reason: { code: 'restart-needed' } });
+    await app.conclave('config rollout abort rolled/env').exits(0);
+
+    const [port] = await freePorts(1);
+    const canary = startRestarting(app, port);
+    const canaryUrl = await canary.url();
+    await app.reports('up-to-date', 'up-to-date');
+    const [stopCanary, stopPreloaded] = [canaryUrl, preloadedUrl].map(sampleSessions);
+    const rollOut = 'config release rolled/env --rollout 1 --bake 1s --wait --timeout 1m';
+    await app.conclave(rollOut).exits(5);
+    expect(await rollout()).toMatchObject({ state: 'aborted', reason: { code: 'unhealthy' } });
+    await app.reports('up-to-date', 'up-to-date');
+
+    writeFileSync(app.path('healthy'), '');
+    await app.conclave(rollOut).exits(0);
+    expect(await rollout()).toMatchObject({ state: 'promoted' });
+    await expect.poll(() => session(canaryUrl)).toEqual(secondSession);
+    await app.reports('restart-needed', 'up-to-date');
+    expect(await stopPreloaded()).toEqual([firstSession]);
+    expect(await stopCanary()).toEqual([firstSession, secondSession]);
+  });
+
+  it('is not live after a freeze until whenLive() has the release made meanwhile', async () => {
+    const app = await fixture.adopt('frozen', { BANNER: 'first' });
+    const running = app.preloaded('frozen.js');
+    expect(await running.json()).toEqual({ freshness: 'live', banner: 'first' });
+    await app.reports('up-to-date');
+    running.signal('SIGSTOP');
+    await app.release({ BANNER: 'second' });
+    // The report expires later than the 5 s that count as a freeze.
+    await app.reports();
+    // The paused store cannot confirm anything before the process has printed its freshness.
+    const resume = pauseStore();
+    running.write();
+    running.signal('SIGCONT');
+    expect(await running.json(1)).toMatchObject({ freshness: 'stale' });
+    resume();
+    expect(await running.json(2)).toEqual({ freshness: 'live', banner: 'second' });
+  });
+});
+
+/** With the second secret, its health check fails until the file `healthy` exists. */
+function startRestarting(app: AdoptedApp, port: number): Command {
+  const health = `test "$JWT_SECRET" = ${firstSecret} || test -e healthy`;
+  const flags = ['--restart', '--vars-file', '.env.example', '--settle', '2s', '--health', health];
+  const command = ['env', `PORT=${port}`, 'node', ...preload, 'dist/main.js'];
+  return app.start(['node', fixture.member.program, 'run', ...flags, '--', ...command]);
+}
+
+/** Runs sessions until the result is called, which returns the distinct outcomes in order. */
+function sampleSessions(url: string): () => Promise<Session[]> {
+  const seen = new Map<string, Session>();
+  const sample = async (): Promise<void> => {
+    const outcome = await session(url);
+    seen.set(JSON.stringify(outcome), outcome);
+  };
+  // Connections fail while the canary restarts.
+  const timer = setInterval(() => void sample().catch(() => undefined), 50);
+  onTestFinished(() => clearInterval(timer));
+  return async () => {
+    clearInterval(timer);
+    await sample();
+    return [...seen.values()];
+  };
+}
