@@ -18,6 +18,7 @@ import { measureImport } from './import/import-times.js';
 import { measureMillionKeys } from './million-keys.js';
 import { compareMix, headlineRows, mixSettings } from './mix/mix.js';
 import { compareBuilds } from './other-build.js';
+import { measurePreload } from './preload.js';
 import { profileMix } from './profile.js';
 import { type RatioRow, ratioRowTable } from './ratio-row.js';
 import {
@@ -55,7 +56,7 @@ const usage = `npm run bench -- [options]
                                rejecting oversized input; backup, put latency during a scheduled backup;
                                restore, the time from a snapshot to the first read; locks, lock throughput
                                against release 6c23ad2, and the list of 10,000 held locks; pages, the CPU time of
-                               each console page with 1,000 apps
+                               each console page with 1,000 apps; preload, its CPU time against an import of the SDK
   --only=latency               locks, puts and releases on three members; --shape takes a list of
                                ${latencyShapes.join(', ')}; not by default: failover
   --only=headline              six rows of the mix, on one member and on three
@@ -245,6 +246,7 @@ async function main(): Promise<void> {
   if (parts.includes('backup'))
     process.stdout.write(`${await measureBackup(keys, values.quick, values['backup-volume'])}\n\n`);
   if (parts.includes('restore')) process.stdout.write(`${await measureRestore(keys, effort.rounds)}\n\n`);
+  if (parts.includes('preload')) process.stdout.write(`${await measurePreload(effort.rounds)}\n\n`);
   if (parts.includes('sizes')) process.stdout.write(`${sizeTable(await measureSizes(values))}\n\n`);
   const profiles = parts.includes('profile') ? await profileMix(setting, effort, values.shape) : [];
   for (const profile of profiles) process.stdout.write(`${profileTable(profile)}\n\n`);
