@@ -6,7 +6,10 @@ import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 process.chdir(dirname(dirname(fileURLToPath(import.meta.url))));
-const names = readdirSync('examples').filter((name) => existsSync(`examples/${name}/src/main.ts`));
+// An example with a package.json has its own commands.
+const names = readdirSync('examples').filter(
+  (name) => existsSync(`examples/${name}/src/main.ts`) && !existsSync(`examples/${name}/package.json`),
+);
 const [name] = process.argv.slice(2);
 if (!names.includes(name)) {
   console.error(`Which one? npm run example -- ${names.join(' | ')}`);

@@ -102,7 +102,7 @@ const reasons: Readonly<Record<RolloutReasonCode, (who: string) => string>> = {
   'no-replacement': () =>
     'a canary stopped, and no new instance has started to replace it; resume to use a running one',
   'restart-needed': () =>
-    'it changes keys that apply only at a restart, and no instance runs under conclave run --restart; start one and resume, or promote without a canary',
+    'it changes keys that apply only at a restart, and no instance was ready under conclave run --restart; start one and resume, or promote without a canary',
   'preflight-failed': () => 'preflight blocks the promotion; promote it yourself to see why',
   'missing-keys': () => 'instances lack the key for its secrets; promote it yourself to see which',
   'too-large': () => 'the cohort no longer fits into one transaction',

@@ -62,7 +62,7 @@ describe('an application that has moved from .env', () => {
     running.signal('SIGTERM');
     await running.exits('SIGTERM');
     expect(running.output + released.output).not.toMatch(/jwt-secret/);
-    await expect.soft(expectNoReport(app)).resolves.toBeUndefined();
+    await expectNoReport(app);
 
     const resume = pauseStore();
     const restarted = app.preloaded('dist/main.js', { CONCLAVE_START_TIMEOUT: '200ms' });

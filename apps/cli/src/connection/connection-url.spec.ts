@@ -41,7 +41,7 @@ describe('CONCLAVE_URL in run and lock', () => {
     expect(plan({})).toMatchObject({ env: 'prod', app: 'shop', variables: { prefix: 'APP' } });
     expect(plan({}).environment).not.toHaveProperty('CONCLAVE_URL');
     expect(plan({ env: 'test', app: 'pay' })).toMatchObject({ env: 'test', app: 'pay' });
-    expect(plan({ vars: ['PORT'] }).variables).toEqual({ only: ['PORT'] });
+    expect(plan({ vars: ['PORT'] }).variables).toEqual({ only: ['PORT'], keepsNames: true });
     expect(plan({ file: 'a.json' }).variables).toBeUndefined();
   });
 

@@ -68,7 +68,7 @@ export const rolloutsEn = {
   rolloutReason_returned: '{{who}} stopped responding and came back, so the change may have frozen it',
   rolloutReason_unstable: 'canaries keep stopping',
   'rolloutReason_restart-needed':
-    'it changes keys that apply only at a restart, and no instance runs under conclave run --restart; start one and resume, or promote without a canary',
+    'it changes keys that apply only at a restart, and no instance was ready under conclave run --restart; start one and resume, or promote without a canary',
   'rolloutReason_no-replacement':
     'a canary stopped, and no new instance has started to replace it; resume to use a running one',
   'rolloutReason_preflight-failed': 'preflight blocks the promotion; promote it yourself to see why',

@@ -1,4 +1,5 @@
 import { type ConnectionUrl } from '@conclave/config-model';
+import { setImmediate } from 'node:timers/promises';
 import { isConclaveError } from '../base/errors.js';
 import { type ClientWarning } from '../base/host.js';
 import { createClient } from '../client.js';
@@ -64,10 +65,13 @@ async function load(url: ConnectionUrl, role: Role): Promise<void> {
 
 /** A report that is left behind looks like a crash. The result ends this behavior. */
 function closeAtExit(close: () => Promise<void>): () => void {
-  const onIdle = (): void => void close();
+  // The extra turn of the event loop delivers a signal that the application has just repeated.
+  const onIdle = (): void => void close().then(() => setImmediate());
   const onTerminate = (): void => {
     // Any listener disables the default, so the signal is repeated unless the application handles it.
     const isHandled = process.listenerCount('SIGTERM') > 0;
+    // Nest's shutdown hooks end by repeating it too, which must not interrupt the closing.
+    if (isHandled) process.nextTick(() => process.prependOnceListener('SIGTERM', onTerminate));
     void close().then(() => isHandled || process.kill(process.pid, 'SIGTERM'));
   };
   process.once('beforeExit', onIdle);
