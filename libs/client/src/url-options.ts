@@ -44,7 +44,7 @@ export function resolveOptions(given: GivenOptions): ResolvedOptions {
   const endpoints = given.endpoints ?? url?.endpoints;
   if (endpoints === undefined) {
     throw new InvalidArgumentError(
-      'endpoints: is missing, and CONCLAVE_URL is not set; pass endpoints, or set the variable to the output of `conclave tokens create APP --url`',
+      'endpoints: is missing, and CONCLAVE_URL is not set; pass endpoints, or set the variable to the output of `conclave tokens create APP --url` (the commands of `conclave run` and `conclave lock` do not inherit it)',
     );
   }
   const auth = given.auth ?? (url?.token === undefined ? undefined : credentialsIn(url.token));

@@ -109,7 +109,10 @@ describe('an application that has moved from .env', () => {
     expect(valid.output + byClass.output).not.toContain('provider started');
 
     expect((await check('--schema', 'missing.js').exits(2)).output).toContain('missing.js does not exist');
-    expect((await check('missing.js').exits(2)).output).toContain('missing.js does not exist');
+    const fromEnv = ['node', 'node_modules/.bin/conclave-check', '--from-env', '--schema', schema];
+    expect((await app.start(fromEnv, { PORT: '70000' }).exits(1)).stdout).toContain(
+      '"PORT" must be a valid port',
+    );
     expect(await reports()).toEqual([]);
   });
 
@@ -194,6 +197,9 @@ describe.runIf(process.env['CONCLAVE_FULL'] === '1')('in other setups, the prelo
     const preloadedUrl = await app.preloaded('dist/main.js').url();
     await app.reports('up-to-date');
     await app.set({ JWT_SECRET: secondSecret });
+    expect((await app.conclave('config check rolled/env').exits(0)).output).toContain(
+      'preflight: not checked',
+    );
     await app.conclave('config release rolled/env --rollout 1 --bake 1s').exits(0);
     const rollout = async () =>
       (await fixture.center.rollouts.list('dev')).toSorted((a, b) => a.startedAt - b.startedAt).at(-1);
@@ -204,6 +210,9 @@ describe.runIf(process.env['CONCLAVE_FULL'] === '1')('in other setups, the prelo
     const canary = startRestarting(app, port);
     const canaryUrl = await canary.url();
     await app.reports('up-to-date', 'up-to-date');
+    expect((await app.conclave('config check rolled/env').exits(0)).output).toContain(
+      'preflight: not checked',
+    );
     const [stopCanary, stopPreloaded] = [canaryUrl, preloadedUrl].map(sampleSessions);
     const rollOut = 'config release rolled/env --rollout 1 --bake 1s --wait --timeout 1m';
     await app.conclave(rollOut).exits(5);

@@ -117,6 +117,7 @@ export class ConfiguredRun {
     const { config } = client;
     const { namespaces } = this.plan;
     this.diagnostics.checkTokenEnv(this.plan.env, this.flags.user);
+    this.diagnostics.checkSchema(this.plan.check);
     this.diagnostics.observe(client);
     config.addValidator(
       async (documents, { purpose, signal }) => {
@@ -128,7 +129,7 @@ export class ConfiguredRun {
           return this.diagnostics.remember([(error as Error).message]);
         }
       },
-      { timeout: validatorTimeoutMs },
+      { timeout: validatorTimeoutMs, countsAsCheck: this.plan.check !== undefined },
     );
     for (const namespace of namespaces) config.document$(namespace).subscribe();
     let removeHealthCheck = this.addHealthCheck(client, installation);

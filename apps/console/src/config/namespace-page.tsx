@@ -160,9 +160,11 @@ function Heading({ env, app, namespace, state }: Name & { readonly state: Namesp
             <Link
               to="/$env/$app/$namespace/released"
               params={{ env, app, namespace }}
-              className={`chip ${running.rejected > 0 ? 'bad' : running.pending > 0 ? '' : 'good'}`}
+              className={`chip ${running.rejected > 0 ? 'bad' : running.pending > 0 ? '' : running.restartNeeded ? 'warn' : 'good'}`}
             >
               {say('appliedOf', { applied: running.applied, all })}
+              {running.restartNeeded &&
+                say('comma') + say('restartOn', { count: running.restartNeeded.instances })}
             </Link>
           )}
         </p>

@@ -92,12 +92,19 @@ export function NeedsSomebody({
 function useNeeds(progress: readonly Progress[], namespaces: readonly NamespaceSummary[]): readonly Need[] {
   const { say, language } = useTexts();
   const needs: Need[] = [];
-  for (const { app, namespace, rejected, pending } of progress) {
+  for (const { app, namespace, rejected, pending, restartNeeded } of progress) {
     const name = `${app} / ${namespace}`;
     if (rejected > 0)
       needs.push({ app, namespace, isBad: true, text: say('refuses', { count: rejected, name }) });
     if (pending > 0)
       needs.push({ app, namespace, isBad: false, text: say('behind', { count: pending, name }) });
+    if (restartNeeded !== undefined)
+      needs.push({
+        app,
+        namespace,
+        isBad: false,
+        text: say('restartAttention', { count: restartNeeded.instances, name }),
+      });
   }
   for (const { app, namespace, draftSavedAt } of namespaces) {
     if (draftSavedAt === undefined || Date.now() - draftSavedAt < dayMs) continue;

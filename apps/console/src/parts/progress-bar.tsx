@@ -6,7 +6,7 @@ export function ProgressBar({
   progress,
   isLarge = false,
 }: {
-  readonly progress: Pick<Progress, 'applied' | 'pending' | 'rejected'> | undefined;
+  readonly progress: Pick<Progress, 'applied' | 'pending' | 'rejected' | 'restartNeeded'> | undefined;
   /** A large bar has its numbers in a heading, so it shows no caption. */
   readonly isLarge?: boolean;
 }) {
@@ -14,11 +14,15 @@ export function ProgressBar({
   const { applied = 0, pending = 0, rejected = 0 } = progress ?? {};
   const all = applied + pending + rejected;
   if (all === 0) return <span className="small faint">{say('noInstances')}</span>;
-  const text = say('appliedOf', { applied, all });
+  const awaiting = progress?.restartNeeded?.instances ?? 0;
+  const text =
+    say('appliedOf', { applied, all }) +
+    (awaiting > 0 ? say('comma') + say('restartOn', { count: awaiting }) : '');
   return (
     <div role="img" aria-label={text}>
       <div className="bar" style={{ height: isLarge ? 8 : 6 }}>
-        <i style={{ flex: applied }} />
+        <i style={{ flex: applied - awaiting }} />
+        {awaiting > 0 && <i style={{ flex: awaiting, background: 'var(--warn)' }} />}
         <i className="bad" style={{ flex: rejected }} />
         <i className="wait" style={{ flex: pending }} />
       </div>

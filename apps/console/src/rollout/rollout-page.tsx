@@ -228,13 +228,17 @@ function Steps({ rollout: { plan, step, bakedMs, state } }: { readonly rollout: 
   );
 }
 
-function Canaries({ rollout: { env, canaries, selected } }: { readonly rollout: Rollout }) {
+function Canaries({ rollout: { env, canaries, selected, reason } }: { readonly rollout: Rollout }) {
   const { say } = useTexts();
   return (
     <div className="panel">
       <h2>{say('rolloutCanaries')}</h2>
       <div className="list">
-        {selected === 0 && <div className="dim">{say('rolloutNoCanaries')}</div>}
+        {selected === 0 && (
+          <div className="dim">
+            {say(reason?.code === 'restart-needed' ? 'rolloutNoRestartCanary' : 'rolloutNoCanaries')}
+          </div>
+        )}
         {canaries.map(({ app, instance, state }) => (
           <Link
             key={`${app}/${instance}`}

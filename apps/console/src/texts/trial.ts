@@ -63,6 +63,9 @@ export const trialEn = {
   restartFor: 'restart needed for {{paths}}',
   restartOn: 'restart needed on {{count, number}}',
   restartInChip: 'restart needed',
+  restartAttention_one: '{{count, number}} instance needs a restart for {{name}}',
+  restartAttention_other: '{{count, number}} instances need a restart for {{name}}',
+  rolloutNoRestartCanary: 'No instance that can restart for this change was ready.',
   preflightRestart:
     'These keys apply only at a restart: {{paths}}. A rollout tests them only under conclave run --restart.',
   preflightRestartHidden: 'Some keys apply only at a restart.',
@@ -130,6 +133,9 @@ export const trialZh: Readonly<Record<keyof typeof trialEn, string>> = {
   restartFor: '{{paths}} 需重启后生效',
   restartOn: '{{count, number}} 个实例需要重启',
   restartInChip: '需要重启',
+  restartAttention_one: '{{count, number}} 个实例需要重启才能使用 {{name}} 的新配置',
+  restartAttention_other: '{{count, number}} 个实例需要重启才能使用 {{name}} 的新配置',
+  rolloutNoRestartCanary: '没有可为此次修改自动重启的实例。',
   preflightRestart:
     '以下配置项需重启后生效：{{paths}}。灰度发布只能在通过 conclave run --restart 运行的实例上验证它们。',
   preflightRestartHidden: '部分配置项需重启后生效。',

@@ -113,7 +113,7 @@ async function findings(
 ): Promise<Findings> {
   const made = new Map(affected.map((name) => [name, documentOrRefusal(reader.partsWith(name, find))]));
   const found: Finding[] = [];
-  let count = validators.applicationCount;
+  let count = validators.checkCount;
   for (const [namespace, { view, refusal }] of made) {
     const results = view === undefined ? [[refusal]] : classViolations(namespace, view);
     count += results.length;

@@ -356,10 +356,15 @@ export class Configs {
       pause: () => {
         report.pause();
         this.responder?.close();
+        this.freezes?.close();
+        // It would cache releases that the successor's classes reject.
+        void reader.close();
       },
     });
     if (predecessor !== undefined) report.succeed(predecessor);
-    this.validators.add(preloaded.validate, {}, preloaded.hasSchema);
+    if (predecessor !== undefined)
+      this.subscriptions.add(reader.news$.subscribe(() => noteRejections(reader, preloaded)));
+    this.validators.add(preloaded.validate, { countsAsCheck: preloaded.hasSchema });
     for (const name of preloaded.namespaces) {
       this.declarations.addOpaque(reader.ask(name));
       this.running.open(name);
@@ -452,6 +457,12 @@ export class Configs {
     const message = `the configuration '${namespace}' has changed ${paths}; this process keeps the startup values until you restart it`;
     if (paths !== '') this.context.warn({ code: 'restart-needed', namespace, message });
   }
+}
+
+function noteRejections(reader: ConfigReader, preloaded: Preloaded): void {
+  for (const { name, view, refusals, source } of reader.asked)
+    if (source === 'server' && preloaded.namespaces.includes(name))
+      preloaded.noteRejection(name, refusals.size > 0 ? view : undefined);
 }
 
 function withoutOverridden<T>(

@@ -4,7 +4,7 @@ import { type ConfigValidator } from './validators.js';
 /** The client that reports the process as an instance. */
 export interface Reporter {
   readonly startedAt: number;
-  /** Stops its reports and responses, but leaves its row in the store. */
+  /** Stops reading, reporting and responding, but leaves its row in the store. */
   pause(): void;
   /** Resolves when the accepted configuration is in the cache. */
   saveCache(): Promise<void>;
@@ -40,6 +40,8 @@ export interface Preloaded {
   permits(variable: string): boolean;
   /** The paths whose variables have a value from another source. */
   overriddenPaths(name: string, view: DocumentView): readonly string[];
+  /** Receives the document that config classes reject, or undefined when they accept the newest one. */
+  noteRejection(name: string, view: DocumentView | undefined): void;
   /** The first reporter is the preload's own. The second replaces it, so that the process stays one instance. */
   attach(reporter: Reporter): Predecessor | undefined;
 }

@@ -24,13 +24,17 @@ export type ConfigValidator = (
 export interface ValidatorOptions {
   /** A validator that takes longer rejects the release; default 30 s. */
   readonly timeout?: Duration;
+  /**
+   * Set it to false if the validator knows nothing about the application's rules. It can still reject, but preflight
+   * does not report its acceptance as passed. Default true.
+   */
+  readonly countsAsCheck?: boolean;
 }
 
 interface Registered {
   readonly validate: ConfigValidator;
   readonly timeoutMs: number;
-  /** False for one that knows nothing about the application, so that passing it proves nothing. */
-  readonly isApplications: boolean;
+  readonly countsAsCheck: boolean;
 }
 
 /** The validators that the application has added. */
@@ -46,13 +50,13 @@ export class Validators {
     return this.registered.size;
   }
 
-  get applicationCount(): number {
-    return [...this.registered].filter(({ isApplications }) => isApplications).length;
+  get checkCount(): number {
+    return [...this.registered].filter(({ countsAsCheck }) => countsAsCheck).length;
   }
 
   /** Returns a function that removes the validator. @throws InvalidArgumentError for a malformed timeout. */
-  add(validate: ConfigValidator, { timeout = '30s' }: ValidatorOptions, isApplications = true): () => void {
-    const entry = { validate, timeoutMs: durationMs(timeout, 'timeout'), isApplications };
+  add(validate: ConfigValidator, { timeout = '30s', countsAsCheck = true }: ValidatorOptions): () => void {
+    const entry = { validate, timeoutMs: durationMs(timeout, 'timeout'), countsAsCheck };
     this.registered.add(entry);
     return () => void this.registered.delete(entry);
   }

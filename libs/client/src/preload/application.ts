@@ -11,7 +11,23 @@ import { loadSchema } from './schema.js';
 import { type Documents, Variables } from './variables.js';
 
 export function warn(message: string): void {
-  process.stderr.write(`conclave: warning: ${message}\n`);
+  process.stderr.write(`conclave: warning: ${withOwnRemedies(message)}\n`);
+}
+
+/** The SDK's remedies name options that the preload does not have. */
+function withOwnRemedies(message: string): string {
+  return message
+    .replace(
+      'auth.username and auth.password, or CONCLAVE_TOKEN or CONCLAVE_URL',
+      'the token in CONCLAVE_URL',
+    )
+    .replace('fileCache({ directory })', 'XDG_CACHE_HOME')
+    .replace(', or set config.report to false', '');
+}
+
+/** Undefined for a blank variable. A file with Windows line endings leaves a carriage return in it. */
+export function setting(name: string): string | undefined {
+  return process.env[name]?.trim() || undefined;
 }
 
 export function filesIn(root: string): ReadFile {
@@ -60,12 +76,15 @@ export async function firstDocuments(
   const connection = await firstValueFrom(connection$);
   const cause =
     error ?? ('lastError' in connection ? connection.lastError?.message : undefined) ?? 'no response in time';
+  const remedy = /auth|permission|password/i.test(cause)
+    ? 'check the token and the environment in CONCLAVE_URL'
+    : 'check CONCLAVE_URL and the store, or raise CONCLAVE_START_TIMEOUT';
   throw new ConfigUnavailableError(
-    `cannot read ${missing} in '${plan.env}' (${cause}); check CONCLAVE_URL and the store, or raise CONCLAVE_START_TIMEOUT`,
+    `cannot read ${missing} in '${plan.env}' (${withOwnRemedies(cause)}); ${remedy}`,
   );
 }
 
 /** @throws InvalidArgumentError (when the client is created) for a malformed duration. */
 export function startTimeout(): Duration {
-  return (process.env['CONCLAVE_START_TIMEOUT'] || '5s') as Duration;
+  return (setting('CONCLAVE_START_TIMEOUT') ?? '5s') as Duration;
 }

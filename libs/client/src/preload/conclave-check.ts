@@ -1,6 +1,7 @@
 #!/usr/bin/env node
 import { parseArgs } from 'node:util';
-import { checkBuild } from './deploy-check.js';
+import { setting } from './application.js';
+import { checkBuild, checkEnvironment } from './deploy-check.js';
 
 const help = `Usage: conclave-check [--schema FILE] [MODULE...]
 
@@ -11,6 +12,8 @@ It starts no providers and reports no instance.
                  such as dist/app.module.js; not the file that starts the application
   --schema FILE  a module that exports a Joi or Zod schema, or a validate function
                  (default: CONCLAVE_SCHEMA)
+  --from-env     validate this process's variables with the schema, without the
+                 store; for conclave run --check
 
 Exit codes: 0 valid, 1 violations, 2 the check could not be completed
 `;
@@ -18,14 +21,19 @@ Exit codes: 0 valid, 1 violations, 2 the check could not be completed
 let hasViolations = false;
 
 async function main(): Promise<number> {
-  const options = { schema: { type: 'string' }, help: { type: 'boolean', short: 'h' } } as const;
+  const options = {
+    schema: { type: 'string' },
+    'from-env': { type: 'boolean' },
+    help: { type: 'boolean', short: 'h' },
+  } as const;
   const { values, positionals } = parseArgs({ options, allowPositionals: true });
   if (values.help === true) {
     process.stdout.write(help);
     return 0;
   }
-  const schema = (values.schema ?? process.env['CONCLAVE_SCHEMA']) || undefined;
-  for await (const { subject, violations } of checkBuild(positionals, schema)) {
+  const schema = values.schema ?? setting('CONCLAVE_SCHEMA');
+  const results = values['from-env'] === true ? checkEnvironment(schema) : checkBuild(positionals, schema);
+  for await (const { subject, violations } of results) {
     hasViolations ||= violations.length > 0;
     const lines = [
       `${violations.length === 0 ? 'valid  ' : 'invalid'}  ${subject}`,

@@ -9,8 +9,8 @@ import { redactMessages } from '../config/redaction.js';
 import { connectionUrlOf } from '../url-options.js';
 import { filesIn, firstDocuments, processVariables, startTimeout, warn } from './application.js';
 import { type ConnectionOptions, declaredClasses, defaultConnection } from './declared-classes.js';
-import { hasVariables } from './preload-plan.js';
-import { importExports } from './schema.js';
+import { hasVariables, valuesIn } from './preload-plan.js';
+import { importExports, loadSchema } from './schema.js';
 import { type Documents } from './variables.js';
 
 export interface CheckResult {
@@ -50,6 +50,13 @@ export async function* checkBuild(
       );
     yield* checkClasses(options ?? {}, [...classes]);
   }
+}
+
+/** Validates the variables of this process, which `conclave run --check` has set. It does not connect. */
+export async function* checkEnvironment(schema: string | undefined): AsyncGenerator<CheckResult> {
+  if (schema === undefined) throw new InvalidArgumentError('--from-env needs --schema or CONCLAVE_SCHEMA');
+  const check = await loadSchema(schema, process.cwd());
+  yield { subject: schema, violations: await check({ ...valuesIn(filesIn('.')('.env')), ...process.env }) };
 }
 
 /** It also sets the variables, because modules read them while they load. */

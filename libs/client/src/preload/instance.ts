@@ -1,10 +1,13 @@
+import { shownName } from '../config/config-options.js';
 import { type DocumentView } from '../config/document-view.js';
 import { type Predecessor, type Preloaded, type Reporter } from '../config/preloaded.js';
+import { type Rejections } from './rejections.js';
 import { type Documents, type Variables } from './variables.js';
 
 export interface InstanceContext {
   /** The value of CONCLAVE_SCHEMA. */
   readonly schema: string | undefined;
+  readonly rejections: Rejections;
   /** Called when a client of the application takes over the report. */
   readonly replaced: () => void;
   /** Closes the preload's own client. */
@@ -32,8 +35,20 @@ export class PreloadedInstance implements Preloaded {
     this.hasSchema = context.schema !== undefined;
   }
 
-  readonly validate = (documents: Documents): Promise<readonly string[]> =>
-    this.variables.validate(documents);
+  readonly validate = async (documents: Documents): Promise<readonly string[]> => {
+    // Once the application runs, its classes decide. They may belong to a corrected build.
+    const isRejected = (name: string): boolean =>
+      this.startupView(name) === undefined &&
+      this.context.rejections.has(name, documents.get(shownName(this, name)));
+    const rejected = this.namespaces.find(isRejected);
+    return rejected === undefined
+      ? this.variables.validate(documents)
+      : [`a config class rejected this release of ${rejected} in an earlier run`];
+  };
+
+  noteRejection(name: string, view: DocumentView | undefined): void {
+    this.context.rejections.note(name, view);
+  }
 
   startupView(name: string): DocumentView | undefined {
     return this.variables.startupView(name);

@@ -87,7 +87,7 @@ function variablesOf({ prefix, vars, varsFile }: ConnectionUrl, read: ReadFile):
 }
 
 /** The application reads this file with its own parser, so a malformed one is not the preload's to reject. */
-function valuesIn(text = ''): PreloadPlan['fileValues'] {
+export function valuesIn(text = ''): PreloadPlan['fileValues'] {
   try {
     return Object.fromEntries(parseEnvFile(text).values);
   } catch {

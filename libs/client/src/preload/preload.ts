@@ -2,12 +2,14 @@ import { type ConnectionUrl } from '@conclave/config-model';
 import { setImmediate } from 'node:timers/promises';
 import { isConclaveError } from '../base/errors.js';
 import { type ClientWarning } from '../base/host.js';
+import { fileCache } from '../cache/file-cache.js';
 import { createClient } from '../client.js';
 import { setPreloaded } from '../config/preloaded.js';
 import { connectionUrlOf } from '../url-options.js';
-import { firstDocuments, processVariables, startTimeout, warn } from './application.js';
+import { firstDocuments, processVariables, setting, startTimeout, warn } from './application.js';
 import { PreloadedInstance } from './instance.js';
 import { removeInherited } from './marks.js';
+import { Rejections } from './rejections.js';
 
 type Role = 'instance' | 'job';
 
@@ -29,23 +31,23 @@ export async function preload(role: Role): Promise<void> {
 }
 
 async function load(url: ConnectionUrl, role: Role): Promise<void> {
-  const schema = process.env['CONCLAVE_SCHEMA'] || undefined;
+  const schema = setting('CONCLAVE_SCHEMA');
   const variables = processVariables(url, removeInherited(process.env) ?? process.cwd(), schema);
+  const { app, env } = variables.plan;
+  const { onWarning, printWarnings } = heldWarnings();
+  const cache = fileCache({ onWarning });
+  const rejections = new Rejections(cache, ['rejected', env, app]);
+  await rejections.load();
   const close = (): Promise<void> => client.close({ drain: closeMs });
   let keepAtExit = (): void => undefined;
   const instance = new PreloadedInstance(variables, {
     schema,
+    rejections,
     replaced: () => keepAtExit(),
     close: () => void close(),
   });
   setPreloaded(instance);
-  const { app, env } = variables.plan;
-  const early: ClientWarning[] = [];
-  let onWarning = (warning: ClientWarning): void => void early.push(warning);
-  const client = createClient({
-    onWarning: (warning) => onWarning(warning),
-    config: { app, env, start: { timeout: startTimeout() } },
-  });
+  const client = createClient({ onWarning, config: { app, env, cache, start: { timeout: startTimeout() } } });
   try {
     const documents = await firstDocuments(client, variables.plan).finally(() => variables.checkSchema());
     await variables.apply(documents);
@@ -55,12 +57,25 @@ async function load(url: ConnectionUrl, role: Role): Promise<void> {
     await close();
     throw error;
   }
-  // After a failed start, the error says the same as these.
-  onWarning = ({ message }) => warn(message);
-  early.forEach(onWarning);
+  printWarnings();
   if (role === 'instance') return void (keepAtExit = closeAtExit(close));
   setPreloaded(undefined);
   await close();
+}
+
+/** Holds warnings back until the start has succeeded. Otherwise its error says the same. */
+function heldWarnings(): {
+  readonly onWarning: (warning: ClientWarning) => void;
+  readonly printWarnings: () => void;
+} {
+  let held: string[] | undefined = [];
+  return {
+    onWarning: ({ message }) => void (held?.push(message) ?? warn(message)),
+    printWarnings: () => {
+      for (const message of held ?? []) warn(message);
+      held = undefined;
+    },
+  };
 }
 
 /** A report that is left behind looks like a crash. The result ends this behavior. */

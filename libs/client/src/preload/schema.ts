@@ -57,7 +57,7 @@ export async function loadSchema(name: string, root: string): Promise<SchemaChec
   try {
     return schemaIn(await importExports(resolve(root, file)), exported);
   } catch (error) {
-    throw new InvalidArgumentError(`cannot use CONCLAVE_SCHEMA: ${(error as Error).message}`, {
+    throw new InvalidArgumentError(`cannot use the schema ${name}: ${(error as Error).message}`, {
       cause: error,
     });
   }

@@ -2,12 +2,14 @@ import { decodeInstance, instanceKey, parseConnectionUrl } from '@conclave/confi
 import Joi from 'joi';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { type ConclaveClient } from '../client.js';
+import { configClass } from '../config/config-class.js';
 import { internal, type InternalConfigOptions } from '../config/config-options.js';
 import { FakeCenter } from '../config/testing/fake-center.js';
 import { firstDocuments } from './application.js';
 import { PreloadedInstance } from './instance.js';
 import { type Environment } from './marks.js';
 import { planOf } from './preload-plan.js';
+import { Rejections } from './rejections.js';
 import { schemaIn } from './schema.js';
 import { Variables } from './variables.js';
 
@@ -39,7 +41,10 @@ async function preload(environment: Environment = {}, { query = 'env=dev', hasSc
     loadSchema,
     warn: (text) => warnings.push(text),
   });
+  const rejections = new Rejections(center.cache, ['rejected']);
+  await rejections.load();
   const preloaded = new PreloadedInstance(variables, {
+    rejections,
     schema: hasSchema ? 'schema.js' : undefined,
     replaced() {},
     close: () => void own.close(),
@@ -135,6 +140,31 @@ describe('preloaded variables', () => {
 });
 
 describe("an application's own client", () => {
+  it('keeps a release that its class has rejected from the next start, until a build accepts it', async () => {
+    const run = async (rejected: string) => {
+      const { values, own, client } = await preload();
+      const application = client();
+      const validate = (value: Record<string, unknown>) =>
+        value['PORT'] === rejected ? { violations: ['PORT: is taken'] } : { value };
+      const ref = await application.config.ref(
+        configClass<Record<string, unknown>>({ name: 'Server', namespace: 'env', validate }),
+      );
+      const stop = async () => {
+        const { state, awaitsRestart } = await reported();
+        await Promise.all([application.close(), own.close()]);
+        return [values['PORT'], ref.value['PORT'], state, awaitsRestart?.includes('PORT')];
+      };
+      return stop;
+    };
+    const stopFirst = await run('81');
+    await publish('PORT: "81"');
+    const kept = ['80', '80', 'rejected', undefined];
+    expect(await stopFirst()).toEqual(kept);
+    expect(await (await run('81'))()).toEqual(kept);
+    expect(await (await run('none'))()).toEqual(['80', '80', 'applied', true]);
+    expect(await (await run('none'))()).toEqual(['81', '81', 'applied', undefined]);
+  });
+
   it('takes over the report without a gap, and keeps the startup values', async () => {
     const { client } = await preload({}, { hasSchema: true });
     const before = await report();

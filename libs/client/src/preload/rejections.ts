@@ -1,0 +1,45 @@
+import { type CacheStore } from '../cache/cache-store.js';
+import { type DocumentView } from '../config/document-view.js';
+
+type Release = Pick<DocumentView, 'release' | 'sha256'>;
+
+/**
+ * Remembers the releases that the application's config classes have rejected. The preload runs before they exist, so it
+ * would start with such a release, and replace the last good one in the cache.
+ */
+export class Rejections {
+  /** The release by `app/namespace`. */
+  private known = new Map<string, string>();
+
+  constructor(
+    private readonly cache: CacheStore,
+    private readonly id: readonly string[],
+  ) {}
+
+  async load(): Promise<void> {
+    const { entries = [] } = (await this.cache.load(this.id)) ?? {};
+    this.known = new Map(entries.map(({ key, value }) => [key, new TextDecoder().decode(value)]));
+  }
+
+  has(name: string, view: Release | undefined): boolean {
+    return view !== undefined && this.known.get(name) === textOf(view);
+  }
+
+  /** @param rejected undefined when the classes accept the newest release. */
+  note(name: string, rejected: Release | undefined): void {
+    if (this.known.get(name) === (rejected && textOf(rejected))) return;
+    if (rejected === undefined) this.known.delete(name);
+    else this.known.set(name, textOf(rejected));
+    const entries = [...this.known].map(([key, text]) => ({
+      key,
+      value: new TextEncoder().encode(text),
+      modRevision: 0n,
+    }));
+    // The hash identifies a release in any cluster.
+    void this.cache.save(this.id, { clusterId: 0n, revision: 0n, savedAt: 0, entries });
+  }
+}
+
+function textOf({ release, sha256 }: Release): string {
+  return `${release} ${sha256}`;
+}
