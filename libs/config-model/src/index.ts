@@ -243,6 +243,7 @@ export {
 export {
   isRuntimePrefix,
   isRuntimeVariable,
+  supervisedVariable,
   type VariableChoice,
   variableOptionsOf,
 } from './output/variable-policy.js';

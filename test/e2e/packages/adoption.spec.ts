@@ -228,6 +228,22 @@ describe.runIf(process.env['CONCLAVE_FULL'] === '1')('in other setups, the prelo
     expect(await stopCanary()).toEqual([firstSession, secondSession]);
   });
 
+  it('is replaced by conclave run, whose variables stay restart-only for a client in its command', async () => {
+    const app = await fixture.adopt('nested', { JWT_TTL_SECONDS: '900', BANNER: 'first' });
+    const command = ['sh', '-c', 'CONCLAVE_URL=$APP_URL exec node mixed.js'];
+    const flags = ['--vars-file', '.env.example', '--settle', '1s'];
+    const url = await app.start(['sh', '-c', 'printf %s "$CONCLAVE_URL"']).exits(0);
+    const running = app.start(['node', fixture.member.program, 'run', ...flags, '--', ...command], {
+      APP_URL: url.stdout,
+    });
+    await running.json();
+    await expect.poll(async () => (await fixture.center.progress(app.namespace)).applied).toBe(2);
+    await app.release({ JWT_SECRET: secondSecret, BANNER: 'second' });
+    await app.reports('pending', 'restart-needed');
+    running.write();
+    expect(await running.json(1)).toEqual({ service: firstSecret, variable: firstSecret, live: 'second' });
+  });
+
   it('is not live after a freeze until whenLive() has the release made meanwhile', async () => {
     const app = await fixture.adopt('frozen', { BANNER: 'first' });
     const running = app.preloaded('frozen.js');

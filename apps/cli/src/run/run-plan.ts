@@ -1,6 +1,8 @@
 import {
   type ConnectionUrl,
+  formatRef,
   parseRef,
+  supervisedVariable,
   type VariableOptions,
   variableOptionsOf,
 } from '@conclave/config-model';
@@ -68,11 +70,22 @@ export function planOf(
     throw new UsageError(
       'a dotenv file needs --prefix or --vars, so that a release cannot set variables such as PATH',
     );
+  const env = flags.env ?? url?.env ?? (environment['CONCLAVE_ENV'] || 'dev');
+  // Commands that predate --vars-file may rely on an SDK that reads the same keys live.
+  const isShared = flags.varsFile !== undefined && format !== 'dotenv';
+  const shared = isShared
+    ? JSON.stringify({ env, namespaces: namespaces.map((name) => formatRef(parseRef(name))), variables })
+    : undefined;
   return {
     ...{ namespaces, command, variables, required, file, signal, restarts, check, health },
-    env: flags.env ?? url?.env ?? (environment['CONCLAVE_ENV'] || 'dev'),
+    env,
     app: flags.app ?? url?.app ?? app,
-    environment: { ...withoutCredentials(environment), CONCLAVE_CONFIG_FILE: file, CONCLAVE_PRELOAD: 'off' },
+    environment: {
+      ...withoutCredentials(environment),
+      CONCLAVE_CONFIG_FILE: file,
+      CONCLAVE_PRELOAD: 'off',
+      [supervisedVariable]: shared,
+    },
     format,
     isService: restarts || (signal ?? flags.settle) !== undefined,
     staggerMs: flags.stagger ?? 60_000,

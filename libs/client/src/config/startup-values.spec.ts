@@ -142,6 +142,24 @@ describe('a restart-only key', () => {
     ]);
   });
 
+  it.each([
+    ['dev', ['jwt.secret']],
+    ['prod', undefined],
+  ])('includes the variables that conclave run has set from %s', async (env, expected) => {
+    const CONCLAVE_RUN_VARIABLES = JSON.stringify({
+      env,
+      namespaces: ['shop/main'],
+      variables: { only: ['JWT_SECRET'] },
+    });
+    center
+      .client({ report: true, environment: { CONCLAVE_RUN_VARIABLES } })
+      .config.document$('main')
+      .subscribe();
+    await center.clock.advance(100);
+    await publish('jwt: { secret: two, ttl: 2 }');
+    expect((await reported()).awaitsRestart).toEqual(expected);
+  });
+
   it('is rejected where it cannot work', async () => {
     expect(() => center.client({ restartOnly: 'jwt' as never })).toThrow('must be a list of paths');
     const Plain = configClass({

@@ -4,6 +4,7 @@ import { type ConfigSettings } from './config-options.js';
 import { type DocumentView } from './document-view.js';
 import { deepFrozen, documentsOf, inputsOf } from './effective-document.js';
 import { isTouched } from './environment-layer.js';
+import { supervisedIn } from './supervised.js';
 
 interface Rule {
   readonly covers: (path: string) => boolean;
@@ -20,7 +21,7 @@ export interface WithheldPath {
   readonly isGray: boolean;
 }
 
-type Settings = Pick<ConfigSettings, 'restartOnly' | 'preloaded'>;
+type Settings = Pick<ConfigSettings, 'env' | 'environment' | 'restartOnly' | 'preloaded'>;
 
 /**
  * Keeps restart-only paths at their startup values. Namespaces are named `app/namespace`.
@@ -127,10 +128,13 @@ export class StartupValues {
   }
 
   private initialRules(name: string): Rule[] {
-    const { preloaded, restartOnly = [] } = this.settings ?? {};
+    const { env, environment = {}, preloaded, restartOnly = [] } = this.settings ?? {};
     const rules: Rule[] = [];
     if (preloaded?.namespaces.includes(name) === true)
       rules.push({ covers: (path) => preloaded.covers(name, path), startup: preloaded.startupView(name) });
+    const supervised = supervisedIn(environment);
+    if (supervised?.namespaces.includes(name) === true && supervised.env === env)
+      rules.push({ covers: supervised.covers, startup: this.seeds.get(name) });
     if (restartOnly.length > 0)
       rules.push({ covers: coverageOfPaths(restartOnly), startup: this.seeds.get(name) });
     return rules;

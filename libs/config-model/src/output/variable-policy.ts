@@ -35,6 +35,9 @@ export function isRuntimeVariable(name: string): boolean {
   return runtimeVariable.test(name);
 }
 
+/** Tells an SDK inside `conclave run` which keys its process got as variables: `{ env, namespaces, variables }`. */
+export const supervisedVariable = 'CONCLAVE_RUN_VARIABLES';
+
 /** How an operator has chosen the variables that a release may set. */
 export interface VariableChoice {
   readonly prefix?: string | undefined;

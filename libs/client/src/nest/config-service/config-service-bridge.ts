@@ -1,6 +1,7 @@
 import { type ConfigValue, isTree, merge } from '@conclave/config-model';
 import { filter, map, merge as mergeEvents, type Observable } from 'rxjs';
 import { currentPreloaded } from '../../config/preloaded.js';
+import { supervisedIn } from '../../config/supervised.js';
 import { logger } from '../module/started-client.js';
 import { LiveValues } from './live-values.js';
 import { StartupReads } from './startup-reads.js';
@@ -44,10 +45,11 @@ function extend(service: ConfigServiceLike): ConfigServiceBridge {
   const values = new LiveValues(true);
   const own = service.get.bind(service) as (path: unknown, ...rest: unknown[]) => ConfigValue | undefined;
   const startupReads = new StartupReads(values, own, (message) => logger.warn(message));
+  const variables = currentPreloaded() ?? supervisedIn(process.env);
   define(service, 'get', {
     value: (path: unknown, ...rest: unknown[]) => {
-      // The application has validated and converted a preloaded variable, and the environment may override it.
-      if (typeof path !== 'string' || currentPreloaded()?.permits(path) === true) return own(path, ...rest);
+      // The application has validated and converted such a variable, and the environment may override it.
+      if (typeof path !== 'string' || variables?.permits(path) === true) return own(path, ...rest);
       const stored = values.get(path);
       startupReads.served(path, stored, rest);
       return stored === undefined || isTree(stored) ? merge(own(path, ...rest), stored) : stored;

@@ -1,0 +1,27 @@
+import { supervisedVariable, type VariableOptions, variableNaming } from '@conclave/config-model';
+
+/** The variables that `conclave run --vars-file` has set for this process. Only a restart changes them. */
+export interface Supervised {
+  readonly env: string;
+  /** As `app/namespace`. */
+  readonly namespaces: readonly string[];
+  readonly covers: (path: string) => boolean;
+  readonly permits: (variable: string) => boolean;
+}
+
+/** Undefined outside of such a command. */
+export function supervisedIn(
+  environment: Readonly<Record<string, string | undefined>>,
+): Supervised | undefined {
+  const text = environment[supervisedVariable];
+  if (text === undefined) return undefined;
+  try {
+    const { env, namespaces, variables } = JSON.parse(text) as Supervised & {
+      readonly variables: VariableOptions;
+    };
+    const { nameOf, permits } = variableNaming(variables);
+    return { env, namespaces: [...namespaces], permits, covers: (path) => permits(nameOf(path)) };
+  } catch {
+    return undefined;
+  }
+}
