@@ -54,7 +54,7 @@ const sdkDirections: readonly Direction[] = [
   },
   {
     folder: `${sdk}/preload`,
-    mayImport: sdkFolders('base', 'config', 'client.ts', 'url-options.ts'),
+    mayImport: sdkFolders('base', 'cache', 'config', 'client.ts', 'url-options.ts'),
     packages: [model, 'rxjs', 'node:'],
   },
   { folder: `${sdk}/admin`, mayImport: [], packages: ['@conclave/center-api', model] },

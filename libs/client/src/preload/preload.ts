@@ -1,7 +1,7 @@
 import { type ConnectionUrl } from '@conclave/config-model';
-import { setImmediate } from 'node:timers/promises';
 import { isConclaveError } from '../base/errors.js';
 import { type ClientWarning } from '../base/host.js';
+import { nodeRuntime } from '../base/runtime.js';
 import { fileCache } from '../cache/file-cache.js';
 import { createClient } from '../client.js';
 import { setPreloaded } from '../config/preloaded.js';
@@ -81,7 +81,7 @@ function heldWarnings(): {
 /** A report that is left behind looks like a crash. The result ends this behavior. */
 function closeAtExit(close: () => Promise<void>): () => void {
   // The extra turn of the event loop delivers a signal that the application has just repeated.
-  const onIdle = (): void => void close().then(() => setImmediate());
+  const onIdle = (): void => void close().then(() => nodeRuntime.clock.setTimer(5, () => undefined, true));
   const onTerminate = (): void => {
     // Any listener disables the default, so the signal is repeated unless the application handles it.
     const isHandled = process.listenerCount('SIGTERM') > 0;
