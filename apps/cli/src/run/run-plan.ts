@@ -83,7 +83,8 @@ export function planOf(
     environment: {
       ...withoutCredentials(environment),
       CONCLAVE_CONFIG_FILE: file,
-      CONCLAVE_PRELOAD: 'off',
+      // The command may be the one that runs with the preload elsewhere.
+      ...((url ?? flags.varsFile) !== undefined && { CONCLAVE_PRELOAD: 'off' }),
       [supervisedVariable]: shared,
     },
     format,
