@@ -103,8 +103,8 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'secret-saved-before-encryption',
     signature: 'secrets/cleartext-in-store',
-    seed: 9,
-    operations: 6,
+    seed: 373,
+    operations: 5,
     center: ({ app, drafts }) =>
       wrap(app.get(SecretService), 'set', async (set, principal, id, body) => {
         const [{ path, value }] = body.secrets;

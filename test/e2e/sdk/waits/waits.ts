@@ -135,6 +135,10 @@ const calls: Readonly<Record<string, Wait>> = {
   'Registration.close': whileAway(registered, (registration) => registration.close()),
   'Topics.publish': call(({ client, mark }) => client.topics.publish(`own-${mark}`, 'x')),
   'Configs.ref': call((world) => world.client.config.ref(pokedClass(world))),
+  'Configs.whenLive': call(({ client }) => {
+    client.config.document$('absent').subscribe().unsubscribe();
+    return client.config.whenLive();
+  }),
   'ConclaveHealthIndicator.isHealthy': async (world) => (await nest()).healthIndicator(world),
   'Configs.close': call(({ client }) => client.config.close()),
 };
