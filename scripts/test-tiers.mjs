@@ -2,7 +2,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 
-export const tiers = /** @type {const} */ (['quick', 'system', 'faults', 'mutants', 'upgrade']);
+export const tiers = /** @type {const} */ (['quick', 'system', 'faults', 'mutants', 'upgrade', 'extended']);
 
 /** @typedef {(typeof tiers)[number]} Tier */
 
@@ -23,12 +23,19 @@ export const overrides = {
     'libs/client/src/remote/tls/tls-source.spec.ts',
     // These take too much of the quick tier's budget.
     'apps/center/src/application/requests/requests.spec.ts',
+    'apps/center/src/release/rollout/containment.spec.ts',
     'apps/server/src/engine/backend/lmdb-backend.spec.ts',
-    'apps/server/src/engine/backend/lmdb-install.spec.ts',
+    'apps/server/src/engine/backend/lmdb-file.spec.ts',
+    'apps/server/src/engine/mvcc/mvcc-store.property.spec.ts',
     'apps/server/src/engine/raft/cluster.spec.ts',
     'apps/server/src/engine/replica/failover.spec.ts',
+    'apps/server/src/engine/replica/leadership-transfer.spec.ts',
+    'apps/server/src/engine/replica/snapshot-transfer.spec.ts',
+    'apps/server/src/engine/snapshot/install-crash.spec.ts',
+    'apps/server/src/engine/snapshot/snapshot-file.spec.ts',
+    'apps/server/src/engine/wal/segment-reuse.spec.ts',
+    'apps/server/src/engine/watch/watch-hub.property.spec.ts',
     'apps/server/src/etcd-snapshot/conversion.spec.ts',
-    'apps/server/src/restore/snapshot-command.spec.ts',
     'apps/server/src/supervisor/center-supervisor.spec.ts',
     'libs/config-model/src/editing/generated-edits.spec.ts',
   ],
@@ -54,6 +61,28 @@ export const overrides = {
     'test/e2e/cluster/release-rules-upgrade.spec.ts',
     'test/e2e/cluster/scope-migration.spec.ts',
     'test/e2e/cluster/mixed-fleet.spec.ts',
+  ],
+  // Slow specs outside the release path. CI runs them last, unless a slow machine has used up its time.
+  extended: [
+    'apps/server/src/engine/backend/lmdb-install.spec.ts',
+    'apps/server/src/restore/snapshot-command.spec.ts',
+    'test/compat/differential.spec.ts',
+    'test/e2e/center/export-import.spec.ts',
+    'test/e2e/center/layout.spec.ts',
+    'test/e2e/center/proxies.spec.ts',
+    'test/e2e/center/stories/cluster.spec.ts',
+    'test/e2e/cli/full-store.spec.ts',
+    'test/e2e/cluster/first-start.spec.ts',
+    'test/e2e/docker/',
+    'test/e2e/packages/bundled-nest.spec.ts',
+    'test/e2e/packages/installations.spec.ts',
+    'test/e2e/server/scheduled-backups.spec.ts',
+    'test/production/main.spec.ts',
+    'test/robustness/cluster/foreign-members.spec.ts',
+    'test/robustness/wal-crash-states/',
+    'test/simulator/cluster.spec.ts',
+    'test/simulator/simulator.spec.ts',
+    'test/simulator/workers/',
   ],
 };
 

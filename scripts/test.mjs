@@ -88,6 +88,7 @@ const runners = {
   faults: () => runVitest(['--project=faults'], { ...packed(), ...offline }),
   mutants: () => runVitest(['--project=mutants'], offline),
   upgrade: () => runVitest(['--project=upgrade'], packed(), 3),
+  extended: () => runVitest(['--project=extended'], { ...packed(), ...offline }, 3),
 };
 
 try {
