@@ -109,6 +109,8 @@ describe('an application that has moved from .env', () => {
     expect(valid.output + byClass.output).not.toContain('provider started');
 
     expect((await check('--schema', 'missing.js').exits(2)).output).toContain('missing.js does not exist');
+    writeFileSync(app.path('quoting.js'), 'throw new Error(`bad ${process.env.JWT_SECRET}`);');
+    expect((await check('--schema', schema, 'quoting.js').exits(1)).output).toContain('bad [secret]');
     const fromEnv = ['node', 'node_modules/.bin/conclave-check', '--from-env', '--schema', schema];
     expect((await app.start(fromEnv, { PORT: '70000' }).exits(1)).stdout).toContain(
       '"PORT" must be a valid port',

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 import { parseArgs } from 'node:util';
 import { setting } from './application.js';
-import { checkBuild, checkEnvironment } from './deploy-check.js';
+import { checkBuild, checkEnvironment, redacted } from './deploy-check.js';
 
 const help = `Usage: conclave-check [--schema FILE] [MODULE...]
 
@@ -45,7 +45,9 @@ async function main(): Promise<number> {
 }
 
 function failed(error: unknown): number {
-  process.stderr.write(`conclave-check: ${error instanceof Error ? error.message : String(error)}\n`);
+  // A module that validates its variables while it loads can quote them.
+  const [message] = redacted([error instanceof Error ? error.message : String(error)]);
+  process.stderr.write(`conclave-check: ${message}\n`);
   return hasViolations ? 1 : 2;
 }
 

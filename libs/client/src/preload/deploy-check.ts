@@ -11,7 +11,8 @@ import { filesIn, firstDocuments, processVariables, startTimeout, warn } from '.
 import { type ConnectionOptions, declaredClasses, defaultConnection } from './declared-classes.js';
 import { hasVariables, valuesIn } from './preload-plan.js';
 import { importExports, loadSchema } from './schema.js';
-import { type Documents } from './variables.js';
+
+const secrets = new KnownSecrets();
 
 export interface CheckResult {
   readonly subject: string;
@@ -68,9 +69,10 @@ async function* checkVariables(url: ConnectionUrl, schema: string | undefined): 
   try {
     for (const name of namespaces) client.config.document$(name).subscribe();
     const documents = await firstDocuments(client, variables.plan);
+    secrets.remember(documents.values(), 'candidate');
     const violations = await variables.validate(documents);
     await variables.apply(documents);
-    yield { subject, violations: redacted(violations, documents) };
+    yield { subject, violations: redacted(violations) };
   } finally {
     await client.close({ drain: 0 });
   }
@@ -97,11 +99,9 @@ function violationsIn(error: unknown): readonly string[] {
   throw error;
 }
 
-/** The output goes to the log of a pipeline. */
-function redacted(violations: readonly string[], documents: Documents): readonly string[] {
-  const secrets = new KnownSecrets();
-  secrets.remember(documents.values(), 'candidate');
-  return redactMessages(violations, secrets.all);
+/** Removes the secrets that the check has put into variables. The output goes to the log of a pipeline. */
+export function redacted(messages: readonly string[]): readonly string[] {
+  return redactMessages(messages, secrets.all);
 }
 
 function readingClient(options: ConnectionOptions): ConclaveClient {
