@@ -44,4 +44,6 @@ export interface ActivityEntry {
   readonly detail?: string;
   /** For `restored`: when the backup was taken; absent after recovery from a single member. */
   readonly backupAt?: number;
+  /** For `rolled-back`: the time to which an app was restored. */
+  readonly restoredTo?: number;
 }

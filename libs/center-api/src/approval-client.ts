@@ -7,6 +7,7 @@ import {
 } from './approval.js';
 import { CenterError } from './failure.js';
 import { type ReleaseOutcome } from './release.js';
+import { type EmergencyRestore } from './restore.js';
 import { type Rollout } from './rollout.js';
 import { type Trial } from './trial.js';
 
@@ -25,8 +26,12 @@ export class ApprovalClient {
   constructor(private readonly requests: Requests) {}
 
   /** Needs root. Check your pipelines first: one that rolls back after any failure would undo the previous release. */
-  setProtected(env: string, isProtected: boolean): Promise<Protection> {
-    return this.requests.send('PUT', `${envPath(env)}/protection`, { isProtected });
+  setProtected(
+    env: string,
+    isProtected: boolean,
+    options: { readonly allowsEmergency?: boolean } = {},
+  ): Promise<Protection> {
+    return this.requests.send('PUT', `${envPath(env)}/protection`, { isProtected, ...options });
   }
 
   list(env: string): Promise<Approvals> {
@@ -51,6 +56,15 @@ export class ApprovalClient {
     return this.requests.send('POST', `${pathOf(name)}/withdraw`, decision);
   }
 
+  /** Confirms that a second releaser has looked at an emergency restore. */
+  reviewEmergency({ env, id }: RequestName, decision: DecideApproval = {}): Promise<EmergencyRestore> {
+    return this.requests.send(
+      'POST',
+      `${envPath(env)}/emergencies/${encodeURIComponent(id)}/review`,
+      decision,
+    );
+  }
+
   /** Repeats the call that created an approved request. */
   async apply(name: RequestName): Promise<ReleaseOutcome | Rollout | Trial> {
     const {
@@ -61,6 +75,7 @@ export class ApprovalClient {
       documents,
       plan,
       target,
+      restore,
       preflight,
       allowMissingKeys,
       includeAborted,
@@ -80,6 +95,7 @@ export class ApprovalClient {
       release: { ...common, allowMissingKeys, includeAborted, documents },
       rollout: { ...common, allowMissingKeys, documents, plan },
       rollback: { ...common, app, namespace, to },
+      restore: { ...common, ...restore },
       trial: { env, documents, ...target },
     };
     return this.requests.send('POST', `/${kind}s`, bodies[kind]);

@@ -2,12 +2,15 @@ import { type Actor } from '@conclave/config-model';
 import { type ChangedSetting } from './draft-changes.js';
 import { type ChangedValue, type EffectiveChange, type Int64 } from './namespace.js';
 import { type Preflight, type PreflightOptions } from './preflight.js';
+import { type EmergencyRestore, type RestoreTarget } from './restore.js';
 import { type RolloutInstance, type RolloutPlan } from './rollout.js';
 
 /** Whether changes in an environment need a second user's approval. */
 export interface Protection {
   readonly env: string;
   readonly isProtected: boolean;
+  /** Set when one releaser may restore an earlier state without approval. */
+  readonly allowsEmergency?: true;
 }
 
 /**
@@ -38,11 +41,13 @@ export interface ApprovalRequest {
   readonly env: string;
   /** A hash of everything that the approval covers, so an id never means other content. */
   readonly id: string;
-  readonly kind: 'release' | 'rollback' | 'trial' | 'rollout';
+  readonly kind: 'release' | 'rollback' | 'trial' | 'rollout' | 'restore';
   readonly state: ApprovalState;
   readonly documents: readonly ApprovalDocument[];
   /** For a rollout. */
   readonly plan?: Required<RolloutPlan>;
+  /** For a restore. */
+  readonly restore?: RestoreTarget;
   /** For a trial. */
   readonly target?: RolloutInstance;
   /** The requester's preflight options, including the reason for an override. */
@@ -90,6 +95,8 @@ export interface Approvals extends Protection {
   /** The requests of the last 7 days, at most 200, whose namespaces you can all view, newest first. */
   readonly requests: readonly ApprovalRequest[];
   readonly unapproved: readonly UnapprovedRelease[];
+  /** The emergency restores that await a review, also after protection has ended. Absent when there are none. */
+  readonly emergencies?: readonly EmergencyRestore[];
 }
 
 export interface DecideApproval {

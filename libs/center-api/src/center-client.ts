@@ -16,6 +16,7 @@ import {
 import { type ClusterMetrics, type ClusterStatus } from './cluster.js';
 import { CoordinationClient } from './coordination.js';
 import { type DeclaredKeys } from './declared.js';
+import { IncidentClient } from './incident-client.js';
 import { type Instance, type Progress } from './instance.js';
 import { LifecycleClient } from './lifecycle-client.js';
 import {
@@ -90,6 +91,9 @@ export class CenterClient {
 
   /** Protected environments and approval requests. */
   readonly approvals = new ApprovalClient({ get: this.get.bind(this), send: this.send.bind(this) });
+
+  /** Timelines, explanations of values, and restores to a time. */
+  readonly incidents = new IncidentClient({ get: this.get.bind(this), send: this.send.bind(this) });
 
   /** Gray releases and staged rollouts. */
   readonly rollouts = new RolloutClient({
@@ -217,9 +221,13 @@ export class CenterClient {
     return this.get(`${pathOf(name)}/releases/${segment(release)}`, { against });
   }
 
-  /** The running instances of one app, or of all. */
-  instances(env: string, app?: string): Promise<readonly Instance[]> {
-    return this.get('/instances', { env, app });
+  /** The running instances of one app, or of all. `missing` adds those that ended without announcing it. */
+  instances(
+    env: string,
+    app?: string,
+    options: { readonly missing?: true } = {},
+  ): Promise<readonly Instance[]> {
+    return this.get('/instances', { env, app, ...options });
   }
   progress(name: NamespaceName): Promise<Progress> {
     return this.get(`${pathOf(name)}/progress`);

@@ -42,6 +42,10 @@ export type FailureReason =
   | 'missing-keys'
   /** The environment is protected, and the request in `approval` is pending or was rejected. */
   | 'approval-required'
+  /** The retained releases do not reach back to the requested time. */
+  | 'history-too-short'
+  /** The restore does not meet the rules of the emergency path. It can still be approved. */
+  | 'emergency-denied'
   /** The store has reached its quota. */
   | 'store-full'
   /** Set by the client, with any code: the response came from another server, such as a proxy. */

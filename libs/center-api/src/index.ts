@@ -52,3 +52,8 @@ export { type SecretsClient } from './secrets-client.js';
 export * from './users.js';
 export { type DeclaredKeys, maskedComparison, secretPathsOf, warningsAfter } from './declared.js';
 export * from './webhook.js';
+export type * from './explain.js';
+export type * from './fleet.js';
+export { type IncidentClient } from './incident-client.js';
+export type * from './restore.js';
+export type * from './timeline.js';

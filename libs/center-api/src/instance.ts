@@ -73,13 +73,15 @@ export function stateOfRelease(
 
 /** The most urgent thing to know about an instance. Later versions may add states. */
 export type InstanceState =
-  'rejected' | 'unhealthy' | 'from-cache' | 'pending' | 'restart-needed' | 'up-to-date';
+  'missing' | 'rejected' | 'unhealthy' | 'from-cache' | 'pending' | 'restart-needed' | 'up-to-date';
 
 /** An instance is up to date only if nothing else applies. One failed health check counts as unhealthy. */
 export function instanceState({
   namespaces,
   health,
-}: Pick<Instance, 'namespaces' | 'health'>): InstanceState {
+  missingSince,
+}: Pick<Instance, 'namespaces' | 'health' | 'missingSince'>): InstanceState {
+  if (missingSince !== undefined) return 'missing';
   const states = namespaces
     .flatMap((running) => [running, ...(running.extends ?? [])])
     .map(({ state }) => state);
@@ -111,6 +113,8 @@ export interface Instance {
   readonly build?: string;
   /** Absent without a health check. */
   readonly health?: InstanceHealth | undefined;
+  /** When its report ended without an announced stop. The other fields are from its last report. */
+  readonly missingSince?: number;
   /** For the namespaces that you can view. Absent from older centers. */
   readonly state?: InstanceState;
   readonly namespaces: readonly InstanceNamespace[];
@@ -134,6 +138,8 @@ export interface Progress {
   readonly unknown?: number;
   /** The applied instances that keep the startup value of changed paths, and at most 50 of those paths. */
   readonly restartNeeded?: { readonly instances: number; readonly paths: readonly string[] };
+  /** The applied instances that override values locally, and at most 50 of those paths. */
+  readonly overridden?: { readonly instances: number; readonly paths: readonly string[] };
   /** The instances that do not run the release yet, at most a hundred. */
   readonly laggards: readonly {
     /** The app of the instance; absent when it is the app of the namespace. */

@@ -102,6 +102,8 @@ export interface ReleaseSummary extends NamespaceName {
   readonly comment: string;
   /** The release that a rollback has restored. */
   readonly restores?: Int64;
+  /** For a restore: the time to which it returned. */
+  readonly restoredTo?: number;
   /**
    * The release numbers of all namespaces that were released together, by `app/namespace`; absent for a
    * single namespace.

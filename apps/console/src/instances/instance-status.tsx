@@ -8,6 +8,7 @@ const tones: Readonly<Record<InstanceState, string>> = {
   pending: '',
   'restart-needed': 'warn',
   'from-cache': 'warn',
+  missing: 'warn',
   unhealthy: 'bad',
   rejected: 'bad',
 };

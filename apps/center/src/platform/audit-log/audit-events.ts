@@ -102,6 +102,10 @@ interface AuditFields extends LifecycleFields {
   // Protected environments
   readonly 'env-protected': { readonly env: string };
   readonly 'env-unprotected': { readonly env: string };
+  readonly 'env-emergency-allowed': { readonly env: string };
+  readonly 'env-emergency-disallowed': { readonly env: string };
+  readonly 'emergency-restored': Omit<Approval, 'detail'>;
+  readonly 'emergency-reviewed': Omit<Approval, 'detail'>;
   readonly 'approval-requested': Approval;
   readonly 'approval-granted': Approval;
   readonly 'approval-rejected': Approval;

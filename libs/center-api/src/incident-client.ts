@@ -1,0 +1,60 @@
+import { type InstanceExplanation, type KeyExplanation } from './explain.js';
+import { type RejectedLogins } from './fleet.js';
+import { type Int64, type NamespaceName } from './namespace.js';
+import { type CreateRestore, type RestoreOutcome, type RestoreOverride } from './restore.js';
+import { type PastConfig, type Timeline, type TimelineQuery, type TimelineRelease } from './timeline.js';
+
+interface Requests {
+  get<T>(path: string, query?: Readonly<Record<string, string | number | undefined>>): Promise<T>;
+  send<T>(method: string, path: string, body: unknown): Promise<T>;
+}
+
+type AppName = Pick<NamespaceName, 'env' | 'app'>;
+
+/** What changed, what instances run, and the way back to an earlier time. */
+export class IncidentClient {
+  constructor(private readonly requests: Requests) {}
+
+  timeline(app: AppName, query: TimelineQuery = {}): Promise<Timeline> {
+    return this.requests.get(`${pathOf(app)}/timeline`, { ...query });
+  }
+
+  /** The latest releases of other teams that changed your apps' values. `activity` does not list these. */
+  inheritedChanges(env: string): Promise<readonly TimelineRelease[]> {
+    return this.requests.get('/inherited-changes', { env });
+  }
+
+  /** @param when a time in milliseconds since the Unix epoch, or a release number. */
+  past(
+    name: NamespaceName,
+    when: { readonly at: number } | { readonly release: Int64 },
+  ): Promise<PastConfig> {
+    return this.requests.get(`${pathOf(name)}/namespaces/${encodeURIComponent(name.namespace)}/past`, when);
+  }
+
+  explainInstance(app: AppName, instance: string): Promise<InstanceExplanation> {
+    return this.requests.get(`${pathOf(app)}/explain/instance`, { instance });
+  }
+
+  explainKey(app: AppName, path: string): Promise<KeyExplanation> {
+    return this.requests.get(`${pathOf(app)}/explain/key`, { path });
+  }
+
+  /** @param app default: all apps that you can view. */
+  rejectedLogins(env: string, app?: string): Promise<RejectedLogins> {
+    return this.requests.get('/rejected-logins', { env, app });
+  }
+
+  restore(restore: CreateRestore): Promise<RestoreOutcome> {
+    return this.requests.send('POST', '/restores', restore);
+  }
+
+  /** The overrides from restores that the app's current releases still have. */
+  overrides(app: AppName): Promise<readonly RestoreOverride[]> {
+    return this.requests.get(`${pathOf(app)}/overrides`);
+  }
+}
+
+function pathOf({ env, app }: AppName): string {
+  return `/envs/${encodeURIComponent(env)}/apps/${encodeURIComponent(app)}`;
+}

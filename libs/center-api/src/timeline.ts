@@ -1,0 +1,103 @@
+import { type Actor } from '@conclave/config-model';
+import { type ApprovalRequest } from './approval.js';
+import { type FleetEvent } from './fleet.js';
+import { type NumberedRelease } from './instance.js';
+import { type EffectiveChange, type Int64 } from './namespace.js';
+import { type Rollout } from './rollout.js';
+import { type EffectiveConfig } from './sharing.js';
+
+/** Times are milliseconds since the Unix epoch. */
+export interface TimelineQuery {
+  /** Only rows from `since` on and before `until`. */
+  readonly since?: number;
+  readonly until?: number;
+  /** The `id` of the previous page's last row. */
+  readonly before?: string;
+  /** Default 30, at most 100. */
+  readonly limit?: number;
+}
+
+interface TimelinePosition {
+  /** Rows sort by it. */
+  readonly id: string;
+  readonly at: number;
+}
+
+/** A release that concerns an app, together with its request, approval and rollout. */
+export interface TimelineRelease extends TimelinePosition {
+  readonly kind: 'release';
+  /** The released namespaces that the app owns or uses. */
+  readonly releases: readonly (NumberedRelease & {
+    readonly isCurrent: boolean;
+    /** For a rollback: the release that it restored. */
+    readonly restores?: Int64;
+  })[];
+  /** Set when only namespaces of other apps were released. */
+  readonly isInherited?: true;
+  /** The first changes of each of the app's namespaces, after inheritance. */
+  readonly effective: readonly EffectiveChange[];
+  readonly changeCount: number;
+  /** The author and the fields below are absent unless you are a viewer of a released namespace. */
+  readonly by?: Actor;
+  readonly comment?: string;
+  readonly approval?: {
+    readonly id: string;
+    readonly by: string;
+    /** Absent once the request has expired. */
+    readonly requestedBy?: string;
+  };
+  /** The rollout that it completed. */
+  readonly rollout?: { readonly id: string; readonly startedAt: number };
+  /** For a restore: the time to which it returned. */
+  readonly restoredTo?: number;
+  /** For an emergency restore: its id. */
+  readonly emergency?: string;
+}
+
+/** A rollout that is active or was aborted. A completed one is part of its release. */
+export interface TimelineRollout extends TimelinePosition {
+  readonly kind: 'rollout';
+  /** The namespaces that the app owns or uses. `paths` is empty for one of which you are not a viewer. */
+  readonly documents: readonly {
+    readonly app: string;
+    readonly namespace: string;
+    readonly paths: readonly string[];
+  }[];
+  readonly startedAt: number;
+  /** Set when it was aborted. */
+  readonly endedAt?: number;
+  /** Absent for another team's rollout of a base. */
+  readonly rollout?: Rollout;
+}
+
+/** A request for approval that has not been applied. */
+export interface TimelineRequest extends TimelinePosition {
+  readonly kind: 'request';
+  readonly request: ApprovalRequest;
+}
+
+export interface TimelineFleet extends TimelinePosition {
+  readonly kind: 'fleet';
+  readonly event: FleetEvent;
+}
+
+/** Later versions may add kinds. */
+export type TimelineRow = TimelineRelease | TimelineRollout | TimelineRequest | TimelineFleet;
+
+export interface Timeline {
+  /** Newest first. */
+  readonly rows: readonly TimelineRow[];
+  readonly hasMore: boolean;
+  /** Set when releases from before this time are no longer retained. */
+  readonly retainedSince?: number;
+}
+
+/** An earlier release of a namespace, merged over the releases that its bases had then. */
+export interface PastConfig extends Omit<EffectiveConfig, 'effective'> {
+  readonly release: Int64;
+  readonly releasedAt: number;
+  /** The release's own text, without inherited values. */
+  readonly ownContent: string;
+  /** As in `NamespaceState`: the texts are not masked, so mask these values when you show them. */
+  readonly secretPaths?: readonly string[];
+}
