@@ -80,6 +80,11 @@ export interface ClientOptions extends NetworkOptions, MigrationOptions {
 export interface CloseOptions {
   /** How long to wait for locks to be released and leases to be revoked; default 5 s. */
   readonly drain?: Duration;
+  /**
+   * Set it when you close after a fatal error. No clean shutdown is reported then, so the config center lists the
+   * instance as missing, and a rollout counts a crash.
+   */
+  readonly crashed?: boolean;
 }
 
 export interface ReadyOptions {
@@ -114,7 +119,7 @@ export interface ConclaveClient extends AsyncDisposable {
   /**
    * Stops acquiring locks and leaderships, as the first step of a shutdown. Waiting callers get a
    * ClosedError. Participations in elections end, those of leaders after their leadership. Locks and
-   * leaderships that are held stay held. Health checks end, and a rollout is notified of the clean shutdown.
+   * leaderships that are held stay held. Health checks end, and the clean shutdown is reported.
    */
   stopAcquiring(): void;
   /**
@@ -283,6 +288,7 @@ export class StoreClient implements ConclaveClient {
       warn,
       telemetry,
       holder,
+      onIdle: holder.hold === undefined ? undefined : holder.onIdle,
       coordination: () => log.current(),
       coordinationChanges$: log.changes$,
     };
@@ -312,7 +318,7 @@ export class StoreClient implements ConclaveClient {
   }
 
   close(options: CloseOptions = {}): Promise<void> {
-    this.closed ??= this.shutDown(durationMs(options.drain ?? '5s', 'drain'));
+    this.closed ??= this.shutDown(durationMs(options.drain ?? '5s', 'drain'), options);
     return this.closed;
   }
 
@@ -320,17 +326,17 @@ export class StoreClient implements ConclaveClient {
     return this.close();
   }
 
-  private async shutDown(drainMs: number): Promise<void> {
+  private async shutDown(drainMs: number, options: CloseOptions): Promise<void> {
     this.closing.abort(new ClosedError());
     this.acquiring.abort(new ClosedError());
-    await heldUntil(this.host, () => settledWithin(this.runtime.clock, drainMs, this.giveBack()));
+    await heldUntil(this.host, () => settledWithin(this.runtime.clock, drainMs, this.giveBack(options)));
     this.network.close();
     this.disconnected.abort();
     this.holds.end();
   }
 
-  private async giveBack(): Promise<void> {
-    await Promise.allSettled([...[...this.context.open].map((item) => item.close()), this.config.close()]);
+  private async giveBack(options: CloseOptions): Promise<void> {
+    await Promise.allSettled([...[...this.context.open].map((item) => item.close()), this.config.close(options)]);
     await this.context.sessions.close();
     await Promise.all([this.leases.close(), this.background.leases.close()]);
   }

@@ -147,6 +147,7 @@ export {
   encodeInstance,
   restartCapability,
   restartLimits,
+  stopCapability,
   type ExtendedRelease,
   type InstanceRow,
   type KeptRelease,

@@ -41,7 +41,7 @@ export class ConfiguredRun {
   private readonly checks: Checks;
   private readonly diagnostics: Diagnostics;
   private readonly log = (message: string): void => this.diagnostics.log(message);
-  private isInRollout = false;
+  private hasCrashed = false;
 
   /** @throws UsageError */
   constructor(
@@ -106,10 +106,11 @@ export class ConfiguredRun {
       log(`${(error as Error).message}; the command is not running`);
       return lockExitCodes.failed;
     } finally {
-      this.closeChecks();
+      checks.close();
+      this.file?.close();
       stopForwarding();
       allowSuspending();
-      await client.close({ drain: closeMs });
+      await client.close({ drain: closeMs, crashed: this.hasCrashed });
     }
   }
 
@@ -138,9 +139,7 @@ export class ConfiguredRun {
       removeHealthCheck();
       removeHealthCheck = this.addHealthCheck(client, installation);
       try {
-        const accepted = this.render(documents);
-        this.isInRollout = accepted.isInRollout;
-        follower.accept(accepted);
+        follower.accept(this.render(documents));
       } catch {
         // The validator or the status has the reason.
         follower.accept('none');
@@ -185,12 +184,8 @@ export class ConfiguredRun {
     if (outcome?.kind === 'not-executed')
       return reportNotExecuted(this.terminal, this.plan.command, outcome.code);
     if (outcome?.kind === 'exited') {
-      const exitCode = adoptExitStatus(outcome.status);
-      const isCrash = !stopping.aborted && !hasSucceeded(outcome) && (await failure) === undefined;
-      if (!isCrash || !this.isInRollout) return exitCode;
-      // Closing the client would report a clean stop, and the rollout would just select another canary.
-      this.closeChecks();
-      process.exit(exitCode);
+      this.hasCrashed = !stopping.aborted && !hasSucceeded(outcome) && (await failure) === undefined;
+      return adoptExitStatus(outcome.status);
     }
     if (stopping.aborted) return adoptExitStatus({ signal: stopping.reason as NodeJS.Signals });
     this.log(
@@ -199,10 +194,5 @@ export class ConfiguredRun {
         : 'the watchdog process died; check that the command has stopped before you start it again',
     );
     return lockExitCodes.failed;
-  }
-
-  private closeChecks(): void {
-    this.checks.close();
-    this.file?.close();
   }
 }

@@ -2,6 +2,7 @@ import { hostname } from 'node:os';
 import { type ConfigWarning } from './config-warning.js';
 import { type LeaseId } from './entry.js';
 import { CountedHold, type Holder } from './process-hold.js';
+import { onProcessIdle } from './process-idle.js';
 import { keepProcess } from './runtime.js';
 import { type Telemetry } from './telemetry.js';
 
@@ -69,6 +70,8 @@ export interface Host extends Holder {
   readonly telemetry?: Telemetry;
   /** Ends the process. This is the last resort when a leader does not stop. */
   exit(code: number): void;
+  /** Calls the listener when the process is about to exit for lack of work. The result removes it. */
+  readonly onIdle?: ((listener: () => void) => () => void) | undefined;
 }
 
 const processHold = new CountedHold(keepProcess);
@@ -78,4 +81,5 @@ export const nodeHost: Host = {
   warn: (warning) => process.emitWarning(warning.message, { type: 'ConclaveWarning', code: warning.code }),
   exit: (code) => process.exit(code),
   hold: () => processHold.hold(),
+  onIdle: onProcessIdle,
 };

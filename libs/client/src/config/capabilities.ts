@@ -1,2 +1,4 @@
+import { stopCapability } from '@conclave/config-model';
+
 /** The optional protocols that this SDK implements. The center uses one only with instances that report it. */
-export const capabilities: readonly string[] = ['rollouts', 'secrets'];
+export const capabilities: readonly string[] = ['rollouts', 'secrets', stopCapability];

@@ -56,6 +56,7 @@ export interface ConfigContext extends ReaderDependencies {
   readonly telemetry?: Telemetry | undefined;
   /** Keeps the process running while a caller waits. Reading in the background does not. */
   readonly holder: Holder;
+  readonly onIdle?: ((listener: () => void) => () => void) | undefined;
   /** The part of the instance report about locks, elections and schedules, and its changes. */
   readonly coordination: () => Coordination | undefined;
   readonly coordinationChanges$: Observable<void>;
@@ -250,7 +251,7 @@ export class Configs {
     return this.healthChecks.add(check);
   }
 
-  /** Ends the health checks, and reports a clean shutdown to a running rollout. `close` does this too. */
+  /** Ends the health checks, and reports a clean shutdown to the config center. `close` does this too. */
   announceStop(): void {
     this.healthChecks.stop();
     this.report?.announceStop();
@@ -270,14 +271,14 @@ export class Configs {
   }
 
   /** Ends all reading. Never rejects. */
-  async close(): Promise<void> {
-    this.announceStop();
+  async close(options: { readonly crashed?: boolean } = {}): Promise<void> {
+    this.healthChecks.stop();
     this.isClosed = true;
     this.subscriptions.unsubscribe();
     this.classes.closeSources();
     this.freezes?.close();
     this.responder?.close();
-    await this.report?.close();
+    await this.report?.close(options.crashed !== true);
     await this.reader?.close();
     this.classes.closeRefs();
     this.changes.complete();
@@ -387,7 +388,6 @@ export class Configs {
       collect: () => this.running.collect(),
       delayMs: () => reader.pacing.delayMs(context.random),
       health: () => this.healthChecks.health,
-      isInRollout: () => this.rollouts().isActive,
     });
     this.report = report;
     this.subscriptions.add(reader.news$.subscribe(() => this.healthChecks.refresh()));

@@ -10,7 +10,9 @@ import {
 import { type Backoff } from '../base/backoff.js';
 import { pause, settledWithin } from '../base/cancellation.js';
 import { asConclaveError } from '../base/error-mapping.js';
-import { type Clock } from '../base/runtime.js';
+import { type Host } from '../base/host.js';
+import { heldUntil, type Holder } from '../base/process-hold.js';
+import { type Clock, type Timer } from '../base/runtime.js';
 import { type Lease } from '../lease/lease.js';
 import { type Leases } from '../lease/leases.js';
 import { capabilities } from './capabilities.js';
@@ -35,14 +37,18 @@ export interface ReportDependencies extends PlacementDependencies {
   /** How long a report waits, so that the instances of a fleet do not all write at once. */
   readonly delayMs: () => number;
   readonly health: () => InstanceHealth | undefined;
-  /** True while a namespace of this instance is in a rollout, whether or not the instance is a canary. */
-  readonly isInRollout: () => boolean;
+  readonly holder: Holder;
+  readonly onIdle?: Host['onIdle'];
 }
 
 /** Changes within this time are reported in one write. */
 const gatherMs = 50;
 /** A rollout's driver notices an outage of this length, and then excuses a stop that was not reported. */
 const lastReportMs = 3_000;
+/** How long an unreachable store can delay the exit of a process that never closes its client. */
+const idleReportMs = 1_000;
+/** A process that still runs this long after it was idle has found new work. */
+const resumedMs = 5_000;
 
 /**
  * Reports to the store which releases this instance runs, in a key that is bound to a lease. Reading
@@ -55,11 +61,15 @@ export class InstanceReport {
   private readonly declared: DeclarationReport;
   private readonly stopping = new AbortController();
   private lease: Lease | undefined;
-  private told = '';
+  /** The last row written under `lease`. */
+  private told: string | undefined;
   private isDue = false;
   private isRunning = false;
   private hasWarned = false;
   private isStopAnnounced = false;
+  /** Set while the process is expected to exit for lack of work. */
+  private idle: Timer | undefined;
+  private readonly removeIdleListener: (() => void) | undefined;
   private writing: Promise<void> = Promise.resolve();
   /** Identifies this process among those that have had the instance's name. */
   startedAt: number;
@@ -69,6 +79,7 @@ export class InstanceReport {
     this.startedAt = Math.round(context.clock.wall());
     this.declared = new DeclarationReport(context);
     this.placement = new RowPlacement(context, () => this.due());
+    this.removeIdleListener = context.onIdle?.(() => this.onIdle());
   }
 
   /** The name in the key of the report. */
@@ -86,6 +97,8 @@ export class InstanceReport {
   pause(): void {
     this.stopping.abort();
     this.placement.close();
+    this.removeIdleListener?.();
+    this.idle?.cancel();
   }
 
   /** Schedules a report, because something may have changed. */
@@ -102,19 +115,48 @@ export class InstanceReport {
       });
   }
 
-  /** Only a rollout needs to distinguish a shutdown from a crash, so other shutdowns cost no write. */
+  /** Writes without the usual delay, because the process may exit before it closes its client. */
   announceStop(): void {
+    if (this.isStopAnnounced) return;
     this.isStopAnnounced = true;
-    if (this.context.isInRollout()) this.due();
+    void this.reportStop(lastReportMs);
   }
 
   /** Deletes the key. Never rejects. */
-  async close(): Promise<void> {
-    if (this.lease?.isAlive() === true && this.context.isInRollout() && !this.stopping.signal.aborted)
-      await settledWithin(this.context.clock, lastReportMs, this.write());
+  async close(isClean: boolean): Promise<void> {
+    this.isStopAnnounced ||= isClean;
+    if (isClean) await this.reportStop(lastReportMs);
     this.pause();
-    this.predecessor?.close();
+    this.closePredecessor();
     await this.lease?.revoke();
+  }
+
+  /** The client stays open, because another `beforeExit` listener may still use it. The row expires with its lease. */
+  private onIdle(): void {
+    if (this.idle !== undefined) return;
+    this.idle = this.context.clock.setTimer(resumedMs, () => {
+      this.idle = undefined;
+      this.due();
+    });
+    this.closePredecessor();
+    void heldUntil(this.context.holder, () => this.reportStop(idleReportMs));
+  }
+
+  /** Never rejects. Without a live lease there is no row to mark. */
+  private async reportStop(limitMs: number): Promise<void> {
+    const { lease, told, placement } = this;
+    if (lease?.isAlive() !== true) return;
+    const attempt = async (): Promise<void> => {
+      if (!this.stopping.signal.aborted) await this.write();
+      else if (told !== undefined) await placement.markIfOwn(told, lease.id);
+    };
+    // A change of leader can leave the first outcome unknown.
+    await settledWithin(this.context.clock, limitMs, attempt().catch(attempt));
+  }
+
+  private closePredecessor(): void {
+    this.predecessor?.close();
+    this.predecessor = undefined;
   }
 
   private async run(): Promise<void> {
@@ -153,7 +195,7 @@ export class InstanceReport {
     const namespaces = collect();
     const health = this.context.health();
     const coordination = this.context.coordination();
-    if (namespaces.size === 0 && coordination === undefined) return;
+    if (namespaces.size === 0 && coordination === undefined && this.told === undefined) return;
     const { startedAt } = this;
     const lease = await this.leaseToUse();
     const build = this.context.build();
@@ -168,7 +210,7 @@ export class InstanceReport {
       namespaces,
       startedAt,
       health,
-      stopping: this.isStopAnnounced && this.context.isInRollout() ? true : undefined,
+      stopping: this.isStopAnnounced || this.idle !== undefined ? true : undefined,
       coordination,
       capabilities: this.capabilities(),
       keyIds: settings.secretKeys.ids,
@@ -179,8 +221,7 @@ export class InstanceReport {
     const { signal } = this.stopping;
     await this.placement.write(row, lease.id, signal);
     this.told = row;
-    this.predecessor?.close();
-    this.predecessor = undefined;
+    this.closePredecessor();
   }
 
   private capabilities(): readonly string[] {
@@ -196,7 +237,7 @@ export class InstanceReport {
     if (this.lease?.isAlive() === true) return this.lease;
     const lease = await this.context.leases.grant({ ttl: '15s', signal: this.stopping.signal });
     this.lease = lease;
-    this.told = '';
+    this.told = undefined;
     // When the key is lost with its lease, the report is written again under a new lease.
     lease.signal.addEventListener('abort', () => this.due(), { once: true });
     if (this.stopping.signal.aborted) await lease.revoke();

@@ -71,10 +71,22 @@ export class RowPlacement {
     const { succeeded } = await kv
       .txn()
       .if(holder === undefined || this.isDisplaced ? compare.missing(key) : compare.lease(key).equals(holder))
-      .do(op.put(key, row, { lease }), op.delete(aliasKey))
+      .do(op.put(key, row, { lease }), op.put(aliasKey, asStopping(row), { lease }))
       .else(op.put(aliasKey, row, { lease }))
       .commit({ signal });
+    // A second revision, because a row that ends without `stopping` counts as a missing instance.
+    if (succeeded) await kv.delete(aliasKey, { signal });
     this.hasAliasRow = !succeeded;
+  }
+
+  /** Marks the row as stopping, unless a successor has replaced it. */
+  async markIfOwn(row: string, lease: LeaseId): Promise<void> {
+    const key = this.keyOf(this.name);
+    await this.context.kv
+      .txn()
+      .if(compare.lease(key).equals(lease))
+      .do(op.put(key, asStopping(row), { lease }))
+      .commit();
   }
 
   close(): void {
@@ -107,6 +119,10 @@ export class RowPlacement {
     const { env, app } = this.context.settings;
     return instanceKey({ env, app, instance });
   }
+}
+
+function asStopping(row: string): string {
+  return JSON.stringify({ ...(JSON.parse(row) as object), stopping: true });
 }
 
 /** Lease ids are unique in a cluster, so no other client has this name. */

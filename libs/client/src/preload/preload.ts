@@ -82,15 +82,15 @@ function heldWarnings(): {
 function closeAtExit(close: () => Promise<void>): () => void {
   // The extra turn of the event loop delivers a signal that the application has just repeated.
   const onIdle = (): void => void close().then(() => nodeRuntime.clock.setTimer(5, () => undefined, true));
-  const onTerminate = (): void => {
+  const onTerminate = (signal: NodeJS.Signals): void => {
     // Any listener disables the default, so the signal is repeated unless the application handles it.
-    const isHandled = process.listenerCount('SIGTERM') > 0;
+    const isHandled = process.listenerCount(signal) > 0;
     // Nest's shutdown hooks end by repeating it too, which must not interrupt the closing.
-    if (isHandled) process.nextTick(() => process.prependOnceListener('SIGTERM', onTerminate));
-    void close().then(() => isHandled || process.kill(process.pid, 'SIGTERM'));
+    if (isHandled) process.nextTick(() => process.prependOnceListener(signal, onTerminate));
+    void close().then(() => isHandled || process.kill(process.pid, signal));
   };
   process.once('beforeExit', onIdle);
-  // This one is removed before the others run. Some of them exit only if they are the last listener.
-  process.prependOnceListener('SIGTERM', onTerminate);
-  return () => void process.off('beforeExit', onIdle).off('SIGTERM', onTerminate);
+  // These are removed before the others run. Some of them exit only if they are the last listener.
+  process.prependOnceListener('SIGTERM', onTerminate).prependOnceListener('SIGINT', onTerminate);
+  return () => void process.off('beforeExit', onIdle).off('SIGTERM', onTerminate).off('SIGINT', onTerminate);
 }

@@ -62,6 +62,12 @@ export interface AppliedRelease {
 /** The capability of an instance that restarts its application for a release, like `conclave run --restart`. */
 export const restartCapability = 'restarts';
 
+/**
+ * The capability of an SDK that reports `stopping` before every clean end of its row. A row that another client with
+ * the same id overwrites has not ended: it returns under an alias, with the same `startedAt`.
+ */
+export const stopCapability = 'announces-stop';
+
 /** The number of paths awaiting a restart that a report or a verdict names, and their length. */
 export const restartLimits = { paths: 50, length: 200 } as const;
 
@@ -79,7 +85,7 @@ export interface InstanceRow {
   readonly startedAt?: number;
   /** Absent when the application has no health check. */
   readonly health?: InstanceHealth | undefined;
-  /** Set during a rollout before a clean shutdown, to distinguish it from a crash. */
+  /** Distinguishes a clean shutdown from a crash. Without {@link stopCapability}, it is set only during a rollout. */
   readonly stopping?: true | undefined;
   /** Scope, lock leases and declared names. Absent for older SDKs, and for instances that use none. */
   readonly coordination?: Coordination | undefined;

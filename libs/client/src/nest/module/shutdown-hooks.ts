@@ -15,7 +15,8 @@ export function watchForShutdownHooks(clock: Clock): Timer {
   return clock.setTimer(graceMs, () => {
     if (process.listenerCount('SIGTERM') > 0) return;
     logger.warn(
-      'nothing listens to SIGTERM, so the locks, leaderships and leases of this process stay held until their TTL expires. ' +
+      'nothing listens to SIGTERM, so the locks, leaderships and leases of this process stay held until their TTL expires, ' +
+'and the config center lists it as missing after a stop. ' +
         'Call app.enableShutdownHooks() in main.ts',
     );
   });
