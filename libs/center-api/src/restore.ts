@@ -38,11 +38,12 @@ export interface NotRestored {
   /** Absent when it concerns the whole namespace, or keys that you cannot view. */
   readonly path?: string;
   /**
-   * `secret`: an own secret that you did not select. `hidden`: you cannot view the old value. `cannot-remove`: the format
+   * `secret`: an own secret that you did not select. `hidden`: the base was not public, or is no longer shared. `cannot-remove`: the format
    * cannot hide an inherited key. `new-namespace`: it had no release then. `other-app`: instances read another app's
-   * namespace directly.
+   * namespace directly. `rollout`: the namespace needs no release, so its active rollout continues.
    */
-  readonly reason: 'secret' | 'inherited-secret' | 'hidden' | 'cannot-remove' | 'new-namespace' | 'other-app';
+  readonly reason:
+    'secret' | 'inherited-secret' | 'hidden' | 'cannot-remove' | 'new-namespace' | 'other-app' | 'rollout';
 }
 
 /** `documents` is empty when there is nothing to restore. */

@@ -26,7 +26,7 @@ interface TimelinePosition {
 /** A release that concerns an app, together with its request, approval and rollout. */
 export interface TimelineRelease extends TimelinePosition {
   readonly kind: 'release';
-  /** The released namespaces that the app owns or uses. */
+  /** The released namespaces that the app owns or uses. Empty for a private base that you cannot view. */
   readonly releases: readonly (NumberedRelease & {
     readonly isCurrent: boolean;
     /** For a rollback: the release that it restored. */

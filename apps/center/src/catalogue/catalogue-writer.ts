@@ -124,12 +124,14 @@ export class CatalogueWriter {
   ): Promise<NamespaceSummary> {
     const ref = { app, namespace };
     const event = { action: 'namespace-changed', ...ref } as const;
-    const row = await this.change({ kind: 'namespace', ...ref }, by, event, async (stored) => {
-      const before =
+    const row = await this.change({ kind: 'namespace', ...ref }, by, event, async (stored, revision) => {
+      const before: NamespaceRow =
         stored === undefined
           ? { ...this.created(by), format: await this.catalogue.undeclaredFormat(ref), public: false }
           : decodeNamespace(stored);
-      return withDescription({ ...before, public: isPublic ?? before.public }, description);
+      const staysPublic = before.public && isPublic !== false;
+      const publicSince = staysPublic ? (before.publicSince ?? revision.toString()) : undefined;
+      return withDescription({ ...before, public: isPublic ?? before.public, publicSince }, description);
     });
     return declaredSummary(ref, row);
   }
@@ -186,10 +188,10 @@ export class CatalogueWriter {
     object: CatalogueObject,
     by: Actor,
     event: AuditEvent | undefined,
-    next: (stored: string | undefined) => Row | Promise<Row>,
+    next: (stored: string | undefined, revision: Revision) => Row | Promise<Row>,
   ): Promise<Row> {
     const stored = await this.client.kv.get(objectKey(object));
-    const row = await next(stored?.text);
+    const row = await next(stored?.text, stored?.modRevision ?? 0n);
     if (await this.write(object, stored?.modRevision ?? 0n, row, by, event)) return row;
     await checkNotDeleted(this.client, [object]);
     const message = `another user changed ${objectText(object)} at the same time; your change was not saved; reload and retry`;

@@ -29,6 +29,8 @@ export interface NamespaceRow extends Made {
   readonly format: DocumentFormat;
   /** True when other apps may extend it. */
   readonly public: boolean;
+  /** The revision since which it has been public; default: that of this row. An older center drops it. */
+  readonly publicSince?: string | undefined;
   readonly description?: string;
 }
 
@@ -58,6 +60,7 @@ export function decodeNamespace(text: string): NamespaceRow {
     ...described(row),
     format: row.oneOf('format', documentFormats),
     public: row.boolean('public'),
+    ...(row.has('publicSince') ? { publicSince: row.bigint('publicSince').toString() } : {}),
   };
 }
 

@@ -19,6 +19,8 @@ export type Version = DocumentText & Pick<DocumentHead, 'extends'>;
 export interface Layer extends Version {
   readonly id: NamespaceId;
   readonly isVisible: boolean;
+  /** Set for an earlier release that was public. Teams whose apps used it may view its values. */
+  readonly wasPublic?: true;
   /** Set when the release is no longer retained, so that its content is unknown. */
   readonly isGone?: true;
 }
@@ -45,7 +47,7 @@ export interface EffectiveDifference {
   readonly hasGap: boolean;
 }
 
-interface Merged {
+export interface Merged {
   readonly values: ReadonlyMap<string, ConfigValue>;
   readonly originOf: (path: string) => Origin | undefined;
   readonly inherits: boolean;
@@ -70,7 +72,7 @@ export async function effectiveDifference(
 }
 
 /** Merges as an instance does: one level deep, and without bases that have no release. */
-async function merged(ref: NamespaceRef, layers: Layers): Promise<Merged> {
+export async function merged(ref: NamespaceRef, layers: Layers): Promise<Merged> {
   const own = await layers(ref);
   const released = (await Promise.all(own?.extends.map(layers) ?? [])).filter((base) => base !== undefined);
   const bases = released.filter(({ isGone }) => isGone !== true);

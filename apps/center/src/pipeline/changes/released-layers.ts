@@ -5,6 +5,7 @@ import {
   decodeRelease,
   formatRef,
   type NamespaceId,
+  type NamespaceRef,
   releaseKey,
   type ReleaseRow,
 } from '@conclave/config-model';
@@ -14,10 +15,17 @@ import { readRelease, releasesPrefix } from '../../platform/namespace/stored-nam
 import { type StoreClient } from '../../platform/runtime/runtime.js';
 import { type PublicRefs } from '../../platform/store/public-namespaces.js';
 import { type Layer, type Layers, type Version } from './effective-values.js';
+import { publicContent, type PublicPast, readPublicPast } from './public-past.js';
+
+interface NumberedLayer extends Layer {
+  /** Set for the current release. */
+  readonly release?: bigint;
+}
 
 /** The releases of one environment, now or at an earlier revision. It lives for one request. */
 export class ReleasedLayers {
   private readonly known = new Map<string, Promise<Layer | undefined>>();
+  private readonly pasts = new Map<string, Promise<PublicPast | undefined>>();
 
   constructor(
     private readonly client: Pick<StoreClient, 'kv'>,
@@ -46,14 +54,42 @@ export class ReleasedLayers {
     };
   }
 
+  /** One release, current or earlier. Undefined for release 0, and for a namespace without releases. */
+  numbered({ app, namespace }: NamespaceRef, number: bigint): Promise<Layer | undefined> {
+    const key = `${formatRef({ app, namespace })}#${number}`;
+    const layer = this.known.get(key) ?? this.readNumbered({ env: this.env, app, namespace }, number);
+    this.known.set(key, layer);
+    return layer;
+  }
+
+  /** Undefined unless the namespace is public. */
+  async publicPast(id: NamespaceId): Promise<PublicPast | undefined> {
+    const current = await this.at()(id);
+    if (current?.isVisible !== true) return undefined;
+    const past = this.pasts.get(formatRef(id)) ?? readPublicPast(this.client, id, current);
+    this.pasts.set(formatRef(id), past);
+    return past;
+  }
+
+  private async readNumbered(id: NamespaceId, number: bigint): Promise<Layer | undefined> {
+    const current: NumberedLayer | undefined = number === 0n ? undefined : await this.at()(id);
+    if (current === undefined || current.release === number) return current;
+    const release = await readRelease(this.client, id, number);
+    if (release === undefined) return goneLayer(id, current.format);
+    const layer = { ...release, id, isVisible: this.caller.may('viewer', id) };
+    const past = layer.isVisible ? undefined : await this.publicPast(id);
+    const wasPublic = past !== undefined && number >= past.from && number < (current.release ?? 0n);
+    const content = wasPublic ? publicContent(release, past) : undefined;
+    return content === undefined ? layer : { ...layer, content, wasPublic: true };
+  }
+
   private async read(id: NamespaceId, revision: Revision | undefined): Promise<Layer | undefined> {
     const entry = await this.client.kv.get(currentKey(id));
     if (entry === null) return undefined;
     const row = decodeCurrent(entry.text);
     if (revision !== undefined && entry.modRevision > revision) {
       const release = await this.releaseAt(id, revision, row.release);
-      if (release === undefined && entry.createRevision <= revision)
-        return { id, format: row.format, content: '', extends: [], isVisible: false, isGone: true };
+      if (release === undefined && entry.createRevision <= revision) return goneLayer(id, row.format);
       // Only the current release of a public namespace is public.
       return release && { ...release, id, isVisible: this.caller.may('viewer', id) };
     }
@@ -85,4 +121,8 @@ export class ReleasedLayers {
     const entry = last && (await kv.get(last.key));
     return entry ? decodeRelease(entry.text) : undefined;
   }
+}
+
+function goneLayer(id: NamespaceId, format: Layer['format']): Layer {
+  return { id, format, content: '', extends: [], isVisible: false, isGone: true };
 }
