@@ -1,5 +1,11 @@
 import { type JobName, type NamespaceState, type Rollout } from '@conclave/center-api';
-import { declaredRowKey, encodeDeclared, encodeInstance, instanceKey } from '@conclave/config-model';
+import {
+  declaredRowKey,
+  encodeDeclared,
+  encodeInstance,
+  instanceKey,
+  stopCapability,
+} from '@conclave/config-model';
 import { Purger } from '../../apps/center/src/editing/lifecycle/purger.js';
 import { RevisionTimes } from '../../apps/center/src/fleet/coordination/revision-times.js';
 import { LiveRows } from '../../apps/center/src/platform/store/live-rows.js';
@@ -81,6 +87,16 @@ const startNewBuild: Activity = {
   },
 };
 
+const crashInstance: Activity = {
+  title: 'end an instance without an announced stop',
+  run: async ({ store }, { env, app, instance }) => {
+    const key = instanceKey({ env, app, instance });
+    const report = { sdk: '1', labels: {}, address: undefined, namespaces: new Map() };
+    await store.kv.put(key, encodeInstance({ ...report, capabilities: [stopCapability] }));
+    await store.kv.delete(key);
+  },
+};
+
 const removeLink = [
   example(`GET ${ns}`, (t) => ({ params: borrowed(t) })),
   example(`PUT ${ns}/draft`, (t) => ({
@@ -159,6 +175,9 @@ const writing = {
       trigger: [startNewBuild],
       seconds: 1,
     },
+  ],
+  'fleet-journal': [
+    { title: 'record a missing instance', before: [createApp], trigger: [crashInstance], seconds: 2 },
   ],
 } satisfies Partial<Record<JobName, readonly JobScenario[]>>;
 

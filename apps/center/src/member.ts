@@ -6,6 +6,7 @@ export {
   type ObservedCluster,
   type ObservedMember,
 } from './fleet/cluster/cluster-source.js';
+export { type LoginRejections, loginRejectionsPath } from './identity/token/login-rejections.js';
 export { readLink, writeLink } from './identity/users/link-file.js';
 export { type KeptHistory } from './pipeline/publishing/kept-history.js';
 export { clientAddressHeader, clientEncryptedHeader } from './platform/member/client-address.js';

@@ -29,7 +29,7 @@ export interface RejectedLogin {
 }
 
 export interface RejectedLogins {
-  /** False on etcd, which does not report rejected logins. */
+  /** False for a standalone config center, and so on etcd: only a member reports rejected logins to its center. */
   readonly isRecorded: boolean;
   readonly logins: readonly RejectedLogin[];
 }

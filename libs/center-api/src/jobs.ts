@@ -7,6 +7,7 @@ export type JobName =
   | 'purge'
   | 'token-grants'
   | 'build-retention'
+  | 'fleet-journal'
   | 'search-index'
   | 'revision-samples'
   | 'watches';

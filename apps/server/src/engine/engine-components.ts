@@ -17,6 +17,7 @@ import { Replica } from './replica/replica.js';
 import { type ReplicaListener } from './replica/replica-listener.js';
 import { Roster } from './replica/roster.js';
 import { CheckedStreams } from './requests/guards/checked-stream.js';
+import { RejectedLogins } from './requests/auth/rejected-logins.js';
 import { ClientList } from './requests/clients/client-list.js';
 import { KeyNotes } from './requests/clients/key-notes.js';
 import { WaitingCalls } from './requests/concurrency/waiting-calls.js';
@@ -95,6 +96,7 @@ export function assemble(
     streams,
     sessions,
     clients,
+    rejectedLogins: new RejectedLogins(machine.auth, clock),
     keyNotes: new KeyNotes(clients, (lease) => lessor.keysOf(lease)),
     askForClients: (member, request, timeoutMs) => transport.askForClients(member, request, timeoutMs),
     passwords: platform.passwords,

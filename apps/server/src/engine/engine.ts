@@ -16,6 +16,7 @@ import { type PeerTransport } from './replica/peer-transport.js';
 import { type Replica } from './replica/replica.js';
 import { RestoreCompletion } from './replica/restore-completion.js';
 import { AutoPromotion } from './requests/cluster/auto-promotion.js';
+import { type UserRejections } from './requests/auth/rejected-logins.js';
 import { answerMember } from './requests/clients/list-clients.js';
 import { leaderAnswers } from './requests/leader-answers.js';
 import { type MethodTable } from './requests/method.js';
@@ -51,6 +52,8 @@ export interface EngineState {
   isAuthEnabled(): boolean;
   /** Grows with every change of users, roles and permissions. */
   authRevision(): number;
+  /** The logins of existing users that this member has recently rejected. */
+  rejectedLogins(): readonly UserRejections[];
   /** True when this member's copy of the store has a key with this ASCII prefix. */
   hasKeys(prefix: string): boolean;
 }
@@ -290,6 +293,7 @@ class RunningEngine implements Engine {
       storageVersion: () => storageVersion,
       isAuthEnabled: () => this.machine.auth.isEnabled,
       authRevision: () => this.machine.auth.revision,
+      rejectedLogins: () => this.parts.rejectedLogins.list(),
       hasKeys: (prefix) => {
         const bounds = rangeBounds(prefix, `${prefix}\xff`);
         return this.parts.store.range({ bounds, limit: 1, keysOnly: true, uncounted: true }).length > 0;

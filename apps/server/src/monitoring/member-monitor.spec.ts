@@ -23,7 +23,13 @@ beforeEach(() => {
     clock,
     version: '1',
     backupIntervalMs: hour,
-    state: { memberId: 1n, leader: () => 1n, isLearner: () => false, raisedAlarms: () => [] },
+    state: {
+      memberId: 1n,
+      leader: () => 1n,
+      isLearner: () => false,
+      raisedAlarms: () => [],
+      rejectedLogins: () => [],
+    },
     members: () => Promise.resolve([1n, 2n].map((ID) => etcdserverpb.Member.fromPartial({ ID }))),
     requestReport: () => Promise.reject(new GrpcError(peerStatus, 'no report')),
   });

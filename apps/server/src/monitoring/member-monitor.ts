@@ -1,6 +1,8 @@
 import {
   type ClusterSource,
   clusterSourcePaths,
+  type LoginRejections,
+  loginRejectionsPath,
   memberTimeoutMs,
   type ObservedCluster,
   type ObservedMember,
@@ -21,6 +23,8 @@ import { databaseBytes, MetricsHistory, sampleIntervalMs } from './metrics-histo
 const backupGraceMs = 60_000;
 /** Earlier releases send an empty request. Their centers would show the jobs' messages to every viewer. */
 const withJobs = Uint8Array.of(1);
+/** Earlier releases respond to this with their ordinary report, which has no such field. */
+const onlyRejectedLogins = Uint8Array.of(2);
 
 export interface MemberMonitorOptions {
   readonly registry: MetricRegistry;
@@ -31,6 +35,7 @@ export interface MemberMonitorOptions {
     readonly memberId: bigint;
     leader(): bigint;
     isLearner(): boolean;
+    rejectedLogins(): readonly LoginRejections[];
     raisedAlarms(): readonly { readonly memberId: bigint; readonly kind: string }[];
   };
   readonly members: () => Promise<readonly etcdserverpb.Member[]>;
@@ -69,8 +74,9 @@ export class MemberMonitor implements ClusterSource {
 
   /** @param server The server on the config center's private socket. These methods check no permissions. */
   serve(server: GrpcServer): void {
-    for (const method of ['observe', 'metrics'] as const) {
-      server.register(clusterSourcePaths[method], {
+    const paths = { ...clusterSourcePaths, rejectedLogins: loginRejectionsPath };
+    for (const method of ['observe', 'metrics', 'rejectedLogins'] as const) {
+      server.register(paths[method], {
         kind: 'unary',
         handle: (_, call) => {
           this[method]().then(
@@ -83,6 +89,8 @@ export class MemberMonitor implements ClusterSource {
   }
 
   encodedReport(request: Uint8Array): Uint8Array {
+    if (request[0] === onlyRejectedLogins[0])
+      return encode({ rejectedLogins: this.options.state.rejectedLogins() });
     return encode({ ...this.report(), ...(request[0] === withJobs[0] ? {} : { jobs: undefined }) });
   }
 
@@ -100,6 +108,18 @@ export class MemberMonitor implements ClusterSource {
 
   metrics(): Promise<ClusterMetrics> {
     return Promise.resolve(this.history.read());
+  }
+
+  /** The records of all members that respond. The Cluster page reports the others as unreachable. */
+  async rejectedLogins(): Promise<readonly LoginRejections[]> {
+    const { state, members, requestReport } = this.options;
+    const ofMember = async ({ ID }: etcdserverpb.Member): Promise<readonly LoginRejections[]> => {
+      if (ID === state.memberId) return state.rejectedLogins();
+      const response = await requestReport(ID, onlyRejectedLogins, memberTimeoutMs).catch(() => encode({}));
+      const report = JSON.parse(new TextDecoder().decode(response)) as { rejectedLogins?: LoginRejections[] };
+      return report.rejectedLogins ?? [];
+    };
+    return (await Promise.all((await members()).map(ofMember))).flat();
   }
 
   private async observeMember({

@@ -282,6 +282,7 @@ class RunningServer implements Server {
     this.monitor.centerJobs = () => center.jobs();
     this.wakeUp = wakeCenterForWork({
       hasKeys: (prefix) => this.engine.state.leader() !== 0n && this.engine.state.hasKeys(prefix),
+      isLeader: () => this.engine.state.leader() === this.engine.state.memberId,
       after: (ms, callback) => this.platform.clock.after(ms, callback),
       start: () => center.ready(),
     });

@@ -7,21 +7,30 @@ export const workPrefixes: readonly string[] = [
   '/conclave/webhooks/',
 ];
 
+/** Instance reports, and what the center has recorded about them. One center is enough to follow these. */
+const fleetPrefixes: readonly string[] = ['/conclave/instances/', '/conclave/fleet/'];
+
 const checkMs = 1_000;
+/** Followers wait, so that the members do not all start a process at once. They are needed if the leader has no center. */
+const followerChecks = 60;
 
 export interface WakeUpDependencies {
   /** Reads the member's own copy of the store, so it sends no request and needs no quorum. */
   readonly hasKeys: (prefix: string) => boolean;
+  readonly isLeader: () => boolean;
   readonly after: (ms: number, callback: () => void) => Timer;
   /** Starts the center. Its supervisor logs a failure and retries. */
   readonly start: () => Promise<unknown>;
 }
 
 /** Starts a member's config center as soon as the store contains background work. Cancel it before the engine closes. */
-export function wakeCenterForWork({ hasKeys, after, start }: WakeUpDependencies): Timer {
+export function wakeCenterForWork({ hasKeys, isLeader, after, start }: WakeUpDependencies): Timer {
   let timer = after(0, check);
+  let fleetChecks = 0;
   function check(): void {
-    if (workPrefixes.some(hasKeys)) start().catch(() => undefined);
+    if (fleetChecks > 0 || fleetPrefixes.some(hasKeys)) fleetChecks += 1;
+    const isFleetDue = fleetChecks > (isLeader() ? 0 : followerChecks);
+    if (isFleetDue || workPrefixes.some(hasKeys)) start().catch(() => undefined);
     else timer = after(checkMs, check);
   }
   return { cancel: () => timer.cancel() };

@@ -17,6 +17,8 @@ import {
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { secretFlagsRoot } from '../../fleet/declared/secret-flags.js';
+import { fleetRoot } from '../../fleet/instance/fleet-rows.js';
+import { fleetEventsRoot } from '../../fleet/journal/fleet-events.js';
 import { placeOf } from '../../identity/token/token-names.js';
 import { audited, centerActor } from '../../platform/audit-log/audit-entry.js';
 import { StoreUsers } from '../../platform/member/store-users.js';
@@ -105,7 +107,7 @@ export class PurgeSteps {
     for (const root of [configRoot, centerPrefixes.drafts, releaseRoot, decisionRoot, keysRoot]) {
       ranges.push(...(await rangesOf(this.client, root, object)));
     }
-    for (const root of [instanceRoot, secretFlagsRoot])
+    for (const root of [instanceRoot, secretFlagsRoot, fleetRoot, fleetEventsRoot])
       ranges.push(...(await rangesOf(this.client, root, object)));
     if (object.kind !== 'app') return ranges;
     const deletedNamespaces = below(`${centerPrefixes.deleted}namespace/${encodeSegment(object.app)}`);

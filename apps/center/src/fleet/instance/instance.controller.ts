@@ -14,12 +14,19 @@ export class InstanceController {
 
   @Get('instances')
   @ApiQuery({ name: 'app', required: false })
+  @ApiQuery({
+    name: 'missing',
+    required: false,
+    type: Boolean,
+    description: 'Also list instances that ended without announcing a stop.',
+  })
   instances(
     @Caller() principal: Principal,
     @Query('env') env: string,
     @Query('app') app?: string,
+    @Query('missing') missing?: string,
   ): Promise<readonly Instance[]> {
-    return this.service.list(principal, env, app);
+    return this.service.list(principal, env, app, { missing: missing === 'true' });
   }
 
   @Get('progress')

@@ -1,5 +1,10 @@
 import { type Instance, type Progress } from '@conclave/center-api';
-import { type NamespaceId, type NamespaceRef } from '@conclave/config-model';
+import {
+  type InstanceId,
+  type InstanceRow,
+  type NamespaceId,
+  type NamespaceRef,
+} from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../../platform/access/principal.js';
 import { deletedError } from '../../platform/namespace/deleted.js';
@@ -8,6 +13,7 @@ import { Tombstones } from '../../platform/store/tombstones.js';
 import { Instances } from './instances.js';
 import { type InstanceScope } from './progress.js';
 import { viewFilter } from './report-messages.js';
+import { type Report } from './taken-releases.js';
 
 /** The instances and release progress that a caller can view. */
 @Injectable()
@@ -19,15 +25,26 @@ export class InstanceService {
   ) {}
 
   /** @param app default: all apps. */
-  async list(principal: Principal, env: string, app?: string): Promise<readonly Instance[]> {
+  async list(
+    principal: Principal,
+    env: string,
+    app?: string,
+    { missing = false }: { readonly missing?: boolean } = {},
+  ): Promise<readonly Instance[]> {
     principal.checkAnyRole();
-    const [deletions, publics] = await Promise.all([this.tombstones.read(), this.publics.read()]);
-    const isListed = (name: string): boolean =>
-      (app === undefined || name === app) &&
-      !deletions.hides({ env, app: name }) &&
-      principal.may('viewer', { env, app: name });
-    const viewsAll = principal.may('viewer', { env, app: '*', namespace: '*' });
-    return this.instances.list(env, isListed, viewsAll ? undefined : viewFilter(principal, env, publics));
+    return this.describe(principal, env, await this.select(principal, env, app, missing));
+  }
+
+  /** A running or missing instance. Only `instance` is scoped: `row` also has namespaces that the caller cannot view. */
+  async find(
+    principal: Principal,
+    { env, app, instance: name }: InstanceId,
+  ): Promise<{ readonly instance: Instance; readonly row: InstanceRow } | undefined> {
+    principal.checkAnyRole();
+    const report = (await this.select(principal, env, app, true)).find(({ id }) => id.instance === name);
+    if (report === undefined) return undefined;
+    const [instance] = await this.describe(principal, env, [report]);
+    return { instance: instance!, row: report.row };
   }
 
   async progress(principal: Principal, id: NamespaceId): Promise<Progress> {
@@ -46,6 +63,30 @@ export class InstanceService {
       principal.may('viewer', { env, ...ref }) &&
       !deletions.hides({ env, ...ref });
     return this.instances.allProgress(env, isListed, await this.scopeOf(principal, env));
+  }
+
+  private async select(
+    principal: Principal,
+    env: string,
+    app: string | undefined,
+    withMissing: boolean,
+  ): Promise<readonly Report[]> {
+    const deletions = await this.tombstones.read();
+    const isListed = (name: string): boolean =>
+      (app === undefined || name === app) &&
+      !deletions.hides({ env, app: name }) &&
+      principal.may('viewer', { env, app: name });
+    return this.instances.select(env, isListed, withMissing);
+  }
+
+  private async describe(
+    principal: Principal,
+    env: string,
+    reports: readonly Report[],
+  ): Promise<readonly Instance[]> {
+    const viewsAll = principal.may('viewer', { env, app: '*', namespace: '*' });
+    const canView = viewsAll ? undefined : viewFilter(principal, env, await this.publics.read());
+    return this.instances.describe(env, reports, canView);
   }
 
   private async scopeOf(principal: Principal, env: string): Promise<InstanceScope> {

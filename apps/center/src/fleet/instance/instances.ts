@@ -20,6 +20,8 @@ import { append } from '../../platform/namespace/link-graph.js';
 import { LastResults } from '../../platform/store/last-results.js';
 import { type LiveRow, LiveRows, ofKind } from '../../platform/store/live-rows.js';
 import { Readership } from '../../platform/store/readership.js';
+import { FleetRows } from './fleet-rows.js';
+import { type MissingReport, namesOf } from './missing-report.js';
 import { type InstanceScope, progressOf } from './progress.js';
 import { messageSources, type NamespaceFilter, shownMessage } from './report-messages.js';
 import { stateOfReport } from './report-states.js';
@@ -49,24 +51,37 @@ export class Instances {
   /** Grouping the current rows is most of the cost of a small request, so it is done once for each view. */
   private readonly inForceByView = new WeakMap<object, ReadonlyMap<string, InForceByName>>();
   private readonly reported = new LastResults<readonly Report[]>();
-  private readonly listed = new LastResults<readonly Instance[]>();
   private readonly subscribers = new LastResults<ReadonlyMap<string, readonly Report[]>>();
 
   constructor(
     private readonly rows: LiveRows,
     private readonly readership: Readership,
+    private readonly fleet: FleetRows,
   ) {}
 
+  /** The reports of these apps' running instances, followed by those of the missing ones if requested. */
+  async select(env: string, isListed: AppFilter, withMissing: boolean): Promise<readonly Report[]> {
+    const running = (await this.reports(env)).filter(({ id }) => isListed(id.app));
+    const missing = withMissing ? (await this.fleet.missing(env)).filter(({ id }) => isListed(id.app)) : [];
+    if (missing.length === 0) return running;
+    const names = new Map<string, string[]>();
+    for (const report of running) for (const name of namesOf(report)) append(names, report.id.app, name);
+    return [...running, ...missing.filter(({ id }) => names.get(id.app)?.includes(id.instance) !== true)];
+  }
+
   /** @param canView default: all namespaces. */
-  async list(env: string, isListed: AppFilter, canView?: NamespaceFilter): Promise<readonly Instance[]> {
-    const reports = await this.reports(env);
+  async describe(
+    env: string,
+    reports: readonly (Report | MissingReport)[],
+    canView?: NamespaceFilter,
+  ): Promise<readonly Instance[]> {
     const inForce = await this.inForce(env);
-    return this.listed
-      .of(env, [reports, inForce], () => reports.map((report) => stateOfReport(report, inForce).instance))
-      .flatMap((instance, at) => {
-        if (!isListed(instance.app)) return [];
-        return canView === undefined ? instance : scopedInstance(instance, reports[at]!.row, canView);
-      });
+    return reports.map((report) => {
+      const last = stateOfReport(report, inForce).instance;
+      const instance: Instance =
+        'since' in report ? { ...last, missingSince: report.since, state: 'missing' } : last;
+      return canView === undefined ? instance : scopedInstance(instance, report.row, canView);
+    });
   }
 
   /**

@@ -1,5 +1,6 @@
 import { type Progress } from '@conclave/center-api';
 import { formatRef, type NamespaceRef, restartLimits } from '@conclave/config-model';
+import { overriddenPaths } from './local-overrides.js';
 import { messageSources, type NamespaceFilter, shownMessage } from './report-messages.js';
 import { stateOfReport } from './report-states.js';
 import { type InForceByName, type Report } from './taken-releases.js';
@@ -23,12 +24,15 @@ export function progressOf(
   const counts = { applied: 0, pending: 0, missing: 0, rejected: 0, unknown: 0 };
   const laggards: Progress['laggards'][number][] = [];
   const awaited: (readonly string[])[] = [];
+  const overridden: (readonly string[])[] = [];
   for (const { id, row } of readers) {
     const taken = stateOfReport({ id, row }, inForce).taken.get(name);
     if (taken === undefined) continue;
     const { state, error, errorOf = name } = taken;
     counts[state] += 1;
     if (state === 'applied' && taken.awaitsRestart !== undefined) awaited.push(taken.awaitsRestart);
+    const paths = state === 'applied' ? overriddenPaths({ id, row }, name, inForce, canView) : [];
+    if (paths.length > 0) overridden.push(paths);
     if (state === 'applied' || state === 'unknown' || laggards.length === laggardsMax) continue;
     if (id.app !== app && !isNamed(id.app)) continue;
     laggards.push({
@@ -47,12 +51,13 @@ export function progressOf(
     pending: pending + missing,
     rejected,
     ...(unknown === 0 ? {} : { unknown }),
-    ...restartNeededOf(awaited),
+    ...(awaited.length === 0 ? {} : { restartNeeded: summaryOf(awaited) }),
+    ...(overridden.length === 0 ? {} : { overridden: summaryOf(overridden) }),
     laggards,
   };
 }
 
-function restartNeededOf(awaited: readonly (readonly string[])[]): Pick<Progress, 'restartNeeded'> {
-  const paths = [...new Set(awaited.flat())].sort().slice(0, restartLimits.paths);
-  return awaited.length === 0 ? {} : { restartNeeded: { instances: awaited.length, paths } };
+function summaryOf(byInstance: readonly (readonly string[])[]): NonNullable<Progress['overridden']> {
+  const paths = [...new Set(byInstance.flat())].sort().slice(0, restartLimits.paths);
+  return { instances: byInstance.length, paths };
 }

@@ -7,10 +7,11 @@ import {
   type TrialRow,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
-import { merge, mergeMap, type Observable, pairwise, withLatestFrom } from 'rxjs';
+import { merge, mergeMap, type Observable, pairwise, skip, withLatestFrom } from 'rxjs';
 import { type Principal } from '../../platform/access/principal.js';
 import { type LiveRow, LiveRows, rowFamilies } from '../../platform/store/live-rows.js';
 import { PublicNamespaces, type PublicRefs } from '../../platform/store/public-namespaces.js';
+import { FleetRows } from '../instance/fleet-rows.js';
 
 /** More changes than this at once are reported as one, about everything of their kind. */
 const singleMax = 20;
@@ -21,6 +22,7 @@ export class LiveService {
   constructor(
     private readonly rows: LiveRows,
     private readonly publics: PublicNamespaces,
+    private readonly fleet: FleetRows,
   ) {}
 
   /** Emits the changes in an environment that the principal can view, from now on. */
@@ -43,7 +45,19 @@ export class LiveService {
         }),
       ),
     );
-    return merge(...changes);
+    return merge(...changes, this.journalEvents(principal, env));
+  }
+
+  /** Every write of missing instances or fleet events also changes the app's state row. */
+  private journalEvents(principal: Principal, env: string): Observable<LiveEvent> {
+    return this.fleet.views$.pipe(
+      skip(1),
+      mergeMap(({ entries, changed }) => {
+        const apps = [...changed].flatMap((key) => entries.get(key)?.value.id ?? []);
+        const visible = apps.filter((id) => id.env === env && principal.may('viewer', { env, app: id.app }));
+        return condensed(visible.map(({ app }) => ({ kind: 'instances', app })));
+      }),
+    );
   }
 }
 

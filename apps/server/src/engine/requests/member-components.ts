@@ -16,6 +16,7 @@ import { type LeaseRenewal } from '../replica/lease-renewal.js';
 import { type MemberHealth } from '../replica/member-health.js';
 import { type Replica } from '../replica/replica.js';
 import { type WatchHub } from '../watch/watch-hub.js';
+import { type RejectedLogins } from './auth/rejected-logins.js';
 import { type CheckedStreams } from './guards/checked-stream.js';
 import { type ClientList } from './clients/client-list.js';
 import { type KeyNotes } from './clients/key-notes.js';
@@ -61,6 +62,7 @@ export interface MemberComponents {
   readonly streams: CheckedStreams;
   readonly sessions: Sessions;
   readonly clients: ClientList;
+  readonly rejectedLogins: RejectedLogins;
   readonly keyNotes: KeyNotes;
   /**
    * Asks another member for its clients, with an encoded `ListClientsRequest`. Rejects when it does not answer in

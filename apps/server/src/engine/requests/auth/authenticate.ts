@@ -29,11 +29,12 @@ export function authenticateMethod(parts: MemberComponents): UnaryMethod {
   return unary((bytes, reply, context) => {
     const { name, password } = decodeRequest(etcdserverpb.AuthenticateRequest, bytes);
     const connection = clients.connectionOf(context);
+    const { address = '' } = context;
     replica.linearizable((error) => {
       if (error !== undefined) return reply(error, undefined);
       if (!machine.auth.isEnabled) {
         reply(ProtocolError.of('AuthNotEnabled'), undefined);
-        return tryOut(parts, trials, { name, password }, connection, context.address);
+        return tryOut(parts, trials, { name, password }, connection, address);
       }
       logIn(parts, logins, { name, password }, context).then(
         (token) => {
@@ -43,7 +44,10 @@ export function authenticateMethod(parts: MemberComponents): UnaryMethod {
         },
         (failure: unknown) => {
           const refusal = asProtocolError(failure);
-          if (refusal.reason === 'AuthFailed') connection?.failedToBe(name);
+          if (refusal.reason === 'AuthFailed') {
+            connection?.failedToBe(name);
+            parts.rejectedLogins.add(name, address);
+          }
           reply(refusal, undefined);
         },
       );
@@ -62,7 +66,7 @@ function tryOut(
   trials: PasswordTrials,
   { name, password }: NamedPassword,
   connection: SeenConnection | undefined,
-  address = '',
+  address: string,
 ): void {
   if (connection === undefined) return;
   const { revision } = machine.auth;

@@ -1,0 +1,74 @@
+import { type FleetEvent } from '@conclave/center-api';
+import { op, type Operation } from '@conclave/client';
+import { rowVersion } from '@conclave/config-model';
+import { Injectable } from '@nestjs/common';
+import { StoreClient } from '../../platform/runtime/runtime.js';
+import { type AppId } from '../declared/declared-builds.js';
+import { appPath } from '../instance/fleet-rows.js';
+
+export const fleetEventsRoot = '/conclave/fleet-events/';
+/** For each app in each environment. */
+export const eventsMax = 500;
+
+export interface EventRange {
+  /** Inclusive, in milliseconds since the Unix epoch. */
+  readonly since?: number | undefined;
+  /** Exclusive. */
+  readonly until?: number | undefined;
+  readonly limit: number;
+}
+
+/** The stored events of each app's instances. */
+@Injectable()
+export class FleetEvents {
+  constructor(private readonly client: StoreClient) {}
+
+  /** The newest first. An event keeps its `id` and `at` while later changes are merged into it. */
+  async list(
+    env: string,
+    app: string,
+    { since = 0, until = Infinity, limit }: EventRange,
+  ): Promise<readonly (FleetEvent & { readonly id: string })[]> {
+    if (limit < 1 || timeSegment(since) >= timeSegment(until)) return [];
+    const prefix = fleetEventsRoot + appPath({ env, app });
+    const { entries } = await this.client.kv.range(prefix + timeSegment(since), {
+      rangeEnd: prefix + timeSegment(until),
+      limit: Math.min(limit, eventsMax),
+      sort: { by: 'key', order: 'descend' },
+    });
+    return entries
+      .flatMap(({ text }) => decodeEvent(text) ?? [])
+      .map((event) => ({ id: idOf(event), ...event }));
+  }
+
+  /** The operations that store events, and delete the oldest to make room for the `added` new ones among them. */
+  async writes(id: AppId, events: readonly FleetEvent[], added: number): Promise<readonly Operation[]> {
+    const prefix = fleetEventsRoot + appPath(id);
+    const rows = new Map(events.map((event) => [prefix + idOf(event), { version: rowVersion, ...event }]));
+    const puts = [...rows].map(([key, row]) => op.put(key, JSON.stringify(row)));
+    if (added === 0) return puts;
+    const oldest = await this.client.kv.range(prefix, { prefix: true, keysOnly: true, limit: 2 * rows.size });
+    const excess = Math.max(0, Number(oldest.count) + added - eventsMax);
+    const pruned = oldest.entries.filter(({ key }) => !rows.has(key)).slice(0, excess);
+    return [...puts, ...pruned.map(({ key }) => op.delete(key))];
+  }
+}
+
+function idOf({ at, kind }: FleetEvent): string {
+  return `${timeSegment(at)}-${kind}`;
+}
+
+function timeSegment(time: number): string {
+  return String(Math.ceil(Math.min(Math.max(time, 0), Number.MAX_SAFE_INTEGER))).padStart(16, '0');
+}
+
+/** Undefined for a malformed row or a newer format. */
+function decodeEvent(text: string): FleetEvent | undefined {
+  try {
+    const { version, ...event } = JSON.parse(text) as FleetEvent & { readonly version: unknown };
+    const hasNumbers = [event.at, event.lastAt, event.count].every(Number.isSafeInteger);
+    return version === rowVersion && hasNumbers && Array.isArray(event.instances) ? event : undefined;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,205 @@
+import { type LiveEvent } from '@conclave/center-api';
+import { op } from '@conclave/client';
+import { fakeConclave } from '@conclave/client/testing';
+import { encodeInstance, instanceKey, type InstanceRow, stopCapability } from '@conclave/config-model';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { dayMs, DeletionService } from '../../editing/lifecycle/deletion.service.js';
+import { Purger } from '../../editing/lifecycle/purger.js';
+import { openTestCenter, person, type TestCenter, userWith } from '../../testing/test-center.js';
+import { stateKey } from '../instance/fleet-rows.js';
+import { missingForMs, missingMax, reportBytesMax } from '../instance/missing-report.js';
+import { LiveService } from '../live/live.service.js';
+import { eventsMax, FleetEvents } from './fleet-events.js';
+
+const root = person('Root');
+const env = 'prod';
+const conclave = fakeConclave();
+const { kv } = conclave.client();
+const defects: unknown[] = [];
+let centers: TestCenter[] = [];
+let skippedMs = 0;
+let apps = 0;
+let app: string;
+
+const wall = () => conclave.clock.wall() + skippedMs;
+const wait = (seconds = 2) => conclave.settle().then(() => conclave.advance(`${seconds}s`));
+const stopCenters = () => Promise.all(centers.map((center) => center.close()));
+async function startCenters() {
+  const options = { wall, clock: conclave.clock, onDefect: (error: unknown) => defects.push(error) };
+  centers = await Promise.all([1, 2].map(() => openTestCenter(conclave.client(), options)));
+  await wait();
+}
+
+const keyOf = (instance: string) => instanceKey({ env, app, instance });
+const rowOf = (row: Partial<InstanceRow>) =>
+  encodeInstance({
+    sdk: '1',
+    labels: {},
+    address: undefined,
+    startedAt: Math.floor(wall()),
+    capabilities: [stopCapability],
+    namespaces: new Map([[`${app}/main`, { state: 'missing', release: 0n, sha256: '' }]]),
+    ...row,
+  });
+const report = (instance: string, row: Partial<InstanceRow> = {}) => kv.put(keyOf(instance), rowOf(row));
+const end = (instance: string, row: Partial<InstanceRow> = {}) =>
+  report(instance, row).then(() => kv.delete(keyOf(instance)));
+const healthy = { health: { state: 'healthy' } } as const;
+const unhealthy = { health: { state: 'unhealthy', reason: 'timeouts' } } as const;
+
+async function missing() {
+  const [first, second] = await Promise.all(centers.map(({ instances }) => instances.list(root, env, app, { missing: true })));
+  expect(second).toEqual(first);
+  return first.filter(({ state }) => state === 'missing').map(({ instance }) => instance);
+}
+const events = (range = {}) => centers[0].app.get(FleetEvents).list(env, app, { limit: 1_000, ...range });
+const kinds = async () => (await events()).map(({ kind }) => kind).reverse();
+const stored = async (part = '') =>
+  (await kv.range('/conclave/fleet', { prefix: true })).entries.filter(({ key }) => key.includes(`/${app}/${part}`));
+
+beforeAll(startCenters);
+afterAll(stopCenters);
+beforeEach(() => void (app = `app${(apps += 1)}`));
+afterEach(() => expect(defects).toEqual([]));
+
+describe('missing instances', () => {
+  it('are those that ended unannounced, and only their team sees them', async () => {
+    const [{ instances, app: nest }] = centers;
+    const users = [app, 'other'].map((name) => userWith(name, `config:viewer:${env}/${name}/*`));
+    await end('crashed', { address: '10.0.0.7' });
+    await end('stopped', { stopping: true });
+    await end('older-sdk', { capabilities: [] });
+    await conclave.settle();
+    const live: LiveEvent[][] = [[], []];
+    users.forEach((user, at) => nest.get(LiveService).events(user, env).subscribe((event) => live[at].push(event)));
+    await wait();
+    expect(await missing()).toEqual(['crashed']);
+    expect(live).toEqual([[{ kind: 'instances', app }], []]);
+    const id = { env, app, instance: 'crashed' };
+    expect(await instances.find(users[0], id)).toMatchObject({
+      instance: { state: 'missing', missingSince: (await events())[0].at },
+      row: { address: '10.0.0.7' },
+    });
+    expect(await instances.find(users[1], id)).toBeUndefined();
+    expect(await instances.list(root, env, app)).toEqual([]);
+    expect(await instances.progress(root, { env, app, namespace: 'main' })).toMatchObject({ pending: 0 });
+  });
+
+  it('leave the list when they report again, however briefly, or after an hour', async () => {
+    for (const name of ['back', 'brief', 'gone']) await end(name);
+    await wait();
+    await report('back');
+    await conclave.settle();
+    expect(await missing()).toEqual(['brief', 'gone']);
+    await end('brief', { stopping: true });
+    skippedMs += missingForMs - 10_000;
+    await wait();
+    expect(await missing()).toEqual(['gone']);
+    await wait(10);
+    expect([await missing(), await stored('_missing')]).toEqual([[], []]);
+  });
+
+  it.each([false, true])('exclude a client that left its alias (then stopped: %s)', async (isStopped) => {
+    const row = { sharedId: { instanceId: 'pod', alias: 'pod.1f' } };
+    await report('pod.1f', row);
+    await kv.txn().do(op.put(keyOf('pod'), rowOf(row)), op.delete(keyOf('pod.1f'))).commit();
+    if (isStopped) await end('pod', { ...row, stopping: true });
+    await wait();
+    expect(await stored()).toEqual([]);
+  });
+
+  it('survive a restart of all centers, and include those that ended meanwhile', async () => {
+    await report('sick', unhealthy);
+    await wait();
+    conclave.compact();
+    await end('before');
+    await wait();
+    const recorded = await events();
+    await stopCenters();
+    await end('meanwhile');
+    skippedMs += 120_000;
+    await startCenters();
+    expect(await missing()).toEqual(['before', 'meanwhile']);
+    expect(await events()).toMatchObject([{ kind: 'missing', instances: ['meanwhile'] }, ...recorded]);
+  });
+
+  it('are bounded in number and size', async () => {
+    for (let pod = 0; pod < 60; pod++) await end(`pod-${pod}`, { labels: { big: 'x'.repeat(reportBytesMax) } });
+    await wait();
+    expect(await missing()).toHaveLength(missingMax);
+    expect(await events()).toMatchObject([{ count: 60 }]);
+    for (const { text } of await stored('_missing')) {
+      expect(text.length).toBeLessThan(reportBytesMax);
+      expect(text).toContain(`${app}/main`);
+    }
+  });
+
+  it('do not prevent a delete, and stay purged when the history is replayed', async () => {
+    await centers[0].catalogue.createApp(root, { name: app });
+    await end('pod');
+    await wait();
+    expect(await stored()).toHaveLength(3);
+    await centers[0].app.get(DeletionService).delete(root, { kind: 'app', app });
+    skippedMs += 31 * dayMs;
+    await centers[0].app.get(Purger).run();
+    await stopCenters();
+    await startCenters();
+    expect(await stored()).toEqual([]);
+  });
+});
+
+describe('fleet events', () => {
+  it('show a rolling deployment, its failure and the rollback once each', async () => {
+    for (const row of [{ build: 'v1' }, { build: 'v2' }, { build: 'v2', ...unhealthy }, { build: 'v1' }, { build: 'v1', ...healthy }])
+      for (const pod of ['a', 'b']) await report(pod, row).then(() => wait(10));
+    const all = await events();
+    expect(all).toMatchObject([
+      { kind: 'recovered', count: 2 },
+      { kind: 'build', build: 'v1', previousBuild: 'v2', count: 2 },
+      { kind: 'unhealthy', reason: 'timeouts', instances: ['a', 'b'] },
+      { kind: 'build', build: 'v2', previousBuild: 'v1', count: 2 },
+    ]);
+    expect(all.map(({ id }) => id).join('')).toMatch(/^[0-9a-z-]+$/);
+    expect(await events({ since: all[2].at, until: all[0].at })).toEqual([all[1], all[2]]);
+    expect(await events({ limit: 1 })).toEqual([all[0]]);
+  });
+
+  it('count a healthy replacement as a recovery, but not the end of an unhealthy instance', async () => {
+    await report('bystander', healthy);
+    await report('sick', unhealthy).then(() => wait());
+    await end('sick', { stopping: true }).then(() => wait());
+    expect(await kinds()).toEqual(['unhealthy']);
+    await report('new', healthy).then(() => wait());
+    expect((await events())[0]).toMatchObject({ kind: 'recovered', instances: ['new'] });
+  });
+
+  it('bound the writes and rows of a fleet that flaps, crashes and changes builds for 20 minutes', async () => {
+    for (let step = 0; step < 400; step++) {
+      await report('pod', { build: `v${step}`, ...(step % 2 === 0 ? unhealthy : healthy) });
+      await end(`crash-${step}`).then(() => wait(3));
+    }
+    await wait(360);
+    const all = await kinds();
+    const health = all.filter((kind) => kind !== 'build' && kind !== 'missing');
+    expect(health.slice(0, 5)).toEqual(['unhealthy', 'recovered', 'unhealthy', 'recovered', 'flapping']);
+    expect(health.at(-1)).toBe('recovered');
+    expect(all.length).toBeLessThanOrEqual(24);
+    expect((await kv.get(stateKey({ env, app })))?.version).toBeLessThanOrEqual(10 + 2 * 20 + all.length);
+    expect(await missing()).toContain('crash-399');
+  });
+
+  it('begin within seconds when the write budget is spent', async () => {
+    for (let step = 0; step < 12; step++) await end(`crash-${step}`).then(() => wait());
+    expect(await missing()).toHaveLength(10);
+    await report('pod', unhealthy).then(() => wait());
+    expect(await kinds()).toEqual(['missing', 'unhealthy']);
+  });
+
+  it('replace the oldest ones of their app', async () => {
+    const old = Array.from({ length: eventsMax }, (_, at) => ({ kind: 'missing', at, lastAt: at, count: 1, instances: [] }) as const);
+    const puts = await centers[0].app.get(FleetEvents).writes({ env, app }, old, 0);
+    for (let at = 0; at < puts.length; at += 100) await kv.txn().do(...puts.slice(at, at + 100)).commit();
+    await report('pod', unhealthy).then(() => wait());
+    expect(await events({ until: 2 })).toMatchObject([{ at: 1 }]);
+  });
+});

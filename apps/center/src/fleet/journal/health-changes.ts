@@ -1,0 +1,79 @@
+import { type Report } from '../instance/taken-releases.js';
+import { beginEvent, type Change, continues, extendEvent, isFull, textMax } from './event-series.js';
+import { digestOf, type HealthState, type Series, trackedMax } from './journal-state.js';
+
+/** Flapping has ended after this time without a change. */
+const calmMs = 5 * 60_000;
+/** Longer flapping begins another event, so that a recent time range shows it. */
+const flappingMsMax = 60 * 60_000;
+/** A healthy instance that starts this soon after the last unhealthy one has ended counts as a recovery. */
+const replacementMs = 60 * 60_000;
+
+const isHealthy = ({ row }: Report): boolean => row.health?.state === 'healthy';
+const isFailing = ({ row }: Report): boolean =>
+  row.health?.state === 'failing' || row.health?.state === 'unhealthy';
+
+/** An instance whose health is unknown, as after a restart, keeps its previous health. */
+export function observeHealth(before: HealthState, reports: readonly Report[], now: number): HealthState {
+  const known = new Set(before.unhealthy);
+  const wasUnhealthy = ({ id }: Report): boolean => known.size > 0 && known.has(digestOf(id.instance));
+  const affected = reports.filter(wasUnhealthy);
+  const remaining = affected.filter((report) => !isHealthy(report));
+  const failed = reports
+    .filter((report) => isFailing(report) && !wasUnhealthy(report))
+    .slice(0, Math.max(0, trackedMax - remaining.length));
+  const unhealthy = [...remaining, ...failed].map(({ id }) => digestOf(id.instance)).sort();
+  const recovered = affected.filter(isHealthy);
+  if (unhealthy.length + recovered.length === 0) recovered.push(...replacements(before, reports, now));
+  // If some fail while others recover, the failure is the news.
+  const change: Change = failed.length > 0 ? failureOf(failed) : { kind: 'recovered', reports: recovered };
+  const series =
+    change.reports.length > 0 ? withHealthChange(before.series, change, now) : settled(before, reports, now);
+  if (unhealthy.length === 0) {
+    const isOpen = before.incident !== undefined && recovered.length === 0;
+    return { unhealthy, incident: isOpen ? { vacatedAt: now, ...before.incident } : undefined, series };
+  }
+  const since = known.size > 0 ? (before.incident?.since ?? now) : now;
+  return { unhealthy, incident: { since }, series };
+}
+
+/** When the current flapping ends, unless the health changes again. */
+export function calmAt({ series }: HealthState): number {
+  return series?.last.kind === 'flapping' ? series.last.lastAt + calmMs : Infinity;
+}
+
+function replacements({ incident }: HealthState, reports: readonly Report[], now: number): readonly Report[] {
+  if (incident === undefined || now - (incident.vacatedAt ?? now) > replacementMs) return [];
+  return reports.filter((report) => isHealthy(report) && (report.row.startedAt ?? 0) >= incident.since);
+}
+
+function failureOf(reports: readonly Report[]): Change {
+  const reason = reports.find(({ row }) => row.health?.reason)?.row.health?.reason?.slice(0, textMax);
+  return { kind: 'unhealthy', reports, ...(reason === undefined ? {} : { reason }) };
+}
+
+function withHealthChange(series: Series | undefined, change: Change, now: number): Series {
+  if (series === undefined) return beginEvent(series, change, now);
+  const { kind, at, lastAt } = series.last;
+  const isFlapping = kind === 'flapping' && now - lastAt < calmMs;
+  if (isFlapping ? now - at < flappingMsMax : continues(series, change, now))
+    return extendEvent(series, change, now);
+  return beginEvent(
+    series,
+    isFlapping || isFull(series, now) ? { ...change, kind: 'flapping' } : change,
+    now,
+  );
+}
+
+/** Records how flapping has ended, at the time of its last change. */
+function settled(state: HealthState, reports: readonly Report[], now: number): Series | undefined {
+  const { series } = state;
+  if (series === undefined || now < calmAt(state)) return series;
+  const counted = new Set(series.counted);
+  const recovered = reports.filter(
+    (report) => isHealthy(report) && counted.has(digestOf(report.id.instance)),
+  );
+  const failing = reports.filter(isFailing);
+  const change: Change = failing.length > 0 ? failureOf(failing) : { kind: 'recovered', reports: recovered };
+  return change.reports.length === 0 ? series : beginEvent(series, change, series.last.lastAt);
+}

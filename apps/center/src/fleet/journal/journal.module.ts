@@ -1,0 +1,12 @@
+import { Module } from '@nestjs/common';
+import { StoreModule } from '../../platform/store/store.module.js';
+import { InstanceModule } from '../instance/instance.module.js';
+import { FleetEvents } from './fleet-events.js';
+import { FleetJournal } from './fleet-journal.js';
+
+@Module({
+  imports: [InstanceModule, StoreModule],
+  providers: [FleetEvents, FleetJournal],
+  exports: [FleetEvents],
+})
+export class JournalModule {}
