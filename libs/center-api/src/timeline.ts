@@ -43,7 +43,7 @@ export interface TimelineRelease extends TimelinePosition {
   readonly approval?: {
     readonly id: string;
     readonly by: string;
-    /** Absent once the request has expired. */
+    /** Absent in releases of older centers. */
     readonly requestedBy?: string;
   };
   /** The rollout that it completed. */

@@ -23,6 +23,8 @@ import { RuntimeModule } from '../platform/runtime/runtime.module.js';
 import { ApprovalModule } from '../release/approval/approval.module.js';
 import { DeliveryModule } from '../release/delivery/delivery.module.js';
 import { ReleaseModule } from '../release/direct/release.module.js';
+import { RestoreModule } from '../release/restore/restore.module.js';
+import { TimelineModule } from '../release/timeline/timeline.module.js';
 import { RolloutModule } from '../release/rollout/rollout.module.js';
 import { TrialModule } from '../release/trial/trial.module.js';
 import { FailureFilter } from './failure.filter.js';
@@ -46,11 +48,13 @@ const features: readonly Type[] = [
   LiveModule,
   ReleaseModule,
   RequestsModule,
+  RestoreModule,
   RolloutModule,
   ApprovalModule,
   SearchModule,
   SecretModule,
   SharingModule,
+  TimelineModule,
   TokenModule,
   TrialModule,
   UsersModule,

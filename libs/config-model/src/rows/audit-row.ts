@@ -28,6 +28,8 @@ export interface AuditRow {
   readonly detail?: string;
   /** For a restore: when the backup was taken. */
   readonly backupAt?: number;
+  /** For `rolled-back`: the time to which an app was restored. */
+  readonly restoredTo?: number;
 }
 
 /** @throws ConfigModelError `invalid-row`, `newer-format`. */
@@ -44,6 +46,7 @@ export function decodeAudit(text: string): AuditRow {
     action: row.string('action'),
     ...(Object.fromEntries(texts) as Partial<AuditRow>),
     ...(row.has('backupAt') ? { backupAt: row.integer('backupAt') } : {}),
+    ...(row.has('restoredTo') ? { restoredTo: row.integer('restoredTo') } : {}),
     ...(row.has('drafts') ? { drafts: row.strings('drafts') } : {}),
     ...(row.has('releases') ? { releases: readReleaseNumbers(row, 'releases') } : {}),
   };

@@ -4,7 +4,7 @@ import { currentKey, type NamespaceId, releaseKey } from '../keyspace/keys.js';
 import { formatRef, type NamespaceRef } from '../keyspace/namespace-ref.js';
 import { type Actor, type ChangeNotes } from './actor.js';
 import { encodeCurrent } from './current-row.js';
-import { encodeRelease, type ReleaseApproval, type ReleaseDiff } from './release-row.js';
+import { encodeRelease, type ReleaseApproval, type ReleaseDiff, type ReleaseRow } from './release-row.js';
 
 /** A document to put in force. */
 export interface PublishedDocument {
@@ -21,6 +21,7 @@ export interface PublishedDocument {
   readonly extends?: readonly NamespaceRef[];
   /** For a rollback: the release whose content is restored. */
   readonly restores?: bigint;
+  readonly restore?: ReleaseRow['restore'];
   /** The author of each change since the previous release. */
   readonly changes?: ChangeNotes;
   readonly diff?: ReleaseDiff;
@@ -86,6 +87,7 @@ export function documentRows(
       ...about,
       ...(isGroup ? { group: numbers } : {}),
       ...(restores === undefined ? {} : { restores }),
+      restore: document.restore,
       ...(changes === undefined ? {} : { changes }),
       ...(diff === undefined ? {} : { diff }),
     });

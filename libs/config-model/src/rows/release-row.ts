@@ -24,6 +24,8 @@ export interface ReleaseRow {
   readonly group?: ReleaseNumbers;
   /** For a rollback: the release whose content was restored. */
   readonly restores?: bigint;
+  /** For a restore: the time to which it returned, and the paths whose values it copied from bases. */
+  readonly restore?: { readonly to: number; readonly overrides: readonly string[] };
   /** The author of each change since the previous release. */
   readonly changes?: ChangeNotes;
   /** Lets lists show the release without parsing two documents. Absent in releases of older config centers. */
@@ -36,6 +38,9 @@ export interface ReleaseRow {
 export interface ReleaseApproval {
   readonly request?: string;
   readonly by?: string;
+  readonly requestedBy?: string;
+  /** The id of an emergency restore, which has no request. An older center reads it as an undo. */
+  readonly emergency?: string;
 }
 
 /** A summary of the differences from the previous release. */
@@ -61,6 +66,7 @@ export function decodeRelease(text: string): ReleaseRow {
     ...(row.has('by') ? { by: readActor(row, 'by') } : {}),
     ...(row.has('group') ? { group: readReleaseNumbers(row, 'group') } : {}),
     ...(row.has('restores') ? { restores: row.bigint('restores') } : {}),
+    ...(row.has('restore') ? { restore: readRestore(row) } : {}),
     ...(row.has('changes') ? { changes: readNotes(row, 'changes') } : {}),
     ...(row.has('diff') ? { diff: readDiff(row) } : {}),
     ...(row.has('approval') ? { approval: readApproval(row) } : {}),
@@ -68,8 +74,17 @@ export function decodeRelease(text: string): ReleaseRow {
 }
 
 function readApproval(row: RowReader): ReleaseApproval {
-  const { request, by } = row.object('approval');
-  return typeof request === 'string' && typeof by === 'string' ? { request, by } : {};
+  const { request, by, requestedBy, emergency } = row.object('approval');
+  if (typeof emergency === 'string') return { emergency };
+  if (typeof request !== 'string' || typeof by !== 'string') return {};
+  return { request, by, ...(typeof requestedBy === 'string' ? { requestedBy } : {}) };
+}
+
+function readRestore(row: RowReader): ReleaseRow['restore'] {
+  const { to, overrides } = row.object('restore');
+  if (typeof to !== 'number' || !Array.isArray(overrides))
+    throw row.wrong('restore', 'a time with a list of paths');
+  return { to, overrides: overrides.map(String) };
 }
 
 function readDiff(row: RowReader): ReleaseDiff {

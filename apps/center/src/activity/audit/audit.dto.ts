@@ -1,10 +1,7 @@
 import { type AuditQuery } from '@conclave/center-api';
 import { ApiPropertyOptional } from '@nestjs/swagger';
 import { IsOptional, Matches } from 'class-validator';
-import { limitMax, OptionalNumber, OptionalText } from '../../platform/dto/query-fields.js';
-
-/** The latest time that a JavaScript Date can hold. */
-const timeMax = 8_640_000_000_000_000;
+import { limitMax, OptionalNumber, OptionalText, timeMax } from '../../platform/dto/query-fields.js';
 
 export class AuditQueryDto implements AuditQuery {
   @OptionalText('An environment.')

@@ -4,6 +4,7 @@ import { IsOptional, IsString, MaxLength } from 'class-validator';
 import { IsInt64, IsOptionalInt64 } from '../../platform/dto/int64.js';
 import { NamespaceParams } from '../../platform/dto/namespace-params.js';
 import { PageQuery } from '../../platform/dto/page-query.js';
+import { OptionalNumber, timeMax } from '../../platform/dto/query-fields.js';
 
 export class ReleaseParams extends NamespaceParams {
   @IsInt64('Its number.')
@@ -24,4 +25,12 @@ export class ReleasesQuery extends PageQuery {
 export class AgainstQuery {
   @IsOptionalInt64('The release that it is compared with; default: the one before.')
   readonly against?: Int64;
+}
+
+export class PastQuery {
+  @OptionalNumber('A time, in milliseconds since the Unix epoch.', 0, timeMax)
+  readonly at?: number;
+
+  @IsOptionalInt64('A release number, instead of a time.')
+  readonly release?: Int64;
 }

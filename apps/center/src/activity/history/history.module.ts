@@ -2,14 +2,17 @@ import { Module } from '@nestjs/common';
 import { DeclaredModule } from '../../fleet/declared/declared.module.js';
 import { ChangesModule } from '../../pipeline/changes/changes.module.js';
 import { ProtectionModule } from '../../pipeline/protection/protection.module.js';
+import { StoreModule } from '../../platform/store/store.module.js';
+import { ConfigHistories } from './config-histories.js';
 import { HistoryController } from './history.controller.js';
 import { HistoryService } from './history.service.js';
+import { PastConfigService } from './past-config.service.js';
 import { ReleaseDigests } from './release-digests.js';
 
 @Module({
-  imports: [ChangesModule, DeclaredModule, ProtectionModule],
+  imports: [ChangesModule, DeclaredModule, ProtectionModule, StoreModule],
   controllers: [HistoryController],
-  providers: [HistoryService, ReleaseDigests],
-  exports: [ReleaseDigests],
+  providers: [ConfigHistories, HistoryService, PastConfigService, ReleaseDigests],
+  exports: [ConfigHistories, ReleaseDigests],
 })
 export class HistoryModule {}

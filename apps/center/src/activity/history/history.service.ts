@@ -3,9 +3,9 @@ import { type Revision } from '@conclave/client';
 import { type ChangeNotes, type NamespaceId, releaseKey, type ReleaseRow } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { Changes } from '../../pipeline/changes/changes.js';
+import { isUnapproved, Protections } from '../../pipeline/protection/protections.js';
 import { type Principal } from '../../platform/access/principal.js';
 import { readNamespace, readRelease, releasesPrefix } from '../../platform/namespace/stored-namespace.js';
-import { isUnapproved, Protections } from '../../pipeline/protection/protections.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { authorOf, ReleaseDigests, type ReleaseHead } from './release-digests.js';
 import { readRestores } from './restores.js';
@@ -122,6 +122,7 @@ function summaryOf(id: NamespaceId, release: ReleaseHead, inForce: bigint | unde
     isInForce: number === inForce,
     ...(approval?.by === undefined ? {} : { approvedBy: approval.by }),
     ...(restores === undefined ? {} : { restores: restores.toString() }),
+    ...(release.restore && { restoredTo: release.restore.to }),
     ...(numbers.length === 0 ? {} : { group: Object.fromEntries(numbers) as Record<string, string> }),
   };
 }

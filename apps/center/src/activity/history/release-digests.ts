@@ -38,6 +38,8 @@ type Preview = Pick<ActivityRelease, 'isInForce' | 'changes' | 'changeCount' | '
 const releasesMax = 20;
 /** Each takes two of the 128 operations that a transaction may have by default. */
 const previewsPerRead = 32;
+/** A row can have more than a megabyte. */
+const headsPerRead = 16;
 const cacheBytesMax = 24 * 1024 * 1024;
 
 /**
@@ -52,7 +54,22 @@ export class ReleaseDigests {
 
   /** Undefined when the release has been pruned. */
   head(version: RowVersion): Promise<ReleaseHead | undefined> {
-    return this.fromRelease('head', version, ({ content: _content, changes: _changes, ...head }) => head);
+    return this.fromRelease('head', version, headOf);
+  }
+
+  /** Like {@link head} for a whole history, in the same order, with fewer reads. */
+  async heads(versions: readonly RowVersion[]): Promise<readonly (ReleaseHead | undefined)[]> {
+    const heads = new Map(versions.map((each) => [each.key, this.cache.get(cacheKey('head', each))?.value]));
+    const unknown = versions.filter(({ key }) => heads.get(key) === undefined);
+    for (let from = 0; from < unknown.length; from += headsPerRead) {
+      const { results } = await this.client.kv
+        .txn()
+        .do(...unknown.slice(from, from + headsPerRead).map(({ key }) => op.get(key)))
+        .commit();
+      for (const entry of results.flatMap((result) => (result.kind === 'range' ? result.entries : [])))
+        heads.set(entry.key, this.remember('head', entry, headOf(decodeRelease(entry.text))));
+    }
+    return [...heads.values()] as readonly (ReleaseHead | undefined)[];
   }
 
   /** The first changes of each release, in the same order; undefined for one that is no longer kept. */
@@ -155,16 +172,27 @@ export class ReleaseDigests {
     { key, modRevision }: RowVersion,
     derive: (text: string) => Value | Promise<Value>,
   ): Promise<Value | undefined> {
-    const known = this.cache.get(`${fact} ${modRevision} ${key}`);
+    const known = this.cache.get(cacheKey(fact, { key, modRevision }));
     if (known !== undefined) return known.value as Value;
     const entry = await this.client.kv.get(key);
-    if (entry === null) return undefined;
+    return entry === null ? undefined : this.remember(fact, entry, await derive(entry.text));
+  }
+
+  private remember<Value>(fact: string, version: RowVersion, derived: Value): Value {
     // Parsed strings can be slices that keep their whole document in memory. A copy does not.
-    const copy = serialize(await derive(entry.text));
+    const copy = serialize(derived);
     const value = deserialize(copy) as Value;
-    this.cache.set(`${fact} ${entry.modRevision} ${key}`, { value }, { size: 3 * copy.length + 400 });
+    this.cache.set(cacheKey(fact, version), { value }, { size: 3 * copy.length + 400 });
     return value;
   }
+}
+
+function cacheKey(fact: string, { key, modRevision }: RowVersion): string {
+  return `${fact} ${modRevision} ${key}`;
+}
+
+function headOf({ content: _content, changes: _changes, ...head }: ReleaseRow): ReleaseHead {
+  return head;
 }
 
 export function authorOf({ by, author }: ReleaseHead): Actor {

@@ -1,4 +1,4 @@
-import { type EffectiveChange, type LeafChange, type ReleasedDocument } from '@conclave/center-api';
+import { type EffectiveChange, type ReleasedDocument } from '@conclave/center-api';
 import { type Revision } from '@conclave/client';
 import { type ChangeNotes, formatRef, type NamespaceId, type NamespaceRef } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
@@ -137,8 +137,9 @@ export class Changes {
       }
       if ((await after(id))?.isVisible !== true) continue;
       const { leaves, inherits, hasGap } = await effectiveDifference(id, before, after);
-      const { changes, isPartial: isCut } = await visibleChanges(masking, id, leaves, room);
-      const isPartial = isCut || hasGap;
+      const visible = await visibleLeaves(masking, leaves);
+      const changes = await Promise.all(visible.leaves.slice(0, room).map((leaf) => masking.leaf(id, leaf)));
+      const isPartial = visible.isPartial || visible.leaves.length > room || hasGap;
       room -= changes.length;
       if (changes.length > 0 || isPartial)
         shown.push({
@@ -153,20 +154,18 @@ export class Changes {
   }
 }
 
-async function visibleChanges(
+/** The real changes of which the caller can view a side. `isPartial`: a side of some change is hidden. */
+export async function visibleLeaves(
   masking: Masking,
-  id: NamespaceId,
-  leaves: readonly EffectiveLeaf[],
-  room: number,
-): Promise<{ readonly changes: readonly LeafChange[]; readonly isPartial: boolean }> {
-  const changes: LeafChange[] = [];
+  all: readonly EffectiveLeaf[],
+): Promise<{ readonly leaves: readonly EffectiveLeaf[]; readonly isPartial: boolean }> {
+  const leaves: EffectiveLeaf[] = [];
   let isPartial = false;
-  for (const leaf of leaves) {
+  for (const leaf of all) {
     if (!(await masking.isChange(leaf))) continue;
-    if (changes.length === room) return { changes, isPartial: true };
     const sides = [leaf.from, leaf.to].flatMap((origin) => origin?.layer.isVisible ?? []);
     isPartial ||= sides.includes(false);
-    if (sides.includes(true)) changes.push(await masking.leaf(id, leaf));
+    if (sides.includes(true)) leaves.push(leaf);
   }
-  return { changes, isPartial };
+  return { leaves, isPartial };
 }

@@ -82,17 +82,22 @@ export class Masking {
   ): Promise<boolean> {
     if (typeof before !== 'string' || typeof after !== 'string') return false;
     if (dataKeyIdOf(before) === undefined || dataKeyIdOf(after) === undefined) return false;
-    const cipher = await once(this.ciphers, id, () =>
+    const cipher = await this.cipher(id);
+    const cleartext = cipher?.decrypt({ path, text: before });
+    return cleartext !== undefined && cleartext === cipher?.decrypt({ path, text: after });
+  }
+
+  /** Undefined without the master key. */
+  cipher(id: NamespaceId): Promise<NamespaceCipher | undefined> {
+    return once(this.ciphers, id, () =>
       this.secrets.forDecrypting(id).catch((error: unknown) => {
         if (!isSecretsDisabled(error)) throw error;
         return undefined;
       }),
     );
-    const cleartext = cipher?.decrypt({ path, text: before });
-    return cleartext !== undefined && cleartext === cipher?.decrypt({ path, text: after });
   }
 
-  private secretPaths(id: NamespaceId): Promise<SecretPaths> {
+  secretPaths(id: NamespaceId): Promise<SecretPaths> {
     return once(this.paths, id, () => this.declared.of(id));
   }
 }

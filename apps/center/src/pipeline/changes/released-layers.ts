@@ -123,6 +123,6 @@ export class ReleasedLayers {
   }
 }
 
-function goneLayer(id: NamespaceId, format: Layer['format']): Layer {
+export function goneLayer(id: NamespaceId, format: Layer['format']): Layer {
   return { id, format, content: '', extends: [], isVisible: false, isGone: true };
 }

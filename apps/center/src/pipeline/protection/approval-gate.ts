@@ -1,5 +1,5 @@
 import { CenterError, type Preflight, type PreflightGroup } from '@conclave/center-api';
-import { compare, op, type Revision } from '@conclave/client';
+import { compare, type Entry, op, type Revision } from '@conclave/client';
 import { decodeRelease, releaseKey } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { Access } from '../../platform/access/access.js';
@@ -8,7 +8,14 @@ import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { type Candidate, type Proposal } from '../publishing/candidate.js';
 import { type Clearance } from '../publishing/release-request.js';
-import { isUnapproved, noLogin, protectionKey, Protections } from './protections.js';
+import {
+  emergencyDenied,
+  isUnapproved,
+  noLogin,
+  protectionKey,
+  protectionOf,
+  Protections,
+} from './protections.js';
 import {
   decodeRequest,
   encodeRequest,
@@ -63,7 +70,7 @@ export class ApprovalGate {
   /** @throws CenterError `forbidden` (rejects), after it has stored a request for a change that has none. */
   async clear(candidate: Candidate): Promise<Clearance> {
     const { proposal, reads } = candidate;
-    const { env, kind, plan, target, caller, documents, allowMissingKeys } = proposal;
+    const { env, kind, plan, target, caller, documents, allowMissingKeys, restore } = proposal;
     const ids = documents.map(({ id }) => id);
     const protection = await reads.get(protectionKey(env));
     // An editor gets here to create a request, and must never be cleared.
@@ -71,15 +78,24 @@ export class ApprovalGate {
     if (protection === null) return { operations: [] };
     if (kind === 'promotion') return promotionClearance(proposal);
     if (!caller.actor.verified) throw noLogin(env);
+    if (restore?.emergency !== undefined) return emergencyClearance(proposal, protection);
     if (proposal.isFirstUndo === true) return this.undoClearance(proposal, protection.createRevision);
     const { block, override, acknowledge } = proposal.preflight ?? {};
-    const terms = { env, kind, plan, target, preflight: { block, override, acknowledge }, allowMissingKeys };
+    const terms = {
+      env,
+      kind,
+      plan,
+      target,
+      restore: restore?.target,
+      preflight: { block, override, acknowledge },
+      allowMissingKeys,
+    };
     const { id, row, revision } = await this.find(candidate, terms);
     if (row?.state === 'approved') {
       if (!ids.every((each) => caller.may('releaser', each))) throw releaserRequired(row);
       return {
         operations: [op.put(requestKey(row), encodeRequest({ ...row, state: 'used' }))],
-        approval: { request: id, by: row.decided?.by.name },
+        approval: { request: id, by: row.decided?.by.name, requestedBy: row.requested.by.name },
         comment: row.requested.comment,
       };
     }
@@ -178,6 +194,16 @@ function promotionClearance({ env, caller, promotion }: Proposal): Clearance {
     throw new CenterError({ code: 'forbidden', message });
   }
   return { operations: [], approval };
+}
+
+function emergencyClearance({ env, caller, documents, restore }: Proposal, protection: Entry): Clearance {
+  caller.check(
+    'releaser',
+    documents.map(({ id }) => id),
+  );
+  if (!protectionOf(protection).allowsEmergency)
+    throw emergencyDenied(`root has just disallowed emergency restores in '${env}'`);
+  return { operations: [], approval: { emergency: restore?.emergency } };
 }
 
 function releaserRequired({ id, decided }: RequestRow): CenterError {

@@ -12,7 +12,10 @@ export interface RequestRow extends Omit<ApprovalRequest, 'state'> {
 }
 
 /** What an approval covers in addition to the documents. */
-export type Terms = Pick<RequestRow, 'env' | 'kind' | 'plan' | 'target' | 'preflight' | 'allowMissingKeys'>;
+export type Terms = Pick<
+  RequestRow,
+  'env' | 'kind' | 'plan' | 'target' | 'restore' | 'preflight' | 'allowMissingKeys'
+>;
 
 /** Shorter than a deleted name stays reserved, so a name's next owner sees no earlier request. */
 export const requestLifetimeMs = 7 * 86_400_000;
@@ -64,11 +67,12 @@ export async function requestIds(
   documents: readonly DocumentToRelease[],
 ): Promise<readonly [string, ...string[]]> {
   const { env, kind, plan, target } = terms;
-  const parts = documents.map(async ({ id, format, content, extends: bases, seenCurrent, restores }) => {
+  const parts = documents.map(async (document) => {
+    const { id, format, content, extends: bases, seenCurrent, restores, plannedContent = content } = document;
     const baseRows = await Promise.all(bases.map((base) => reads.get(currentKey({ ...base, env }))));
     const baseRevisions = baseRows.map((entry) => String(entry?.modRevision ?? 0n));
     // A rollback may encrypt values again, differently each time. Its release row never changes.
-    const text = restores === undefined ? content : String(restores);
+    const text = restores === undefined ? plannedContent : String(restores);
     return JSON.stringify([
       formatRef(id),
       String(seenCurrent),

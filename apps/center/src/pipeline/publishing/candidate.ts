@@ -1,4 +1,10 @@
-import { type ConfigRole, type Preflight, type RolloutPlan, type Scope } from '@conclave/center-api';
+import {
+  type ConfigRole,
+  type Preflight,
+  type RestoreTarget,
+  type RolloutPlan,
+  type Scope,
+} from '@conclave/center-api';
 import { type ConclaveClient } from '@conclave/client';
 import {
   type Actor,
@@ -34,13 +40,22 @@ export interface Promotion {
   readonly bakedWith?: ReadonlyMap<string, bigint> | undefined;
 }
 
+export interface ProposedRestore {
+  readonly target: RestoreTarget;
+  /** The revisions of the current releases from which it was planned, by key. */
+  readonly basis: ReadonlyMap<string, bigint>;
+  /** Set once the restore has met the rules of the emergency path. */
+  readonly emergency?: string | undefined;
+}
+
 /** Documents of one environment that a caller wants instances to apply. */
 export interface Proposal {
   /** `promotion` releases the unchanged content of a `rollout`, which was approved at its start. */
-  readonly kind: 'release' | 'rollback' | 'trial' | 'rollout' | 'promotion';
+  readonly kind: 'release' | 'rollback' | 'trial' | 'rollout' | 'promotion' | 'restore';
   /** For a rollout and its promotion. */
   readonly plan?: Required<RolloutPlan>;
   readonly promotion?: Promotion;
+  readonly restore?: ProposedRestore;
   /** For a trial. */
   readonly target?: { readonly app: string; readonly instance: string };
   /** True for a rollback that undoes the latest release. */

@@ -29,12 +29,12 @@ function checkVisibility(candidate: Candidate, document: DocumentToRelease): Pro
   return checkShared(candidate.reads, document.id, document.extends, candidate.before(document)?.extends);
 }
 
-/** A rollback is exempt, so that another team's decision cannot prolong an incident. */
+/** Rollbacks and restores are exempt, so that another team's decision cannot prolong an incident. */
 async function checkRejectedLinks(
   { proposal, reads }: Candidate,
   document: DocumentToRelease,
 ): Promise<void> {
-  if (proposal.kind === 'rollback') return;
+  if (proposal.kind === 'rollback' || proposal.kind === 'restore') return;
   const { env, app } = document.id;
   for (const base of document.extends) {
     if (base.app === app || (await isPublic(reads, base))) continue;

@@ -243,6 +243,7 @@ function publishedOf(document: DocumentToRelease, { current, lastNumber }: InFor
     number: (basedOn > lastNumber ? basedOn : lastNumber) + 1n,
     sha256: createHash('sha256').update(content).digest('hex'),
     extends: document.extends,
+    restore: document.restore,
     ...(restores === undefined ? {} : { restores }),
     ...(changes === undefined ? {} : { changes }),
   };
@@ -256,7 +257,12 @@ function auditOf(
 ): AuditWrite {
   const { by, comment, action = 'released', documents } = request;
   const env = documents[0]?.id.env ?? '';
-  return audited(by, { action, env, releases, paths, ...(comment === '' ? {} : { comment }) }, at);
+  const restoredTo = documents[0]?.restore?.to;
+  return audited(
+    by,
+    { action, env, releases, paths, restoredTo, ...(comment === '' ? {} : { comment }) },
+    at,
+  );
 }
 
 function putOf({ key, value }: Row): Operation {

@@ -26,7 +26,7 @@ export interface PipelineOptions extends PublisherOptions {
 }
 
 /** The checks of every release, including those of `conclave dev`, in order. */
-const standardChecks: readonly ReleaseCheck[] = [checkBakedWith, ...extendsChecks];
+const standardChecks: readonly ReleaseCheck[] = [checkBasis, ...extendsChecks];
 
 /** A commit compares up to three rows per document by itself. */
 const comparisonsPerDocument = 3;
@@ -68,7 +68,8 @@ export class ReleasePipeline {
   async validate(proposal: Proposal): Promise<Candidate> {
     const { kind, caller, env, documents } = proposal;
     const ids = documents.map(({ id }) => id);
-    if (kind === 'release' || kind === 'rollout') await this.authorizeRequest(caller, env, ids);
+    if (kind === 'release' || kind === 'rollout' || kind === 'restore')
+      await this.authorizeRequest(caller, env, ids);
     else this.authorize(caller, env, ids);
     return this.publisher.writer.retry('the keys', () => this.check(proposal));
   }
@@ -91,7 +92,7 @@ export class ReleasePipeline {
     about: Pick<ReleaseRequest, 'comment' | 'instances' | 'also'>,
   ): Promise<Released> {
     const { kind, caller, documents } = proposal;
-    const action = kind === 'rollback' ? 'rolled-back' : 'released';
+    const action = kind === 'rollback' || kind === 'restore' ? 'rolled-back' : 'released';
     return this.publisher.release({ ...about, documents, by: caller.actor, action }, () =>
       this.admit({ ...proposal, comment: about.comment }),
     );
@@ -110,9 +111,9 @@ export class ReleasePipeline {
   }
 }
 
-/** A release since the last bake has changed what the canaries run, so their health says nothing about it. */
-async function checkBakedWith({ proposal, reads }: Candidate): Promise<void> {
-  const rows = [...(proposal.promotion?.bakedWith ?? [])];
+/** After another release, the health of canaries says nothing about a promotion, and a restore needs other overrides. */
+async function checkBasis({ proposal, reads }: Candidate): Promise<void> {
+  const rows = [...(proposal.promotion?.bakedWith ?? proposal.restore?.basis ?? [])];
   const isSame = rows.map(
     async ([key, revision]) => ((await reads.get(key))?.modRevision ?? 0n) === revision,
   );

@@ -7,6 +7,7 @@ import {
   type NamespaceId,
   type NamespaceRef,
   type ReleaseApproval,
+  type ReleaseRow,
 } from '@conclave/config-model';
 import { type Write } from '../../platform/store/store-writer.js';
 
@@ -31,6 +32,9 @@ export interface DocumentToRelease {
   readonly changes?: ChangeNotes;
   /** For a rollback: the release whose content is restored. */
   readonly restores?: bigint;
+  readonly restore?: ReleaseRow['restore'];
+  /** For a restore: the content before values are encrypted again, which differs each time. An approval binds it. */
+  readonly plannedContent?: string;
   /** For a draft: the names of its editors, and the changed paths that were left out. */
   readonly editors?: readonly string[];
   readonly without?: readonly string[];

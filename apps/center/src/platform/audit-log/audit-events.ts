@@ -18,6 +18,7 @@ interface Release {
   readonly comment?: string;
   /** From `packPaths`. */
   readonly paths: string;
+  readonly restoredTo?: number;
 }
 
 interface Trial {

@@ -5,6 +5,8 @@ import { IsInt, IsOptional, IsString, Max, MaxLength, Min } from 'class-validato
 
 export const limitMax = 100;
 export const textMax = 1_000;
+/** The latest time that a JavaScript Date can hold. */
+export const timeMax = 8_640_000_000_000_000;
 
 export function OptionalText(description: string): PropertyDecorator {
   return applyDecorators(ApiPropertyOptional({ description }), IsOptional(), IsString(), MaxLength(textMax));

@@ -38,18 +38,30 @@ export async function viewableBases(
 export async function mergeBases(
   client: Client,
   env: string,
-  { format, content }: DocumentText,
+  document: DocumentText,
   bases: readonly NamespaceRef[],
 ): Promise<Omit<EffectiveConfig, 'hiddenBases'>> {
   // Instances still read a deleted base.
   const stored = await Promise.all(
     bases.map((base) => readNamespace(client, { ...base, env }, { includesDeleted: true })),
   );
-  const layers = stored.flatMap(({ current }, at): OverlayLayer<NamespaceRef | undefined>[] =>
-    current === undefined
-      ? []
-      : [{ document: parseStored(current.row.format, current.content), origin: bases[at] }],
+  return mergeOver(
+    document,
+    stored.flatMap(({ id, current }) =>
+      current === undefined ? [] : { id, format: current.row.format, content: current.content },
+    ),
   );
+}
+
+/** Like {@link mergeBases}, over given releases. */
+export function mergeOver(
+  { format, content }: DocumentText,
+  bases: readonly (DocumentText & { readonly id: NamespaceRef })[],
+): Omit<EffectiveConfig, 'hiddenBases'> {
+  const layers = bases.map((base): OverlayLayer<NamespaceRef | undefined> => ({
+    document: parseStored(base.format, base.content),
+    origin: { app: base.id.app, namespace: base.id.namespace },
+  }));
   if (layers.length === 0) return { format, content, inherited: [] };
   const { values, origins, tree } = overlay([
     ...layers,

@@ -1,8 +1,14 @@
-import { type ApprovalReview, type Approvals, type Protection } from '@conclave/center-api';
+import {
+  type ApprovalReview,
+  type Approvals,
+  type EmergencyRestore,
+  type Protection,
+} from '@conclave/center-api';
 import { Body, Controller, Get, HttpCode, Param, Post, Put } from '@nestjs/common';
 import { ApiTags } from '@nestjs/swagger';
 import { Author, Caller } from '../../platform/access/decorators.js';
 import { Principal } from '../../platform/access/principal.js';
+import { EmergencyService } from '../restore/emergency.service.js';
 import { ApprovalParams, DecideApprovalDto, ProtectedEnvParams, SetProtectionDto } from './approval.dto.js';
 import { ApprovalService } from './approval.service.js';
 import { ProtectionService } from './protection.service.js';
@@ -14,15 +20,26 @@ export class ApprovalController {
   constructor(
     private readonly approvals: ApprovalService,
     private readonly protection: ProtectionService,
+    private readonly emergencies: EmergencyService,
   ) {}
 
   @Put('protection')
   protect(
     @Author() principal: Principal,
     @Param() { env }: ProtectedEnvParams,
-    @Body() { isProtected }: SetProtectionDto,
+    @Body() { isProtected, allowsEmergency }: SetProtectionDto,
   ): Promise<Protection> {
-    return this.protection.set(principal, env, isProtected);
+    return this.protection.set(principal, env, isProtected, allowsEmergency);
+  }
+
+  @Post('emergencies/:id/review')
+  @HttpCode(200)
+  reviewEmergency(
+    @Author() principal: Principal,
+    @Param() name: ApprovalParams,
+    @Body() { comment }: DecideApprovalDto,
+  ): Promise<EmergencyRestore> {
+    return this.emergencies.review(principal, name, comment ?? '');
   }
 
   @Get('approvals')

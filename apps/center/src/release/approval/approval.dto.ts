@@ -18,6 +18,13 @@ export class SetProtectionDto {
   @ApiProperty({ description: "Require a second user's approval for changes." })
   @IsBoolean()
   readonly isProtected!: boolean;
+
+  @ApiPropertyOptional({
+    description: 'Let one releaser restore an earlier state without approval. Default: unchanged.',
+  })
+  @IsOptional()
+  @IsBoolean()
+  readonly allowsEmergency?: boolean;
 }
 
 export class DecideApprovalDto implements DecideApproval {

@@ -7,6 +7,7 @@ import { ChangesModule } from '../../pipeline/changes/changes.module.js';
 import { KeysModule } from '../../pipeline/keys/keys.module.js';
 import { ProtectionModule } from '../../pipeline/protection/protection.module.js';
 import { StoreModule } from '../../platform/store/store.module.js';
+import { RestoreModule } from '../restore/restore.module.js';
 import { ApprovalController } from './approval.controller.js';
 import { ApprovalService } from './approval.service.js';
 import { ProtectionService } from './protection.service.js';
@@ -21,9 +22,11 @@ import { UnapprovedReleases } from './unapproved-releases.js';
     ClusterModule,
     DeclaredModule,
     ProtectionModule,
+    RestoreModule,
     StoreModule,
   ],
   controllers: [ApprovalController],
   providers: [ApprovalService, ProtectionService, UnapprovedReleases],
+  exports: [ApprovalService],
 })
 export class ApprovalModule {}

@@ -28,6 +28,8 @@ import { audited } from '../../platform/audit-log/audit-entry.js';
 import { currentVersion } from '../../platform/namespace/stored-namespace.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
+import { EmergencyService } from '../restore/emergency.service.js';
+import { RestorePlanner } from '../restore/restore-planner.js';
 import { requestedChange, type RequestedDocument } from './requested-change.js';
 import { UnapprovedReleases } from './unapproved-releases.js';
 
@@ -56,30 +58,53 @@ export class ApprovalService {
     private readonly instances: Instances,
     private readonly clock: CenterClock,
     private readonly writer: StoreWriter,
+    private readonly planner: RestorePlanner,
+    private readonly emergencies: EmergencyService,
   ) {}
 
   async list(principal: Principal, env: string): Promise<Approvals> {
     principal.checkAnyRole();
-    const since = principal.may('viewer', { env }) ? await this.protections.since(env) : undefined;
-    if (since === undefined) return { env, isProtected: false, requests: [], unapproved: [] };
+    const protection = principal.may('viewer', { env }) ? await this.protections.read(env) : undefined;
+    const emergencies = await this.emergencies.unreviewed(principal, env);
+    return {
+      env,
+      isProtected: protection !== undefined,
+      ...(protection?.allowsEmergency === true && { allowsEmergency: true }),
+      requests: protection === undefined ? [] : await this.requests(env, (row) => canView(principal, row)),
+      unapproved:
+        protection === undefined ? [] : await this.unapproved.list(principal, env, protection.since),
+      ...(emergencies.length > 0 && { emergencies }),
+    };
+  }
+
+  /** The requests for an app that have not been applied. */
+  async unused(principal: Principal, env: string, app: string): Promise<readonly ApprovalRequest[]> {
+    principal.check('viewer', [{ env, app }]);
+    if ((await this.protections.since(env)) === undefined) return [];
+    return this.requests(
+      env,
+      (row) =>
+        row.state !== 'used' && row.documents.some((each) => each.app === app) && canView(principal, row),
+    );
+  }
+
+  private async requests(
+    env: string,
+    isListed: (row: RequestRow) => boolean,
+  ): Promise<readonly ApprovalRequest[]> {
     const { entries } = await this.client.kv.range(requestKey({ env, id: '' }), { prefix: true });
     const rows = entries
       .flatMap(({ text }) => decodeRequest(text, this.clock.wall()) ?? [])
-      .filter((row) => canView(principal, row))
+      .filter(isListed)
       .sort((a, b) => Number(isOpen(b)) - Number(isOpen(a)) || b.requested.at - a.requested.at)
       .slice(0, listedMax)
       .sort((a, b) => b.requested.at - a.requested.at);
     const requests = rows.map(async (stored): Promise<ApprovalRequest> => {
       const row = { ...(await this.gate.current(stored)), preflightResult: undefined };
-      const isOutdated = isOpen(row) && (await requestedChange(this.client, row)) === undefined;
+      const isOutdated = isOpen(row) && (await requestedChange(this.client, this.planner, row)) === undefined;
       return isOutdated ? { ...row, state: 'outdated' } : row;
     });
-    return {
-      env,
-      isProtected: true,
-      requests: await Promise.all(requests),
-      unapproved: await this.unapproved.list(principal, env, since),
-    };
+    return Promise.all(requests);
   }
 
   /** @throws CenterError `not-found` (rejects), also for a request that the caller cannot view completely. */
@@ -119,7 +144,7 @@ export class ApprovalService {
     { preflightResult, ...row }: RequestRow,
   ): Promise<ApprovalReview> {
     const { env } = row;
-    const change = await requestedChange(this.client, row);
+    const change = await requestedChange(this.client, this.planner, row);
     if (change === undefined) return { ...row, state: isOpen(row) ? 'outdated' : row.state, diffs: [] };
     const documents = await Promise.all(change.map((each) => this.asReleased(each)));
     const diffs = change.map(async ({ stored }, at): Promise<ApprovalDiff> => {
@@ -141,9 +166,9 @@ export class ApprovalService {
     };
   }
 
-  /** A rollback encrypts the cleartext that its release has where the current one has a secret. */
+  /** A rollback or restore encrypts the cleartext that its release has where the current one has a secret. */
   private async asReleased({ stored, document }: RequestedDocument): Promise<DocumentToRelease> {
-    if (document.restores === undefined) return document;
+    if (document.restores === undefined && document.restore === undefined) return document;
     return { ...document, content: await this.secrets.restored(stored, document, 'review') };
   }
 

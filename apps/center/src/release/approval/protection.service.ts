@@ -3,9 +3,15 @@ import { compare, op } from '@conclave/client';
 import { Injectable } from '@nestjs/common';
 import { Catalogue } from '../../catalogue/catalogue.js';
 import { ClusterService } from '../../fleet/cluster/cluster.service.js';
-import { protectionKey, Protections } from '../../pipeline/protection/protections.js';
+import {
+  encodeProtection,
+  protectionKey,
+  protectionOf,
+  Protections,
+} from '../../pipeline/protection/protections.js';
 import { type Principal } from '../../platform/access/principal.js';
 import { audited } from '../../platform/audit-log/audit-entry.js';
+import { type AuditEvent } from '../../platform/audit-log/audit-events.js';
 import { Member, StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 
@@ -21,24 +27,46 @@ export class ProtectionService {
     private readonly writer: StoreWriter,
   ) {}
 
-  async set(principal: Principal, env: string, isProtected: boolean): Promise<Protection> {
+  /** @param allowsEmergency default: unchanged. The emergency path ends with the protection. */
+  async set(
+    principal: Principal,
+    env: string,
+    isProtected: boolean,
+    allowsEmergency?: boolean,
+  ): Promise<Protection> {
     principal.checkAdministrator();
     // With authentication disabled, any client can delete the row. A center without login cannot know that.
     if (!this.member.isPresent) await this.protections.checkLogin(principal, env);
     await this.catalogue.require({ kind: 'env', env }, principal);
-    if (isProtected) await this.checkEnforceable(principal);
-    const key = protectionKey(env);
-    await this.writer.commit(
-      [isProtected ? compare.missing(key) : compare.exists(key)],
-      [
-        isProtected ? op.put(key, JSON.stringify({ version: 1 })) : op.delete(key),
-        audited(principal.actor, {
-          action: isProtected ? 'env-protected' : 'env-unprotected',
-          env,
-        }),
-      ],
-    );
-    return { env, isProtected };
+    if (!isProtected && allowsEmergency === true) {
+      const message =
+        'only a protected environment has an emergency path; nothing was changed; protect it too';
+      throw new CenterError({ code: 'invalid', field: 'allowsEmergency', message });
+    }
+    return this.writer.retry('the protection', async () => {
+      const key = protectionKey(env);
+      const entry = await this.client.kv.get(key);
+      // A member that is down during an incident must not keep root from opening the emergency path.
+      if (isProtected && (entry === null || principal.user === undefined))
+        await this.checkEnforceable(principal);
+      const wasAllowed = entry !== null && protectionOf(entry).allowsEmergency;
+      const isAllowed = isProtected && (allowsEmergency ?? wasAllowed);
+      const events: AuditEvent[] = [];
+      if (isProtected !== (entry !== null))
+        events.push({ action: isProtected ? 'env-protected' : 'env-unprotected', env });
+      if (isAllowed !== wasAllowed)
+        events.push({ action: isAllowed ? 'env-emergency-allowed' : 'env-emergency-disallowed', env });
+      const result: Protection = { env, isProtected, ...(isAllowed && { allowsEmergency: true }) };
+      if (events.length === 0) return result;
+      const revision = await this.writer.commit(
+        [compare.modRevision(key).equals(entry?.modRevision ?? 0n)],
+        [
+          isProtected ? op.put(key, encodeProtection(isAllowed)) : op.delete(key),
+          ...events.map((event) => audited(principal.actor, event)),
+        ],
+      );
+      return revision === undefined ? undefined : result;
+    });
   }
 
   private async checkEnforceable(principal: Principal): Promise<void> {

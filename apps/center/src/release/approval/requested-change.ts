@@ -1,14 +1,15 @@
 import { type ApprovalDocument, CenterError } from '@conclave/center-api';
 import { ConfigModelError } from '@conclave/config-model';
+import { requestIds, type RequestRow } from '../../pipeline/protection/request-row.js';
+import { type DocumentToRelease } from '../../pipeline/publishing/release-request.js';
 import {
   readNamespace,
   readRelease,
   type StoredNamespace,
 } from '../../platform/namespace/stored-namespace.js';
-import { requestIds, type RequestRow } from '../../pipeline/protection/request-row.js';
-import { type DocumentToRelease } from '../../pipeline/publishing/release-request.js';
-import { planRelease } from '../direct/planned-release.js';
 import { type StoreClient } from '../../platform/runtime/runtime.js';
+import { planRelease } from '../direct/planned-release.js';
+import { type RestorePlanner } from '../restore/restore-planner.js';
 
 export interface RequestedDocument {
   readonly stored: StoredNamespace;
@@ -18,10 +19,13 @@ export interface RequestedDocument {
 /** Rebuilds a request's documents from the store. Undefined when they no longer hash to its id. */
 export async function requestedChange(
   client: StoreClient,
+  planner: RestorePlanner,
   row: RequestRow,
 ): Promise<readonly RequestedDocument[] | undefined> {
   try {
-    const all = await Promise.all(row.documents.map((each) => rebuild(client, row, each)));
+    const all = row.restore
+      ? (await planner.plan(row.env, row.restore)).changed
+      : await Promise.all(row.documents.map((each) => rebuild(client, row, each)));
     const found = all.filter((each) => each !== undefined);
     const documents = found.map(({ document }) => document);
     return (await requestIds(client.kv, row, documents)).includes(row.id) ? found : undefined;

@@ -1,6 +1,6 @@
 import { Module } from '@nestjs/common';
-import { DeclaredModule } from '../../fleet/declared/declared.module.js';
 import { CatalogueModule } from '../../catalogue/catalogue.module.js';
+import { DeclaredModule } from '../../fleet/declared/declared.module.js';
 import { InstanceModule } from '../../fleet/instance/instance.module.js';
 import { ChangesModule } from '../../pipeline/changes/changes.module.js';
 import { KeysModule } from '../../pipeline/keys/keys.module.js';
@@ -23,5 +23,6 @@ import { RollbackService } from './rollback.service.js';
   ],
   controllers: [ReleaseController],
   providers: [ReleasedDocuments, ReleaseService, RollbackService],
+  exports: [ReleasedDocuments],
 })
 export class ReleaseModule {}

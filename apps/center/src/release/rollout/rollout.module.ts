@@ -32,6 +32,6 @@ import { SignsOfLife } from './signs-of-life.js';
     RolloutViews,
     SignsOfLife,
   ],
-  exports: [RolloutService],
+  exports: [RolloutRows, RolloutService, RolloutViews],
 })
 export class RolloutModule {}

@@ -1,0 +1,75 @@
+import { op } from '@conclave/client';
+import {
+  currentKey,
+  decodeCurrent,
+  encodeSegment,
+  formatRef,
+  type NamespaceId,
+  parseKey,
+} from '@conclave/config-model';
+import { Injectable } from '@nestjs/common';
+import { type AppId } from '../../fleet/declared/declared-builds.js';
+import { ReleasedLayers } from '../../pipeline/changes/released-layers.js';
+import { distinctRefs } from '../../platform/namespace/dependents.js';
+import { type RoleHolder } from '../../platform/namespace/sharing.js';
+import { releasesPrefix } from '../../platform/namespace/stored-namespace.js';
+import { StoreClient } from '../../platform/runtime/runtime.js';
+import { PublicNamespaces } from '../../platform/store/public-namespaces.js';
+import { Tombstones } from '../../platform/store/tombstones.js';
+import { ConfigHistory } from './config-history.js';
+import { ReleaseChain } from './release-chain.js';
+import { ReleaseDigests } from './release-digests.js';
+
+/** Reads the histories from which timelines, earlier values and restores are computed. It does not authorize. */
+@Injectable()
+export class ConfigHistories {
+  constructor(
+    private readonly client: StoreClient,
+    private readonly digests: ReleaseDigests,
+    private readonly publics: PublicNamespaces,
+    private readonly tombstones: Tombstones,
+  ) {}
+
+  /** The namespaces of an app that have a release, and are not deleted. */
+  async namespacesOf({ env, app }: AppId): Promise<readonly NamespaceId[]> {
+    const prefix = `/conclave/config/${encodeSegment(env, 'env')}/${encodeSegment(app, 'app')}/`;
+    const { entries } = await this.client.kv.range(prefix, { prefix: true, keysOnly: true });
+    const deletions = await this.tombstones.read();
+    return entries.flatMap((entry) => {
+      const key = parseKey(entry.key);
+      return key?.kind === 'current' && !deletions.hides(key.id) ? [key.id] : [];
+    });
+  }
+
+  async of(caller: RoleHolder, env: string, subjects: readonly NamespaceId[]): Promise<ConfigHistory> {
+    const chains = new Map<string, ReleaseChain>();
+    for (const id of subjects) chains.set(formatRef(id), await this.chain(id));
+    const bases = [...chains.values()].flatMap(({ releases }) =>
+      releases.flatMap(({ head }) => head.extends),
+    );
+    for (const base of distinctRefs(bases))
+      if (!chains.has(formatRef(base))) chains.set(formatRef(base), await this.chain({ ...base, env }));
+    return new ConfigHistory(
+      subjects,
+      chains,
+      new ReleasedLayers(this.client, env, caller, await this.publics.read()),
+    );
+  }
+
+  private async chain(id: NamespaceId): Promise<ReleaseChain> {
+    const { results } = await this.client.kv
+      .txn()
+      .do(op.get(currentKey(id)), op.range(releasesPrefix(id), { prefix: true, keysOnly: true }))
+      .commit();
+    const [[current] = [], listed = []] = results.map((result) =>
+      result.kind === 'range' ? result.entries : [],
+    );
+    // A release whose row has a lease was never current.
+    const rows = listed.filter(({ lease }) => lease === 0n);
+    const stored = (await this.digests.heads(rows)).flatMap((head, at) =>
+      head === undefined ? [] : [{ id, head, revision: rows[at]!.createRevision }],
+    );
+    const number = current === undefined ? 0n : decodeCurrent(current.text).release;
+    return new ReleaseChain(id, { number, revision: current?.modRevision ?? 0n }, stored);
+  }
+}

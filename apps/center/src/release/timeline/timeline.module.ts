@@ -1,0 +1,32 @@
+import { Module } from '@nestjs/common';
+import { HistoryModule } from '../../activity/history/history.module.js';
+import { CatalogueModule } from '../../catalogue/catalogue.module.js';
+import { DeclaredModule } from '../../fleet/declared/declared.module.js';
+import { InstanceModule } from '../../fleet/instance/instance.module.js';
+import { JournalModule } from '../../fleet/journal/journal.module.js';
+import { KeysModule } from '../../pipeline/keys/keys.module.js';
+import { StoreModule } from '../../platform/store/store.module.js';
+import { ApprovalModule } from '../approval/approval.module.js';
+import { RolloutModule } from '../rollout/rollout.module.js';
+import { PastDifferences } from './past-differences.js';
+import { ReleaseRows } from './release-rows.js';
+import { TimelineRollouts } from './timeline-rollouts.js';
+import { TimelineController } from './timeline.controller.js';
+import { TimelineService } from './timeline.service.js';
+
+@Module({
+  imports: [
+    ApprovalModule,
+    CatalogueModule,
+    DeclaredModule,
+    HistoryModule,
+    InstanceModule,
+    JournalModule,
+    KeysModule,
+    RolloutModule,
+    StoreModule,
+  ],
+  controllers: [TimelineController],
+  providers: [PastDifferences, ReleaseRows, TimelineRollouts, TimelineService],
+})
+export class TimelineModule {}

@@ -1,0 +1,104 @@
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { PastConfigService } from '../../activity/history/past-config.service.js';
+import { IncidentWorld, onBase, responder } from '../../testing/incident-world.js';
+import { idOf, root } from '../../testing/teams.js';
+import { userWith } from '../../testing/test-center.js';
+import { RolloutService } from '../rollout/rollout.service.js';
+import { TimelineService } from './timeline.service.js';
+
+const env = 'prod';
+const main = idOf('shop/main');
+let world: IncidentWorld;
+let linked: number;
+
+beforeEach(async () => {
+  world = await IncidentWorld.open();
+  await world.publish('platform/pub', 'pool: 20\nretries: 1\n');
+  linked = await world.publish('shop/main', 'retries: 3\n', onBase);
+});
+afterEach(() => world.close());
+
+describe("an app's timeline", () => {
+  it("has the inherited changes that reached the app, without the other team's author and comment", async () => {
+    const at = await world.publish('platform/pub', 'pool: 1\nretries: 1\n');
+    await world.publish('platform/pub', 'pool: 1\nretries: 2\n');
+    const { rows } = await world.timeline();
+    expect(rows.map((row) => row.at)).toEqual([at, linked]);
+    expect(rows[0]).toEqual({
+      id: rows[0]!.id,
+      kind: 'release',
+      at,
+      isInherited: true,
+      releases: [{ app: 'platform', namespace: 'pub', release: '2', isCurrent: false }],
+      effective: [
+        { app: 'shop', namespace: 'main', inherits: true, changes: [{ path: 'pool', before: 20, after: 1 }] },
+      ],
+      changeCount: 1,
+    });
+    expect(await world.center.app.get(TimelineService).inherited(responder, env)).toEqual([rows[0]]);
+  });
+
+  it('hides the values of a base that has become private, also after they were cached', async () => {
+    await world.publish('platform/pub', 'planted: 1\n');
+    for (const user of [root, responder])
+      expect(JSON.stringify(await world.timeline({}, user))).toContain('planted');
+    await world.teams.setPublic('platform/pub', false);
+    const { rows } = await world.timeline();
+    expect(rows[0]).toMatchObject({ releases: [], effective: [{ changes: [], isPartial: true }] });
+    expect(JSON.stringify(rows)).not.toContain('planted');
+  });
+
+  it('shows a release of several namespaces as one row, as far as the user can view it', async () => {
+    world.now += 1;
+    for (const name of ['shop/main', 'shop/base']) await world.teams.save(name, 'retries: 4\n');
+    await world.teams.release(responder, 'shop/main', 'shop/base');
+    expect((await world.timeline()).rows).toMatchObject([{ changeCount: 2 }, { at: linked }]);
+    const narrow = await world.timeline({}, userWith('narrow', 'config:viewer:prod/shop/base'));
+    expect(narrow.rows).toMatchObject([{ changeCount: 1, releases: [{ namespace: 'base' }] }]);
+  });
+
+  it('takes a range, and pages through rows of the same millisecond', async () => {
+    for (const retries of [4, 5, 6]) await world.teams.publish('shop/main', `retries: ${retries}\n`);
+    const until = await world.publish('shop/main', 'retries: 7\n');
+    const first = await world.timeline({ since: linked, until, limit: 2 });
+    const second = await world.timeline({ since: linked, until, limit: 2, before: first.rows[1]!.id });
+    expect([first.hasMore, second.hasMore]).toEqual([true, false]);
+    expect([...first.rows, ...second.rows]).toMatchObject(
+      ['4', '3', '2', '1'].map((release) => ({ releases: [{ release }] })),
+    );
+    expect((await world.timeline({ since: until })).rows).toHaveLength(1);
+  });
+
+  it("joins a completed rollout with its release, and shows another team's without its content", async () => {
+    const rollouts = world.center.app.get(RolloutService);
+    const start = async (name: string) => {
+      world.now += 1_000;
+      await world.center.drafts.edit(root, idOf(name), { set: { next: 1 } });
+      return rollouts.start(root, { env, documents: [idOf(name)], plan: { steps: ['1'] } });
+    };
+    const own = await start('shop/main');
+    expect((await world.timeline()).rows[0]).toMatchObject({ kind: 'rollout', rollout: { id: own.id } });
+    await rollouts.promote(root, own);
+    await rollouts.abort(root, await start('platform/pub'));
+    const { rows } = await world.timeline();
+    expect(rows).toMatchObject([
+      { kind: 'rollout', documents: [{ app: 'platform', paths: [] }], endedAt: world.now },
+      { kind: 'release', rollout: { id: own.id } },
+      { at: linked },
+    ]);
+    expect(rows[0]).not.toHaveProperty('rollout');
+  });
+});
+
+it('reads the values of an earlier time or release, over the base of that time', async () => {
+  const at = await world.publish('platform/pub', 'pool: 1\n');
+  await world.publish('shop/main', 'retries: 5\n');
+  const past = (when: { at?: number; release?: string }) =>
+    world.center.app.get(PastConfigService).read(responder, main, when);
+  expect(await past({ at })).toMatchObject({ release: '1', content: 'pool: 1\nretries: 3\n' });
+  for (const when of [{ at: at - 1 }, { release: '1' }])
+    expect(await past(when)).toMatchObject({ content: 'pool: 20\nretries: 3\n', ownContent: 'retries: 3\n' });
+  await expect(past({ at: linked - 1 })).rejects.toMatchObject({ reason: 'history-too-short' });
+  await expect(past({ release: '9' })).rejects.toMatchObject({ code: 'not-found' });
+  await expect(past({})).rejects.toMatchObject({ code: 'invalid' });
+});
