@@ -8,7 +8,7 @@ export interface ValueSource {
     'release' | 'base' | 'rollout' | 'trial' | 'cache' | 'variable' | 'file' | 'default' | 'local';
   /** The release that has the value, if it comes from the config center. */
   readonly release?: NumberedRelease;
-  /** The variable, the file, the config class, or the id of the rollout or trial. */
+  /** The variable, the file, the config class, the gray rule, or the id of the rollout or trial. */
   readonly name?: string;
 }
 
@@ -55,7 +55,7 @@ export interface KeyVariant extends SourcedValue, Pick<ExplainedValue, 'cause'> 
   readonly instances: readonly string[];
 }
 
-/** One key on all instances of an app. */
+/** One key on all running instances of an app. */
 export interface KeyExplanation {
   readonly path: string;
   /** The namespaces in which a release or an instance has the key. */
@@ -65,5 +65,7 @@ export interface KeyExplanation {
     readonly current: SourcedValue;
     /** Those that differ come first. */
     readonly variants: readonly KeyVariant[];
+    /** The number of instances that are in no variant, because there are too many variants. */
+    readonly omitted?: number;
   }[];
 }

@@ -28,7 +28,7 @@ export { editPathsMax } from './limits.js';
 export { valueAt } from './formats/path-resolver.js';
 export { propertyLines } from './formats/properties.js';
 export { typedValue } from './formats/typed-value.js';
-export { joinPath, mostDepth, pathSegment, plainPath, splitPath } from './formats/path.js';
+export { beginningsOf, joinPath, mostDepth, pathSegment, plainPath, splitPath } from './formats/path.js';
 export { type AddressBlock, contains, parseBlock } from './gray/address.js';
 export { bucketOf, buckets, isInShare } from './gray/bucket.js';
 export { checkGrayRule, type GrayMatch, type GrayPercentage } from './gray/gray-rule.js';
@@ -149,6 +149,7 @@ export {
   restartLimits,
   stopCapability,
   type ExtendedRelease,
+  type HeldRelease,
   type InstanceRow,
   type KeptRelease,
   type ReleaseSource,
@@ -172,6 +173,7 @@ export {
   type ReleaseApproval,
   type ReleaseRow,
 } from './rows/release-row.js';
+export { type LocalSource, type LocalValue, sourceLimits, sourcesCapability } from './rows/local-sources.js';
 export { type ReleaseNumbers } from './rows/release-numbers.js';
 export { rowVersion } from './rows/row-reader.js';
 export { decodeTrial, encodeTrial, type TrialRow } from './rows/trial-row.js';

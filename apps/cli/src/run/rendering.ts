@@ -20,7 +20,6 @@ export interface Rendering {
   readonly content: string | undefined;
   /** The decrypted values. */
   readonly secrets: readonly string[];
-  readonly isInRollout: boolean;
   /** Names the releases, for messages. */
   readonly label: string;
 }
@@ -44,12 +43,10 @@ export function render(plan: RunPlan, views: readonly DocumentView[]): Rendering
       `'${text.namespace}' is plain text; pass it as the only namespace, with --file and without --prefix or --vars`,
     );
   const tree = mergeNamespaces(views.map((view) => view.tree));
-  const origins = views.flatMap((view) => [...view.origins.values()]);
   return {
     variables: variablesOf(plan, tree),
     content: plan.file && contentOf(plan, views, tree),
     secrets: views.flatMap(secretsOf),
-    isInRollout: [...views, ...origins].some(({ gray }) => rolloutOfRule(gray) !== undefined),
     label: views.map((view, at) => `${plan.namespaces[at]} ${releaseName(view)}`).join(', '),
   };
 }

@@ -1,4 +1,4 @@
-import { stopCapability } from '@conclave/config-model';
+import { sourcesCapability, stopCapability } from '@conclave/config-model';
 
 /** The optional protocols that this SDK implements. The center uses one only with instances that report it. */
-export const capabilities: readonly string[] = ['rollouts', 'secrets', stopCapability];
+export const capabilities: readonly string[] = ['rollouts', 'secrets', stopCapability, sourcesCapability];

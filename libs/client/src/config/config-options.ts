@@ -69,6 +69,11 @@ export interface ConfigOptions extends ConfigIdentity {
    */
   readonly report?: boolean;
   /**
+   * Also reports the values from variables, the override file and `moduleValues`, so that the app's viewers see them
+   * in the config center. Secrets are left out. Default: true if `CONCLAVE_REPORT_LOCAL_VALUES` is `on`.
+   */
+  readonly reportLocalValues?: boolean;
+  /**
    * Identifies the application's code, such as a commit or an image tag. Default: a hash of the config classes
    * and the version in `package.json`.
    */
@@ -128,6 +133,7 @@ export interface ConfigSettings {
   readonly moduleValue: (path: string, namespace: string) => ConfigValue | undefined;
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly report: boolean;
+  readonly reportLocalValues: boolean;
   readonly build: string | undefined;
   readonly secretKeys: SecretKeys;
   readonly restartOnly: readonly string[];
@@ -164,6 +170,8 @@ export function settingsOf(options: InternalConfigOptions, warn: OnConfigWarning
     moduleValue: options.moduleValues ?? (() => undefined),
     environment,
     report: options.report ?? true,
+    reportLocalValues:
+      (options.reportLocalValues ?? environment['CONCLAVE_REPORT_LOCAL_VALUES'] === 'on') === true,
     // Deployments often pass an unset variable as an empty string.
     build: build === '' ? undefined : named(() => encodeSegment(build, 'config.build') && build),
     secretKeys: new SecretKeys(

@@ -52,7 +52,7 @@ export class LiveConfigRef<C extends object> implements ConfigRef<C> {
   private current: Readonly<C>;
 
   constructor(
-    private readonly definition: ConfigClassDefinition<C>,
+    readonly definition: ConfigClassDefinition<C>,
     private readonly surroundings: ValueFallbacks & Holder,
     private readonly source: RefSource,
     value: C,

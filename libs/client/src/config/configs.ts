@@ -43,6 +43,7 @@ import { redactReason } from './redaction.js';
 import { rolloutPresence } from './rollout-presence.js';
 import { RunningReleases } from './running-releases.js';
 import { sameStatuses, sameViews } from './snapshot-equality.js';
+import { type SourceReport, sourceReport } from './source-report.js';
 import { attachStartupValues, StartupValues, type WithheldPath } from './startup-values.js';
 import { type TrackedNamespace } from './tracked-namespace.js';
 import { type ConfigValidator, type ValidatorOptions, Validators } from './validators.js';
@@ -85,6 +86,18 @@ export class Configs {
     reader: () => this.reader,
     variablePaths: (name, view) => this.variablePaths(name, view),
     withheld: (name, view) => this.withheld(name, view),
+    sources: (tracked, view, { settings, asked }): SourceReport =>
+      settings.report
+        ? sourceReport(view, {
+            tracked,
+            settings,
+            startup: this.startup,
+            classes: this.classes.of(tracked.name).map(({ definition }) => definition),
+            declared: this.declarations.namespaces.get(tracked.name)?.keys ?? [],
+            secrets: this.secrets.all,
+            namespaces: asked.length,
+          })
+        : {},
     hasValidators: () => this.validators.count > 0,
     changed: () => this.report?.due(),
   });

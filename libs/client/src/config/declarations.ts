@@ -78,7 +78,7 @@ export function typeOfValue(value: unknown): DeclaredType | undefined {
 }
 
 /** Undefined when `declare` fails: a report must not stop the application from reading its configuration. */
-function keysOf({ declare, properties = {} }: Definition): readonly DeclaredKey[] | undefined {
+export function keysOf({ declare, properties = {} }: Definition): readonly DeclaredKey[] | undefined {
   try {
     if (declare !== undefined) return declare();
   } catch {
@@ -89,7 +89,7 @@ function keysOf({ declare, properties = {} }: Definition): readonly DeclaredKey[
   );
 }
 
-function quotesAny(value: ConfigValue, variables: readonly (string | undefined)[]): boolean {
+export function quotesAny(value: ConfigValue, variables: readonly (string | undefined)[]): boolean {
   if (typeof value === 'object' && value !== null) {
     return (Object.values(value) as ConfigValue[]).some((member) => quotesAny(member, variables));
   }

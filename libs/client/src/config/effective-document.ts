@@ -94,6 +94,12 @@ export function documentOrRefusal(
   }
 }
 
+/** The values of a view's documents without the override file. Secrets stay encrypted. */
+export function releasedValues(parts: DocumentLayers): ReadonlyMap<string, ConfigValue> {
+  const layers = layersOf(parts);
+  return layers.length === 0 ? empty.values : overlay(layers).values;
+}
+
 const empty: ParsedDocument = { format: 'json', values: new Map(), tree: {} };
 
 function layersOf({ name, release, below, pinned, source }: DocumentLayers): OverlayLayer<ValueOrigin>[] {

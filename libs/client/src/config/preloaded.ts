@@ -38,6 +38,8 @@ export interface Preloaded {
   covers(name: string, path: string): boolean;
   /** True when a release may set this variable. */
   permits(variable: string): boolean;
+  /** Absent in earlier versions. */
+  variableOf?(path: string): string;
   /** The paths whose variables have a value from another source. */
   overriddenPaths(name: string, view: DocumentView): readonly string[];
   /** Receives the document that config classes reject, or undefined when they accept the newest one. */

@@ -57,7 +57,9 @@ export function runningRelease(
   const rejection =
     tracked.rejection ?? (failedStart === undefined ? undefined : tracked.rejectionFor(failedStart));
   if (rejection === undefined) {
-    if (view === undefined) return undefined;
+    // Every center shows release 0 as pending. Without the namespace, the instance would count as up to date.
+    if (view === undefined)
+      return tracked.isValidating ? { state: 'applied', ...identityOf(undefined) } : undefined;
     const state = view.exists ? 'applied' : 'missing';
     return { state, ...identityOf(inputs?.release), ...details, ...incompleteness(details.extends) };
   }
@@ -72,8 +74,13 @@ export function runningRelease(
     ...(context.hasValidators && tracked.refusal !== undefined ? { isSharedError: true } : {}),
     ...details,
     ...causesOf(tracked),
-    ...(isKept ? { running: { ...identityOf(inputs?.release), ...basesOf(inputs, () => undefined) } } : {}),
+    ...(isKept ? { running: keptRelease(view) } : {}),
   };
+}
+
+export function keptRelease(view: DocumentView): KeptRelease {
+  const inputs = inputsOf(view);
+  return { ...identityOf(inputs?.release), ...basesOf(inputs, () => undefined) };
 }
 
 function shortened(message: string): string {

@@ -2,6 +2,7 @@ import { type AppliedRelease } from '@conclave/config-model';
 import { type ConfigReader } from './config-reader.js';
 import { type DocumentView } from './document-view.js';
 import { runningRelease } from './running-release.js';
+import { type SourceReport } from './source-report.js';
 import { type WithheldPath } from './startup-values.js';
 import { type ClassIdentity, type TrackedNamespace } from './tracked-namespace.js';
 
@@ -11,6 +12,7 @@ export interface RunningDependencies {
   /** The paths of a view whose values come from environment variables. */
   readonly variablePaths: (name: string, view: DocumentView) => readonly string[];
   readonly withheld: (name: string, view: DocumentView) => readonly WithheldPath[];
+  readonly sources: (tracked: TrackedNamespace, view: DocumentView, reader: ConfigReader) => SourceReport;
   readonly hasValidators: () => boolean;
   readonly changed: () => void;
 }
@@ -81,12 +83,17 @@ export class RunningReleases {
   private describe(tracked: TrackedNamespace): AppliedRelease | undefined {
     const failed = this.failedStarts.get(tracked.name);
     const isCurrent = failed !== undefined && failed.view === tracked.view;
-    return runningRelease(tracked, {
-      find: (name) => this.context.reader()?.find(name),
+    const reader = this.context.reader();
+    const release = runningRelease(tracked, {
+      find: (name) => reader?.find(name),
       variablePaths: (view) => this.context.variablePaths(tracked.name, view),
       withheld: (view) => this.context.withheld(tracked.name, view),
       hasValidators: this.context.hasValidators(),
       failedStart: isCurrent ? `${failed.configClass.name}: ${failed.reason}` : undefined,
     });
+    const { running } = tracked;
+    return (
+      release && { ...release, ...(running && reader && this.context.sources(tracked, running, reader)) }
+    );
   }
 }

@@ -105,7 +105,7 @@ export class StartupValues {
   }
 
   /** Each changed path, with the view that has its startup value. The oldest rule for a path applies. */
-  private differences(name: string, view: DocumentView): ReadonlyMap<string, DocumentView> {
+  differences(name: string, view: DocumentView): ReadonlyMap<string, DocumentView> {
     const rules = this.rulesOf(name).filter(({ startup }) => startup !== undefined);
     const found = new Map<string, DocumentView>();
     if (rules.every(({ startup }) => startup === view)) return found;

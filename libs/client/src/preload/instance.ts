@@ -62,6 +62,10 @@ export class PreloadedInstance implements Preloaded {
     return this.variables.naming.permits(variable);
   }
 
+  variableOf(path: string): string {
+    return this.variables.naming.nameOf(path);
+  }
+
   overriddenPaths(name: string, view: DocumentView): readonly string[] {
     return this.variables.overriddenPaths(name, view);
   }

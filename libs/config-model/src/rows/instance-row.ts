@@ -2,9 +2,10 @@ import { ConfigModelError } from '../error.js';
 import { type InstanceTraits } from '../gray/match.js';
 import { isImportableName } from '../keyspace/names.js';
 import { parseRef } from '../keyspace/namespace-ref.js';
-import { type ConfigTree, type ConfigValue, isTree } from '../value.js';
+import { type ConfigTree, type ConfigValue, isList, isTree } from '../value.js';
 import { type Coordination, coordinationField, coordinationOf } from './coordination.js';
 import { healthOf, type InstanceHealth } from './instance-health.js';
+import { isShortString, type LocalSource, localSourcesOf, sourceLimits } from './local-sources.js';
 import { RowReader, rowVersion } from './row-reader.js';
 
 /** The source of an instance's configuration. */
@@ -25,6 +26,14 @@ export interface ExtendedRelease {
 /** The configuration that an instance keeps while it rejects a newer one. */
 export interface KeptRelease extends Omit<ExtendedRelease, 'error' | 'awaitsRestart'> {
   readonly extends?: ReadonlyMap<string, ExtendedRelease>;
+}
+
+/** A configuration from which an instance has only some paths. */
+export interface HeldRelease extends KeptRelease {
+  /** Without escapes. */
+  readonly paths: readonly string[];
+  /** Set for restart-only paths. Otherwise, their config class has accepted a release that another one rejects. */
+  readonly isStartup?: true;
 }
 
 /** The report of an instance about one namespace. */
@@ -57,6 +66,11 @@ export interface AppliedRelease {
   readonly awaitsRestart?: readonly string[];
   /** Set when a gray release has changed one of those paths, so the instance cannot test it. */
   readonly isGrayWithheld?: true;
+  /** The values in use that no release provides. A path is in at most one source. */
+  readonly local?: readonly LocalSource[];
+  readonly held?: readonly HeldRelease[];
+  /** Set when `local` or `held` omits paths. */
+  readonly isPartial?: true;
 }
 
 /** The capability of an instance that restarts its application for a release, like `conclave run --restart`. */
@@ -108,7 +122,11 @@ export function encodeInstance(row: InstanceRow): string {
   const { sdk, labels, address, startedAt, sharedId } = row;
   const namespaces = [...row.namespaces].map(([name, applied]) => [
     name,
-    { ...releaseFields(applied), running: applied.running && releaseFields(applied.running) },
+    {
+      ...releaseFields(applied),
+      running: applied.running && releaseFields(applied.running),
+      held: applied.held?.map(releaseFields),
+    },
   ]);
   return JSON.stringify({
     version: rowVersion,
@@ -237,7 +255,22 @@ function detailsOf(name: string, applied: ConfigTree): Partial<AppliedRelease> {
     ...(isTexts(causes) ? { causes: causes.filter(isRef) } : {}),
     ...(isTexts(overridden) ? { overridden } : {}),
     ...awaitedOf(applied),
+    ...sourcesOf(name, applied),
     ...(applied['isGrayWithheld'] === true ? { isGrayWithheld: true } : {}),
+  };
+}
+
+function sourcesOf(name: string, { local, held = null, isPartial }: ConfigTree): Partial<AppliedRelease> {
+  const heldOf = (each: ConfigTree): HeldRelease => ({
+    ...releaseOf(name, each),
+    ...extendsOf(each),
+    paths: isTexts(each['paths']) ? each['paths'].slice(0, sourceLimits.paths).filter(isShortString) : [],
+    ...(each['isStartup'] === true && { isStartup: true }),
+  });
+  return {
+    ...(local !== undefined && { local: localSourcesOf(local) }),
+    ...(isList(held) && { held: held.slice(0, sourceLimits.releases).filter(isTree).map(heldOf) }),
+    ...(isPartial === true && { isPartial }),
   };
 }
 

@@ -73,7 +73,7 @@ export function clientOptionsOf(
     ...rest
   } = withUrlIdentity(options);
   const { app, env, instanceId, labels, address, build, clientFactory: _clientFactory, ...others } = rest;
-  const { appKey, secretKeys, restartOnly, restartsApplication, ...unkeyed } = others;
+  const { appKey, secretKeys, restartOnly, restartsApplication, reportLocalValues, ...unkeyed } = others;
   const { start, cache, overrideFile, moduleValues, environment, report, holdRelease, files, ...client } =
     unkeyed;
   const identity = defined({ env, instanceId, labels, address });
@@ -91,6 +91,7 @@ export function clientOptionsOf(
     moduleValues,
     environment,
     report,
+    reportLocalValues,
     holdRelease,
     files,
     build,
