@@ -1,6 +1,7 @@
 import { type DynamicModule, Module, type Type } from '@nestjs/common';
 import { APP_FILTER, APP_PIPE } from '@nestjs/core';
 import { ActivityModule } from '../activity/audit/activity.module.js';
+import { ExplainModule } from '../activity/explain/explain.module.js';
 import { HistoryModule } from '../activity/history/history.module.js';
 import { SearchModule } from '../activity/search/search.module.js';
 import { WebhookModule } from '../activity/webhook/webhook.module.js';
@@ -39,6 +40,7 @@ const features: readonly Type[] = [
   DeclaredModule,
   DeliveryModule,
   DraftModule,
+  ExplainModule,
   HistoryModule,
   InfoModule,
   InstanceModule,
