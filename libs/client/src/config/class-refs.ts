@@ -145,6 +145,9 @@ export class ClassRefs {
     for (const { name, view } of reader.asked) startup.withdraw(name, view);
     reader.rejectedAtStart(rejected);
     for (const { name, current } of reader.asked) startup.received(name, current);
+    // A class that has started already would otherwise change its restart-only values with the next release.
+    const { name, view } = rejected;
+    for (const announce of view === undefined ? [] : this.adopt(name, view, 'change')) announce();
   }
 
   private async createPlainRef<C extends object>(

@@ -66,13 +66,13 @@ describe('the report of an instance', () => {
     const center = new FakeCenter();
     center.publish({ 'base/defaults': { content: 'retry:\n  max: 1\n  backoff: 1s' } });
     center.publish({ billing: { content: 'a: 1', extends: ['base/defaults'] } });
-    center.overrides.set('/override.json', '{"version":1,"entries":{"billing":{"a":"local"}}}');
-    const environment = { RETRY_MAX: 'variable', BACKOFF: '' };
+    center.overrides.set('/override.json', '{"version":1,"entries":{"billing":{"a":"planted"}}}');
+    const environment = { RETRY_MAX: 'planted', BACKOFF: '' };
     const client = center.client({ report: true, environment, overrideFile: '/override.json' });
     const startedAt = center.clock.wall();
     const ref = client.config.ref(Retries);
     await center.clock.advance(2_000);
-    expect((await ref).value.max).toBe('variable');
+    expect((await ref).value.max).toBe('planted');
     const row = await reported(center);
     expect(row?.startedAt).toBe(startedAt);
     expect(row?.namespaces.get('shop/billing')).toMatchObject({
@@ -81,9 +81,14 @@ describe('the report of an instance', () => {
       source: 'live',
       extends: new Map([['base/defaults', { release: 1n, sha256: expect.any(String) as string }]]),
       overridden: ['a', 'retry.max'],
+      local: [
+        { kind: 'file', name: '/override.json', values: [['a']] },
+        { kind: 'variable', name: 'RETRY_MAX', values: [['retry.max']] },
+        { kind: 'default', name: 'Retries', values: [['backoff', '1s']] },
+      ],
     });
     const entry = await center.world.client().kv.get(key);
-    expect(entry?.text).not.toMatch(/local|variable/);
+    expect(entry?.text).not.toMatch(/planted/);
   });
 
   it('names the release that made it refuse', async () => {
@@ -169,6 +174,36 @@ describe('the report of an instance', () => {
     await client.close();
     expect(await reported(center)).toBeUndefined();
     expect(center.store.liveLeases).toEqual([]);
+  });
+
+  it('bounds its local values, and says so', async () => {
+    const center = new FakeCenter();
+    center.publish({ billing: { content: 'a: 1' } });
+    const billing = Object.fromEntries(Array.from({ length: 1_000 }, (_, at) => [`k${at}`, 'x'.repeat(200)]));
+    center.overrides.set('/o.json', JSON.stringify({ version: 1, entries: { billing } }));
+    center
+      .client({ report: true, reportLocalValues: true, overrideFile: '/o.json' })
+      .config.document$('billing')
+      .subscribe();
+    await center.clock.advance(2_000);
+    const { local, isPartial } = (await reported(center))!.namespaces.get('shop/billing')!;
+    expect(isPartial).toBe(true);
+    expect(JSON.stringify(local).length).toBeLessThan(8_500);
+  });
+
+  it.each([
+    [{}, 5_000],
+    [{ drain: 100 }, 100],
+  ])('does not prolong close(%j) while the store is unreachable', async (options, limitMs) => {
+    const center = new FakeCenter();
+    const client = center.client({ report: true });
+    client.config.document$('billing').subscribe();
+    await center.clock.advance(2_000);
+    center.store.partition('both');
+    let isClosed = false;
+    void client.close(options).then(() => (isClosed = true));
+    await center.clock.advance(limitMs);
+    expect(isClosed).toBe(true);
   });
 
   it('carries the version of the package', () => {

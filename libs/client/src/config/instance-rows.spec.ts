@@ -85,6 +85,28 @@ describe('clients with the same instance id', () => {
     expect(rows.map(({ namespaces }) => namespaces.get('shop/billing')?.release)).toEqual([2n, 2n]);
   });
 
+  it('mark every row as stopping before they delete it, including an alias', async () => {
+    const center = centerWith();
+    const marks = new Map<string, true | undefined>();
+    const deleted: unknown[] = [];
+    center.world
+      .client()
+      .watch.open(`${prefix}pod`, { prefix: true })
+      .subscribe((signal) => {
+        for (const change of signal.kind === 'batch' ? signal.batch.changes : []) {
+          if (change.type === 'put') marks.set(change.key, decodeInstance(new TextDecoder().decode(change.value)).stopping);
+          else deleted.push(marks.get(change.key));
+        }
+      });
+    start(center, 'older');
+    await rowsOf(center);
+    const newer = start(center, 'newer');
+    await rowsOf(center);
+    await newer.close();
+    expect([...(await rowsOf(center)).values()].map(({ stopping }) => stopping)).toEqual([undefined]);
+    expect(deleted).toEqual([true, true]);
+  });
+
   it('leave no duplicate after a crash and a restart', async () => {
     const center = centerWith();
     const { kv, leases } = center.world.client();

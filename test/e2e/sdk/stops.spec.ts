@@ -1,0 +1,134 @@
+import { CenterClient } from '@conclave/center-api';
+import { type ConclaveClient, createClient } from '@conclave/client';
+import { decodeInstance, type InstanceRow, instancesPrefix } from '@conclave/config-model';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, type TestContext, vi } from 'vitest';
+import { MemberProcess } from '../../members/member-process.js';
+
+const env = 'dev';
+const folder = mkdtempSync(join(tmpdir(), 'conclave-stops-'));
+let member: MemberProcess;
+let center: CenterClient;
+let client: ConclaveClient;
+let apps = 0;
+
+beforeAll(async () => {
+  member = await MemberProcess.create('conclave');
+  await member.start();
+  center = new CenterClient({ url: member.url, author: { kind: 'program', name: 'test' } });
+  client = createClient({ endpoints: [member.address] });
+  await center.createEnv({ name: env });
+});
+afterAll(async () => {
+  await client.close();
+  await member.remove();
+  rmSync(folder, { recursive: true, force: true });
+});
+
+/** Each of these runs until its stdin closes. */
+const script = (code: string): string[] => ['--input-type=module', '-e', `${code}; process.stdin.resume()`];
+const sdk = (atEnd: string): string[] =>
+  script(`const { createClient, configClass } = await import('@conclave/client');
+    const client = createClient({ config: { app: process.env.NAME, instanceId: 'own' } });
+    await client.config.ref(configClass({ name: 'C', namespace: 'main', validate: (value) => ({ value }) }));
+    process.stdin.on('end', () => { ${atEnd} })`);
+const preload = ['--import', '@conclave/client/register'];
+const run = (status: number, settle = '1ms'): string[] => [
+  'bin/conclave',
+  'run',
+  `--settle=${settle}`,
+  '--',
+  'sh',
+  '-c',
+  `read x; exit ${status}`,
+];
+
+async function start({ onTestFinished }: TestContext, args: readonly string[], state = 'up-to-date') {
+  const id = { env, app: `app-${++apps}`, namespace: 'main' };
+  await center.createApp({ name: id.app });
+  await center.createNamespace(id.app, { name: 'main' });
+  await center.saveDraft(id, { content: 'a: 1\nb: 2', seen: '0' });
+  await center.release({ env, documents: [{ app: id.app, namespace: 'main' }] });
+  const prefix = instancesPrefix(env, id.app);
+  const lastRows = new Map<string, InstanceRow>();
+  let isDrained = false;
+  const watching = client.watch.open(prefix, { prefix: true, initial: true }).subscribe((signal) => {
+    for (const change of signal.kind === 'batch' ? signal.batch.changes : []) {
+      isDrained ||= change.key.endsWith('/_end');
+      if (change.type === 'put' && !change.key.includes('/_'))
+        lastRows.set(change.key, decodeInstance(new TextDecoder().decode(change.value)));
+    }
+  });
+  const url = `conclave://${member.address}?env=${env}&app=${id.app}&namespaces=${id.app}/main&prefix=APP`;
+  const child = spawn(process.execPath, args, {
+    env: {
+      PATH: process.env['PATH'],
+      XDG_CACHE_HOME: folder,
+      CONCLAVE_URL: url,
+      CONCLAVE_REPORT_LOCAL_VALUES: 'on',
+      NAME: id.app,
+      APP_B: 'preset',
+    },
+  });
+  let stderr = '';
+  child.stderr.on('data', (chunk) => (stderr += String(chunk)));
+  const exited = once(child, 'exit');
+  onTestFinished(() => {
+    watching.unsubscribe();
+    child.kill('SIGKILL');
+  });
+  await vi.waitFor(async () =>
+    expect(await center.instances(env, id.app), stderr).toMatchObject([{ state }]),
+  );
+  /** Resolves to whether every row that the process has had was last marked as stopping. */
+  const stop = async (signal?: NodeJS.Signals): Promise<boolean> => {
+    if (signal === undefined) child.stdin.end();
+    else child.kill(signal);
+    await exited;
+    await client.kv.put(`${prefix}_end`, '');
+    await vi.waitFor(() => expect(isDrained).toBe(true));
+    expect(lastRows.size).toBeGreaterThan(0);
+    return [...lastRows.values()].every(({ stopping }) => stopping === true);
+  };
+  return { id, stop };
+}
+
+describe.concurrent('a real process', () => {
+  it.for([
+    ['closes its client', true, sdk('client.close().then(() => process.exit())')],
+    ['runs out of work', true, sdk('')],
+    ['runs out of work with an error code', false, sdk('process.exitCode = 1')],
+    [
+      "has replaced the preload's client under another id",
+      true,
+      [
+        ...preload,
+        ...script(`await new Promise((done) => process.stdin.on('end', done).resume()); ${sdk('').at(-1)}`),
+      ],
+    ],
+    ['is a command that succeeds', true, run(0)],
+    ['is a command that fails', false, run(3)],
+  ] as const)('that %s announces its stop: %s', async ([, isAnnounced, args], test) => {
+    expect(await (await start(test, args)).stop()).toBe(isAnnounced);
+  });
+
+  it.for(['SIGTERM', 'SIGINT'] as const)(
+    'with the preload names a preset variable, and announces %s',
+    async (signal, test) => {
+      const { id, stop } = await start(test, [...preload, ...script('')]);
+      const { namespaces } = await center.incidents.explainKey(id, 'b');
+      expect(namespaces[0]?.variants).toMatchObject([
+        { value: 'preset', source: { kind: 'variable', name: 'APP_B' } },
+      ]);
+      expect(await stop(signal)).toBe(true);
+    },
+  );
+
+  it('of conclave run is pending until its command has settled', async (test) => {
+    expect(await (await start(test, run(0, '10m'), 'pending')).stop('SIGTERM')).toBe(true);
+  });
+});
