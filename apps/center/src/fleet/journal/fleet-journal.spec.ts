@@ -48,14 +48,18 @@ const healthy = { health: { state: 'healthy' } } as const;
 const unhealthy = { health: { state: 'unhealthy', reason: 'timeouts' } } as const;
 
 async function missing() {
-  const [first, second] = await Promise.all(centers.map(({ instances }) => instances.list(root, env, app, { missing: true })));
+  const [first, second] = await Promise.all(
+    centers.map(({ instances }) => instances.list(root, env, app, { missing: true })),
+  );
   expect(second).toEqual(first);
   return first.filter(({ state }) => state === 'missing').map(({ instance }) => instance);
 }
 const events = (range = {}) => centers[0].app.get(FleetEvents).list(env, app, { limit: 1_000, ...range });
 const kinds = async () => (await events()).map(({ kind }) => kind).reverse();
 const stored = async (part = '') =>
-  (await kv.range('/conclave/fleet', { prefix: true })).entries.filter(({ key }) => key.includes(`/${app}/${part}`));
+  (await kv.range('/conclave/fleet', { prefix: true })).entries.filter(({ key }) =>
+    key.includes(`/${app}/${part}`),
+  );
 
 beforeAll(startCenters);
 afterAll(stopCenters);
@@ -71,7 +75,12 @@ describe('missing instances', () => {
     await end('older-sdk', { capabilities: [] });
     await conclave.settle();
     const live: LiveEvent[][] = [[], []];
-    users.forEach((user, at) => nest.get(LiveService).events(user, env).subscribe((event) => live[at].push(event)));
+    users.forEach((user, at) =>
+      nest
+        .get(LiveService)
+        .events(user, env)
+        .subscribe((event) => live[at].push(event)),
+    );
     await wait();
     expect(await missing()).toEqual(['crashed']);
     expect(live).toEqual([[{ kind: 'instances', app }], []]);
@@ -102,7 +111,10 @@ describe('missing instances', () => {
   it.each([false, true])('exclude a client that left its alias (then stopped: %s)', async (isStopped) => {
     const row = { sharedId: { instanceId: 'pod', alias: 'pod.1f' } };
     await report('pod.1f', row);
-    await kv.txn().do(op.put(keyOf('pod'), rowOf(row)), op.delete(keyOf('pod.1f'))).commit();
+    await kv
+      .txn()
+      .do(op.put(keyOf('pod'), rowOf(row)), op.delete(keyOf('pod.1f')))
+      .commit();
     if (isStopped) await end('pod', { ...row, stopping: true });
     await wait();
     expect(await stored()).toEqual([]);
@@ -124,7 +136,8 @@ describe('missing instances', () => {
   });
 
   it('are bounded in number and size', async () => {
-    for (let pod = 0; pod < 60; pod++) await end(`pod-${pod}`, { labels: { big: 'x'.repeat(reportBytesMax) } });
+    for (let pod = 0; pod < 60; pod++)
+      await end(`pod-${pod}`, { labels: { big: 'x'.repeat(reportBytesMax) } });
     await wait();
     expect(await missing()).toHaveLength(missingMax);
     expect(await events()).toMatchObject([{ count: 60 }]);
@@ -150,7 +163,13 @@ describe('missing instances', () => {
 
 describe('fleet events', () => {
   it('show a rolling deployment, its failure and the rollback once each', async () => {
-    for (const row of [{ build: 'v1' }, { build: 'v2' }, { build: 'v2', ...unhealthy }, { build: 'v1' }, { build: 'v1', ...healthy }])
+    for (const row of [
+      { build: 'v1' },
+      { build: 'v2' },
+      { build: 'v2', ...unhealthy },
+      { build: 'v1' },
+      { build: 'v1', ...healthy },
+    ])
       for (const pod of ['a', 'b']) await report(pod, row).then(() => wait(10));
     const all = await events();
     expect(all).toMatchObject([
@@ -196,9 +215,16 @@ describe('fleet events', () => {
   });
 
   it('replace the oldest ones of their app', async () => {
-    const old = Array.from({ length: eventsMax }, (_, at) => ({ kind: 'missing', at, lastAt: at, count: 1, instances: [] }) as const);
+    const old = Array.from(
+      { length: eventsMax },
+      (_, at) => ({ kind: 'missing', at, lastAt: at, count: 1, instances: [] }) as const,
+    );
     const puts = await centers[0].app.get(FleetEvents).writes({ env, app }, old, 0);
-    for (let at = 0; at < puts.length; at += 100) await kv.txn().do(...puts.slice(at, at + 100)).commit();
+    for (let at = 0; at < puts.length; at += 100)
+      await kv
+        .txn()
+        .do(...puts.slice(at, at + 100))
+        .commit();
     await report('pod', unhealthy).then(() => wait());
     expect(await events({ until: 2 })).toMatchObject([{ at: 1 }]);
   });

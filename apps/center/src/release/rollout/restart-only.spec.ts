@@ -32,7 +32,7 @@ async function after(time: `${number}s`, rollout: Rollout): Promise<Rollout> {
 
 const fleet = (): Instances => world.any.center.app.get(Instances);
 const states = async () =>
-  (await fleet().list(env, () => true)).map(({ instance, state }) => `${instance} ${state}`);
+  (await world.any.center.instances.list(ann, env)).map(({ instance, state }) => `${instance} ${state}`);
 
 describe('a release of a restart-only key', () => {
   it('is named by preflight, counts as applied, and shows who needs a restart', async () => {
