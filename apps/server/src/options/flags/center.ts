@@ -6,7 +6,7 @@ export const centerFlags = {
     'center',
     'on',
     ['on', 'off'],
-    'Serve the config center at /console and /api. It starts on the first request.',
+    'Serve the config center at /console and /api. It starts on demand.',
   ),
   centerReleases: wholeNumber(
     'center-releases',
