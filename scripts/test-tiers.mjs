@@ -23,6 +23,7 @@ export const overrides = {
     'libs/client/src/remote/tls/tls-source.spec.ts',
     // These take too much of the quick tier's budget.
     'apps/center/src/application/requests/requests.spec.ts',
+    'apps/center/src/release/restore/',
     'apps/center/src/release/rollout/containment.spec.ts',
     'apps/server/src/engine/backend/lmdb-backend.spec.ts',
     'apps/server/src/engine/backend/lmdb-file.spec.ts',

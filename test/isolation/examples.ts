@@ -25,6 +25,7 @@ import {
   safeReleaseReads,
   secrets,
 } from './safe-release-examples.js';
+import { incidentReads } from './incident-examples.js';
 import { type Team } from './team.js';
 import { password } from './users.js';
 import { common } from './world.js';
@@ -284,6 +285,7 @@ export const story: readonly (Example | Activity)[] = [
   holdLocks,
   ...reads,
   ...safeReleaseReads,
+  ...incidentReads,
   ...sessions,
   ...administration,
   ...safeReleaseAdministration,

@@ -1,6 +1,7 @@
 import { type Approvals, type Rollout } from '@conclave/center-api';
 import { declareKeys, startWebhookReceiver } from './activities.js';
 import { example, general, inEnv, type Input, mayFail, none, ns, root } from './example.js';
+import { restores } from './incident-examples.js';
 import { type Team } from './team.js';
 import { common, protectedEnv } from './world.js';
 
@@ -105,6 +106,10 @@ export const approvals = [
   example(`POST ${approval}/reject`, ofRequest, reviewer),
   example(`POST ${approval}/withdraw`, ofRequest),
   ...requestApproval(3),
+  example(`POST ${approval}/approve`, ofRequest, reviewer),
+  example('POST /releases', protectedRelease),
+  ...restores,
+  ...requestApproval(4),
 ];
 
 export const safeReleaseReads = [

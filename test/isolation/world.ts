@@ -162,7 +162,10 @@ async function createCatalogue(center: TestCenter, fake: FakeConclave): Promise<
     () => catalogue.createEnv(root, { name: 'dev' }),
     () => catalogue.createEnv(root, { name: common.env }),
     () => catalogue.createEnv(root, { name: protectedEnv }),
-    () => center.app.get(ProtectionService).set(new Principal('root', root.grants, true), protectedEnv, true),
+    () =>
+      center.app
+        .get(ProtectionService)
+        .set(new Principal('root', root.grants, true), protectedEnv, true, true),
     () => catalogue.createApp(root, { name: common.app }),
     () => catalogue.createNamespace(root, common.app, { name: common.namespace, isPublic: true }),
     () => drafts.save(root, common, { content: 'region: north\n', seen: '0' }),

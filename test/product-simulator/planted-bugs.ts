@@ -5,6 +5,10 @@ import { SecretService } from '../../apps/center/src/editing/secret/secret.servi
 import { ApprovalGate } from '../../apps/center/src/pipeline/protection/approval-gate.js';
 import { PreflightCheck } from '../../apps/center/src/pipeline/preflight/preflight-check.js';
 import { Principal } from '../../apps/center/src/platform/access/principal.js';
+import { FleetRows } from '../../apps/center/src/fleet/instance/fleet-rows.js';
+import { EmergencyService } from '../../apps/center/src/release/restore/emergency.service.js';
+import { RestorePlanner } from '../../apps/center/src/release/restore/restore-planner.js';
+import { ReleaseRows } from '../../apps/center/src/release/timeline/release-rows.js';
 import { FrozenDrafts } from '../../apps/center/src/release/rollout/frozen-drafts.js';
 import { RolloutEndings } from '../../apps/center/src/release/rollout/rollout-endings.js';
 import { type Invariant } from './checks/invariants.js';
@@ -171,5 +175,40 @@ export const plantedBugs: readonly PlantedBug[] = [
         withheld(...args).map((path) => ({ ...path, isGray: false })),
       );
     },
+  },
+  {
+    name: 'restore-omits-a-namespace',
+    signature: 'past/value-not-restored',
+    seed: 1,
+    operations: 20,
+    center: ({ app }) =>
+      wrap(app.get(RestorePlanner), 'plan', async (plan, ...args) => {
+        const planned = await plan(...args);
+        return { ...planned, changed: planned.changed.slice(1) };
+      }),
+  },
+  {
+    name: 'timeline-omits-inherited-changes',
+    signature: 'past/change-missing',
+    seed: 1,
+    operations: 20,
+    center: ({ app }) =>
+      wrap(app.get(ReleaseRows), 'list', async (list, ...args) =>
+        (await list(...args)).filter((row) => !row.isInherited),
+      ),
+  },
+  {
+    name: 'emergency-not-listed',
+    signature: 'emergency/wrong-list',
+    seed: 1,
+    operations: 20,
+    center: ({ app }) => wrap(app.get(EmergencyService), 'unreviewed', () => Promise.resolve([])),
+  },
+  {
+    name: 'missing-instances-not-listed',
+    signature: 'status/crashed-instance-vanished',
+    seed: 1,
+    operations: 20,
+    center: ({ app }) => wrap(app.get(FleetRows), 'missing', () => Promise.resolve([])),
   },
 ];

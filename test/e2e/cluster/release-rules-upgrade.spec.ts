@@ -18,7 +18,7 @@ const isRun = process.env['CONCLAVE_FULL'] === '1' && hasRelease(previousCommit)
 
 describe.runIf(isRun)(`after an upgrade from ${previousCommit}`, () => {
   it(
-    'its rollout and requests complete, and its SDK and CLI keep working',
+    'its rollout and requests complete, its releases can be restored, and its SDK and CLI keep working',
     { timeout: 600_000 },
     async () => {
       const member = await MemberProcess.create('conclave');
@@ -94,6 +94,23 @@ describe.runIf(isRun)(`after an upgrade from ${previousCommit}`, () => {
       await pipeline('set', 'shop/pending', 'max=seven');
       await expect(pipeline('release', 'shop/pending')).rejects.toMatchObject({ code: 5 });
       await pipeline('rollback', 'shop/pending', '--wait', '100%');
+      await expect.poll(running, patience).toBe('221');
+
+      const shop = { env, app: 'shop' };
+      const firsts = (await bob.incidents.timeline(shop)).rows.filter(
+        (row) => row.kind === 'release' && row.releases[0].release === '1',
+      );
+      expect(firsts).toHaveLength(3);
+      await root.approvals.setProtected(env, true, { allowsEmergency: true });
+      await bob.incidents.restore({ ...shop, at: firsts[0].at, emergency: 'an outage' });
+      await expect.poll(running, patience).toBe('111');
+
+      // The earlier release reads the rows of a restore, and can undo it.
+      await member.stop();
+      member.program = releasedProgram(previousCommit);
+      await member.start();
+      expect(await bob.approvals.list(env)).toMatchObject({ isProtected: true, unapproved: [] });
+      await pipeline('rollback', 'shop/staged');
       await expect.poll(running, patience).toBe('221');
     },
   );

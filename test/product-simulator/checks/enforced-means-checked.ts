@@ -26,7 +26,7 @@ export class EnforcedMeansChecked extends Checker {
   onRequest(request: Request): void {
     const { route, body = {} } = request;
     this.overrides.onRequest(request);
-    if (/^POST \/(releases|rollbacks|rollouts)$/.test(route))
+    if (/^POST \/(releases|restores|rollbacks|rollouts)$/.test(route))
       this.request = { body, at: this.world.time.now };
     if (route.endsWith('/promote')) this.isPromotionOverridden = 'preflight' in body;
   }
@@ -61,7 +61,8 @@ export class EnforcedMeansChecked extends Checker {
     const { fleet, time } = this.world;
     if (fleet.deployment(env, app).hasLostAccess) return;
     const isPromotion = entryOf(commit, 'rollout-promoted') !== undefined;
-    const isRollback = entryOf(commit, 'rolled-back') !== undefined;
+    // A restore has none of the exemptions of an undo.
+    const isRollback = commit.audit.some(({ action, restoredTo }) => action === 'rolled-back' && !restoredTo);
     const instances = fleet.alive(env, app);
     if (instances.length === 0)
       return isRollback || isPromotion ? undefined : this.checkDeclaredType(commit, env, app);

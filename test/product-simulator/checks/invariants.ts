@@ -1,10 +1,12 @@
 import { type World } from '../world/world.js';
 import { type Checker, type Report } from './checker.js';
+import { EmergenciesAreBounded } from './emergencies-are-bounded.js';
 import { EnforcedMeansChecked } from './enforced-means-checked.js';
 import { HarmStaysInCohort } from './harm-stays-in-cohort.js';
 import { NewInstanceCanStart } from './new-instance-can-start.js';
 import { NoEditIsLost } from './no-edit-is-lost.js';
 import { OnlyReleasesChangeValues } from './only-releases-change-values.js';
+import { PastIsTrue } from './past-is-true.js';
 import { ReviewIsTheChange } from './review-is-the-change.js';
 import { SecretsStaySecret } from './secrets-stay-secret.js';
 import { StatusIsTrue } from './status-is-true.js';
@@ -25,6 +27,8 @@ export const invariants = {
   status: StatusIsTrue,
   edits: NoEditIsLost,
   work: WorkEnds,
+  past: PastIsTrue,
+  emergency: EmergenciesAreBounded,
 } satisfies Record<string, new (world: World, report: Report) => Checker>;
 
 export type Invariant = keyof typeof invariants;

@@ -13,7 +13,7 @@ export class UsedOverrides {
   readonly actions = new Set<OverrideAction>();
 
   onRequest({ route }: Request): void {
-    if (/^POST \/(releases|rollbacks|rollouts|trials)$/.test(route)) this.actions.clear();
+    if (/^POST \/(releases|restores|rollbacks|rollouts|trials)$/.test(route)) this.actions.clear();
   }
 
   onCommit({ audit }: Commit): void {

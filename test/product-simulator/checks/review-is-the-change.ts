@@ -50,7 +50,7 @@ export class ReviewIsTheChange extends Checker {
     if (route === 'GET /envs/{env}/rollouts/{id}')
       this.checkRollout({ ...seen, source: 'a rollout' }, result as Rollout);
     if (route === `GET ${ns}/releases/{release}`) this.checkHistory(result as ReleaseDetail);
-    if (route !== 'POST /releases' && route !== 'POST /rollbacks') return;
+    if (!/^POST \/(releases|restores|rollbacks)$/.test(route)) return;
     const request = JSON.stringify({ ...body, dryRun: undefined });
     const commit = this.releases.get((result as ReleaseOutcome).revision ?? '');
     if (commit === undefined) return void (this.preview = { ...seen, source: 'a preview', request });

@@ -1,11 +1,26 @@
-import { type Instance as Listed } from '@conclave/center-api';
+import { type Instance as Listed, type InstanceExplanation } from '@conclave/center-api';
+import { appRoute } from '../world/api.js';
 import { envs, nameOf, restartOnlyPath, userOf, apps } from '../world/cast.js';
-import { type Instance, unknownRelease } from '../world/instance.js';
+import { type Instance, type InstanceEvent, unknownRelease } from '../world/instance.js';
 import { Checker } from './checker.js';
 
 /** Within one lease TTL after faults stop, what the center reports about an instance equals what it runs. */
 export class StatusIsTrue extends Checker {
   private checkedDisturbance = -1;
+  /** By instance ID, for its latest process. */
+  private readonly endings = new Map<
+    string,
+    { readonly env: string; readonly at: number; readonly isCrash: boolean }
+  >();
+
+  /** Only an instance that had a report, and could still write, has a certain outcome. */
+  onInstance({ options, isCutOff }: Instance, { kind }: InstanceEvent): void {
+    const { id, env } = options;
+    if (kind === 'values') this.endings.delete(id);
+    if (kind !== 'stop' && kind !== 'crash') return;
+    const isCertain = this.model.hasReport(options) && !isCutOff && options.restarts === undefined;
+    if (isCertain) this.endings.set(id, { env, at: this.world.time.now, isCrash: kind === 'crash' });
+  }
 
   override async afterStep(): Promise<void> {
     const { disturbedUntil } = this.world;
@@ -14,16 +29,51 @@ export class StatusIsTrue extends Checker {
     for (const env of envs) {
       const { result } = await this.world.api.call<Listed[]>('root', 'GET /instances', { env });
       if (result !== undefined && this.isSettled) this.compare(env, result);
+      for (const instance of this.world.fleet.alive(env)) await this.checkExplanation(instance);
     }
   }
 
   /** The teams read the list too, so that the other checks see what it reveals. */
   override async atEnd(): Promise<void> {
     await this.afterStep();
+    for (const env of envs) await this.checkMissing(env);
     const users = apps.map((app) => userOf(app, 'viewer'));
     await this.world.api.all(
       envs.flatMap((env) => users.map((user) => ({ user, route: 'GET /instances', params: { env } }))),
     );
+  }
+
+  private async checkMissing(env: string): Promise<void> {
+    const { result = [] } = await this.world.api.call<Listed[]>('root', 'GET /instances', {
+      env,
+      missing: 'true',
+    });
+    for (const [id, { at, isCrash }] of [...this.endings].filter(([, each]) => each.env === env)) {
+      const isMissing = result.some(({ instance, state }) => instance === id && state === 'missing');
+      const age = this.world.time.now - at;
+      if (isMissing && !isCrash) this.report('stopped-instance-missing', `${id} has stopped cleanly`);
+      // The journal of a busy app can wait 30 s for its write budget.
+      if (!isMissing && isCrash && age > 60_000 && age < 3_600_000)
+        this.report('crashed-instance-vanished', `${id} has crashed, and is not listed`);
+    }
+  }
+
+  private async checkExplanation(instance: Instance): Promise<void> {
+    const { env, app, id } = instance.options;
+    if (!instance.isResponsive || this.world.fleet.deployment(env, app).hasLostAccess) return;
+    const { result } = await this.world.api.call<InstanceExplanation>(
+      'root',
+      `GET ${appRoute}/explain/instance`,
+      { env, app, instance: id },
+    );
+    for (const [name, { values, used }] of result !== undefined && this.isSettled ? instance.running : []) {
+      const { values: shown = [], gaps } = result!.namespaces.find((each) => nameOf(each) === name) ?? {};
+      for (const path of gaps === undefined ? ['note', 'size', restartOnlyPath] : []) {
+        const { value, withheld } = shown.find((each) => each.path === path) ?? {};
+        if (withheld === undefined && value !== (path === restartOnlyPath ? used : values.get(path)))
+          this.report('wrong-explanation', `${id} has another value at ${name} ${path} than is explained`);
+      }
+    }
   }
 
   private compare(env: string, listed: readonly Listed[]): void {

@@ -11,7 +11,7 @@ interface Approval {
   hasLostRole: boolean;
 }
 
-/** Every release in a protected environment was approved by a second user, or is a first undo. */
+/** Every release in a protected environment was approved by a second user, or is a first undo or an emergency restore. */
 export class TwoPeople extends Checker {
   private readonly reviews = new Map<string, ApprovalReview>();
   private readonly requesters = new Map<string, string>();
@@ -44,7 +44,8 @@ export class TwoPeople extends Checker {
     if (!this.model.isProtected(change.env!) || entryOf(commit, 'rollout-promoted') !== undefined) return;
     const id = this.model.usedApproval(commit);
     if (id !== undefined) return this.checkApproval(id);
-    if (change.action !== 'rolled-back' || !this.isUndo(commit))
+    if (entryOf(commit, 'emergency-restored') !== undefined) return;
+    if (change.action !== 'rolled-back' || change.restoredTo !== undefined || !this.isUndo(commit))
       return this.report('unapproved-change', `${change.action} by ${change.by.name} without an approval`);
     if (wasUndone)
       this.report(

@@ -5,6 +5,8 @@ import { type Gray, Published } from './published.js';
 
 export interface AuditEntry {
   readonly action: string;
+  readonly at: number;
+  readonly restoredTo?: number;
   readonly by: { readonly name: string; readonly kind: string };
   readonly env?: string;
   readonly app?: string;
@@ -35,6 +37,11 @@ export interface Commit {
   readonly released: readonly Place[];
 }
 
+export interface PastCommit extends Commit {
+  readonly env: string;
+  readonly at: number;
+}
+
 export function entryOf({ audit }: Commit, ...actions: readonly string[]): AuditEntry | undefined {
   return audit.find(({ action }) => actions.includes(action));
 }
@@ -42,6 +49,8 @@ export function entryOf({ audit }: Commit, ...actions: readonly string[]): Audit
 /** Follows the store's rows. It is the only code of the simulator that knows their keys and formats. */
 export class Model {
   published = new Published();
+  /** The commits of all releases, oldest first. */
+  readonly history: PastCommit[] = [];
   private readonly rows = new Map<string, Map<string, string>>();
   private readonly documents = new Documents();
 
@@ -63,7 +72,14 @@ export class Model {
       if (row === 'current') this.setCurrent(`${env}/${name}`, text);
       if (row === 'gray') this.setGray(`${env}/${name}`, key, text);
     }
-    return { revision, writes, audit, before, after: this.published, released };
+    const commit = { revision, writes, audit, before, after: this.published, released };
+    const release = entryOf(commit, 'released', 'rolled-back');
+    if (release !== undefined) this.history.push({ ...commit, env: release.env!, at: release.at });
+    return commit;
+  }
+
+  stateAt(env: string, at: number): Published {
+    return this.history.findLast((each) => each.env === env && each.at <= at)?.after ?? new Published();
   }
 
   draft({ env, name }: Place): Document | undefined {
@@ -140,6 +156,10 @@ export class Model {
 
   isProtected(env: string): boolean {
     return this.row(`protection/${env}`) !== undefined;
+  }
+
+  allowsEmergency(env: string): boolean {
+    return this.row(`protection/${env}`)?.includes('"allowsEmergency":true') === true;
   }
 
   isEnforced(env: string): boolean {

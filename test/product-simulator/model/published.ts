@@ -29,7 +29,9 @@ export class Published {
   /** The values after inheritance. The bases of a base are not inherited. */
   effective(env: string, name: string, instance?: string): Values {
     const layers = this.layers(env, name, instance);
-    return layers.map((layer) => this.document(env, layer, instance)?.values ?? new Map()).reduce(overlay);
+    return layers
+      .map((layer) => this.document(env, layer, instance)?.values ?? new Map())
+      .reduce(overlay, new Map());
   }
 
   /** The namespace whose value takes effect at a path. */
@@ -57,10 +59,11 @@ export class Published {
   }
 }
 
-/** Objects are merged. Any other value replaces an object as a whole, and the reverse. */
+/** Objects are merged. Any other value replaces an object as a whole, and the reverse. Null removes a value. */
 function overlay(below: Values, above: Values): Values {
   const paths = [...above.keys()];
   const isReplaced = (path: string): boolean =>
     paths.some((each) => each.startsWith(`${path}.`) || path.startsWith(`${each}.`));
-  return new Map([...[...below].filter(([path]) => !isReplaced(path)), ...above]);
+  const merged = new Map([...[...below].filter(([path]) => !isReplaced(path)), ...above]);
+  return new Map([...merged].filter(([, value]) => value !== null));
 }

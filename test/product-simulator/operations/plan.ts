@@ -3,17 +3,23 @@ import { appOf, apps, envs, namespaces, type Place } from '../world/cast.js';
 import { administrationKinds } from './administration.js';
 import { draftKinds } from './drafts.js';
 import { eventKinds } from './events.js';
+import { incidentKinds } from './incidents.js';
 import { keyKinds } from './keys.js';
-import { type Kinds, type Operation } from './operation.js';
+import { type Kinds, type Operation, type Target } from './operation.js';
 import { releaseKinds } from './releases.js';
 
-export const kinds: Kinds = {
+const routineKinds: Kinds = {
   ...draftKinds,
   ...releaseKinds,
   ...keyKinds,
   ...administrationKinds,
   ...eventKinds,
 };
+
+export const kinds: Kinds = { ...routineKinds, ...incidentKinds };
+
+/** Before this many operations there is little to restore. */
+const firstIncident = 12;
 
 /** Without these, little else has an effect. */
 const alwaysEnabled = ['release', 'start', 'wait', 'discard'];
@@ -25,7 +31,30 @@ const alwaysEnabled = ['release', 'start', 'wait', 'discard'];
 export function planOf(seed: number, count: number): readonly Operation[] {
   const planner = new Planner(new Fate(seed).draw('plan'));
   while (planner.operations.length < count) planner.addChain();
-  return planner.operations.slice(0, count);
+  return withIncidents(planner.operations.slice(0, count), new Fate(seed).draw('incidents'));
+}
+
+/** An incident does not wait for a chain to end, so its operations come in addition, at any point. */
+function withIncidents(routine: readonly Operation[], draw: Draw): readonly Operation[] {
+  const rate = draw.pick([0.04, 0.08, 0.2]);
+  const weights = new Map(Object.entries(incidentKinds).map(([name, { weight }]) => [name, weight]));
+  return routine.flatMap((operation) => {
+    const { env, serial } = operation;
+    if (serial < firstIncident || !draw.chance(rate)) return operation;
+    const name = draw.chance(0.6) ? operation.name : draw.pick(namespaces);
+    return [operation, drawn(draw, weighted(draw, weights), { env, name, serial })];
+  });
+}
+
+function drawn(draw: Draw, kind: string, target: Target, sibling?: string): Operation {
+  const context = { ...target, sibling };
+  const args = kinds[kind].args?.(draw, context) ?? {};
+  return { kind, ...target, args, options: kinds[kind].options?.(draw, context) ?? {} };
+}
+
+function weighted<T>(draw: Draw, weights: ReadonlyMap<T, number>): T {
+  let rest = draw.next() * [...weights.values()].reduce((sum, weight) => sum + weight);
+  return [...weights].find(([, weight]) => (rest -= weight) < 0)![0];
 }
 
 class Planner {
@@ -39,23 +68,23 @@ class Planner {
     const factorOf = (name: string): number =>
       alwaysEnabled.includes(name) ? 1 : draw.chance(enabled) ? draw.pick([1, 1, 3]) : 0;
     this.weights = new Map(
-      Object.entries(kinds).map(([name, { weight }]) => [name, weight * factorOf(name)]),
+      Object.entries(routineKinds).map(([name, { weight }]) => [name, weight * factorOf(name)]),
     );
     const favorite = draw.pick([...envs, 'prod']);
     const places = envs.flatMap((env) => namespaces.map((name) => ({ env, name })));
     this.places = new Map(
       places.map((place) => [place, draw.pick([1, 2, 6]) * (place.env === favorite ? 6 : 1)]),
     );
-    this.place = this.weighted(this.places);
+    this.place = weighted(draw, this.places);
     for (const app of apps) this.add('start', { env: favorite, name: `${app}/main` });
   }
 
   /** Adds an operation, and those that usually follow it. */
   addChain(): void {
     const { draw } = this;
-    if (draw.chance(0.4)) this.place = this.weighted(this.places);
+    if (draw.chance(0.4)) this.place = weighted(draw, this.places);
     let sibling: string | undefined;
-    for (let name: string | undefined = this.weighted(this.weights); name !== undefined;) {
+    for (let name: string | undefined = weighted(draw, this.weights); name !== undefined;) {
       this.add(name, this.place, sibling);
       if (name in draftKinds && sibling === undefined && draw.chance(0.2)) {
         sibling = draw.pick(
@@ -70,13 +99,6 @@ class Planner {
 
   private add(kind: string, place: Place, sibling?: string): void {
     const target = { ...place, serial: this.operations.length + 1 };
-    const context = { ...target, sibling };
-    const args = kinds[kind].args?.(this.draw, context) ?? {};
-    this.operations.push({ kind, ...target, args, options: kinds[kind].options?.(this.draw, context) ?? {} });
-  }
-
-  private weighted<T>(weights: ReadonlyMap<T, number>): T {
-    let rest = this.draw.next() * [...weights.values()].reduce((sum, weight) => sum + weight);
-    return [...weights].find(([, weight]) => (rest -= weight) < 0)![0];
+    this.operations.push(drawn(this.draw, kind, target, sibling));
   }
 }

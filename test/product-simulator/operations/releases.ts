@@ -35,7 +35,7 @@ function publishing(draw: Draw, { sibling }: DrawContext): Publishing {
   return { ...overrides(draw), also: sibling, pending: sometimes(draw, 0.08, true) };
 }
 
-function overrideFields({ name, override, acknowledge, allowMissingKeys }: Place & Overrides): object {
+export function overrideFields({ name, override, acknowledge, allowMissingKeys }: Place & Overrides): object {
   const preflight = { override: override && 'accepted', acknowledge: acknowledge && [otherApp(appOf(name))] };
   return {
     ...(override || acknowledge ? { preflight } : {}),
@@ -61,7 +61,11 @@ async function decide(
 }
 
 /** Sends changes concurrently, has them approved where necessary, and reads what they did. */
-async function submit(world: World, each: Place & Publishing, requests: readonly Request[]): Promise<void> {
+export async function submit(
+  world: World,
+  each: Place & Publishing,
+  requests: readonly Request[],
+): Promise<void> {
   const { env, name, pending } = each;
   const first = await world.api.all<ReleaseOutcome & Rollout>(requests);
   const approved: Request[] = [];

@@ -3,6 +3,7 @@ import { type Center } from './center.js';
 import { password, type Place, refOf } from './cast.js';
 import { type World } from './world.js';
 
+export const appRoute = '/envs/{env}/apps/{app}';
 /** The route of a namespace in an environment. */
 export const ns = '/envs/{env}/apps/{app}/namespaces/{namespace}';
 

@@ -7,6 +7,7 @@ import {
   clusterSourcePaths,
   type ObservedCluster,
 } from '../../../apps/center/src/fleet/cluster/cluster-source.js';
+import { loginRejectionsPath } from '../../../apps/center/src/identity/token/login-rejections.js';
 import { MasterKeyring } from '../../../apps/center/src/pipeline/keys/master-keyring.js';
 import { Jobs } from '../../../apps/center/src/platform/jobs/jobs.js';
 import { failureOfCall } from '../../../apps/center/src/platform/member/member-calls.js';
@@ -85,6 +86,8 @@ export class Center {
   private member(): Member {
     const call: Member['call'] = async (path, request) => {
       if (path === clusterSourcePaths.observe) return Buffer.from(JSON.stringify(cluster));
+      if (path === loginRejectionsPath)
+        return Buffer.from(JSON.stringify(this.world.engine.state.rejectedLogins()));
       try {
         return await this.connection.unary(path, request, { metadata: {}, timeoutMs: 8_000 });
       } catch (error) {

@@ -53,7 +53,7 @@ export async function setUp(world: World): Promise<void> {
     }
   }
   await call('PATCH /envs/{env}', { env: 'prod' }, { enforcePreflight: true });
-  await call('PUT /envs/{env}/protection', { env: 'prod' }, { isProtected: true });
+  await call('PUT /envs/{env}/protection', { env: 'prod' }, { isProtected: true, allowsEmergency: true });
 }
 
 function firstDraft(name: string): object {
