@@ -8,8 +8,8 @@ export const textMax = 1_000;
 /** The latest time that a JavaScript Date can hold. */
 export const timeMax = 8_640_000_000_000_000;
 
-export function OptionalText(description: string): PropertyDecorator {
-  return applyDecorators(ApiPropertyOptional({ description }), IsOptional(), IsString(), MaxLength(textMax));
+export function OptionalText(description: string, max = textMax): PropertyDecorator {
+  return applyDecorators(ApiPropertyOptional({ description }), IsOptional(), IsString(), MaxLength(max));
 }
 
 export function OptionalNumber(description: string, min: number, max: number): PropertyDecorator {

@@ -11,7 +11,7 @@ import { IsArray, IsBoolean, IsOptional, IsString, MaxLength, ValidateNested } f
 import { IsOptionalInt64 } from '../../platform/dto/int64.js';
 import { IsPreflightOptions, PreflightOptionsDto } from '../../pipeline/preflight/preflight.dto.js';
 
-const commentMax = 2_000;
+export const commentMax = 2_000;
 
 export class DraftToReleaseDto implements DraftToRelease {
   @ApiProperty({ example: 'shop' })

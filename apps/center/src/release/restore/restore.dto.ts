@@ -1,21 +1,11 @@
 import { type AppPath, type CreateRestore } from '@conclave/center-api';
 import { ApiProperty, ApiPropertyOptional } from '@nestjs/swagger';
 import { Type } from 'class-transformer';
-import {
-  ArrayMaxSize,
-  IsArray,
-  IsBoolean,
-  IsInt,
-  IsOptional,
-  IsString,
-  Matches,
-  Max,
-  Min,
-  ValidateNested,
-} from 'class-validator';
+import { ArrayMaxSize, IsArray, IsBoolean, IsInt, IsOptional, IsString, Matches, Max, Min, ValidateNested } from 'class-validator';
 import { IsPreflightOptions, PreflightOptionsDto } from '../../pipeline/preflight/preflight.dto.js';
 import { AppInEnvParams } from '../../platform/dto/app-in-env-params.js';
 import { OptionalText, timeMax } from '../../platform/dto/query-fields.js';
+import { commentMax } from '../direct/release.dto.js';
 
 const secretsMax = 1_000;
 
@@ -47,14 +37,14 @@ export class CreateRestoreDto extends AppInEnvParams implements CreateRestore {
   @OptionalText("The preview's state.")
   readonly seen?: string;
 
-  @OptionalText('The reason for restoring without approval.')
+  @OptionalText('The reason for restoring without approval.', commentMax)
   @Matches(/\S/, { message: 'an emergency restore needs a reason' })
   readonly emergency?: string;
 
   @IsPreflightOptions()
   readonly preflight?: PreflightOptionsDto;
 
-  @OptionalText('For the history, and for the approver.')
+  @OptionalText('For the history, and for the approver.', commentMax)
   readonly comment?: string;
 
   @ApiPropertyOptional({ description: 'Report the outcome without changing anything.' })
