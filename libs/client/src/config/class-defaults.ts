@@ -1,8 +1,9 @@
 import { beginningsOf, isTree, plainPath } from '@conclave/config-model';
-import { type ValueFallbacks } from './class-values.js';
+import { ownValue, type ValueFallbacks } from './class-values.js';
 import { type ConfigClassDefinition } from './config-class.js';
 import { keysOf, typeOfValue } from './declarations.js';
 import { type DocumentView } from './document-view.js';
+import { overriddenPaths } from './environment-layer.js';
 import { type LocalLeaf } from './value-sources.js';
 
 /** An application's own objects can have cycles. */
@@ -29,9 +30,10 @@ export function defaultsInUse(
     ...options,
     path: options.path ?? name,
   }));
+  const sources = { document: view, overridden: overriddenPaths(view), own: (path: string) => moduleValue(path, view.namespace) };
   for (const { path } of properties)
     if (!taken.isLeaf(plainPath(path)))
-      offer('moduleValues', leavesOf(plainPath(path), moduleValue(path, view.namespace)));
+      offer('moduleValues', leavesOf(plainPath(path), ownValue(path, sources)));
   for (const { path, default: initial } of keysOf(definition) ?? [])
     if (!path.split('.').includes('*')) offer(definition.name, leavesOf(plainPath(path), initial));
   // The result of a parser is not merged with the default.

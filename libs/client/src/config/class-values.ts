@@ -154,7 +154,7 @@ function propertyValue(path: string, options: ConfigPropertyOptions, sources: Va
  * The value from the application's own configuration; undefined when the override file replaces the place
  * that it belongs to.
  */
-function ownValue(path: string, { document, overridden, own }: ValueSources): ConfigValue | undefined {
+export function ownValue(path: string, { document, overridden, own }: ValueSources): ConfigValue | undefined {
   const isTakenAway = documentValue(document, path) === undefined && isTouched(overridden, path);
   return isTakenAway ? undefined : own(path);
 }

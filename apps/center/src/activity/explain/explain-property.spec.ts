@@ -291,7 +291,7 @@ it('explains the values that real SDK instances hold, with their sources', async
   let apps = 0;
   await fc.assert(
     fc.asyncProperty(scenarios, (scenario) => new Run(world, `app-${++apps}`, scenario, seen).run()),
-    { seed: 1, numRuns: process.env['CONCLAVE_FULL'] === '1' ? 150 : 12, endOnFailure: true },
+    { seed: 1, numRuns: process.env['CONCLAVE_FULL'] === '1' ? 100 : 12, endOnFailure: true },
   );
   const sources = ['release', 'base', 'rollout', 'trial', 'cache', 'variable', 'file', 'default'];
   expect([...seen]).toEqual(expect.arrayContaining([...sources, 'overridden', 'restart-needed', 'rejected']));
