@@ -30,7 +30,11 @@ export function defaultsInUse(
     ...options,
     path: options.path ?? name,
   }));
-  const sources = { document: view, overridden: overriddenPaths(view), own: (path: string) => moduleValue(path, view.namespace) };
+  const sources = {
+    document: view,
+    overridden: overriddenPaths(view),
+    own: (path: string) => moduleValue(path, view.namespace),
+  };
   for (const { path } of properties)
     if (!taken.isLeaf(plainPath(path)))
       offer('moduleValues', leavesOf(plainPath(path), ownValue(path, sources)));

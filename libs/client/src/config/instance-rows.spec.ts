@@ -94,7 +94,8 @@ describe('clients with the same instance id', () => {
       .watch.open(`${prefix}pod`, { prefix: true })
       .subscribe((signal) => {
         for (const change of signal.kind === 'batch' ? signal.batch.changes : []) {
-          if (change.type === 'put') marks.set(change.key, decodeInstance(new TextDecoder().decode(change.value)).stopping);
+          if (change.type === 'put')
+            marks.set(change.key, decodeInstance(new TextDecoder().decode(change.value)).stopping);
           else deleted.push(marks.get(change.key));
         }
       });

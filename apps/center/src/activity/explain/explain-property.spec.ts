@@ -210,13 +210,7 @@ class Run {
     this.releases[document.isBase ? 'base' : 'main'] += 1;
   }
 
-  private async draft({
-    isBase,
-    keys,
-    removed,
-    invalid,
-    inherits,
-  }: Drawn<typeof documents>): Promise<{
+  private async draft({ isBase, keys, removed, invalid, inherits }: Drawn<typeof documents>): Promise<{
     env: string;
     documents: NamespaceName[];
     preflight: { override: string };
@@ -253,7 +247,10 @@ class Run {
       const { values } = (await service.instance(ann, { ...id, instance: pod.name })).namespaces[0]!;
       // In properties, `pool.max` stays in the document next to a string at `pool`, but no class reads it then.
       const isPoolUnread = this.scenario.format === 'properties' && 'pool' in pod.values();
-      compare(values.filter((each) => !isPoolUnread || !each.path.startsWith('pool.')), pod);
+      compare(
+        values.filter((each) => !isPoolUnread || !each.path.startsWith('pool.')),
+        pod,
+      );
       const { value, source } = values.find((each) => each.path === path) ?? {};
       const variant = variants?.find(({ instances }) => instances.includes(pod.name));
       if (variant?.withheld !== 'not-retained')
