@@ -281,15 +281,25 @@ function compare(explained: readonly ExplainedValue[], pod: Pod): void {
   }
 }
 
-it('explains the values that real SDK instances hold, with their sources', async () => {
-  const world = await RolloutWorld.open(0);
-  onTestFinished(() => world.close());
-  const seen = new Set<string | undefined>();
-  let apps = 0;
-  await fc.assert(
-    fc.asyncProperty(scenarios, (scenario) => new Run(world, `app-${++apps}`, scenario, seen).run()),
-    { seed: 1, numRuns: process.env['CONCLAVE_FULL'] === '1' ? 100 : 12, endOnFailure: true },
-  );
-  const sources = ['release', 'base', 'rollout', 'trial', 'cache', 'variable', 'file', 'default'];
-  expect([...seen]).toEqual(expect.arrayContaining([...sources, 'overridden', 'restart-needed', 'rejected']));
-}, 600_000);
+const seeds = process.env['CONCLAVE_FULL'] === '1' ? [1, 2, 3, 4, 5, 6, 7, 8] : [1];
+
+it.each(seeds)(
+  'explains the values that real SDK instances hold, with their sources (seed %i)',
+  async (seed) => {
+    const world = await RolloutWorld.open(0);
+    onTestFinished(() => world.close());
+    const seen = new Set<string | undefined>();
+    let apps = 0;
+    await fc.assert(
+      fc.asyncProperty(scenarios, (scenario) => new Run(world, `app-${++apps}`, scenario, seen).run()),
+      { seed, numRuns: 12, endOnFailure: true },
+    );
+    const sources = ['release', 'base', 'rollout', 'trial', 'cache', 'variable', 'file', 'default'];
+    // The first seed reaches every source and cause, so the property cannot pass by testing nothing.
+    if (seed === 1)
+      expect([...seen]).toEqual(
+        expect.arrayContaining([...sources, 'overridden', 'restart-needed', 'rejected']),
+      );
+  },
+  120_000,
+);
