@@ -210,13 +210,7 @@ class Run {
     this.releases[document.isBase ? 'base' : 'main'] += 1;
   }
 
-  private async draft({
-    isBase,
-    keys,
-    removed,
-    invalid,
-    inherits,
-  }: Drawn<typeof documents>): Promise<{
+  private async draft({ isBase, keys, removed, invalid, inherits }: Drawn<typeof documents>): Promise<{
     env: string;
     documents: NamespaceName[];
     preflight: { override: string };
@@ -253,7 +247,10 @@ class Run {
       const { values } = (await service.instance(ann, { ...id, instance: pod.name })).namespaces[0]!;
       // In properties, `pool.max` stays in the document next to a string at `pool`, but no class reads it then.
       const isPoolUnread = this.scenario.format === 'properties' && 'pool' in pod.values();
-      compare(values.filter((each) => !isPoolUnread || !each.path.startsWith('pool.')), pod);
+      compare(
+        values.filter((each) => !isPoolUnread || !each.path.startsWith('pool.')),
+        pod,
+      );
       const { value, source } = values.find((each) => each.path === path) ?? {};
       const variant = variants?.find(({ instances }) => instances.includes(pod.name));
       if (variant?.withheld !== 'not-retained')
@@ -284,15 +281,25 @@ function compare(explained: readonly ExplainedValue[], pod: Pod): void {
   }
 }
 
-it('explains the values that real SDK instances hold, with their sources', async () => {
-  const world = await RolloutWorld.open(0);
-  onTestFinished(() => world.close());
-  const seen = new Set<string | undefined>();
-  let apps = 0;
-  await fc.assert(
-    fc.asyncProperty(scenarios, (scenario) => new Run(world, `app-${++apps}`, scenario, seen).run()),
-    { seed: 1, numRuns: process.env['CONCLAVE_FULL'] === '1' ? 150 : 12, endOnFailure: true },
-  );
-  const sources = ['release', 'base', 'rollout', 'trial', 'cache', 'variable', 'file', 'default'];
-  expect([...seen]).toEqual(expect.arrayContaining([...sources, 'overridden', 'restart-needed', 'rejected']));
-}, 600_000);
+const seeds = process.env['CONCLAVE_FULL'] === '1' ? [1, 2, 3, 4, 5, 6, 7, 8] : [1];
+
+it.each(seeds)(
+  'explains the values that real SDK instances hold, with their sources (seed %i)',
+  async (seed) => {
+    const world = await RolloutWorld.open(0);
+    onTestFinished(() => world.close());
+    const seen = new Set<string | undefined>();
+    let apps = 0;
+    await fc.assert(
+      fc.asyncProperty(scenarios, (scenario) => new Run(world, `app-${++apps}`, scenario, seen).run()),
+      { seed, numRuns: 12, endOnFailure: true },
+    );
+    const sources = ['release', 'base', 'rollout', 'trial', 'cache', 'variable', 'file', 'default'];
+    // The first seed reaches every source and cause, so the property cannot pass by testing nothing.
+    if (seed === 1)
+      expect([...seen]).toEqual(
+        expect.arrayContaining([...sources, 'overridden', 'restart-needed', 'rejected']),
+      );
+  },
+  120_000,
+);
