@@ -48,7 +48,9 @@ const released = [
   edit(1),
   release,
 ];
-const withInstance = [...released, startInstance('0'), edit(2)];
+/** Otherwise the journal's write of a new build would get the faults that are meant for another job. */
+const awaitJournal = wait(2);
+const withInstance = [...released, startInstance('0'), awaitJournal, edit(2)];
 
 const startRollout = example('POST /rollouts', (t) => ({
   body: { env: t.env, documents: [t.ref], plan: { steps: ['1', '100%'], bakeMs: 1_000 } },
@@ -171,7 +173,7 @@ const writing = {
   'build-retention': [
     {
       title: 'delete an old build',
-      before: [...released, declareKeys, skipMonth],
+      before: [...released, declareKeys, startNewBuild, awaitJournal, skipMonth],
       trigger: [startNewBuild],
       seconds: 1,
     },

@@ -336,7 +336,10 @@ export class StoreClient implements ConclaveClient {
   }
 
   private async giveBack(options: CloseOptions): Promise<void> {
-    await Promise.allSettled([...[...this.context.open].map((item) => item.close()), this.config.close(options)]);
+    await Promise.allSettled([
+      ...[...this.context.open].map((item) => item.close()),
+      this.config.close(options),
+    ]);
     await this.context.sessions.close();
     await Promise.all([this.leases.close(), this.background.leases.close()]);
   }

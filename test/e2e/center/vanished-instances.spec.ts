@@ -40,7 +40,9 @@ it('lists an instance that lost its token as missing, but not one that stopped',
   // Saves the wait for its lease.
   await root.kv.delete(instanceKey({ env: 'prod', app: 'shop', instance: 'locked-out' }));
   const missing = async () =>
-    (await fixture.shop.viewer.instances('prod', 'shop', { missing: true })).filter(({ state }) => state === 'missing');
+    (await fixture.shop.viewer.instances('prod', 'shop', { missing: true })).filter(
+      ({ state }) => state === 'missing',
+    );
   await until('a missing instance', async () => (await missing()).length > 0);
   expect(await missing()).toMatchObject([{ instance: 'locked-out' }]);
 });

@@ -51,12 +51,24 @@ describe('instances of several teams', () => {
   it('count in the progress when they override a released value, without their private paths', async () => {
     const { center, release, report } = await open();
     const base = await release(shared, 1);
-    const own = { state: 'applied', release: 1n, sha256: '', extends: new Map([['platform/shared', base]]) } as const;
-    await report('platform', 'unrelated', { 'platform/shared': { state: 'applied', ...base, overridden: ['port'] } });
+    const own = {
+      state: 'applied',
+      release: 1n,
+      sha256: '',
+      extends: new Map([['platform/shared', base]]),
+    } as const;
+    await report('platform', 'unrelated', {
+      'platform/shared': { state: 'applied', ...base, overridden: ['port'] },
+    });
     expect(await center.instances.progress(platformUser, shared)).not.toHaveProperty('overridden');
-    await report('platform', 'direct', { 'platform/shared': { state: 'applied', ...base, overridden: ['value'] } });
+    await report('platform', 'direct', {
+      'platform/shared': { state: 'applied', ...base, overridden: ['value'] },
+    });
     await report('shop', 'heir', { 'shop/main': { ...own, overridden: ['private', 'value'] } });
-    expect(await center.instances.progress(platformUser, shared)).toMatchObject({ applied: 3, overridden: { instances: 2, paths: ['value'] } });
+    expect(await center.instances.progress(platformUser, shared)).toMatchObject({
+      applied: 3,
+      overridden: { instances: 2, paths: ['value'] },
+    });
   });
 
   it('show public namespaces and the release still in use, but no private base', async () => {

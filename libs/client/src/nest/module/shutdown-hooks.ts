@@ -16,7 +16,7 @@ export function watchForShutdownHooks(clock: Clock): Timer {
     if (process.listenerCount('SIGTERM') > 0) return;
     logger.warn(
       'nothing listens to SIGTERM, so the locks, leaderships and leases of this process stay held until their TTL expires, ' +
-'and the config center lists it as missing after a stop. ' +
+        'and the config center lists it as missing after a stop. ' +
         'Call app.enableShutdownHooks() in main.ts',
     );
   });
