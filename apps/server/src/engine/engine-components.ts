@@ -87,10 +87,8 @@ export function assemble(
     backend,
     compactor,
     renewal: new LeaseRenewal({ replica, machine, lessor, clock }),
-    health: new MemberHealth(options.electionMs),
-    transfer: new LeadershipTransfer(replica, clock, options.electionMs),
+    ...electionTimed(options, platform, replica),
     early: new EarlyRequests(clock),
-    leaderless: new LeaderlessStreams(3 * options.electionMs),
     watches: new OpenWatches(),
     waiting: new WaitingCalls(clock),
     streams,
@@ -113,6 +111,19 @@ export function assemble(
     limits: options.limits,
     requiresAuth: options.requiresAuth === true,
     identity,
+  };
+}
+
+/** The components whose deadlines derive from the election timeout. */
+function electionTimed(
+  { electionMs }: EngineOptions,
+  { clock }: EnginePlatform,
+  replica: Replica,
+): Pick<EngineComponents, 'health' | 'transfer' | 'leaderless'> {
+  return {
+    health: new MemberHealth(electionMs),
+    transfer: new LeadershipTransfer(replica, clock, electionMs),
+    leaderless: new LeaderlessStreams(3 * electionMs),
   };
 }
 
