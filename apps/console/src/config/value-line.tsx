@@ -1,5 +1,6 @@
 import { type ConfigValue, type KeyWarning } from '@conclave/config-model';
-import { type KeyboardEvent, useRef, useState } from 'react';
+import { Link } from '@tanstack/react-router';
+import { type KeyboardEvent, type ReactNode, useRef, useState } from 'react';
 import { KeyWarningLine } from '../declared/key-warnings.js';
 import { useConnection } from '../parts/connection.js';
 import { Change, textOf, valueOf } from '../parts/values.js';
@@ -11,6 +12,8 @@ import { type ValueRow } from './value-rows.js';
 
 interface ValueLineProps {
   readonly needs: Needs;
+  /** The app whose instances the key links to. Undefined when the user cannot view them. */
+  readonly app: { readonly env: string; readonly app: string } | undefined;
   readonly row: ValueRow;
   /** The entered value, until the draft has it. */
   readonly typed: ConfigValue | undefined;
@@ -28,6 +31,7 @@ interface ValueLineProps {
 /** One value in the table. A click or Enter starts editing, Enter saves the draft, and Escape cancels. */
 export function ValueLine({
   needs,
+  app,
   row,
   typed,
   violations,
@@ -47,7 +51,9 @@ export function ValueLine({
       aria-current={isNamed ? 'true' : undefined}
       className={change !== undefined ? 'changed' : origin === undefined ? '' : 'dim'}
     >
-      <td className="mono">{path}</td>
+      <td className="mono">
+        <KeyLink app={app} path={path} />
+      </td>
       <td>
         <div className="row">
           <ValueCell needs={needs} row={row} typed={typed} set={set} />
@@ -85,6 +91,22 @@ export function ValueLine({
         </span>
       </td>
     </tr>
+  );
+}
+
+function KeyLink({ app, path }: Pick<ValueLineProps, 'app'> & { readonly path: string }): ReactNode {
+  const { say } = useTexts();
+  if (app === undefined) return path;
+  return (
+    <Link
+      className="link"
+      to="/$env/$app/-/instances"
+      params={{ env: app.env, app: app.app }}
+      search={{ key: path }}
+      title={say('explainCompare')}
+    >
+      {path || say('text')}
+    </Link>
   );
 }
 

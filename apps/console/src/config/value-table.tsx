@@ -8,7 +8,6 @@ import {
 import { type ConfigValue, type KeyChecker, refText } from '@conclave/config-model';
 import { useQuery } from '@tanstack/react-query';
 import { useNavigate, useSearch } from '@tanstack/react-router';
-import { useVirtualizer } from '@tanstack/react-virtual';
 import { useMemo, useRef, useState } from 'react';
 import { center } from '../center.js';
 import { useKeyChecker } from '../declared/use-declared.js';
@@ -28,8 +27,7 @@ import { type TableEdits, useTableEdits } from './table-edits.js';
 import { useNamedLine } from './use-named-line.js';
 import { ValueLine } from './value-line.js';
 import { inheritedRows, type ValueRow, valueRows } from './value-rows.js';
-
-const rowHeight = 36;
+import { useVirtualRows, VirtualRows } from './virtual-rows.js';
 
 /** A table of the values of a namespace, in which each can be edited. Only visible lines are rendered. */
 export function ValueTable({
@@ -90,6 +88,7 @@ export function ValueTable({
         // The table shows the error.
         <Lines
           needs={needs}
+          app={state.isReadOnly === true ? undefined : name}
           rows={shown}
           typed={typed}
           violationsAt={violationsAt}
@@ -178,6 +177,7 @@ function Tools({
 
 function Lines({
   needs,
+  app,
   rows,
   typed,
   violationsAt,
@@ -185,6 +185,7 @@ function Lines({
   edit,
 }: {
   readonly needs: Needs;
+  readonly app: NamespaceName | undefined;
   readonly rows: readonly ValueRow[];
   readonly typed: TableEdits['typed'];
   readonly violationsAt: (path: string) => readonly string[];
@@ -193,16 +194,8 @@ function Lines({
 }) {
   const { say } = useTexts();
   const scroller = useRef<HTMLDivElement>(null);
-  const lines = useVirtualizer({
-    count: rows.length,
-    getScrollElement: () => scroller.current,
-    estimateSize: () => rowHeight,
-    overscan: 12,
-  });
+  const lines = useVirtualRows(rows.length, scroller);
   const named = useNamedLine(rows, lines, scroller);
-  const items = lines.getVirtualItems();
-  const before = items[0]?.start ?? 0;
-  const after = lines.getTotalSize() - (items.at(-1)?.end ?? 0);
   return (
     <div className="sheet scroller stacked" ref={scroller} tabIndex={-1}>
       <table aria-rowcount={rows.length}>
@@ -213,28 +206,24 @@ function Lines({
             <th style={{ width: 216 }}>{say('lastChange')}</th>
           </tr>
         </thead>
-        <tbody>
-          {before > 0 && <tr style={{ height: before }} aria-hidden="true" />}
-          {items.map(({ index }) => {
-            const row = rows[index];
-            return row === undefined ? null : (
-              <ValueLine
-                key={`${row.origin ?? ''} ${row.path}`}
-                needs={needs}
-                row={row}
-                typed={typed.get(row.path)}
-                violations={violationsAt(row.path)}
-                warning={row.origin === undefined ? checker.warning(row.path, row.value) : undefined}
-                measure={lines.measureElement}
-                index={index}
-                isNamed={row.path === named}
-                set={(value: ConfigValue) => edit({ set: { [row.path]: value } })}
-                remove={() => edit({ remove: [row.path] })}
-              />
-            );
-          })}
-          {after > 0 && <tr style={{ height: after }} aria-hidden="true" />}
-        </tbody>
+        <VirtualRows rows={rows} lines={lines}>
+          {(row, index) => (
+            <ValueLine
+              key={`${row.origin ?? ''} ${row.path}`}
+              needs={needs}
+              app={app}
+              row={row}
+              typed={typed.get(row.path)}
+              violations={violationsAt(row.path)}
+              warning={row.origin === undefined ? checker.warning(row.path, row.value) : undefined}
+              measure={lines.measureElement}
+              index={index}
+              isNamed={row.path === named}
+              set={(value: ConfigValue) => edit({ set: { [row.path]: value } })}
+              remove={() => edit({ remove: [row.path] })}
+            />
+          )}
+        </VirtualRows>
       </table>
     </div>
   );

@@ -6,7 +6,7 @@ import {
 } from '@conclave/center-api';
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { Link, useNavigate, useSearch } from '@tanstack/react-router';
-import { Fragment, useDeferredValue } from 'react';
+import { Fragment, type ReactElement, useDeferredValue } from 'react';
 import { RestoreTitle } from '../activity/restore-note.js';
 import { read } from '../center.js';
 import { Failure, Skeleton } from '../parts/failure.js';
@@ -15,6 +15,7 @@ import { When } from '../parts/when.js';
 import { WriteButton } from '../parts/write-button.js';
 import { useRollback } from '../release/rollback-dialog.js';
 import { useTexts } from '../texts/texts.js';
+import { exact } from '../texts/time.js';
 
 /**
  * The releases of a namespace on the left, and the changes of the selected one on the right. The selection is
@@ -35,6 +36,7 @@ export default function HistoryView({ name }: { readonly name: NamespaceName }) 
   const selected = listed ?? (chosen === undefined ? found[0] : older.data);
   return (
     <>
+      <InheritanceNote name={name} />
       <FindChange filter={filter} />
       <Failure error={releases.error ?? older.error} />
       {(releases.isPending || older.isLoading) && <Skeleton />}
@@ -57,6 +59,25 @@ export default function HistoryView({ name }: { readonly name: NamespaceName }) 
         </div>
       )}
     </>
+  );
+}
+
+function InheritanceNote({ name }: { readonly name: NamespaceName }): ReactElement | null {
+  const { say } = useTexts();
+  const bases = useQuery(read.namespace(name)).data?.current?.extends ?? [];
+  if (bases.length === 0) return null;
+  return (
+    <p className="dim" style={{ marginBottom: 12 }}>
+      {say('historyOwnOnly', { bases: bases.join(say('listSeparator')) }) + say('sentenceGap')}
+      <Link
+        className="link"
+        style={{ textDecoration: 'underline' }}
+        to="/$env/$app"
+        params={{ env: name.env, app: name.app }}
+      >
+        {say('historyTimeline')}
+      </Link>
+    </p>
   );
 }
 
@@ -97,14 +118,24 @@ function RestoreMark({ restore: { at, backupAt } }: { readonly restore: StoreRes
 
 function Summary({
   name,
-  release: { release, releasedBy, releasedAt, comment, restores, isInForce, isUnapproved, approvedBy },
+  release: {
+    release,
+    releasedBy,
+    releasedAt,
+    comment,
+    restores,
+    restoredTo,
+    isInForce,
+    isUnapproved,
+    approvedBy,
+  },
   isChosen,
 }: {
   readonly name: NamespaceName;
   readonly release: ReleaseSummary;
   readonly isChosen: boolean;
 }) {
-  const { say } = useTexts();
+  const { say, language } = useTexts();
   const { filter = '' } = useSearch({ strict: false });
   return (
     <Link
@@ -121,6 +152,11 @@ function Summary({
         <span className="cut" style={{ display: 'block' }}>
           {comment || (restores === undefined ? releasedBy.name : say('backTo', { number: restores }))}
         </span>
+        {restoredTo !== undefined && (
+          <strong className="small" style={{ display: 'block' }}>
+            {say('historyRestoredTo', { time: exact(restoredTo, language) })}
+          </strong>
+        )}
         <span className="small dim">
           {releasedBy.name} · <When at={releasedAt} />
           {approvedBy !== undefined && ` · ${say('approvalApprovedBy', { name: approvedBy })}`}

@@ -4,11 +4,12 @@ import { SidePanel, type Step } from '../parts/side-panel.js';
 import { When } from '../parts/when.js';
 import { useTexts } from '../texts/texts.js';
 import { InstanceStatus } from './instance-status.js';
+import { InstanceValues } from './instance-values.js';
 import { labelsOf } from './instances-search.js';
 import { stateDots, stateWords } from './release-state.js';
 import { RestartNote } from './restart-note.js';
 
-/** Shows the complete report of one instance, beside the list. */
+/** The state of one instance, its values with their sources, and the rest of its report. */
 export function InstancePanel({
   name,
   instance,
@@ -36,21 +37,26 @@ export function InstancePanel({
 
 function Facts({ instance }: { readonly instance: Instance }) {
   const { say } = useTexts();
-  const { app, env, address = '–', sdk, startedAt, namespaces } = instance;
+  const { app, env, address = '–', sdk, build, startedAt, namespaces } = instance;
   return (
     <>
+      <div className="body explained" style={{ paddingBottom: 0 }}>
+        <p>
+          <InstanceStatus instance={instance} />
+        </p>
+        {instance.missingSince !== undefined && <p className="notice">{say('explainMissing')}</p>}
+      </div>
+      <InstanceValues instance={instance} />
       <div className="body">
         <dl className="facts">
-          <dt>{say('state')}</dt>
-          <dd>
-            <InstanceStatus instance={instance} />
-          </dd>
           <dt>{say('app')}</dt>
           <dd>{app}</dd>
           <dt>{say('address')}</dt>
           <dd className="mono">{address}</dd>
           <dt>{say('labels')}</dt>
           <dd>{labelsOf(instance) || '–'}</dd>
+          <dt>{say('explainBuild')}</dt>
+          <dd>{build ?? say('notReported')}</dd>
           <dt>{say('sdk')}</dt>
           <dd>{sdk}</dd>
           <dt>{say('started')}</dt>

@@ -1,7 +1,8 @@
 import { type Instance, type InstanceState } from '@conclave/center-api';
 import { type ReactElement } from 'react';
 import { useTexts } from '../texts/texts.js';
-import { stateOf } from './instances-search.js';
+import { clock } from '../texts/time.js';
+import { hasOverrides, stateOf } from './instances-search.js';
 
 const tones: Readonly<Record<InstanceState, string>> = {
   'up-to-date': 'good',
@@ -13,20 +14,29 @@ const tones: Readonly<Record<InstanceState, string>> = {
   rejected: 'bad',
 };
 
-/** The state of an instance, with the reason of a failed health check. */
+/** The state of an instance, with its reasons. */
 export function InstanceStatus({ instance }: { readonly instance: Instance }): ReactElement {
-  const { say } = useTexts();
+  const { say, language } = useTexts();
   const state = stateOf(instance);
-  const reason = instance.health?.reason;
+  const { missingSince, health, namespaces } = instance;
+  const reason = [
+    missingSince === undefined
+      ? undefined
+      : say('explainMissingSince', { time: clock(missingSince, language) }),
+    health?.reason,
+    namespaces.find((each) => each.state === 'rejected')?.error,
+  ]
+    .filter(Boolean)
+    .join(' · ');
   return (
     <>
       {/* A later center may report a state that has no text here. */}
       <span className={`chip ${tones[state] ?? ''}`}>
         {state in tones ? say(`instanceState_${state}`) : state}
-      </span>
-      {reason !== undefined && (
-        <span className="small dim" title={reason}>
-          {' '}
+      </span>{' '}
+      {hasOverrides(instance) && <span className="chip warn">{say('ownValues')}</span>}{' '}
+      {reason !== '' && (
+        <span className="instance-reason" title={reason}>
           {reason}
         </span>
       )}

@@ -1,98 +1,98 @@
 import { type Instance } from '@conclave/center-api';
 import { Link } from '@tanstack/react-router';
-import { LongTable } from '../parts/long-table.js';
+import { type ReactElement, useEffect, useRef } from 'react';
+import { useVirtualRows, VirtualRows } from '../config/virtual-rows.js';
 import { When } from '../parts/when.js';
-import { type TextKey } from '../texts/en.js';
 import { useTexts } from '../texts/texts.js';
 import { InstanceStatus } from './instance-status.js';
-import { type InstancesSearch, keyOf, labelsOf } from './instances-search.js';
+import { type InstancesSearch, instancesSearch, keyOf, labelsOf } from './instances-search.js';
 import { ReleaseChips } from './release-chips.js';
 
-/** The title and width of each column. Columns with `isWide` are hidden while the details are open. */
-const columns = [
-  { title: 'instance', width: undefined, isWide: false },
-  { title: 'state', width: undefined, isWide: false },
-  { title: 'labels', width: '11%', isWide: true },
-  { title: 'address', width: '10%', isWide: true },
-  { title: 'sdk', width: '6%', isWide: true },
-  { title: 'runs', width: undefined, isWide: false },
-  { title: 'source', width: 88, isWide: false },
-  { title: 'started', width: 144, isWide: true },
-] as const satisfies readonly {
-  readonly title: TextKey;
-  readonly width?: string | number | undefined;
-  readonly isWide: boolean;
-}[];
-
-/** These columns are hidden on small screens. The details show them. */
-const narrowLeaves: ReadonlySet<string> = new Set(['address', 'sdk', 'source', 'started']);
-
-/** A table of instances, one per line. Only visible lines are rendered. */
-export function InstanceTable({
-  instances,
-  search,
-  open,
-}: {
+interface Props {
   readonly instances: readonly Instance[];
   readonly search: InstancesSearch;
+  readonly showsApp: boolean;
   readonly open: (instance: Instance) => void;
-}) {
+}
+
+/** One row per instance. The stylesheet drops columns as the table gets narrower; the details have all of them. */
+export function InstanceTable({ instances, search, showsApp, open }: Props): ReactElement {
   const { say } = useTexts();
-  const isNarrow = search.open !== undefined;
+  const scroller = useRef<HTMLDivElement>(null);
+  const lines = useVirtualRows(instances.length, scroller);
+  const at = instances.findIndex((instance) => keyOf(instance) === search.open);
+  useEffect(() => {
+    if (at < 0) return;
+    lines.scrollToIndex(at, { align: 'auto' });
+    // The keyboard continues at the row that was viewed last.
+    if (scroller.current?.contains(document.activeElement) === true)
+      scroller.current.querySelector<HTMLElement>(`[data-index="${at}"] [data-line]`)?.focus();
+  }, [at, lines]);
   return (
-    <LongTable
-      rows={instances}
-      keyOf={keyOf}
-      chosen={search.open}
-      open={open}
-      head={columns.map(({ title, width, isWide }) =>
-        isWide && isNarrow ? null : (
-          <th
-            key={title}
-            className={narrowLeaves.has(title) ? 'wide' : title === 'labels' ? 'instance-labels' : ''}
-            style={{ width }}
-          >
-            {say(title)}
-          </th>
-        ),
-      )}
-    >
-      {(instance) => <Cells instance={instance} search={search} />}
-    </LongTable>
+    <div className="sheet scroller instance-list" ref={scroller} tabIndex={-1}>
+      <table aria-rowcount={instances.length}>
+        <thead>
+          <tr>
+            <th>{say('instance')}</th>
+            <th>{say('state')}</th>
+            <th>{say('runs')}</th>
+            <th className="optional" style={{ width: '12%' }}>
+              {say('labels')}
+            </th>
+            <th className="optional" style={{ width: '12%' }}>
+              {say('address')}
+            </th>
+            <th className="optional" style={{ width: 136 }}>
+              {say('started')}
+            </th>
+          </tr>
+        </thead>
+        <VirtualRows rows={instances} lines={lines}>
+          {(instance, index) => (
+            <tr
+              key={keyOf(instance)}
+              ref={lines.measureElement}
+              data-index={index}
+              aria-current={index === at ? 'true' : undefined}
+              onClick={({ target }) => (target as Element).closest('a') === null && open(instance)}
+            >
+              <Cells {...{ instance, search, showsApp }} />
+            </tr>
+          )}
+        </VirtualRows>
+      </table>
+    </div>
   );
 }
 
-function Cells({ instance, search }: { readonly instance: Instance; readonly search: InstancesSearch }) {
-  const { say } = useTexts();
-  const { address = '', sdk, startedAt, namespaces } = instance;
-  const isNarrow = search.open !== undefined;
-  const sources = [...new Set(namespaces.flatMap(({ source }) => source ?? []))];
+function Cells({
+  instance,
+  search,
+  showsApp,
+}: Pick<Props, 'search' | 'showsApp'> & { readonly instance: Instance }): ReactElement {
+  const { address, startedAt } = instance;
+  const opened = instancesSearch({ ...search, open: keyOf(instance), key: undefined });
   return (
     <>
-      <td className="mono" title={keyOf(instance)}>
-        <Link to="." search={{ ...search, open: keyOf(instance) }} replace={isNarrow} data-line>
+      <td className="mono">
+        {showsApp && <span className="dim">{instance.app}/</span>}
+        <Link to="." search={opened} replace={search.open !== undefined} data-line>
           {instance.instance}
         </Link>
       </td>
-      <td>
+      <td className="instance-status">
         <InstanceStatus instance={instance} />
       </td>
-      {!isNarrow && (
-        <>
-          <td className="small dim instance-labels" title={labelsOf(instance)}>
-            {labelsOf(instance)}
-          </td>
-          <td className="mono wide">{address}</td>
-          <td className="wide">{sdk}</td>
-        </>
-      )}
-      <td>
-        <ReleaseChips namespaces={namespaces} />
+      <td className="instance-releases">
+        <ReleaseChips namespaces={instance.namespaces} isStale={instance.missingSince !== undefined} />
       </td>
-      <td className="dim wide">
-        {sources.map((source) => say(`source_${source}`)).join(say('listSeparator')) || '–'}
+      <td className="optional small dim cut" title={labelsOf(instance)}>
+        {labelsOf(instance)}
       </td>
-      {!isNarrow && <td className="dim wide">{startedAt === undefined ? '–' : <When at={startedAt} />}</td>}
+      <td className="optional mono cut" title={address}>
+        {address}
+      </td>
+      <td className="optional dim cut">{startedAt === undefined ? '–' : <When at={startedAt} />}</td>
     </>
   );
 }

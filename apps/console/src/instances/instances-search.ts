@@ -1,7 +1,7 @@
 import { type Instance, type InstanceState, instanceState } from '@conclave/center-api';
 
 /** The filters for instances that need attention. */
-export const shows = ['behind', 'restart', 'refused', 'unhealthy', 'cache'] as const;
+export const shows = ['unhealthy', 'refused', 'missing', 'cache', 'behind', 'restart', 'overridden'] as const;
 export type Show = (typeof shows)[number];
 
 /** The query parameters of the page. */
@@ -10,14 +10,17 @@ export interface InstancesSearch {
   readonly filter?: string;
   /** The instance whose details are open, as `app/instance`. */
   readonly open?: string;
+  /** The path to compare on all instances of the app. It is empty for a text document. */
+  readonly key?: string;
 }
 
-export function instancesSearch({ show, filter, open }: Record<string, unknown>): InstancesSearch {
+export function instancesSearch({ show, filter, open, key }: Record<string, unknown>): InstancesSearch {
   const known = shows.find((each) => each === show);
   return {
     ...(known === undefined ? {} : { show: known }),
     ...(filter === undefined || filter === '' ? {} : { filter: String(filter as string) }),
     ...(open === undefined ? {} : { open: String(open as string) }),
+    ...(key === undefined ? {} : { key: String(key as string) }),
   };
 }
 
@@ -32,7 +35,31 @@ export function byName(a: Instance, b: Instance): number {
   return names.compare(keyOf(a), keyOf(b));
 }
 
-const shownStates: Readonly<Record<Show, InstanceState>> = {
+const urgency: readonly InstanceState[] = [
+  'unhealthy',
+  'rejected',
+  'missing',
+  'from-cache',
+  'pending',
+  'restart-needed',
+  'up-to-date',
+];
+
+/** An unknown state of a later center comes first. */
+export function worstFirst(a: Instance, b: Instance): number {
+  return (
+    urgency.indexOf(stateOf(a)) - urgency.indexOf(stateOf(b)) ||
+    Number(hasOverrides(b)) - Number(hasOverrides(a)) ||
+    byName(a, b)
+  );
+}
+
+export function hasOverrides({ namespaces }: Instance): boolean {
+  return namespaces.some(({ overridden = [] }) => overridden.length > 0);
+}
+
+const shownStates: Readonly<Record<Exclude<Show, 'overridden'>, InstanceState>> = {
+  missing: 'missing',
   behind: 'pending',
   restart: 'restart-needed',
   refused: 'rejected',
@@ -46,6 +73,7 @@ export function stateOf(instance: Instance): InstanceState {
 }
 
 export function isShown(instance: Instance, show: Show | undefined): boolean {
+  if (show === 'overridden') return hasOverrides(instance);
   return show === undefined || stateOf(instance) === shownStates[show];
 }
 

@@ -4,7 +4,14 @@ import { useTexts } from '../texts/texts.js';
 const chips = { applied: 'good', pending: '', missing: '', rejected: 'bad' } as const;
 
 /** The releases that an instance runs, one per namespace, with a remark if something is wrong. */
-export function ReleaseChips({ namespaces }: { readonly namespaces: readonly InstanceNamespace[] }) {
+export function ReleaseChips({
+  namespaces,
+  isStale = false,
+}: {
+  readonly namespaces: readonly InstanceNamespace[];
+  /** The last report of a missing instance must not look healthy. */
+  readonly isStale?: boolean;
+}) {
   const { say } = useTexts();
   return namespaces.map((running) => {
     const { app, namespace, release, state, error, trial } = running;
@@ -26,7 +33,7 @@ export function ReleaseChips({ namespaces }: { readonly namespaces: readonly Ins
     return (
       <span
         key={`${app}/${namespace}`}
-        className={`chip ${lacksBase || awaitsRestart ? 'warn' : chips[state]}`}
+        className={`chip ${isStale ? '' : lacksBase || awaitsRestart ? 'warn' : chips[state]}`}
         style={{ marginRight: 4 }}
         title={error}
       >

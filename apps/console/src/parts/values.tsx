@@ -92,23 +92,39 @@ export function Diff({
   readonly settings?: readonly ChangedSetting[] | undefined;
 }) {
   const { say } = useTexts();
-  const title = (...parts: readonly (string | undefined)[]): string =>
-    [name, ...parts].filter((part) => part !== undefined && part !== '').join(' · ');
   return (
     <div className="diff">
       {changes.flatMap(leavesOf).map((change) => (
         <div key={change.path}>
-          <div className="key">{title(change.path, change.by?.name)}</div>
+          <DiffTitle subject={change.path || say('text')} details={[name, change.by?.name]} />
           <ChangeLines change={change} />
         </div>
       ))}
       {settings.map(({ setting, before, after }) => (
         <div key={setting}>
-          <div className="key">{title(say(setting === 'format' ? 'format' : 'extendsTitle'))}</div>
+          <DiffTitle subject={say(setting === 'format' ? 'format' : 'extendsTitle')} details={[name]} />
           {before !== '' && <div className="minus">- {before}</div>}
           {after !== '' && <div className="plus">+ {after}</div>}
         </div>
       ))}
+    </div>
+  );
+}
+
+/** The key comes first and stands out, because reviewers scan for it. */
+function DiffTitle({
+  subject,
+  details,
+}: {
+  readonly subject: string;
+  readonly details: readonly (string | undefined)[];
+}): ReactElement {
+  return (
+    <div className="key" style={{ overflowWrap: 'anywhere' }}>
+      <strong className="mono" style={{ color: 'var(--text)' }}>
+        {subject}
+      </strong>
+      {details.map((detail) => (detail ? ` · ${detail}` : '')).join('')}
     </div>
   );
 }

@@ -36,20 +36,18 @@ function Draft({
 }): ReactElement {
   const { say } = useTexts();
   const { namespace, draft } = state;
-  const notes = settings.map(
-    ({ setting, before, after }) =>
-      `${say(setting === 'format' ? 'format' : 'extendsTitle')}${say('colon')}${before || '–'} → ${after || '–'}`,
-  );
   const isOnlyComments = changes.length + settings.length === 0 && count > 0;
   return (
     <>
       {draft?.problem !== undefined && <div className="notice bad">{draft.problem}</div>}
-      {changes.length > 0 && <Diff name={namespace} changes={changes} />}
-      {[...notes, ...(isOnlyComments ? [say('onlyComments')] : [])].map((text) => (
-        <p key={text} className="body">
-          {namespace} · {text}
+      {changes.length + settings.length > 0 && (
+        <Diff name={namespace} changes={changes} settings={settings} />
+      )}
+      {isOnlyComments && (
+        <p className="body">
+          {namespace} · {say('onlyComments')}
         </p>
-      ))}
+      )}
     </>
   );
 }

@@ -80,19 +80,25 @@ export function ReleasedPage() {
       {back.dialog}
       {takers.length + counted === 0 && <div className="panel empty">{say('waitingForInstances')}</div>}
       {running !== undefined && takers.length + counted > 0 && <HowFar progress={running} />}
-      {takers.length > 0 && <Instances name={name} running={takers} changed={changed} />}
+      {takers.length > 0 && (
+        <Instances
+          name={name}
+          running={takers}
+          changed={[...changed, ...(running?.overridden?.paths ?? [])]}
+        />
+      )}
     </>
   );
 }
 
 function HowFar({ progress }: { readonly progress: Progress }) {
   const { say } = useTexts();
-  const { applied, pending, rejected, unknown, restartNeeded } = progress;
+  const { applied, pending, rejected, unknown, restartNeeded, overridden } = progress;
   return (
     <div className="panel" style={{ marginBottom: 16 }} role="status">
       <div className="body">
-        <div className="row" style={{ marginBottom: 8 }}>
-          <strong className="grow" style={{ fontSize: 20, lineHeight: '28px' }}>
+        <div className="row" style={{ marginBottom: 8, flexWrap: 'wrap' }}>
+          <strong style={{ flex: 'auto', fontSize: 20, lineHeight: '28px' }}>
             {say('appliedOf', { applied, all: applied + pending + rejected })}
           </strong>
           {rejected > 0 && (
@@ -102,6 +108,11 @@ function HowFar({ progress }: { readonly progress: Progress }) {
           )}
           {restartNeeded !== undefined && (
             <span className="chip warn">{say('restartOn', { count: restartNeeded.instances })}</span>
+          )}
+          {overridden !== undefined && (
+            <span className="chip warn" title={overridden.paths.join(say('listSeparator'))}>
+              {say('explainOverridden', { count: overridden.instances })}
+            </span>
           )}
           {pending > 0 && (
             <span className="chip">
@@ -138,7 +149,7 @@ function Instances({
 }: {
   readonly name: NamespaceName;
   readonly running: readonly Running[];
-  /** The paths that the release has changed. */
+  /** The paths whose local overrides are shown. */
   readonly changed: readonly string[];
 }) {
   const { say } = useTexts();

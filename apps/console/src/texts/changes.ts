@@ -22,6 +22,9 @@ export const changesEn = {
     'Changes that are left out stay in the draft. A trial or rollout always takes the whole draft.',
   abortedNothingLeft: 'Nothing can be released without the changes from the aborted rollout.',
   abortedInRollout: 'A rollout takes the whole draft, including the changes from the aborted rollout.',
+  historyRestoredTo: 'Restore to {{time}}',
+  historyOwnOnly: 'Releases of {{bases}} can also change these values, and are not listed here.',
+  historyTimeline: 'See inherited changes in the timeline',
 } as const;
 
 export const changesZh: Readonly<Record<keyof typeof changesEn, string>> = {
@@ -45,4 +48,7 @@ export const changesZh: Readonly<Record<keyof typeof changesEn, string>> = {
   abortedHint: '未发布的变更会保留在草稿中。试运行和分批发布始终使用完整草稿。',
   abortedNothingLeft: '不包含已中止灰度的变更时，没有可发布的内容。',
   abortedInRollout: '分批发布使用完整草稿，其中包含已中止灰度的变更。',
+  historyRestoredTo: '恢复到 {{time}}',
+  historyOwnOnly: '{{bases}} 的发布也会改变生效值，但不在此列出。',
+  historyTimeline: '在时间线中查看继承的变更',
 };

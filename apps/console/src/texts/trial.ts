@@ -1,3 +1,5 @@
+import { explainEn, explainZh } from './explain.js';
+
 /** Texts for trials and instances. */
 export const trialEn = {
   // Trials
@@ -72,6 +74,7 @@ export const trialEn = {
   preflightRestartHidden: 'Some keys apply only at a restart.',
   instanceState_unhealthy: 'Unhealthy',
   instanceState_rejected: 'Rejected',
+  ...explainEn,
 } as const;
 
 export const trialZh: Readonly<Record<keyof typeof trialEn, string>> = {
@@ -143,4 +146,5 @@ export const trialZh: Readonly<Record<keyof typeof trialEn, string>> = {
   preflightRestartHidden: '部分配置项需重启后生效。',
   instanceState_unhealthy: '不健康',
   instanceState_rejected: '已拒绝',
+  ...explainZh,
 };

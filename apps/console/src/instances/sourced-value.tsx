@@ -1,0 +1,91 @@
+import { type ExplainedValue, type SourcedValue, type ValueSource } from '@conclave/center-api';
+import { Link } from '@tanstack/react-router';
+import { type ReactElement, useState } from 'react';
+import { textOf } from '../parts/values.js';
+import { explainEn } from '../texts/explain.js';
+import { type Say, useTexts } from '../texts/texts.js';
+import { isSame } from './taking.js';
+
+const previewLength = 200;
+
+/** The text for a code of the API. A later center may send one that has no text here. */
+export function codeText(
+  say: Say,
+  group: 'Source' | 'Withheld' | 'Cause' | 'Gap',
+  code: string,
+  name = '',
+): string {
+  const key = `explain${group}_${code}`;
+  return key in explainEn ? say(key as Parameters<Say>[0], { name }) : code;
+}
+
+/** A value, or the reason why it is not shown. */
+export function Value({ value, withheld }: SourcedValue): ReactElement {
+  const { say } = useTexts();
+  const [isExpanded, setIsExpanded] = useState(false);
+  if (withheld !== undefined) return <em className="dim">{codeText(say, 'Withheld', withheld)}</em>;
+  if (value === undefined) return <em className="dim">{say('explainNotSet')}</em>;
+  const text = textOf(value) || '""';
+  const isCut = !isExpanded && text.length > previewLength;
+  return (
+    <>
+      <span className="mono" style={{ whiteSpace: 'pre-wrap' }}>
+        {isCut ? `${text.slice(0, previewLength)}… ` : text}
+      </span>
+      {isCut && (
+        <button type="button" className="chip" onClick={() => setIsExpanded(true)}>
+          {say('explainExpand')}
+        </button>
+      )}
+    </>
+  );
+}
+
+export function Cause({ cause }: Pick<ExplainedValue, 'cause'>): ReactElement | null {
+  const { say } = useTexts();
+  if (cause === undefined) return null;
+  return (
+    <span className={`chip ${cause === 'rejected' ? 'bad' : 'warn'}`}>{codeText(say, 'Cause', cause)}</span>
+  );
+}
+
+interface SourceProps {
+  readonly env: string;
+  /** The namespace that is being explained. Its own releases need no name. */
+  readonly within: { readonly app: string; readonly namespace: string };
+  readonly source: ValueSource | undefined;
+}
+
+export function Source({ env, within, source }: SourceProps): ReactElement {
+  const { say } = useTexts();
+  if (source === undefined) return <>–</>;
+  const { kind, name, release } = source;
+  const label = codeText(say, 'Source', kind);
+  if (kind === 'rollout' && name !== undefined)
+    return (
+      <Link className="source-link" to="/$env/-/rollouts/$id" params={{ env, id: name }}>
+        {label}
+      </Link>
+    );
+  if (release === undefined || kind === 'trial')
+    return (
+      <>
+        {label} {kind !== 'trial' && <span className="mono">{name}</span>}
+      </>
+    );
+  const { app, namespace } = release;
+  return (
+    <>
+      {kind !== 'release' && kind !== 'base' && label + say('comma')}
+      <Link
+        className="source-link"
+        to="/$env/$app/$namespace"
+        params={{ env, app, namespace }}
+        search={{ view: 'history', release: release.release }}
+      >
+        {!isSame(release, within) && `${app} / ${namespace}${say('comma')}`}
+        {say('release', { number: release.release })}
+      </Link>
+    </>
+  );
+}
