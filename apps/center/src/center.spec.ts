@@ -115,14 +115,14 @@ describe('a draft', () => {
     await expect(release).rejects.toEqual(failure('conflict', /conflicts with a newer release at a;/));
   });
 
-  it('keeps a conflict with a newer release until an edit names every conflicting path', async () => {
+  it('keeps a conflict with a newer release until an edit names its path', async () => {
     await released(billing, 'a: 1\nb: 1\n');
     await released(billing, 'a: 2\nb: 2\n');
     await center.drafts.save(ann, billing, { content: 'a: 3\nb: 3\n', seen: '0', basedOn: '1' });
     const conflictsAfter = async (set: Record<string, number>) =>
       (await center.drafts.edit(ann, billing, { set })).conflicts?.map(({ path }) => path);
     expect(await conflictsAfter({ c: 1 })).toEqual(['a', 'b']);
-    expect(await conflictsAfter({ a: 4 })).toEqual(['a', 'b']);
+    expect(await conflictsAfter({ a: 4 })).toEqual(['b']);
     expect(await conflictsAfter({ a: 2 })).toEqual(['b']);
     expect(await conflictsAfter({ b: 3 })).toBeUndefined();
     await center.releases.release(ann, { env: 'prod', documents: [billing] });

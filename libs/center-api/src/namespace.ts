@@ -95,7 +95,8 @@ export interface DraftDocument {
   /** The reason why the draft cannot be released, with line and column. */
   readonly problem?: string;
   /**
-   * Paths that were released with other values after the draft began. Saving the draft confirms its values.
+   * Paths that were released with other values after the draft began. They block the release. An edit resolves those
+   * that it names. Saving the whole text resolves all, unless it repeats the draft's `basedOn`.
    */
   readonly conflicts?: readonly ChangedValue[];
   /** The changes that an aborted rollout has returned. A release leaves them out, unless it has `includeAborted`. */
@@ -146,6 +147,12 @@ export interface SaveDraft {
 export interface EditDraft {
   readonly set?: Readonly<Record<string, ConfigValue>>;
   readonly remove?: readonly string[];
+  /** Conflicting paths that keep the draft's value. Setting or removing a path also resolves its conflict. */
+  readonly keepDraft?: readonly string[];
+  /** Conflicting paths that get the current release's value. */
+  readonly takeRelease?: readonly string[];
+  /** The edit fails with a conflict unless this release is still current. */
+  readonly seenRelease?: Int64;
   /** Stores plain values as they are. By default, one that replaces a secret is encrypted. */
   readonly cleartext?: boolean;
   /** Paths whose values are encrypted before the draft is stored, even with `cleartext`. Empty values stay empty. */

@@ -3,6 +3,7 @@ import { type ConfigValue } from '@conclave/config-model';
 import { useMutation, useMutationState } from '@tanstack/react-query';
 import { center, queries } from '../center.js';
 import { isTriedAgain } from './not-saved.js';
+import { ownEdits } from './own-edits.js';
 
 /** The pause before an edit is repeated while the store does not answer. */
 const againMs = 1_000;
@@ -35,7 +36,10 @@ export function useTableEdits(name: NamespaceName): TableEdits {
     mutationFn: (edit: EditDraft) => center().editDraft(name, edit),
     retry: (_times, error) => isTriedAgain(error),
     retryDelay: againMs,
-    onSuccess: () => queries.invalidateQueries({ queryKey: ['config'] }),
+    onSuccess: (draft) => {
+      ownEdits(name, draft.savedBy.name).remember(draft);
+      return queries.invalidateQueries({ queryKey: ['config'] });
+    },
   });
   const waiting = useMutationState({
     filters: { mutationKey, status: 'pending' },

@@ -20,6 +20,7 @@ import { useViolationsAt } from '../preflight/use-preflight.js';
 import { useTexts } from '../texts/texts.js';
 import { ago } from '../texts/time.js';
 import { AddKey } from './add-key.js';
+import { CompetingEdits } from './competing-edits.js';
 import { DiscardButton } from './discard-button.js';
 import { NotSaved } from './not-saved.js';
 import { PasteValues } from './paste-values.js';
@@ -53,6 +54,7 @@ export function ValueTable({
   );
   return (
     <>
+      <CompetingEdits state={state} />
       <Tools
         needs={needs}
         filter={filter}

@@ -35,11 +35,22 @@ function Draft({
   readonly draft: PlannedDraft;
 }): ReactElement {
   const { say } = useTexts();
-  const { namespace, draft } = state;
+  const { env, app, namespace, draft } = state;
   const isOnlyComments = changes.length + settings.length === 0 && count > 0;
   return (
     <>
       {draft?.problem !== undefined && <div className="notice bad">{draft.problem}</div>}
+      {draft?.conflicts !== undefined && (
+        <p className="notice">
+          <Link
+            style={{ textDecoration: 'underline' }}
+            to="/$env/$app/$namespace"
+            params={{ env, app, namespace }}
+          >
+            {namespace + say('colon') + say('competingConflicts', { count: draft.conflicts.length })}
+          </Link>
+        </p>
+      )}
       {changes.length + settings.length > 0 && (
         <Diff name={namespace} changes={changes} settings={settings} />
       )}

@@ -1,3 +1,5 @@
+import { competingEn, competingZh } from './competing-edits.js';
+
 /** Texts for diffs, effective changes and the changes of aborted rollouts. */
 export const changesEn = {
   secretChange_added: 'secret added',
@@ -25,6 +27,7 @@ export const changesEn = {
   historyRestoredTo: 'Restore to {{time}}',
   historyOwnOnly: 'Releases of {{bases}} can also change these values, and are not listed here.',
   historyTimeline: 'See inherited changes in the timeline',
+  ...competingEn,
 } as const;
 
 export const changesZh: Readonly<Record<keyof typeof changesEn, string>> = {
@@ -51,4 +54,5 @@ export const changesZh: Readonly<Record<keyof typeof changesEn, string>> = {
   historyRestoredTo: '恢复到 {{time}}',
   historyOwnOnly: '{{bases}} 的发布也会改变生效值，但不在此列出。',
   historyTimeline: '在时间线中查看继承的变更',
+  ...competingZh,
 };

@@ -13,6 +13,12 @@ export interface AbortedChanges {
   readonly extends?: true;
 }
 
+/** The conflicts that remained when a newer release was merged into a draft's content. */
+interface UnresolvedConflicts {
+  readonly release: bigint;
+  readonly paths: readonly string[];
+}
+
 /** The content of the next release of a namespace. All editors share one draft. */
 export interface DraftRow {
   /** The release that the draft began from; 0n when there was none. */
@@ -28,6 +34,11 @@ export interface DraftRow {
   /** The names of the other users who have saved this draft. Notes keep only the last author of each value. */
   readonly earlierEditors?: readonly string[];
   readonly aborted?: AbortedChanges | undefined;
+  /**
+   * `basedOn` does not advance until the last conflict is resolved, so older centers, which ignore this field, still
+   * block the release. The field is obsolete once `basedOn` has reached its release.
+   */
+  readonly unresolved?: UnresolvedConflicts | undefined;
 }
 
 /** The names of all users who contributed to a draft. */
@@ -50,6 +61,7 @@ export function decodeDraft(text: string): DraftRow {
     savedBy: readActor(row, 'savedBy'),
     ...(row.has('earlierEditors') ? { earlierEditors: row.strings('earlierEditors') } : {}),
     ...(row.has('aborted') ? { aborted: readAborted(row) } : {}),
+    ...(row.has('unresolved') ? { unresolved: readUnresolved(row) } : {}),
   };
 }
 
@@ -60,12 +72,21 @@ function readAborted(row: RowReader): AbortedChanges {
   return { rollout, paths: paths as string[], ...(bases === true ? { extends: true } : {}) };
 }
 
+function readUnresolved(row: RowReader): UnresolvedConflicts {
+  const { release, paths } = row.object('unresolved');
+  const isRelease = typeof release === 'string' && /^\d+$/.test(release);
+  if (!isRelease || !Array.isArray(paths) || paths.some((path) => typeof path !== 'string'))
+    throw row.wrong('unresolved', 'a release number with a list of paths');
+  return { release: BigInt(release), paths: paths as string[] };
+}
+
 export function encodeDraft(draft: DraftRow): string {
   return JSON.stringify({
     version: rowVersion,
     ...draft,
     basedOn: draft.basedOn.toString(),
     extends: draft.extends.length === 0 ? undefined : draft.extends.map(formatRef),
+    unresolved: draft.unresolved && { ...draft.unresolved, release: draft.unresolved.release.toString() },
     changes: notesField(draft.changes),
     earlierEditors: draft.earlierEditors?.length === 0 ? undefined : draft.earlierEditors,
   });

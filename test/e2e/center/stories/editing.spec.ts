@@ -5,6 +5,7 @@ import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { password, type Team } from '../../../production/team.js';
 import { browserPath, obstacles } from '../browser.js';
 import { addBilling, type Billing } from './billing.js';
+import { conflictStories, overwriteStories } from './competing-edit-stories.js';
 import { ProductionConsole } from './production-console.js';
 
 describe.skipIf(browserPath === undefined)('editing in the console', () => {
@@ -34,9 +35,9 @@ describe.skipIf(browserPath === undefined)('editing in the console', () => {
       await ui.openAs('cart-editor', '/dev/cart/billing?view=text');
       const editor = page.getByRole('textbox', { name: 'billing' });
       await editor.click();
-      await billing.team.releaser.editDraft(billing.name, { set: { theirs: 1 } });
       await page.keyboard.press('Control+End');
       await page.keyboard.type('mine: 2');
+      await billing.team.releaser.editDraft(billing.name, { set: { theirs: 1 } });
       await expect.poll(() => editor.innerText()).toMatch(/mine: 2[\s\S]*theirs: 1/);
     });
 
@@ -56,6 +57,9 @@ describe.skipIf(browserPath === undefined)('editing in the console', () => {
       expect(await obstacles(page)).toEqual([]);
     });
   });
+
+  describe('conflicts', () => conflictStories(ui));
+  describe('overwritten edits', () => overwriteStories(ui));
 
   describe('values from elsewhere', () => {
     let billing: Billing;
@@ -296,7 +300,7 @@ describe.skipIf(browserPath === undefined)('editing in the console', () => {
       });
       await ui.open('/prod/news/-/release');
       await page.locator('.plus', { hasText: '+ "b"' }).first().waitFor();
-      await ui.text(/web · Extends.*news\/base/).waitFor();
+      await ui.text(/Extends · web.*news\/base/).waitFor();
     });
   });
 

@@ -62,6 +62,21 @@ export class EditDraftDto implements EditDraft {
   @IsString({ each: true })
   readonly remove?: readonly string[];
 
+  @ApiPropertyOptional({ description: "Conflicting paths that keep the draft's value." })
+  @IsOptional()
+  @IsArray()
+  @IsString({ each: true })
+  readonly keepDraft?: readonly string[];
+
+  @ApiPropertyOptional({ description: "Conflicting paths that get the current release's value." })
+  @IsOptional()
+  @IsArray()
+  @IsString({ each: true })
+  readonly takeRelease?: readonly string[];
+
+  @IsOptionalInt64('The edit fails with a conflict unless this release is still current.')
+  readonly seenRelease?: Int64;
+
   @ApiPropertyOptional({ description: cleartextDescription })
   @IsOptional()
   @IsBoolean()

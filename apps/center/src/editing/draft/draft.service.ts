@@ -51,19 +51,21 @@ import {
 import { KeyedQueue } from '../../platform/runtime/keyed-queue.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
+import { checkChoices, unresolvedAfter, withReleasedValues } from './draft-conflicts.js';
 import { checkBaseCount, checkLimits, checkSize } from './draft-limits.js';
-import { effectiveDraft } from './effective-draft.js';
+import { effectiveDraft, type EffectiveDraft } from './effective-draft.js';
 import { encryptReplacedSecrets, withEncryptedPaths } from './replaced-secrets.js';
 import { formatOf, problemOf, publicState, shownCurrent, shownDraft } from './shown-namespace.js';
 
 export type TextChange = (
-  before: DocumentText & Pick<DraftRow, 'extends'>,
+  before: DocumentText & Pick<DraftRow, 'extends'> & Partial<Pick<EffectiveDraft, 'conflicts'>>,
   stored: StoredNamespace,
 ) => string | Promise<string>;
 
 interface NextDraft {
   /** The release that the author saw in force; default: the current one. */
   readonly basedOn?: bigint;
+  readonly unresolved?: DraftRow['unresolved'];
   readonly format: DocumentFormat;
   readonly content: string;
   readonly extends: DraftRow['extends'];
@@ -179,9 +181,11 @@ export class DraftService {
       encrypt: save.encrypt,
     });
     const basedOn = save.basedOn === undefined ? {} : { basedOn: BigInt(save.basedOn) };
+    const former = stored.draft?.row;
+    const unresolved = former?.basedOn === basedOn.basedOn ? former?.unresolved : undefined;
     const written = await this.write(
       stored,
-      { format, content, extends: below, ...basedOn },
+      { format, content, extends: below, unresolved, ...basedOn },
       principal.actor,
     );
     if (written !== undefined) return withEncryptedPaths(written, encrypted);
@@ -196,10 +200,14 @@ export class DraftService {
   async edit(principal: Principal, id: NamespaceId, edit: EditDraft): Promise<DraftDocument> {
     principal.check('editor', [id]);
     const edits = editsOf(edit);
-    const request = { setPaths: [...edits.keys()], cleartext: edit.cleartext, encrypt: edit.encrypt };
+    // Keeping cleartext where the release has a secret encrypts it, as setting it would.
+    const setPaths = [...edits.keys(), ...(edit.keepDraft ?? [])];
+    const request = { setPaths, cleartext: edit.cleartext, encrypt: edit.encrypt };
     let encrypted: readonly string[] = [];
     const change: TextChange = async (before, stored) => {
-      const next = { format: before.format, content: editDocument(before.format, before.content, edits) };
+      checkChoices(edit, stored, before.conflicts ?? []);
+      const resolved = withReleasedValues(before, stored, edit.takeRelease ?? []);
+      const next = { format: before.format, content: editDocument(before.format, resolved, edits) };
       const text = await encryptReplacedSecrets(this.secrets, {
         ...request,
         stored,
@@ -210,13 +218,14 @@ export class DraftService {
       encrypted = text.encrypted;
       return text.content;
     };
-    const draft = await this.rewrite(principal, id, change, { chosenPaths: new Set(request.setPaths) });
+    const chosenPaths = new Set([...setPaths, ...(edit.takeRelease ?? [])]);
+    const draft = await this.rewrite(principal, id, change, { chosenPaths });
     return withEncryptedPaths(draft, encrypted);
   }
 
   /**
    * Replaces the draft's text. `change` runs again if another write comes first. Conflicts with a newer release
-   * remain unless `chosenPaths` has all of them, because an unrelated edit must not decide to undo a hotfix.
+   * remain outside `chosenPaths`, because an unrelated edit must not decide to undo a hotfix.
    */
   async rewrite(
     principal: Principal,
@@ -240,9 +249,7 @@ export class DraftService {
     const before = draft ?? inForceText(stored);
     const { format, extends: below } = before;
     const next = { format, extends: below, content: await editedContent(before, stored, change) };
-    const isConflicting =
-      draft?.conflicts.some(({ path }) => intent.chosenPaths?.has(path) !== true) === true;
-    const base = isConflicting ? { basedOn: stored.draft!.row.basedOn } : {};
+    const base = unresolvedAfter(stored, draft?.conflicts ?? [], intent.chosenPaths);
     return this.write(stored, { ...next, ...base, ...intent }, principal.actor);
   }
 
@@ -289,6 +296,7 @@ export class DraftService {
       extends: next.extends,
       content: next.content,
       basedOn: next.basedOn ?? current?.row.release ?? 0n,
+      unresolved: next.unresolved,
       changes: notesAfter(
         inForce,
         draft?.row,

@@ -12,7 +12,12 @@ import {
   mergeDrafts,
   type NamespaceRef,
 } from '@conclave/config-model';
-import { readRelease, type StoredNamespace } from '../../platform/namespace/stored-namespace.js';
+import {
+  currentVersion,
+  readRelease,
+  type StoredNamespace,
+} from '../../platform/namespace/stored-namespace.js';
+import { conflictsAt } from './draft-conflicts.js';
 
 /** A draft, compared with the document in force. */
 export interface EffectiveDraft {
@@ -32,10 +37,27 @@ export interface EffectiveDraft {
  */
 export async function effectiveDraft(
   client: Pick<ConclaveClient, 'kv'>,
-  { id, draft, current }: StoredNamespace,
+  stored: StoredNamespace,
 ): Promise<EffectiveDraft | undefined> {
-  if (draft === undefined) return undefined;
-  const { row, revision } = draft;
+  if (stored.draft === undefined) return undefined;
+  const { row, revision } = stored.draft;
+  const { unresolved, basedOn } = row;
+  if (unresolved === undefined || unresolved.release <= basedOn)
+    return withLaterReleases(client, stored, row, revision);
+  const draft = await withLaterReleases(client, stored, { ...row, basedOn: unresolved.release }, revision);
+  const base = basedOn === 0n ? undefined : await readRelease(client, stored.id, basedOn);
+  const found = new Set(draft.conflicts.map(({ path }) => path));
+  const paths = unresolved.paths.filter((path) => !found.has(path));
+  const earlier = conflictsAt(paths, { base, draft, current: currentVersion(stored) });
+  return { ...draft, conflicts: [...earlier, ...draft.conflicts] };
+}
+
+async function withLaterReleases(
+  client: Pick<ConclaveClient, 'kv'>,
+  { id, current }: StoredNamespace,
+  row: DraftRow,
+  revision: Revision,
+): Promise<EffectiveDraft> {
   const unmerged = { revision, ...row, conflicts: [] };
   if (current === undefined || row.basedOn === current.row.release) return unmerged;
   // Without a merge, a rotated secret may differ from the current one in more than its key.

@@ -164,7 +164,7 @@ function checkReleasable(id: NamespaceId, draft: EffectiveDraft): void {
   if (problem !== undefined) throw failed('invalid', id, `cannot be released: ${problem}`);
   const paths = draft.conflicts.map(({ path }) => path || 'the text');
   if (paths.length === 0) return;
-  const message = `conflicts with a newer release at ${paths.join(', ')}; set all of these paths in one edit, or save the whole text`;
+  const message = `conflicts with a newer release at ${paths.join(', ')}; nothing was released; set or unset each of these paths, or choose its value in the console`;
   throw failed('conflict', id, message);
 }
 
