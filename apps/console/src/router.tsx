@@ -9,6 +9,7 @@ import { Gate } from './frame/gate.js';
 import { StartPage } from './first-run/start-page.js';
 import { instancesSearch } from './instances/instances-search.js';
 import { OverviewPage } from './overview/overview-page.js';
+import { timelineSearch } from './timeline/timeline-search.js';
 
 export const namespaceViews = ['table', 'text', 'history', 'compare', 'settings'] as const;
 export type NamespaceView = (typeof namespaceViews)[number];
@@ -133,8 +134,50 @@ const audit = createRoute({
 const app = createRoute({
   getParentRoute: () => env,
   path: '/$app',
-  component: lazyRouteComponent(() => import('./config/namespace-page.js'), 'NamespacePage'),
+  component: lazyRouteComponent(() => import('./home/app-home.js'), 'AppHome'),
 });
+const appTabs = [
+  createRoute({
+    getParentRoute: () => app,
+    path: '/',
+    validateSearch: timelineSearch,
+    component: lazyRouteComponent(() => import('./timeline/timeline-tab.js'), 'TimelineTab'),
+  }),
+  createRoute({
+    getParentRoute: () => app,
+    path: '/-/config',
+    component: lazyRouteComponent(() => import('./config/namespace-page.js'), 'ConfigTab'),
+  }),
+  createRoute({
+    getParentRoute: () => app,
+    path: '/-/instances',
+    validateSearch: instancesSearch,
+    component: lazyRouteComponent(() => import('./home/instances-tab.js'), 'InstancesTab'),
+  }),
+  createRoute({
+    getParentRoute: () => app,
+    path: '/-/locks',
+    validateSearch: namesSearch,
+    component: lazyRouteComponent(() => import('./coordination/queues-page.js'), 'LocksPage'),
+  }),
+  createRoute({
+    getParentRoute: () => app,
+    path: '/-/elections',
+    validateSearch: namesSearch,
+    component: lazyRouteComponent(() => import('./coordination/queues-page.js'), 'ElectionsPage'),
+  }),
+  createRoute({
+    getParentRoute: () => app,
+    path: '/-/services',
+    validateSearch: namesSearch,
+    component: lazyRouteComponent(() => import('./coordination/services-page.js'), 'ServicesPage'),
+  }),
+  createRoute({
+    getParentRoute: () => app,
+    path: '/-/access',
+    component: lazyRouteComponent(() => import('./home/access-tab.js'), 'AccessTab'),
+  }),
+] as const;
 const namespace = createRoute({
   getParentRoute: () => env,
   path: '/$app/$namespace',
@@ -188,7 +231,7 @@ export const router = createRouter({
           elections,
           services,
           audit,
-          app,
+          app.addChildren(appTabs),
           release,
           released,
           namespace,

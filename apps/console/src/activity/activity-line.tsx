@@ -1,6 +1,8 @@
 import { type ActivityEntry } from '@conclave/center-api';
 import { type ReactNode } from 'react';
 import { When, Who } from '../parts/when.js';
+import { useTexts } from '../texts/texts.js';
+import { clock } from '../texts/time.js';
 import { Deed } from './deed.js';
 import { ReleaseLine } from './release-line.js';
 
@@ -20,7 +22,8 @@ export function ActivityLine({
   readonly changed?: string;
   readonly children?: ReactNode;
 }) {
-  const { releases = [], by, at, comment, action } = entry;
+  const { say, language } = useTexts();
+  const { releases = [], by, at, comment, action, restoredTo } = entry;
   // The comment of a restore repeats its note in English.
   const isRestore = action === 'restored';
   return (
@@ -35,13 +38,14 @@ export function ActivityLine({
               key={`${release.app}/${release.namespace}`}
               env={entry.env ?? env}
               release={release}
-              isRollback={action === 'rolled-back'}
+              isRollback={action === 'rolled-back' && restoredTo === undefined}
               {...(changed === undefined ? {} : { changed })}
             />
           ))
         )}
         <div className="small dim cut">
           {by.name} · <When at={at} />
+          {restoredTo !== undefined && ` · ${say('restoredTo', { time: clock(restoredTo, language) })}`}
           {comment !== '' && !isRestore && ` · ${comment}`}
         </div>
       </div>

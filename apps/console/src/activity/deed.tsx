@@ -1,4 +1,5 @@
 import { type ActivityEntry, auditActions } from '@conclave/center-api';
+import { parseRef } from '@conclave/config-model';
 import { Link } from '@tanstack/react-router';
 import { type ReactNode } from 'react';
 import { ApprovalAction, isApprovalAction } from '../approval/approval-links.js';
@@ -24,9 +25,9 @@ export function Deed({ env, entry }: { readonly env: string; readonly entry: Act
     [ref.app, ref.namespace].filter((part) => part !== undefined).join(' / '),
   );
   const name = names.join(say('comma')) || (entry.env ?? '');
-  const linked = (sentence: ReactNode): ReactNode => (
+  const linked = (sentence: ReactNode, target = entry): ReactNode => (
     <div className="cut">
-      <Target env={entry.env ?? env} entry={entry}>
+      <Target env={entry.env ?? env} entry={target}>
         {sentence}
       </Target>
     </div>
@@ -44,6 +45,10 @@ export function Deed({ env, entry }: { readonly env: string; readonly entry: Act
   if (isWebhookAction(action)) return <WebhookAction action={action} entry={entry} />;
   if (isSharingAction(action)) return linked(sharingSentence(say, action, entry));
   if (action === 'trial-started' || action === 'trial-ended') return linked(<TrialDeed entry={entry} />);
+  if (action === 'emergency-restored' || action === 'emergency-reviewed') {
+    const restored = entry.drafts?.map(parseRef)[0]?.app ?? name;
+    return linked(say(`action_${action}`, { name: restored }), { ...entry, app: restored });
+  }
   if (action === 'restored') return <RestoreNote backupAt={entry.backupAt} />;
   return linked(say(action === 'rolled-back' ? 'rolledBackPruned' : `action_${action}`, { name }));
 }

@@ -34,11 +34,13 @@ export function useRequestRole(env: string | undefined): ConfigRole {
   return useIsProtected(env) ? 'editor' : 'releaser';
 }
 
-/** Open requests, and releases that bypassed approval. */
-export function useApprovalsToWatch(env: string): Approvals & { readonly count: number } {
-  const { isProtected = false, requests = [], unapproved = [] } = useQuery(approvalsQuery(env)).data ?? {};
+/** Open requests, releases that bypassed approval, and emergency restores that await a review. */
+export function useApprovalsToWatch(env = ''): Approvals & { readonly count: number } {
+  const { data } = useQuery({ ...approvalsQuery(env), enabled: env !== '' });
+  const { isProtected = false, requests = [], unapproved = [], emergencies = [] } = data ?? {};
   const open = requests.filter(({ state }) => state === 'pending' || state === 'approved');
-  return { env, isProtected, requests: open, unapproved, count: open.length + unapproved.length };
+  const count = open.length + unapproved.length + emergencies.length;
+  return { env, isProtected, requests: open, unapproved, emergencies, count };
 }
 
 /** Opens the request when a release, rollback, trial or rollout on any page needs approval. */

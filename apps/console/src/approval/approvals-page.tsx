@@ -2,6 +2,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useParams } from '@tanstack/react-router';
 import { type ReactElement } from 'react';
 import { Failure, Skeleton } from '../parts/failure.js';
+import { EmergencyLine } from '../restore/emergency-review.js';
 import { useTexts } from '../texts/texts.js';
 import { ApprovalLinks } from './approval-links.js';
 import { approvalsQuery } from './approval-queries.js';
@@ -21,11 +22,14 @@ export function ApprovalsPage(): ReactElement {
       <Failure error={error} retry={() => void refetch()} />
       {isPending && <Skeleton />}
       {data !== undefined &&
-        (data.requests.length + data.unapproved.length === 0 ? (
+        (data.requests.length + data.unapproved.length + (data.emergencies?.length ?? 0) === 0 ? (
           <div className="sheet empty">{say(data.isProtected ? 'approvalsNone' : 'approvalsOff')}</div>
         ) : (
           <div className="panel">
             <div className="list">
+              {data.emergencies?.map((each) => (
+                <EmergencyLine key={each.id} emergency={each} />
+              ))}
               <ApprovalLinks approvals={data} />
             </div>
           </div>

@@ -12,7 +12,8 @@ export function ProtectEnv({ env }: { readonly env: string }): ReactElement {
   const denial = useDenial('root');
   const { data, error: loadError } = useQuery(approvalsQuery(env));
   const { mutate, isPending, error } = useMutation({
-    mutationFn: (isWanted: boolean) => center().approvals.setProtected(env, isWanted),
+    mutationFn: ({ isProtected, ...options }: { isProtected: boolean; allowsEmergency?: boolean }) =>
+      center().approvals.setProtected(env, isProtected, options),
     onSuccess: reloadApprovals,
   });
   // An empty checkbox would claim that the environment is not protected.
@@ -24,11 +25,25 @@ export function ProtectEnv({ env }: { readonly env: string }): ReactElement {
           type="checkbox"
           checked={data.isProtected}
           disabled={denial !== undefined || isPending}
-          onChange={({ target }) => mutate(target.checked)}
+          onChange={({ target }) => mutate({ isProtected: target.checked })}
         />
         {say('approvalProtect')}
       </label>
       <p className="small dim">{say('approvalProtectWarning')}</p>
+      {data.isProtected && (
+        <div className="lifecycle-part">
+          <label className="row" title={denial}>
+            <input
+              type="checkbox"
+              checked={data.allowsEmergency === true}
+              disabled={denial !== undefined || isPending}
+              onChange={({ target }) => mutate({ isProtected: true, allowsEmergency: target.checked })}
+            />
+            {say('emergencyAllow')}
+          </label>
+          <p className="small dim">{say('emergencyAllowHint')}</p>
+        </div>
+      )}
       <Failure error={error} />
     </div>
   );

@@ -10,6 +10,7 @@ import { When } from '../parts/when.js';
 import { ReasonButton, useDenial, useNeedsAll } from '../parts/write-button.js';
 import { PreflightResult } from '../preflight/preflight-panel.js';
 import { useTexts } from '../texts/texts.js';
+import { exact } from '../texts/time.js';
 import { RequestTitle, tones } from './approval-links.js';
 import { reloadApprovals, reviewQuery } from './approval-queries.js';
 
@@ -60,15 +61,20 @@ export function ReviewPage(): ReactElement {
 }
 
 function Terms({ review }: { readonly review: ApprovalReview }): ReactElement {
-  const { say } = useTexts();
-  const { requested, decided, editors, documents, plan, target, preflight, allowMissingKeys } = review;
+  const { say, language } = useTexts();
+  const { restore, requested, decided, editors, documents, plan, target, preflight, allowMissingKeys } =
+    review;
   const labels = Object.entries(plan?.labels ?? {})
     .map(([name, values]) => `${name}=${values.join('|')}`)
     .join(say('comma'));
   const acknowledged = preflight?.acknowledge?.join(say('comma'));
   const terms = [
     editors.length > 0 && say('approvalEditedBy', { name: editors.join(say('comma')) }),
-    documents[0]?.restores && say('approvalRestores', { number: documents[0].restores }),
+    restore && say('restoreRequested', { app: restore.app, time: exact(restore.at, language) }),
+    ...(restore?.secrets ?? []).map(({ namespace, path }) =>
+      say('restoreRequestedSecret', { namespace, path }),
+    ),
+    !restore && documents[0]?.restores && say('approvalRestores', { number: documents[0].restores }),
     target && say('approvalTarget', { name: `${target.app} / ${target.instance}` }),
     plan &&
       say('approvalPlan', {
@@ -128,7 +134,8 @@ function Actions({ review }: { readonly review: ApprovalReview }): ReactElement 
       if (action !== 'apply') return void (await approvals[action](review, { comment }));
       const result = await approvals.apply(review);
       const { app, namespace } = documents[0]!;
-      if (!('id' in result))
+      if (kind === 'restore') await navigate({ to: '/$env/$app', params: { env, app } });
+      else if (!('id' in result))
         await navigate({ to: '/$env/$app/$namespace/released', params: { env, app, namespace } });
       else if (kind === 'rollout')
         await navigate({ to: '/$env/-/rollouts/$id', params: { env, id: result.id } });

@@ -2,16 +2,9 @@ import { auditActions } from '@conclave/center-api';
 import { useQuery } from '@tanstack/react-query';
 import { read } from '../center.js';
 import { useTexts } from '../texts/texts.js';
-import { localMinute } from '../texts/time.js';
 import { actionGroups } from './action-groups.js';
-import { type AuditSearch, minuteOf } from './audit-search.js';
-
-const hourMs = 3_600_000;
-const periods = [
-  ['lastHour', hourMs],
-  ['lastDay', 24 * hourMs],
-  ['lastWeek', 7 * 24 * hourMs],
-] as const;
+import { type AuditSearch } from './audit-search.js';
+import { TimeRange } from './time-range.js';
 
 export type ChangeSearch = (change: {
   readonly [Field in keyof AuditSearch]: AuditSearch[Field] | undefined;
@@ -30,7 +23,7 @@ export function AuditFilters({ search, go }: Filters) {
       <Text label={say('auditChanged')} value={search.changed} set={(changed) => go({ changed })} isKey />
       <Text label={say('auditBy')} value={search.by} set={(by) => go({ by })} />
       <Choices search={search} go={go} />
-      <Times search={search} go={go} />
+      <TimeRange search={search} go={go} />
     </div>
   );
 }
@@ -96,38 +89,4 @@ function Choices({ search: { app = '', action }, go }: Filters) {
       </label>
     </>
   );
-}
-
-/** The user first chooses a period, and can then move its ends. */
-function Times({ search, go }: Filters) {
-  const { say } = useTexts();
-  if (search.since === undefined && search.until === undefined) {
-    const choose = (length: number): void => go({ since: minuteOf(Date.now() - length) });
-    return (
-      <label>
-        <span>{say('auditTime')}</span>
-        <select className="field" value="" onChange={({ target }) => choose(Number(target.value))}>
-          <option value="">{say('auditAnyTime')}</option>
-          {periods.map(([text, length]) => (
-            <option key={text} value={length}>
-              {say(text)}
-            </option>
-          ))}
-        </select>
-      </label>
-    );
-  }
-  return (['since', 'until'] as const).map((field) => (
-    <label key={field} className="time">
-      <span>{say(field === 'since' ? 'auditSince' : 'auditUntil')}</span>
-      <input
-        type="datetime-local"
-        className="field"
-        value={search[field] === undefined ? '' : localMinute(Date.parse(search[field]))}
-        onChange={({ target: { value } }) =>
-          go({ [field]: value === '' ? undefined : minuteOf(Date.parse(value)) })
-        }
-      />
-    </label>
-  ));
 }

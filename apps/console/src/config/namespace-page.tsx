@@ -1,14 +1,17 @@
 import { changeCount, type NamespaceState, type NamespaceSummary } from '@conclave/center-api';
 import { useQuery } from '@tanstack/react-query';
 import { Link, useParams, useSearch } from '@tanstack/react-router';
-import { lazy, Suspense, useState } from 'react';
+import { lazy, type ReactElement, Suspense, useState } from 'react';
 import { read } from '../center.js';
 import { CleartextNotice } from '../declared/key-warnings.js';
 import { MaskedText } from '../declared/masked-text.js';
+import { AppTabs } from '../home/app-tabs.js';
+import { useAppName } from '../home/home-queries.js';
 import { AppSettings } from '../lifecycle/app-settings.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { When } from '../parts/when.js';
 import { WriteButton } from '../parts/write-button.js';
+import { Overrides } from '../restore/overrides.js';
 import { type NamespaceView, namespaceViews } from '../router.js';
 import { AbortedNote, RolloutNotes } from '../rollout/rollout-links.js';
 import { NamespaceLinks } from '../sharing/private-links.js';
@@ -25,8 +28,18 @@ const SettingsView = lazy(() => import('../settings/settings-view.js'));
 /** Other teams can view only the released values of a public namespace. */
 const publicViews: readonly NamespaceView[] = ['table', 'text'];
 
-/** One namespace with its values, text and history, beside a list of all namespaces of the app. */
-export function NamespacePage() {
+/** A namespace has its own title and main action, so it shows the app's tabs without the app's title. */
+export function NamespacePage(): ReactElement {
+  return (
+    <>
+      <AppTabs {...useAppName()} />
+      <ConfigTab />
+    </>
+  );
+}
+
+/** The app's namespaces, next to the selected one or the app's settings. */
+export function ConfigTab(): ReactElement {
   const { env = '', app = '', namespace } = useParams({ strict: false });
   const { data: namespaces = [] } = useQuery(read.namespaces(env, app));
   return (
@@ -102,6 +115,7 @@ function Namespace(name: Name) {
       <RolloutNotes env={name.env} app={name.app} namespaces={[name.namespace]} />
       {aborted !== undefined && <AbortedNote env={name.env} aborted={aborted} />}
       <TrialNotes trials={trials} states={[state.data]} />
+      {!isReadOnly && <Overrides {...name} />}
       <Views {...name} views={views} view={view} />
       {isReadOnly && <div className="notice">{say('publicReadOnly', { app: name.app })}</div>}
       {view === 'settings' && <NamespaceLinks {...name} />}

@@ -19,7 +19,7 @@ export function NewApp({ env, onClose }: { readonly env: string; readonly onClos
       create={async (name) => {
         await center().createApp({ name });
         await queries.invalidateQueries({ queryKey: ['names'] });
-        void navigate({ to: '/$env/$app', params: { env, app: name } });
+        void navigate({ to: '/$env/$app/-/config', params: { env, app: name } });
       }}
     />
   );

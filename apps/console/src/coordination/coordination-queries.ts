@@ -6,6 +6,7 @@ import {
   type ServiceEndpoint,
 } from '@conclave/center-api';
 import { keepPreviousData, useQuery, type UseQueryResult } from '@tanstack/react-query';
+import { useParams } from '@tanstack/react-router';
 import { center } from '../center.js';
 import { type NamesSearch } from './names-search.js';
 
@@ -14,9 +15,17 @@ export type QueuePage = 'locks' | 'elections';
 /** Locks change too often for live events, so a visible page polls. */
 const polled = { refetchInterval: 2_000, retry: false, gcTime: 0 } as const;
 
-function queryOf(env: string, { filter, after }: NamesSearch): NameQuery {
+type Scope = Pick<NameQuery, 'env' | 'app' | 'limit'>;
+
+/** The environment in the URL, or one app of it. */
+export function usePageScope(): Scope {
+  const { env = '', app } = useParams({ strict: false });
+  return app === undefined ? { env } : { env, app };
+}
+
+function queryOf(scope: Scope, { filter, after }: NamesSearch): NameQuery {
   return {
-    env,
+    ...scope,
     ...(filter === undefined ? {} : { text: filter }),
     ...(after === undefined ? {} : { after }),
   };
@@ -24,10 +33,10 @@ function queryOf(env: string, { filter, after }: NamesSearch): NameQuery {
 
 export function useQueues(
   page: QueuePage,
-  env: string,
+  scope: Scope,
   search: NamesSearch,
 ): UseQueryResult<NamePage<Queue>> {
-  const query = { ...queryOf(env, search), contended: search.contended === true };
+  const query = { ...queryOf(scope, search), contended: search.contended === true };
   const queryFn = (): Promise<NamePage<Queue>> => center().coordination[page](query);
   return useQuery({
     queryKey: ['coordination', page, query],
@@ -42,8 +51,8 @@ export function useQueue(page: QueuePage, id: string): UseQueryResult<Queue | El
   return useQuery({ queryKey: ['coordination', page, id], queryFn, ...polled });
 }
 
-export function useServices(env: string, search: NamesSearch): UseQueryResult<NamePage<ServiceEndpoint>> {
-  const query = queryOf(env, search);
+export function useServices(scope: Scope, search: NamesSearch): UseQueryResult<NamePage<ServiceEndpoint>> {
+  const query = queryOf(scope, search);
   const queryFn = (): Promise<NamePage<ServiceEndpoint>> => center().coordination.services(query);
   return useQuery({
     queryKey: ['coordination', 'services', query],

@@ -1,11 +1,12 @@
 import './coordination.css';
 import { type NamePage } from '@conclave/center-api';
 import { type UseQueryResult } from '@tanstack/react-query';
+import { Link } from '@tanstack/react-router';
 import { type ReactElement, type ReactNode, useState } from 'react';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
-import { type QueuePage } from './coordination-queries.js';
+import { type QueuePage, usePageScope } from './coordination-queries.js';
 import { KeyPrefixDialog } from './key-prefix-dialog.js';
 import { useNamesSearch } from './names-search.js';
 
@@ -24,14 +25,19 @@ export function NamesFrame({ page, result, panel, children }: Props): ReactEleme
   const { say } = useTexts();
   const [isEditingPrefixes, setIsEditingPrefixes] = useState(false);
   const { data } = result;
+  const { env, app } = usePageScope();
   return (
     <>
-      <div className="title">
-        <h1 className="grow">{say(page)}</h1>
-        <WriteButton className="button" needs="root" onClick={() => setIsEditingPrefixes(true)}>
-          {say('keyPrefixes')}
-        </WriteButton>
-      </div>
+      {app === undefined ? (
+        <div className="title">
+          <h1 className="grow">{say(page)}</h1>
+          <WriteButton className="button" needs="root" onClick={() => setIsEditingPrefixes(true)}>
+            {say('keyPrefixes')}
+          </WriteButton>
+        </div>
+      ) : (
+        <AppPages {...{ env, app, page }} />
+      )}
       <Filters page={page} />
       <Failure error={result.error} retry={() => void result.refetch()} />
       {result.isPending && <Skeleton />}
@@ -51,6 +57,37 @@ export function NamesFrame({ page, result, panel, children }: Props): ReactEleme
       )}
       {isEditingPrefixes && <KeyPrefixDialog onClose={() => setIsEditingPrefixes(false)} />}
     </>
+  );
+}
+
+/** An app's tab lists only the names in its own scope, so it links to the others. */
+function AppPages({
+  env,
+  app,
+  page,
+}: {
+  readonly env: string;
+  readonly app: string;
+  readonly page: Page;
+}): ReactElement {
+  const { say } = useTexts();
+  return (
+    <nav className="row names-tools" aria-label={say('coordination')}>
+      {(['locks', 'elections', 'services'] as const).map((each) => (
+        <Link
+          key={each}
+          className={each === page ? 'button' : 'button quiet'}
+          to={`/$env/$app/-/${each}`}
+          params={{ env, app }}
+        >
+          {say(each)}
+        </Link>
+      ))}
+      <span className="grow" />
+      <Link className="link" to={`/$env/-/${page}`} params={{ env }}>
+        {say('homeAllScopes')}
+      </Link>
+    </nav>
   );
 }
 
@@ -86,10 +123,11 @@ function Filters({ page }: { readonly page: Page }): ReactElement {
 function Empty({ page }: { readonly page: Page }): ReactElement {
   const { say } = useTexts();
   const { filter, contended, after } = useNamesSearch().search;
+  const empty = usePageScope().app === undefined ? (`${page}Empty` as const) : 'homeScopeEmpty';
   const isFiltered = (filter ?? contended ?? after) !== undefined;
   return (
     <div className="sheet empty grow names-empty">
-      <p>{say(isFiltered ? 'namesNoMatch' : `${page}Empty`)}</p>
+      <p>{say(isFiltered ? 'namesNoMatch' : empty)}</p>
       {!isFiltered && <p className="small">{say('namesHint')}</p>}
     </div>
   );

@@ -1,12 +1,12 @@
 import { type Queue } from '@conclave/center-api';
-import { Link, useParams } from '@tanstack/react-router';
+import { Link } from '@tanstack/react-router';
 import { type ReactElement } from 'react';
 import { useStepKeys } from '../keys/use-step-keys.js';
 import { LongTable } from '../parts/long-table.js';
 import { type Step } from '../parts/side-panel.js';
 import { useTexts } from '../texts/texts.js';
 import { Claimant, LeaseCountdown, scopeText, SinceTime } from './claim-parts.js';
-import { type QueuePage, useQueues } from './coordination-queries.js';
+import { type QueuePage, usePageScope, useQueues } from './coordination-queries.js';
 import { NamesFrame } from './names-frame.js';
 import { useNamesSearch } from './names-search.js';
 import { QueuePanel } from './queue-panel.js';
@@ -20,10 +20,9 @@ export function ElectionsPage(): ReactElement {
 }
 
 function QueuesPage({ page }: { readonly page: QueuePage }): ReactElement {
-  const { env = '' } = useParams({ strict: false });
   const { search, go } = useNamesSearch();
   const { open } = search;
-  const result = useQueues(page, env, search);
+  const result = useQueues(page, usePageScope(), search);
   const queues = result.data?.items ?? [];
   const step: Step = (by) => {
     const next = queues[queues.findIndex(({ id }) => id === open) + by];

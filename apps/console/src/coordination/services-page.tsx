@@ -1,17 +1,15 @@
 import { type ServiceEndpoint } from '@conclave/center-api';
-import { useParams } from '@tanstack/react-router';
 import { type ReactElement } from 'react';
 import { useTexts } from '../texts/texts.js';
 import { scopeText, SinceTime } from './claim-parts.js';
-import { useServices } from './coordination-queries.js';
+import { usePageScope, useServices } from './coordination-queries.js';
 import { NamesFrame } from './names-frame.js';
 import { useNamesSearch } from './names-search.js';
 
 /** Lists each registered instance of each service. */
 export function ServicesPage(): ReactElement {
   const { say } = useTexts();
-  const { env = '' } = useParams({ strict: false });
-  const result = useServices(env, useNamesSearch().search);
+  const result = useServices(usePageScope(), useNamesSearch().search);
   return (
     <NamesFrame page="services" result={result}>
       <div className="sheet grow">

@@ -19,7 +19,8 @@ export function StartPage() {
   const apps = useQuery(read.apps());
   const deleted = useQuery(deletedQuery());
   const { data: session } = useQuery(read.session());
-  const cannotCreate = useDenial({ role: 'admin', scope: { env: '*' } }) !== undefined;
+  const cannotCreate =
+    useDenial({ role: 'admin', scope: { env: '*', app: '*', namespace: '*' } }) !== undefined;
   // The first run creates an environment and an app. It must stay open until the user leaves it.
   const [isFirstRun, setIsFirstRun] = useState(false);
   if (isFirstRun) return <FirstValue />;
@@ -43,6 +44,8 @@ export function StartPage() {
   // Deleting the last app or environment must not hide the way to restore it.
   if (deleted.isPending) return null;
   if (deleted.isSuccess && deleted.data.length > 0) return <Navigate to="/-/deleted" replace />;
+  if (cannotCreate && first !== undefined)
+    return <Navigate to="/$env" params={{ env: first.name }} replace />;
   if (cannotCreate && session !== undefined) return <NoAccess session={session} />;
   setIsFirstRun(true);
   return null;

@@ -15,7 +15,7 @@ import { Brand, productName } from './brand.js';
 import { EnvSelect } from './env-select.js';
 import { Icon } from './icons.js';
 import { useEnv } from './last-env.js';
-import { Menu } from './menu.js';
+import { Menu, SectionTabs } from './menu.js';
 import { NameDialog } from './name-dialog.js';
 import { storePages } from './pages.js';
 import { switchTheme } from './theme.js';
@@ -32,7 +32,7 @@ export function Frame() {
   const { data: envs } = useQuery(read.envs());
   const isProduction = envs?.find(({ name }) => name === shown)?.isProduction ?? false;
   const { pathname } = useLocation();
-  const storePage = storePages.find(({ to }) => pathname.endsWith(to));
+  const storePage = storePages.find(({ to }) => shown === undefined && pathname.endsWith(to));
   const place = storePage === undefined ? shown?.toUpperCase() : say(storePage.name);
   useEffect(() => (env === undefined ? undefined : follow(env)), [env]);
   useEffect(() => {
@@ -50,9 +50,10 @@ export function Frame() {
   return (
     <div className="frame">
       <TopBar env={shown} app={app} namespace={namespace} search={search} />
-      <Menu env={env} isInApp={app !== undefined} help={help} />
+      <Menu env={env} help={help} />
       <main key={language} tabIndex={-1}>
         <UnknownOutcomeNotice />
+        <SectionTabs env={env} />
         <Outlet />
       </main>
       <div className="denial" aria-live="polite">

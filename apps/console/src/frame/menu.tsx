@@ -1,36 +1,59 @@
 import { useQuery } from '@tanstack/react-query';
-import { Link } from '@tanstack/react-router';
+import { Link, useMatches } from '@tanstack/react-router';
+import { type ReactElement } from 'react';
+import { useApprovalsToWatch } from '../approval/approval-queries.js';
 import { read } from '../center.js';
-import { deniedProps } from '../parts/write-button.js';
+import { useDenial } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
 import { Icon } from './icons.js';
 import { usePageDenial } from './page-denial.js';
-import { pages, storePages } from './pages.js';
+import { type Page, pages, type Section, sections, storePages } from './pages.js';
 
-/** The pages of the environment. The pages of the whole store stand at the foot. */
-export function Menu({
-  env,
-  isInApp,
-  help,
-}: {
+interface Props {
   /** Undefined when the store has no environment. */
   readonly env: string | undefined;
-  readonly isInApp: boolean;
-  readonly help: () => void;
-}) {
+}
+
+/** One entry for each section in which the user can use a page. */
+export function Menu({ env, help }: Props & { readonly help: () => void }): ReactElement {
   const { say } = useTexts();
+  const usable = useUsablePages(env);
+  const active = sectionOf(useRoutePath());
+  const { count } = useApprovalsToWatch(env);
+  const isOpen = useQuery(read.session()).data?.needsLogin === false;
+  // An entry with a badge opens the page that the badge is about.
+  const badges: Partial<Record<Page['name'], string | number>> = {
+    ...(count > 0 && { approvals: count }),
+    ...(isOpen && { access: say('open') }),
+  };
   return (
     <nav className="side" aria-label={say('pages')}>
-      {env === undefined ? (
+      {env === undefined && (
         <Link to="/" title={say('overview')}>
           <Icon shape="overview" />
           <span>{say('overview')}</span>
         </Link>
-      ) : (
-        <EnvPages env={env} isInApp={isInApp} />
       )}
+      {sections.map((section) => {
+        const own = usable.filter((each) => each.section === section);
+        const page = own.find(({ name }) => name in badges) ?? own[0];
+        if (page === undefined) return null;
+        return (
+          <Link
+            key={section}
+            to={page.to}
+            params={{ env: env ?? '' }}
+            title={say(isOpen && page.name === 'access' ? 'storeIsOpen' : section)}
+            activeOptions={{ exact: true }}
+            {...(section === active && { 'data-status': 'active', 'aria-current': true })}
+          >
+            <Icon shape={section} />
+            <span>{say(section)}</span>
+            {page.name in badges && <span className="chip warn count">{badges[page.name]}</span>}
+          </Link>
+        );
+      })}
       <div className="foot">
-        <StorePages />
         <button type="button" className="button quiet help" title={say('keys')} onClick={help}>
           <kbd>?</kbd>
           <span>{say('keys')}</span>
@@ -40,48 +63,38 @@ export function Menu({
   );
 }
 
-function EnvPages({ env, isInApp }: { readonly env: string; readonly isInApp: boolean }) {
+/** Links to the other pages of the current page's section. */
+export function SectionTabs({ env }: Props): ReactElement | null {
   const { say } = useTexts();
-  const { data: namespaces = [] } = useQuery(read.namespaces(env));
-  const drafts = namespaces.filter(({ draftSavedAt }) => draftSavedAt !== undefined).length;
-  return pages.map(({ name, to }) => (
-    <Link
-      key={name}
-      to={to}
-      params={{ env }}
-      title={say(name)}
-      activeOptions={{ exact: name === 'overview' }}
-      {...(name === 'config' && isInApp ? { 'data-status': 'active' } : {})}
-    >
-      <Icon shape={name} />
-      <span>{say(name)}</span>
-      {name === 'config' && drafts > 0 && <span className="chip count">{drafts}</span>}
-    </Link>
-  ));
+  const path = useRoutePath();
+  const usable = useUsablePages(env);
+  const current = usable.find(({ to }) => to === path);
+  const tabs = usable.filter(({ section }) => section === current?.section);
+  if (current === undefined || tabs.length < 2) return null;
+  return (
+    <nav className="tabs page-tabs" aria-label={say(current.section)}>
+      {tabs.map(({ name, to }) => (
+        <Link key={name} to={to} params={{ env: env ?? '' }} data-chosen={to === path}>
+          {say(name)}
+        </Link>
+      ))}
+    </nav>
+  );
 }
 
-/** The link to the Access page warns while authentication is disabled. */
-function StorePages() {
-  const { say } = useTexts();
-  const { data: session } = useQuery(read.session());
+function useUsablePages(env: string | undefined): readonly Page[] {
   const denialOf = usePageDenial();
-  return storePages.map(({ name, to }) => {
-    const denial = denialOf(name);
-    if (denial !== undefined) {
-      return (
-        <a key={name} role="link" aria-label={say(name)} {...deniedProps(denial)}>
-          <Icon shape={name} />
-          <span>{say(name)}</span>
-        </a>
-      );
-    }
-    const isOpen = name === 'access' && session?.needsLogin === false;
-    return (
-      <Link key={name} to={to} title={say(isOpen ? 'storeIsOpen' : name)}>
-        <Icon shape={name} />
-        <span>{say(name)}</span>
-        {isOpen && <span className="chip count">{say('open')}</span>}
-      </Link>
-    );
-  });
+  const isEnvAdmin = useDenial({ role: 'admin', scope: { app: '*', namespace: '*' } }) === undefined;
+  return [...(env === undefined ? [] : pages), ...storePages].filter(({ name }) =>
+    name === 'environments' ? isEnvAdmin : denialOf(name) === undefined,
+  );
+}
+
+/** The pattern of the current route, such as `/$env/-/locks`. */
+function useRoutePath(): string {
+  return useMatches({ select: (matches) => matches.at(-1)?.fullPath.replace(/\/$/, '') ?? '' });
+}
+
+function sectionOf(path: string): Section {
+  return [...pages, ...storePages].find(({ to }) => path === to || path === `${to}/$id`)?.section ?? 'apps';
 }

@@ -10,7 +10,7 @@ import { UserDialog } from './user-dialog.js';
 
 const recheckMs = 3_000;
 
-/** The page of a user who has no roles, or only roles for apps that do not exist. It waits for that to change. */
+/** The page of a user who has no roles, or only roles for environments that do not exist. It waits for that to change. */
 export function NoAccess({ session }: { readonly session: Session }): ReactElement {
   const { say } = useTexts();
   const [isOpen, setIsOpen] = useState(false);

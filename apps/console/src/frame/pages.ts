@@ -1,21 +1,35 @@
+/** The entries of the menu. The pages of one section are its tabs. */
+export const sections = [
+  'overview',
+  'apps',
+  'releases',
+  'coordination',
+  'audit',
+  'cluster',
+  'settings',
+] as const;
+export type Section = (typeof sections)[number];
+
 /** The pages of an environment, for the menu, the search and the shortcuts. */
 export const pages = [
-  { name: 'overview', to: '/$env', letter: 'o' },
-  { name: 'config', to: '/$env/-/config', letter: 'c' },
-  { name: 'instances', to: '/$env/-/instances', letter: 'i' },
-  { name: 'rollouts', to: '/$env/-/rollouts', letter: 'r' },
-  { name: 'approvals', to: '/$env/-/approvals', letter: 'p' },
-  { name: 'locks', to: '/$env/-/locks', letter: 'l' },
-  { name: 'elections', to: '/$env/-/elections', letter: 'e' },
-  { name: 'services', to: '/$env/-/services', letter: 'v' },
-  { name: 'audit', to: '/$env/-/audit', letter: 'a' },
+  { name: 'overview', section: 'overview', to: '/$env', letter: 'o' },
+  { name: 'config', section: 'apps', to: '/$env/-/config', letter: 'c' },
+  { name: 'instances', section: 'apps', to: '/$env/-/instances', letter: 'i' },
+  { name: 'rollouts', section: 'releases', to: '/$env/-/rollouts', letter: 'r' },
+  { name: 'approvals', section: 'releases', to: '/$env/-/approvals', letter: 'p' },
+  { name: 'locks', section: 'coordination', to: '/$env/-/locks', letter: 'l' },
+  { name: 'elections', section: 'coordination', to: '/$env/-/elections', letter: 'e' },
+  { name: 'services', section: 'coordination', to: '/$env/-/services', letter: 'v' },
+  { name: 'audit', section: 'audit', to: '/$env/-/audit', letter: 'a' },
 ] as const;
 
 /** The pages that belong to no environment. */
 export const storePages = [
-  { name: 'environments', to: '/-/environments', letter: 'n' },
-  { name: 'cluster', to: '/-/cluster', letter: 'm' },
-  { name: 'access', to: '/-/access', letter: 's' },
-  { name: 'users', to: '/-/users', letter: 'u' },
-  { name: 'webhooks', to: '/-/webhooks', letter: 'w' },
+  { name: 'environments', section: 'settings', to: '/-/environments', letter: 'n' },
+  { name: 'cluster', section: 'cluster', to: '/-/cluster', letter: 'm' },
+  { name: 'access', section: 'settings', to: '/-/access', letter: 's' },
+  { name: 'users', section: 'settings', to: '/-/users', letter: 'u' },
+  { name: 'webhooks', section: 'settings', to: '/-/webhooks', letter: 'w' },
 ] as const;
+
+export type Page = (typeof pages | typeof storePages)[number];

@@ -36,13 +36,8 @@ export function AppSettings({ env, app }: { readonly env: string; readonly app: 
   }
   return (
     <div className="grow">
-      <div className="title">
-        <div className="grow">
-          <h1>{app}</h1>
-          <p>{say('chooseNamespace')}</p>
-        </div>
-      </div>
       <div className="settings">
+        <p className="dim">{say('chooseNamespace')}</p>
         <section className="panel">
           <h2>{say('aboutTitle')}</h2>
           <div className="body">

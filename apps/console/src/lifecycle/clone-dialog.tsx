@@ -40,7 +40,7 @@ export function CloneDialog({ env, source, onClose }: CloneProps) {
   const open = (): void => {
     onClose();
     if (source.kind === 'env') void navigate({ to: '/$env/-/config', params: { env: name } });
-    else if (source.kind === 'app') void navigate({ to: '/$env/$app', params: { env, app: name } });
+    else if (source.kind === 'app') void navigate({ to: '/$env/$app/-/config', params: { env, app: name } });
     else void navigate({ to: '/$env/$app/$namespace', params: { env, app, namespace: name } });
   };
   return (

@@ -2,38 +2,30 @@ import { type NamespaceSummary, type Progress } from '@conclave/center-api';
 import { useQuery, type UseQueryResult } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
 import { ApprovalLinks } from '../approval/approval-links.js';
-import { useApprovalsToWatch } from '../approval/approval-queries.js';
+import { approvalsQuery, useApprovalsToWatch } from '../approval/approval-queries.js';
 import { read } from '../center.js';
 import { FailingJobs } from '../cluster/background-jobs.js';
 import { clusterQuery } from '../cluster/cluster-queries.js';
 import { isFailing, summarizeJobs } from '../cluster/job-summaries.js';
 import { isOutage, Problem, problemKey } from '../cluster/problem.js';
+import { useFleet, useRejectedLogins } from '../home/home-queries.js';
+import { deletedQuery } from '../lifecycle/lifecycle-queries.js';
 import { SuspendedPurges, useSuspendedPurges } from '../lifecycle/suspended-purges.js';
-import { RolloutLinks, useRolloutsToWatch } from '../rollout/rollout-links.js';
-import { LinkLines, useOpenLinks } from '../sharing/private-links.js';
+import { useRolloutsToWatch } from '../rollout/rollout-links.js';
+import { rolloutsQuery } from '../rollout/rollout-queries.js';
+import { LinkLines, useLinksQuery, useOpenLinks } from '../sharing/private-links.js';
 import { useLongHeldLocks } from '../coordination/coordination-queries.js';
 import { LongHeldLocks } from '../coordination/long-held-locks.js';
 import { useTexts } from '../texts/texts.js';
 import { ago } from '../texts/time.js';
-import { FailingWebhooks, useFailingWebhooks } from '../webhooks/webhook-links.js';
+import { FailingWebhooks, useFailingWebhooks, useWebhooks } from '../webhooks/webhook-links.js';
+import { AppIssues, issuesByApp, type Need } from './app-issues.js';
 
 const dayMs = 86_400_000;
 
-interface Need {
-  readonly app: string;
-  readonly namespace: string;
-  readonly text: string;
-  readonly isBad: boolean;
-}
-
-/** Lists everything that needs attention: cluster problems, rejected releases, outdated instances and old drafts. */
-export function NeedsSomebody({
-  env,
-  progress,
-}: {
-  readonly env: string;
-  readonly progress: Pick<UseQueryResult<readonly Progress[]>, 'data' | 'error'>;
-}) {
+/** Lists everything that needs attention. It reports no issues only when every source has responded. */
+export function NeedsSomebody({ env }: { readonly env: string }) {
+  const progress = useQuery(read.progress(env));
   const { say } = useTexts();
   const namespaces = useQuery(read.namespaces(env));
   const cluster = useQuery(clusterQuery(10_000));
@@ -45,20 +37,29 @@ export function NeedsSomebody({
   const problems = cluster.data?.problems ?? [];
   const failingJobs = summarizeJobs(cluster.data?.jobs).filter(isFailing);
   const locks = useLongHeldLocks(env);
-  const isStoreHealthy = cluster.isSuccess && problems.length === 0 && locks.data?.length === 0;
-  const isKnown = progress.data !== undefined && namespaces.data !== undefined;
-  const hasFailed = progress.error !== null || namespaces.error !== null;
-  const needs = useNeeds(progress.data ?? [], namespaces.data ?? []);
-  const lists = [needs, links, suspended, rollouts, webhooks, failingJobs];
+  const fleet = useFleet(env);
+  const logins = useRejectedLogins(env);
+  const { isKnown, hasFailed } = useSourceStatus(env, [progress, namespaces, fleet, logins]);
+  const issues = issuesByApp(env, {
+    instances: fleet.data ?? [],
+    logins: logins.data?.logins ?? [],
+    emergencies: approvals.emergencies ?? [],
+    rollouts,
+    needs: useNeeds(progress.data ?? [], namespaces.data ?? []),
+  });
+  const lists = [links, suspended, issues, webhooks, failingJobs, problems, locks.data ?? []];
   const isEmpty = approvals.count === 0 && lists.every(({ length }) => length === 0);
   return (
-    <div className="panel">
+    <section className="panel" aria-label={say('needsSomebody')}>
       <h2>{say('needsSomebody')}</h2>
       <div className="list">
-        {isEmpty && (isKnown ? isStoreHealthy : hasFailed) && (
-          <div className="dim">{say(isKnown ? 'allGood' : 'notKnown')}</div>
+        {hasFailed && <div className="dim">{say('notKnown')}</div>}
+        {isEmpty && !hasFailed && !cluster.isError && !locks.isError && (
+          <div className="dim">
+            {say(isKnown && cluster.isSuccess && locks.isSuccess ? 'allGood' : 'loading')}
+          </div>
         )}
-        {cluster.isError && isKnown && <div className="dim">{say('clusterNotKnown')}</div>}
+        {cluster.isError && !hasFailed && <div className="dim">{say('clusterNotKnown')}</div>}
         {problems.map((problem) => (
           <Link key={problemKey(problem)} to="/-/cluster">
             <span className={`dot ${isOutage(problem) ? 'bad' : 'warn'}`} />
@@ -72,21 +73,35 @@ export function NeedsSomebody({
           </Link>
         )}
         <ApprovalLinks approvals={approvals} />
-        <RolloutLinks rollouts={rollouts} />
         <SuspendedPurges suspended={suspended} />
         <LinkLines links={links} />
-        {locks.isError && isKnown && <div className="dim">{say('longHeldNotKnown')}</div>}
+        {locks.isError && !hasFailed && <div className="dim">{say('longHeldNotKnown')}</div>}
         <LongHeldLocks env={env} locks={locks.data ?? []} />
         <FailingWebhooks webhooks={webhooks} />
-        {needs.map(({ app, namespace, text, isBad }) => (
-          <Link key={text} to="/$env/$app/$namespace/released" params={{ env, app, namespace }}>
-            <span className={`dot ${isBad ? 'bad' : 'warn'}`} />
-            <span className="grow">{text}</span>
-          </Link>
-        ))}
+        <AppIssues env={env} issues={issues} />
       </div>
-    </div>
+    </section>
   );
+}
+
+/** Adds the queries behind the hooks that return plain lists, which are also empty after a failure. */
+function useSourceStatus(
+  env: string,
+  others: readonly UseQueryResult[],
+): { readonly isKnown: boolean; readonly hasFailed: boolean } {
+  const sources = [
+    ...others,
+    useQuery(read.session()),
+    useQuery(deletedQuery()),
+    useQuery(rolloutsQuery(env)),
+    useQuery(approvalsQuery(env)),
+    useLinksQuery(env),
+    useWebhooks(10_000),
+  ].filter(({ isEnabled }) => isEnabled);
+  return {
+    isKnown: sources.every(({ isSuccess }) => isSuccess),
+    hasFailed: sources.some(({ isError, failureCount }) => isError || failureCount > 0),
+  };
 }
 
 function useNeeds(progress: readonly Progress[], namespaces: readonly NamespaceSummary[]): readonly Need[] {

@@ -2,12 +2,14 @@ import { type ActivityEntry, type Progress } from '@conclave/center-api';
 import { useQuery } from '@tanstack/react-query';
 import { useParams } from '@tanstack/react-router';
 import { ActivityLine } from '../activity/activity-line.js';
-import { read } from '../center.js';
+import { center, read } from '../center.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { ProgressBar } from '../parts/progress-bar.js';
 import { useTexts } from '../texts/texts.js';
-import { FirstSteps } from './first-steps.js';
+import { FirstSteps, NoApps } from './first-steps.js';
+import { InheritedLine } from './inherited-line.js';
 import { NeedsSomebody } from './needs-somebody.js';
+import { recentChanges } from './recent-changes.js';
 import { Undo } from './undo.js';
 
 /** The latest changes, each with a button to undo it, beside a list of everything that needs attention. */
@@ -16,6 +18,12 @@ export function OverviewPage() {
   const { env = '' } = useParams({ strict: false });
   const activity = useQuery(read.activity(env));
   const progress = useQuery(read.progress(env));
+  const inherited = useQuery({
+    queryKey: ['config', env, '/inherited'],
+    queryFn: () => center().incidents.inheritedChanges(env),
+  });
+  const hasNoApps = useQuery(read.apps()).data?.length === 0;
+  const changes = recentChanges(activity.data ?? [], inherited.data ?? []);
   return (
     <>
       <div className="title">
@@ -25,18 +33,32 @@ export function OverviewPage() {
         </div>
       </div>
       <Failure error={activity.error} retry={() => void activity.refetch()} />
+      {activity.isSuccess && inherited.isError && (
+        <Failure
+          error={say('homeInheritedNotKnown', { error: inherited.error.message })}
+          retry={() => void inherited.refetch()}
+        />
+      )}
       <div className="columns">
-        {activity.isPending ? (
+        {activity.isPending || inherited.isPending ? (
           <Skeleton />
         ) : (
           <div className="panel list changes">
-            {activity.data?.length === 0 && <FirstSteps env={env} />}
-            {activity.data?.map((entry) => (
-              <Entry key={entry.id} env={env} entry={entry} progress={progress.data ?? []} />
-            ))}
+            {hasNoApps ? (
+              <NoApps env={env} />
+            ) : (
+              activity.isSuccess && changes.length === 0 && <FirstSteps env={env} />
+            )}
+            {changes.map((change) =>
+              'entry' in change ? (
+                <Entry key={change.entry.id} env={env} {...change} progress={progress.data ?? []} />
+              ) : (
+                <InheritedLine key={change.inherited.id} env={env} row={change.inherited} />
+              ),
+            )}
           </div>
         )}
-        <NeedsSomebody env={env} progress={progress} />
+        <NeedsSomebody env={env} />
       </div>
     </>
   );
@@ -45,10 +67,12 @@ export function OverviewPage() {
 function Entry({
   env,
   entry,
+  isSuperseded,
   progress,
 }: {
   readonly env: string;
   readonly entry: ActivityEntry;
+  readonly isSuperseded: boolean;
   readonly progress: readonly Progress[];
 }) {
   const { releases = [] } = entry;
@@ -64,7 +88,7 @@ function Entry({
           </div>
           <div className="undo">
             {/* The first release cannot be undone, because there was nothing before it. */}
-            {first !== undefined && first.release !== '1' && (
+            {first !== undefined && first.release !== '1' && !isSuperseded && (
               <Undo env={env} releases={[first, ...releases.slice(1)]} />
             )}
           </div>

@@ -1,4 +1,4 @@
-import { type ActivityRelease } from '@conclave/center-api';
+import { type NumberedRelease } from '@conclave/center-api';
 import { type ReactElement } from 'react';
 import { useNeedsAll, WriteButton } from '../parts/write-button.js';
 import { useRollback } from '../release/rollback-dialog.js';
@@ -10,7 +10,7 @@ export function Undo({
   releases,
 }: {
   readonly env: string;
-  readonly releases: readonly [ActivityRelease, ...ActivityRelease[]];
+  readonly releases: readonly [NumberedRelease, ...NumberedRelease[]];
 }): ReactElement {
   const { say } = useTexts();
   const [{ app, namespace, release: seenRelease }] = releases;

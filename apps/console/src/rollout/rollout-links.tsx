@@ -15,12 +15,13 @@ import { hasFrozenContent, isActive, rolloutsQuery } from './rollout-queries.js'
 import { namesOf, reasonText, RolloutState, tones } from './rollout-state.js';
 
 const namedMax = 10;
-const dayMs = 86_400_000;
+const hourMs = 3_600_000;
+const dayMs = 24 * hourMs;
 const actions = ['started', 'paused', 'resumed', 'promoted', 'aborted'] as const;
 
 /**
- * Active rollouts, aborted ones whose content cannot return to a draft, and failed ones until a user edits, releases
- * or discards their restored drafts.
+ * Active rollouts, aborted ones whose content cannot return to a draft, and failed ones. Those stay for an hour,
+ * and then until a user edits, releases or discards their restored drafts.
  */
 export function useRolloutsToWatch(env: string): readonly Rollout[] {
   const { data = [] } = useQuery(rolloutsQuery(env));
@@ -29,6 +30,7 @@ export function useRolloutsToWatch(env: string): readonly Rollout[] {
     const { state, reason, endedAt = 0, startedAt, documents } = rollout;
     if (isActive(rollout) || documents.some(({ frozen }) => frozen?.problem !== undefined)) return true;
     if (state !== 'aborted' || reason?.code === 'user' || Date.now() - endedAt > dayMs) return false;
+    if (Date.now() - endedAt < hourMs) return true;
     const isIn = (name: Omit<NamespaceName, 'env'>) => (each: Omit<NamespaceName, 'env'>) =>
       each.app === name.app && each.namespace === name.namespace;
     const isRetried = data.some(

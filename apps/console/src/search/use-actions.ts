@@ -32,9 +32,13 @@ export function useActions(env: string, words: readonly string[], showKeys: () =
   const catalogue = (open: 'new' | 'import'): string =>
     router.buildLocation({ to: '/$env/-/config', params: { env }, search: { open } }).publicHref;
   const elsewhere = [
-    ...pages.map(({ name, to }) => page(name, say(name), router.buildLocation({ to, params: { env } }))),
-    ...storePages.map(({ name, to }) => ({
+    ...pages.map(({ name, section, to }) => ({
+      ...page(name, say(name), router.buildLocation({ to, params: { env } })),
+      ...(section !== name && { place: say(section) }),
+    })),
+    ...storePages.map(({ name, section, to }) => ({
       ...page(name, say(`${name}Hit`), router.buildLocation({ to })),
+      ...(section !== name && { place: say(section) }),
       denial: pageDenial(name),
     })),
   ];
@@ -45,7 +49,7 @@ export function useActions(env: string, words: readonly string[], showKeys: () =
     action(say('otherLanguage'), switchLanguage),
     action(say('keys'), showKeys),
   ];
-  const fits = ({ title }: Hit): boolean => isMatch(title, words);
+  const fits = ({ title, place = '' }: Hit): boolean => isMatch(`${title} ${place}`, words);
   return [...elsewhere.filter(fits), ...release.filter(fits).slice(0, draftsMax), ...always.filter(fits)];
 }
 

@@ -7,6 +7,8 @@ import { clusterEn } from './cluster.js';
 import { compareEn } from './compare.js';
 import { coordinationEn } from './coordination.js';
 import { findingEn } from './finding.js';
+import { homeEn } from './home.js';
+import { appRestoreEn } from './app-restore.js';
 import { importEn } from './import-export.js';
 import { jobsEn } from './jobs.js';
 import { lifecycleEn } from './lifecycle.js';
@@ -68,7 +70,7 @@ export const en = {
   needsSomebody: 'Needs attention',
   allGood: 'No issues. All instances are up to date.',
   notKnown: 'Could not load the status from the config center.',
-  stepValue: 'Add a key on the Config page.',
+  stepValue: 'Add a key to an app.',
   stepRelease: 'Release the draft.',
   stepInstance: 'Start a service that reads the key. Its status appears here.',
   refuses_one: '{{count, number}} instance rejected {{name}}',
@@ -204,6 +206,8 @@ export const en = {
   ...restoreEn,
   ...sharingEn,
   ...coordinationEn,
+  ...homeEn,
+  ...appRestoreEn,
   ...importEn,
   ...jobsEn,
   ...loginEn,

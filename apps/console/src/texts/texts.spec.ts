@@ -7,6 +7,8 @@ import { compareEn } from './compare.js';
 import { coordinationEn } from './coordination.js';
 import { en, type TextKey } from './en.js';
 import { findingEn } from './finding.js';
+import { homeEn } from './home.js';
+import { appRestoreEn } from './app-restore.js';
 import { importEn } from './import-export.js';
 import { jobsEn } from './jobs.js';
 import { loginEn } from './login.js';
@@ -34,6 +36,8 @@ it('no text takes the place of another one', () => {
     compareEn,
     coordinationEn,
     findingEn,
+    homeEn,
+    appRestoreEn,
     importEn,
     jobsEn,
     loginEn,

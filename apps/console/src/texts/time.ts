@@ -45,6 +45,10 @@ export function exact(at: number, language: Language): string {
 
 /** Formats a time as `2026-03-01T14:05` in the time zone of the browser, for its input fields. */
 export function localMinute(at: number): string {
+  return localSecond(at).slice(0, -3);
+}
+
+export function localSecond(at: number): string {
   const offset = new Date(at).getTimezoneOffset() * 60_000;
-  return new Date(at - offset).toISOString().slice(0, 16);
+  return new Date(at - offset).toISOString().slice(0, 19);
 }

@@ -8,6 +8,8 @@ import { compareZh } from './compare.js';
 import { type Texts } from './en.js';
 import { coordinationZh } from './coordination.js';
 import { findingZh } from './finding.js';
+import { homeZh } from './home.js';
+import { appRestoreZh } from './app-restore.js';
 import { importZh } from './import-export.js';
 import { jobsZh } from './jobs.js';
 import { lifecycleZh } from './lifecycle.js';
@@ -63,7 +65,7 @@ export const zh: Texts = {
   needsSomebody: '待处理',
   allGood: '暂无待处理事项，配置已在所有实例生效。',
   notKnown: '无法从配置中心获取状态。',
-  stepValue: '在“配置”页面新增配置项。',
+  stepValue: '在应用中新增配置项。',
   stepRelease: '发布草稿。',
   stepInstance: '启动读取该配置的服务，生效状态会显示在这里。',
   refuses_one: '{{count, number}} 个实例拒绝了 {{name}}',
@@ -189,6 +191,8 @@ export const zh: Texts = {
   ...restoreZh,
   ...sharingZh,
   ...coordinationZh,
+  ...homeZh,
+  ...appRestoreZh,
   ...importZh,
   ...jobsZh,
   ...loginZh,

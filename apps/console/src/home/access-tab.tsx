@@ -1,0 +1,138 @@
+import { useQuery } from '@tanstack/react-query';
+import { Link } from '@tanstack/react-router';
+import { type ReactElement, useState } from 'react';
+import { RemoveToken } from '../access/remove-token.js';
+import { shellWord } from '../access/shell-commands.js';
+import { TokenDialog } from '../access/token-dialog.js';
+import { basePath } from '../base-path.js';
+import { read } from '../center.js';
+import { installCommand } from '../first-run/snippet.js';
+import { Copyable } from '../parts/copyable.js';
+import { Failure, Skeleton } from '../parts/failure.js';
+import { WriteButton } from '../parts/write-button.js';
+import { useTexts } from '../texts/texts.js';
+import { LoginText } from './fleet-lines.js';
+import { type AppName, useAppName, useRejectedLogins } from './home-queries.js';
+
+/** How users and services get access to an app. Only root can list tokens and other users. */
+export function AccessTab(): ReactElement {
+  const { say } = useTexts();
+  const name = useAppName();
+  const isRoot = useQuery(read.session()).data?.isAdministrator === true;
+  return (
+    <div className="settings app-access">
+      <Logins {...name} />
+      {isRoot && <AppTokens {...name} />}
+      <section className="panel">
+        <h2>{say('homeConnect')}</h2>
+        <div className="body">
+          <p>{say('stepInstall')}</p>
+          <Copyable text={installCommand(location.origin + basePath)} />
+          <p>{say(isRoot ? 'homeCreateUrl' : 'homeAskForUrl')}</p>
+          <Copyable
+            text={`conclave tokens create ${shellWord(name.app)} --env ${shellWord(name.env)} --url --user root`}
+          />
+        </div>
+      </section>
+      <OwnRoles {...name} />
+    </div>
+  );
+}
+
+function Logins({ env, app }: AppName): ReactElement {
+  const { say } = useTexts();
+  const { data, error, isPending, refetch } = useRejectedLogins(env, app);
+  return (
+    <section className="panel">
+      <h2>{say('loginsTitle')}</h2>
+      <Failure error={error} retry={() => void refetch()} />
+      {isPending && <Skeleton rows={1} />}
+      {data !== undefined && (
+        <div className="list">
+          {data.logins.map((login) => (
+            <div key={login.token}>
+              <LoginText {...login} />
+            </div>
+          ))}
+          <div className="dim">
+            {say(
+              data.logins.length > 0 ? 'loginsHint' : data.isRecorded ? 'loginsNone' : 'loginsNotRecorded',
+            )}
+          </div>
+        </div>
+      )}
+    </section>
+  );
+}
+
+function OwnRoles({ env, app }: AppName): ReactElement | null {
+  const { say } = useTexts();
+  const { data: session } = useQuery(read.session());
+  if (session === undefined) return null;
+  const { user = '', grants, isAdministrator, needsLogin } = session;
+  const roles = grants
+    .filter((grant) => ['*', env].includes(grant.env) && ['*', app].includes(grant.app))
+    .map((grant) => `${grant.role}:${grant.env}/${grant.app}/${grant.namespace}`);
+  return (
+    <section className="panel">
+      <h2>{say('homeRoles')}</h2>
+      {isAdministrator === true ? (
+        <div className="body">
+          <p>{say(needsLogin ? 'mayEverything' : 'storeIsOpen')}</p>
+          <Link className="link" to={needsLogin ? '/-/users' : '/-/access'}>
+            {say(needsLogin ? 'usersHit' : 'accessHit')}
+          </Link>
+        </div>
+      ) : (
+        <div className="body">
+          {roles.map((role) => (
+            <strong key={role} className="mono">
+              {role}
+            </strong>
+          ))}
+          <p>{say('homeAskForRole')}</p>
+          <Copyable
+            text={`conclave config user grant --user root -- ${shellWord(user)} ${shellWord(`ROLE:${env}/${app}`)}`}
+          />
+        </div>
+      )}
+    </section>
+  );
+}
+
+function AppTokens({ env, app }: AppName): ReactElement {
+  const { say } = useTexts();
+  // The response has the tokens of all apps, so it is not polled here.
+  const { data, error, isPending, refetch } = useQuery({ ...read.appTokens(), refetchInterval: false });
+  const tokens = data?.filter((token) => token.env === env && token.app === app);
+  const [isCreating, setIsCreating] = useState(false);
+  const [revoked, setRevoked] = useState<string>();
+  return (
+    <section className="panel">
+      <div className="head row">
+        <h2 className="grow">{say('tokensTitle')}</h2>
+        <WriteButton className="button" onClick={() => setIsCreating(true)}>
+          {say('newToken')}
+        </WriteButton>
+      </div>
+      <Failure error={error} retry={() => void refetch()} />
+      {isPending && <Skeleton rows={1} />}
+      <div className="list">
+        {tokens?.length === 0 && <div className="dim">{say('tokensEmpty')}</div>}
+        {tokens?.map(({ name, clients }) => (
+          <div key={name}>
+            <Link className="grow cut mono link" to="/-/access" search={{ open: name }} data-line>
+              {name}
+            </Link>
+            <span className="dim">{say('programCount', { count: clients })}</span>
+            <WriteButton className="button" onClick={() => setRevoked(name)}>
+              {say('takeAway')}
+            </WriteButton>
+          </div>
+        ))}
+      </div>
+      {isCreating && <TokenDialog of={{ env, app }} onClose={() => setIsCreating(false)} />}
+      {revoked !== undefined && <RemoveToken name={revoked} onClose={() => setRevoked(undefined)} />}
+    </section>
+  );
+}

@@ -1,0 +1,54 @@
+import './home.css';
+import { Link, Outlet } from '@tanstack/react-router';
+import { Fragment, lazy, type ReactElement, Suspense } from 'react';
+import { RestoreButton } from '../restore/restore-button.js';
+import { useTexts } from '../texts/texts.js';
+import { AppTabs, useIsViewer } from './app-tabs.js';
+import { groupByState, stateTones } from './fleet-groups.js';
+import { type AppName, useAppName, useFleet } from './home-queries.js';
+
+const ConfigTab = lazy(async () => ({ default: (await import('../config/namespace-page.js')).ConfigTab }));
+
+/** The title and tabs around the pages of one app. */
+export function AppHome(): ReactElement {
+  const { say } = useTexts();
+  const name = useAppName();
+  if (!useIsViewer(name))
+    return (
+      <Suspense>
+        <ConfigTab />
+      </Suspense>
+    );
+  return (
+    <Fragment key={`${name.env}/${name.app}`}>
+      <div className="title app-title">
+        <div className="grow">
+          <h1>{name.app}</h1>
+          <FleetChips {...name} />
+        </div>
+        <Link className="button" to="/$env/$app/-/access" params={name}>
+          {say('homeConnect')}
+        </Link>
+        <RestoreButton {...name} />
+      </div>
+      <AppTabs {...name} />
+      <Outlet />
+    </Fragment>
+  );
+}
+
+function FleetChips({ env, app }: AppName): ReactElement {
+  const { say } = useTexts();
+  const { data, isError } = useFleet(env, app);
+  if (isError) return <p>{say('notKnown')}</p>;
+  return (
+    <p className="row">
+      {data?.length === 0 && <span className="chip">{say('noInstances')}</span>}
+      {groupByState(data ?? []).map(({ state, instances }) => (
+        <span key={state} className={`chip ${stateTones[state]}`}>
+          {say(`fleet_${state}`, { number: instances.length })}
+        </span>
+      ))}
+    </p>
+  );
+}

@@ -1,0 +1,78 @@
+import { Link } from '@tanstack/react-router';
+import { type ReactElement } from 'react';
+import { claimantText, sinceText } from '../coordination/claim-parts.js';
+import { useQueues } from '../coordination/coordination-queries.js';
+import { useTexts } from '../texts/texts.js';
+import { groupByState } from './fleet-groups.js';
+import { LoginLine, StateLine } from './fleet-lines.js';
+import { type AppName, useFleet, useRejectedLogins } from './home-queries.js';
+
+const electionsMax = 5;
+
+/** The app's current state, next to its timeline. */
+export function AppSummary({ env, app }: AppName): ReactElement {
+  const { say } = useTexts();
+  const fleet = useFleet(env, app);
+  const logins = useRejectedLogins(env, app);
+  return (
+    <div className="app-summary">
+      <section className="panel">
+        <h2>{say('instances')}</h2>
+        <div className="list">
+          {fleet.isPending && <div className="dim">{say('loading')}</div>}
+          {(fleet.isError || logins.isError) && <div className="dim">{say('notKnown')}</div>}
+          {fleet.data?.length === 0 && <div className="dim">{say('noInstancesYet')}</div>}
+          {groupByState(fleet.data ?? []).map((group) => (
+            <StateLine key={group.state} {...group} />
+          ))}
+          {logins.data?.logins.map((login) => (
+            <LoginLine key={login.token} {...login} />
+          ))}
+        </div>
+      </section>
+      <section className="panel">
+        <h2>{say('coordination')}</h2>
+        <Claims env={env} app={app} />
+      </section>
+    </div>
+  );
+}
+
+function Claims(name: AppName): ReactElement {
+  const { say, language } = useTexts();
+  const elections = useQueues('elections', { ...name, limit: electionsMax }, {});
+  const locks = useQueues('locks', { ...name, limit: 1 }, {});
+  const contended = useQueues('locks', { ...name, limit: 1 }, { contended: true });
+  if ([elections, locks, contended].some(({ isError, data }) => isError || data?.incomplete.length))
+    return <div className="body dim">{say('notKnown')}</div>;
+  if (!elections.data || !locks.data || !contended.data)
+    return <div className="body dim">{say('loading')}</div>;
+  const more = elections.data.total - elections.data.items.length;
+  return (
+    <div className="list">
+      {elections.data.items.map(({ id, name: election, claims: [leader] }) => (
+        <Link key={id} to="/$env/$app/-/elections" params={name} search={{ open: id }}>
+          <span className="grow problem">
+            <span className="mono">{election}</span>
+            <span className="small dim">
+              {leader?.isHolder === true
+                ? `${claimantText(leader, say)} · ${sinceText(leader.since, say, language)}`
+                : say('electionsVacant')}
+            </span>
+          </span>
+        </Link>
+      ))}
+      {more > 0 && (
+        <Link className="dim" to="/$env/$app/-/elections" params={name}>
+          {say('andMore', { count: more })}
+        </Link>
+      )}
+      <Link to="/$env/$app/-/locks" params={name}>
+        <span className="grow">{say('homeLocksHeld', { count: locks.data.total })}</span>
+        {contended.data.total > 0 && (
+          <span className="dim">{say('homeContended', { number: contended.data.total })}</span>
+        )}
+      </Link>
+    </div>
+  );
+}
