@@ -1,9 +1,8 @@
 import './instances.css';
 import { type Instance } from '@conclave/center-api';
-import { useQuery } from '@tanstack/react-query';
 import { useNavigate, useSearch } from '@tanstack/react-router';
 import { type ReactElement, useMemo } from 'react';
-import { read } from '../center.js';
+import { useFleet } from '../home/home-queries.js';
 import { useStepKeys } from '../keys/use-step-keys.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { type Step } from '../parts/side-panel.js';
@@ -39,7 +38,7 @@ export function InstanceBrowser({ env, app }: { readonly env: string; readonly a
   const keyApp = app ?? open?.split('/')[0];
   const isKeyOpen = key !== undefined && keyApp !== undefined;
   const isOpen = isKeyOpen || open !== undefined;
-  const instances = useQuery(read.instances(env, app));
+  const instances = useFleet(env, app);
   const { data: all = [] } = instances;
   const shown = useMemo(
     () => all.filter((instance) => isShown(instance, show) && isFound(instance, filter)).sort(worstFirst),

@@ -57,7 +57,7 @@ function instanceCount(variants: readonly KeyVariant[]): number {
 
 function Namespace({ env, app, within }: NamespaceProps): ReactElement {
   const { say } = useTexts();
-  const { current, variants } = within;
+  const { current, variants, omitted = 0 } = within;
   const all = instanceCount(variants);
   const count = instanceCount(variants.filter(({ differs }) => differs));
   return (
@@ -66,9 +66,11 @@ function Namespace({ env, app, within }: NamespaceProps): ReactElement {
         <strong>
           {within.app} / {within.namespace}
         </strong>{' '}
-        <span className={`chip ${count > 0 ? 'warn' : all > 0 ? 'good' : ''}`}>
-          {say(count > 0 ? 'explainDiffer' : all > 0 ? 'explainNoneDiffer' : 'noInstances', { count, all })}
-        </span>
+        {(count > 0 || omitted === 0) && (
+          <span className={`chip ${count > 0 ? 'warn' : all > 0 ? 'good' : ''}`}>
+            {say(count > 0 ? 'explainDiffer' : all > 0 ? 'explainNoneDiffer' : 'noInstances', { count, all })}
+          </span>
+        )}
         <p>
           <span className="dim">{say('explainCurrent') + say('colon')}</span>
           <Value {...current} />
@@ -80,6 +82,7 @@ function Namespace({ env, app, within }: NamespaceProps): ReactElement {
           )}
         </p>
       </div>
+      {omitted > 0 && <p className="notice">{say('explainOmitted', { omitted })}</p>}
       {all > 0 && <Variants {...{ env, app, within }} />}
     </>
   );

@@ -86,6 +86,7 @@ export function Source({ env, within, source }: SourceProps): ReactElement {
         {!isSame(release, within) && `${app} / ${namespace}${say('comma')}`}
         {say('release', { number: release.release })}
       </Link>
+      {name !== undefined && say('comma') + say('explainGrayRule', { name })}
     </>
   );
 }

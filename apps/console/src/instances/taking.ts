@@ -9,12 +9,8 @@ export function isSame(a: Ref, b: Ref): boolean {
   return a.app === b.app && a.namespace === b.namespace;
 }
 
-/**
- * The requested namespaces through which an instance uses `ref`: `ref` itself, and those that extend it.
- * A missing instance has none, because no release reaches it.
- */
-export function takenBy({ namespaces, missingSince }: Instance, ref: Ref): readonly InstanceNamespace[] {
-  if (missingSince !== undefined) return [];
+/** The requested namespaces through which an instance uses `ref`: `ref` itself, and those that extend it. */
+export function takenBy({ namespaces }: Instance, ref: Ref): readonly InstanceNamespace[] {
   return namespaces.filter(
     (each) => isSame(each, ref) || (each.extends ?? []).some((below) => isSame(below, ref)),
   );

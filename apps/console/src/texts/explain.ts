@@ -11,7 +11,9 @@ export const explainEn = {
   explainUnknownKey: 'No release or instance of this app has this key.',
   explainDiffer_one: '{{count, number}} of {{all}} differs',
   explainDiffer_other: '{{count, number}} of {{all}} differ',
-  explainNoneDiffer: 'No instance differs',
+  explainNoneDiffer: 'No running instance differs',
+  explainOmitted: 'Instances left out because there are too many variants: {{omitted}}. They may differ.',
+  explainGrayRule: 'gray rule {{name}}',
   explainBuild: 'Build',
   explainMissingSince: 'No report since {{time}}',
   explainMissing:
@@ -53,7 +55,9 @@ export const explainZh: Readonly<Record<keyof typeof explainEn, string>> = {
   explainUnknownKey: '该应用的已发布版本和实例中都没有此配置项。',
   explainDiffer_one: '{{count, number}} / {{all}} 个实例不一致',
   explainDiffer_other: '{{count, number}} / {{all}} 个实例不一致',
-  explainNoneDiffer: '所有实例一致',
+  explainNoneDiffer: '所有在线实例一致',
+  explainOmitted: '取值种类过多，另有 {{omitted}} 个实例未列出，它们可能不一致。',
+  explainGrayRule: '灰度规则 {{name}}',
   explainBuild: '构建版本',
   explainMissingSince: '自 {{time}} 起未再上报',
   explainMissing:

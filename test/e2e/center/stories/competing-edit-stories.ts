@@ -15,7 +15,6 @@ export function conflictStories(ui: ProductionConsole): void {
     await ui.openAs('wiki-editor', '/dev/wiki/-/release');
     await page.getByRole('link', { name: /Resolve 3 conflicts/ }).click();
     expect(await choice(ui, 'a').innerText()).toMatch(/Draft\s+3\s+Keep mine\s+Release 3\s+1/);
-    expect(await obstacles(page)).toEqual([]);
     await choice(ui, 'a').getByText('Keep mine').click();
     await ui.text('Resolve 2 conflicts').waitFor();
     await page.getByRole('link', { name: 'Text', exact: true }).click();
@@ -23,6 +22,7 @@ export function conflictStories(ui: ProductionConsole): void {
     await editor.press('Control+End');
     await page.keyboard.type('d: 4');
     await ui.text('Release 4 changes').waitFor();
+    expect(await obstacles(page)).toEqual([]);
     await choice(ui, 'b').getByText('Take theirs').click();
     await editor.getByText('b: 1').waitFor();
     await ui.text('Resolve 1 conflict').waitFor();

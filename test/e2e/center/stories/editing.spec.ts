@@ -6,6 +6,7 @@ import { password, type Team } from '../../../production/team.js';
 import { browserPath, obstacles } from '../browser.js';
 import { addBilling, type Billing } from './billing.js';
 import { conflictStories, overwriteStories } from './competing-edit-stories.js';
+import { explainStories } from './explain-stories.js';
 import { ProductionConsole } from './production-console.js';
 
 describe.skipIf(browserPath === undefined)('editing in the console', () => {
@@ -58,6 +59,7 @@ describe.skipIf(browserPath === undefined)('editing in the console', () => {
     });
   });
 
+  describe('a key', () => explainStories(ui));
   describe('conflicts', () => conflictStories(ui));
   describe('overwritten edits', () => overwriteStories(ui));
 

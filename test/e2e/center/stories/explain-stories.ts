@@ -1,0 +1,44 @@
+import { configClass } from '@conclave/client';
+import { expect, it } from 'vitest';
+import { obstacles } from '../browser.js';
+import { addBilling } from './billing.js';
+import { type ProductionConsole } from './production-console.js';
+
+const Retries = configClass({
+  name: 'Retries',
+  namespace: 'billing',
+  properties: { max: { path: 'retry.max', env: 'RETRY_MAX' } },
+  validate: (value) => ({ value }),
+});
+
+export function explainStories(ui: ProductionConsole): void {
+  it('leads to the instance that overrides it, and to the sources of its values', async () => {
+    const { page, fixture } = ui;
+    const billing = await addBilling(fixture, 'ship');
+    await billing.release({ currency: 'EUR', 'retry.max': 3 });
+    const deployment = await fixture.deploy('dev', 'ship');
+    for (const [instanceId, environment] of [
+      ['pod-1', {}],
+      ['pod-2', { RETRY_MAX: '9' }],
+    ] as const)
+      await fixture.instance(deployment, { config: { instanceId, environment } }).config.ref(Retries);
+    await ui.openAs('ship-viewer', '/dev/ship/billing');
+    await page.getByRole('link', { name: 'retry.max' }).click();
+    const details = page.getByRole('complementary');
+    await details.getByText('1 of 2 differs').waitFor();
+    await details
+      .getByRole('row', { name: /variable RETRY_MAX/ })
+      .getByRole('link', { name: 'pod-2' })
+      .click();
+    await expect
+      .poll(() => details.locator('tbody tr').allInnerTexts())
+      .toEqual([
+        expect.stringMatching(/retry\.max\s+not reported local override\s+variable RETRY_MAX\s+Expected: 3/),
+        expect.stringMatching(/currency\s+EUR\s+release 1/),
+      ]);
+    expect(await page.locator('.instance-list a').allInnerTexts()).toEqual(['pod-2', 'pod-1']);
+    expect(await obstacles(page)).toEqual([]);
+    await ui.open('/dev/ship/billing/released');
+    await page.getByRole('status').getByText('local overrides on 1').waitFor();
+  });
+}
