@@ -70,7 +70,7 @@ describe.skipIf(browserPath === undefined)('a store that is secured while progra
   const text = (words: string | RegExp) => page.getByText(words).first();
 
   it('shows who would be shut out, and gives each app a token', async () => {
-    await page.getByRole('link', { name: 'Access' }).click();
+    await page.getByRole('link', { name: 'Settings' }).click();
     await page.getByLabel('Password').fill(password);
     await page.getByRole('button', { name: 'Create root' }).click();
     await text('4 clients will lose access').waitFor();

@@ -32,7 +32,7 @@ export const homeEn = {
   loginsHint:
     'These clients get no releases, and may run stale values. Check their CONCLAVE_URL or CONCLAVE_TOKEN.',
   loginsNone: 'No recent login with an existing token of this app was rejected.',
-  loginsNotRecorded: 'This store does not report rejected logins.',
+  loginsNotRecorded: 'A standalone config center cannot record rejected logins.',
   timeline: 'Timeline',
   timelineEmpty: 'Nothing has happened yet. Add and release a value on the Config tab.',
   timelineNoMatch: 'Nothing is recorded in this time range.',
@@ -87,7 +87,7 @@ export const homeZh: Readonly<Record<keyof typeof homeEn, string>> = {
   loginsLast: '最近一次 {{time}}',
   loginsHint: '这些客户端收不到发布，可能仍在使用旧值。请检查其 CONCLAVE_URL 或 CONCLAVE_TOKEN。',
   loginsNone: '此应用现有的令牌近期没有被拒绝的登录。',
-  loginsNotRecorded: '当前存储不提供被拒绝的登录记录。',
+  loginsNotRecorded: '独立部署的配置中心无法记录被拒绝的登录。',
   timeline: '时间线',
   timelineEmpty: '暂无记录。请在“配置”页签中新增并发布配置项。',
   timelineNoMatch: '此时间范围内没有记录。',

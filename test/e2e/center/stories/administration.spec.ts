@@ -5,6 +5,7 @@ import { browserPath, obstacles } from '../browser.js';
 import { startReceiver } from '../webhook-receiver.js';
 import { addBilling, type Billing } from './billing.js';
 import { connectionUrlStories } from './connection-url-stories.js';
+import { incidentStories } from './incident-stories.js';
 import { ProductionConsole } from './production-console.js';
 
 describe.skipIf(browserPath === undefined)('administration in the console', () => {
@@ -27,6 +28,7 @@ describe.skipIf(browserPath === undefined)('administration in the console', () =
     it('lets root add a user, change their roles and password, and read it in the audit log', async () => {
       const { page, dialog } = ui;
       await ui.openAs('root', '/prod');
+      await page.getByRole('link', { name: 'Settings' }).click();
       await page.getByRole('link', { name: 'Users' }).click();
       await ui.button('Add user').click();
       await dialog.getByLabel('Username').fill('trainee');
@@ -70,7 +72,7 @@ describe.skipIf(browserPath === undefined)('administration in the console', () =
       expect(await ui.dialog.count()).toBe(0);
       const shown = await page.evaluate(`getComputedStyle(document.activeElement, '::after').content`);
       expect(shown).toContain('Requires the releaser role for prod/cart/billing');
-      expect(await page.getByRole('link', { name: 'Users' }).getAttribute('aria-disabled')).toBe('true');
+      expect(await page.getByRole('link', { name: 'Settings' }).count()).toBe(0);
       expect(await obstacles(page)).toEqual([]);
       await rollBack.blur();
       await page.keyboard.type('gu');
@@ -164,6 +166,8 @@ describe.skipIf(browserPath === undefined)('administration in the console', () =
   });
 
   describe('connection URLs', () => connectionUrlStories(ui));
+
+  describe('an incident', () => incidentStories(ui));
 
   it('adds, reports, tests and removes a webhook', async () => {
     const { page, dialog } = ui;
@@ -266,7 +270,7 @@ describe.skipIf(browserPath === undefined)('administration in the console', () =
       const { name, release } = await addBilling(ui.fixture, 'blog', 'prod');
       await release({ rate: 1 });
       await root.users.grantRole('blog-admin', 'config:viewer:*/pay/*');
-      await ui.openAs('blog-admin', '/prod/pay');
+      await ui.openAs('blog-admin', '/prod/pay/-/config');
       await expect.poll(() => ui.button('Delete app').getAttribute('title')).toContain('*/pay/*');
       expect(await ui.button('Delete app').isDisabled()).toBe(true);
 
@@ -278,7 +282,7 @@ describe.skipIf(browserPath === undefined)('administration in the console', () =
       await page.getByRole('heading', { name: 'invoices' }).waitFor();
 
       const others = (await apps()).filter((app) => app !== 'blog');
-      await page.getByRole('link', { name: 'blog', exact: true }).click();
+      await page.getByRole('link', { name: 'Config', exact: true }).click();
       await ui.button('Delete app').click();
       await confirmDeletion('blog', '/apps/blog');
       expect(await obstacles(page)).toEqual([]);
@@ -287,7 +291,7 @@ describe.skipIf(browserPath === undefined)('administration in the console', () =
       await ui.text('There are no deleted items.').waitFor();
       expect((await root.namespace(name)).current?.content).toBe('rate: 1\n');
 
-      await page.getByRole('link', { name: 'Environments' }).click();
+      await ui.open('/-/environments');
       await page.getByRole('region', { name: 'prod' }).waitFor();
       expect(await ui.button('New environment').isDisabled()).toBe(true);
       expect(await obstacles(page)).toEqual([]);
@@ -334,7 +338,7 @@ describe.skipIf(browserPath === undefined)('administration in the console', () =
       await ui.openAs('news-admin', '/dev/news/main');
       await page.getByRole('row', { name: /level.*bank\/Logs/ }).waitFor();
       await ui.text('Values from bank/db are inherited but not shown').waitFor();
-      await page.getByRole('link', { name: 'Config', exact: true }).click();
+      await page.getByRole('link', { name: 'Apps', exact: true }).click();
       await page.getByRole('link', { name: /Logs/ }).click();
       await ui.text('This public namespace belongs to bank').waitFor();
       expect(await ui.button(/Add key/).isDisabled()).toBe(true);

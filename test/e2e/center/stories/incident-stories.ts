@@ -1,0 +1,164 @@
+import { type ConfigRef } from '@conclave/client';
+import { type Locator } from 'playwright-core';
+import { beforeAll, expect, it, onTestFinished } from 'vitest';
+import { password } from '../../../production/team.js';
+import { obstacles } from '../browser.js';
+import { Retries } from '../retries.js';
+import { addBilling, type Billing } from './billing.js';
+import { type ProductionConsole } from './production-console.js';
+
+/** One incident from start to end: `orders` inherits `retry.max` from `infra`. These share another spec's fixture. */
+export function incidentStories(ui: ProductionConsole): void {
+  let infra: Billing;
+  let orders: Billing;
+  let pod: ConfigRef<Retries>;
+  const region = (name: string): Locator => ui.page.getByRole('region', { name, exact: true });
+  const topChange = (): Locator => ui.page.locator('.changes > div').first();
+  const rows = (): Locator => ui.page.locator('.timeline > div');
+
+  beforeAll(async () => {
+    infra = await addBilling(ui.fixture, 'infra', 'prod');
+    await infra.team.admin.changeNamespace('infra', 'billing', { isPublic: true });
+    await infra.release({ 'retry.max': 5 });
+    orders = await addBilling(ui.fixture, 'orders', 'prod');
+    await orders.team.editor.saveDraft(orders.name, { content: '', extends: ['infra/billing'], seen: '0' });
+    for (const banner of ['spring', 'summer']) await orders.release({ banner });
+    const options = { config: { instanceId: 'pod-1' }, onWarning: () => undefined };
+    const { config } = ui.fixture.instance(await ui.fixture.deploy('prod', 'orders'), options);
+    pod = await config.ref(Retries);
+    config.addHealthCheck(() => pod.value.max > 1 || { healthy: false, reason: 'payments time out' });
+  });
+
+  it('lets root allow emergency restores', async () => {
+    await ui.openAs('root', '/-/environments');
+    await region('prod').getByLabel('Allow emergency restores').click();
+    await expect.poll(() => ui.fixture.root.approvals.list('prod')).toMatchObject({ allowsEmergency: true });
+  });
+
+  it('answers each on-call question within three clicks of the Overview', async () => {
+    const { page, dialog } = ui;
+    const fromOverview = async (...clicks: [Locator, Locator?]): Promise<void> => {
+      await page.getByRole('link', { name: 'Overview' }).click();
+      for (const target of clicks) await target?.click();
+    };
+    await ui.openAs('orders-releaser', '/prod');
+    await ui.text('No issues.').waitFor();
+    await ui.button('Roll back').waitFor();
+    await infra.release({ 'retry.max': 1 });
+
+    // What changed? No click, and one for the timeline.
+    await expect.poll(() => topChange().innerText()).toMatch(/retry\.max 5 → 1\s+inherited/);
+    expect(await ui.button('Roll back').count()).toBe(0);
+    const unhealthy = region('Needs attention').getByRole('link', { name: '1 unhealthy: payments time out' });
+    await unhealthy.waitFor();
+    expect(await page.getByText('No issues.').count()).toBe(0);
+    expect(await obstacles(page)).toEqual([]);
+    await fromOverview(topChange().getByRole('link', { name: 'orders' }));
+    await expect
+      .poll(async () => (await rows().allInnerTexts()).slice(0, 2))
+      .toEqual([
+        expect.stringMatching(/1 instance became unhealthy.*payments time out/s),
+        expect.stringMatching(/retry\.max 5 → 1.*infra \/ billing, release 2/s),
+      ]);
+    expect(await region('Timeline').innerText()).not.toContain('infra-releaser');
+    expect(await obstacles(page)).toEqual([]);
+
+    // What does the pod run, and why? One click.
+    await fromOverview(unhealthy);
+    const value = page.getByRole('complementary').getByRole('row', { name: /retry\.max/ });
+    expect(await value.innerText()).toMatch(/retry\.max\s+1\s.*infra ?\/ ?billing/s);
+
+    // How do I get back? Two clicks, and the confirmation.
+    await fromOverview(ui.button('Restore to before this'), dialog.getByLabel('Emergency reason'));
+    expect(await region('Changes').innerText()).toMatch(/retry\.max.*- 1\s+\+ 5/s);
+    await region('New overrides').getByText('retry.max').waitFor();
+    await page.keyboard.type('checkout is down');
+    expect(await obstacles(page)).toEqual([]);
+    await ui.button('Restore without approval').click();
+    await expect.poll(() => pod.value.max).toBe(5);
+    await rows()
+      .getByText(/Restored to .*Emergency restore/)
+      .waitFor();
+    expect(await infra.team.viewer.releases(infra.name)).toHaveLength(2);
+  });
+
+  it('lists the emergency restore until a second releaser has reviewed it', async () => {
+    await ui.page.getByRole('link', { name: 'Overview' }).click();
+    await ui.button('Review').click();
+    expect(await ui.button('Mark as reviewed').getAttribute('title')).toContain('Another releaser');
+    await ui.openAs('orders-approver', '/prod');
+    await ui.button('Review').click();
+    await ui.dialog.getByText('checkout is down').waitFor();
+    await ui.dialog.getByText('- 1').waitFor();
+    await ui.button('Mark as reviewed').click();
+    await ui.text('No issues.').waitFor();
+  });
+
+  it('does not report "No issues" while a source is loading or has failed', async () => {
+    ui.expectErrors(/status of 500/);
+    onTestFinished(() => ui.page.unrouteAll());
+    let fail: (() => Promise<void>) | undefined;
+    await ui.page.route('**/rejected-logins?*', (route) => {
+      fail = () => route.fulfill({ status: 500, json: { code: 'defect', message: 'failed' } });
+    });
+    await ui.page.reload();
+    await topChange().waitFor();
+    expect(await region('Needs attention').innerText()).toMatch(/Loading$/);
+    await fail?.();
+    await region('Needs attention').getByText('Could not load the status').waitFor();
+    expect(await ui.page.getByText('No issues.').count()).toBe(0);
+  });
+
+  it('offers to remove the override, and says when that changes no value', async () => {
+    await ui.open('/prod/orders');
+    await ui.text('Removing it changes the value to 1').waitFor();
+    await infra.release({ 'retry.max': 5 });
+    await ui.text('Removing it changes no value').waitFor();
+    await ui.button('Remove…').click();
+    await ui.page.getByRole('heading', { name: 'Release 1 change' }).waitFor();
+    await orders.team.release('prod', 'billing');
+    expect(await orders.team.viewer.incidents.overrides(orders.name)).toEqual([]);
+  });
+
+  it('restores a selected secret only with approval', async () => {
+    const { team, name } = orders;
+    for (const value of ['old', 'new']) {
+      await team.editor.secrets.set(name, [{ path: 'apiKey', value }]);
+      await team.release('prod', 'billing');
+    }
+    await ui.open('/prod/orders');
+    await ui.button('Restore to before this').first().click();
+    await ui.text('There is nothing to release.').waitFor();
+    await ui.dialog.getByLabel('apiKey').check();
+    await ui.text('An emergency restore is not available').waitFor();
+    await ui.button('Request approval').click();
+    await ui.text('Includes the older secret apiKey').waitFor();
+    await team.releaser.approvals.approve({ env: 'prod', id: ui.page.url().split('/').at(-1)! });
+    await ui.page.reload();
+    await ui.button(/^Apply/).click();
+    await rows()
+      .filter({ hasText: /apiKey.*Restored to.*Approved by orders-releaser/ })
+      .waitFor();
+  });
+
+  it('takes a time range from the URL, and shows a team member their access', async () => {
+    const second = (await orders.team.viewer.releases(orders.name)).at(-2);
+    const [since, until] = [0, 1].map((ms) => new Date(second!.releasedAt + ms).toISOString());
+    await ui.open(`/prod/orders?since=${since}&until=${until}`);
+    await expect.poll(() => rows().allInnerTexts()).toEqual([expect.stringContaining('spring → summer')]);
+    await ui.page.getByRole('link', { name: 'Access' }).click();
+    await ui.text('releaser:*/orders/*').waitFor();
+    await ui.text('No recent login').waitFor();
+    expect(await obstacles(ui.page)).toEqual([]);
+  });
+
+  it('gives a team without apps the Overview', async () => {
+    await ui.fixture.root.users.create({ name: 'founder', password, roles: ['config:admin:*/startup/*'] });
+    await ui.openAs('founder', '/');
+    await ui.page.getByRole('link', { name: 'New app' }).click();
+    await ui.dialog.getByLabel('Name').fill('startup');
+    await ui.button('Create').click();
+    await ui.page.getByRole('link', { name: 'Timeline' }).click();
+    await ui.text('Nothing has happened yet.').waitFor();
+  });
+}
