@@ -43,8 +43,8 @@ export function ConfigTab(): ReactElement {
   const { env = '', app = '', namespace } = useParams({ strict: false });
   const { data: namespaces = [] } = useQuery(read.namespaces(env, app));
   return (
-    <div className="beside">
-      <NamespaceList env={env} app={app} namespaces={namespaces} />
+    <div className={namespace === undefined ? 'settings' : 'beside'}>
+      <NamespaceList env={env} app={app} namespaces={namespaces} isWide={namespace === undefined} />
       {namespace === undefined ? (
         <AppSettings key={app} env={env} app={app} />
       ) : (
@@ -58,29 +58,41 @@ function NamespaceList({
   env,
   app,
   namespaces,
+  isWide,
 }: {
   readonly env: string;
   readonly app: string;
   readonly namespaces: readonly NamespaceSummary[];
+  readonly isWide: boolean;
 }) {
   const { say } = useTexts();
   const [isMaking, setIsMaking] = useState(false);
   return (
-    <nav className="namespaces" aria-label={say('namespaces')}>
-      {namespaces.map(({ namespace, draftChanges }) => (
+    <nav className={isWide ? 'panel list' : 'namespaces'} aria-label={say('namespaces')}>
+      {isWide && <h2>{say('namespaces')}</h2>}
+      {namespaces.map(({ namespace, draftChanges, description, release }) => (
         <Link key={namespace} to="/$env/$app/$namespace" params={{ env, app, namespace }}>
-          <span className="grow cut">{namespace}</span>
+          <span className="grow cut">
+            {namespace} {isWide && <span className="dim">{description}</span>}
+          </span>
           {draftChanges > 0 && <span className="chip">{draftChanges}</span>}
+          {isWide && (
+            <span className="small dim">
+              {release === undefined ? say('neverReleased') : say('release', { number: release })}
+            </span>
+          )}
         </Link>
       ))}
-      <WriteButton
-        className="button quiet"
-        needs={{ role: 'admin', scope: { env: '*', app, namespace: '*' } }}
-        onClick={() => setIsMaking(true)}
-      >
-        + {say('newNamespace')}
-      </WriteButton>
-      {isMaking && <NewNamespace env={env} app={app} onClose={() => setIsMaking(false)} />}
+      <div>
+        <WriteButton
+          className="button quiet"
+          needs={{ role: 'admin', scope: { env: '*', app, namespace: '*' } }}
+          onClick={() => setIsMaking(true)}
+        >
+          + {say('newNamespace')}
+        </WriteButton>
+        {isMaking && <NewNamespace env={env} app={app} onClose={() => setIsMaking(false)} />}
+      </div>
     </nav>
   );
 }

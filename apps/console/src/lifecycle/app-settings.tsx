@@ -37,7 +37,6 @@ export function AppSettings({ env, app }: { readonly env: string; readonly app: 
   return (
     <div className="grow">
       <div className="settings">
-        <p className="dim">{say('chooseNamespace')}</p>
         <section className="panel">
           <h2>{say('aboutTitle')}</h2>
           <div className="body">

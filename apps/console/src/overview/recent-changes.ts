@@ -8,6 +8,9 @@ export type RecentChange =
       readonly isSuperseded: boolean;
     };
 
+/** They change no value. An open request is under "Needs attention", and an applied one has the row of its release. */
+const preparations: readonly string[] = ['approval-requested', 'approval-granted'];
+
 /** Both lists are newest first, and so is the result. */
 export function recentChanges(
   activity: readonly ActivityEntry[],
@@ -18,8 +21,12 @@ export function recentChanges(
     inherited.some(
       (row) => row.at >= at && row.effective.some(({ app }) => releases.some((each) => each.app === app)),
     );
+  const changes = activity.filter(({ action }) => !preparations.includes(action));
   return [
     ...inherited.map((row) => ({ inherited: row })),
-    ...activity.map((entry) => ({ entry, isSuperseded: isSuperseded(entry) })),
+    ...(changes.length > 0 ? changes : activity).map((entry) => ({
+      entry,
+      isSuperseded: isSuperseded(entry),
+    })),
   ].sort((a, b) => timeOf(b) - timeOf(a));
 }

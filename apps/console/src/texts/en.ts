@@ -121,7 +121,6 @@ export const en = {
   neverReleased: 'not released',
   emptyNamespace: 'This namespace is empty. Add a key, or paste a document in the Text tab.',
   noMatch: 'No keys or values match the filter.',
-  chooseNamespace: 'Select a namespace.',
   conflictTitle: 'This draft conflicts with a newer release.',
   conflictText:
     'The release also changed {{paths}}. To resolve the conflict, save the values you want to keep.',

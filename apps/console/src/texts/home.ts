@@ -94,7 +94,7 @@ export const homeZh: Readonly<Record<keyof typeof homeEn, string>> = {
   timelineCustomRange: '自定义范围…',
   timelineRetained: '{{time}} 之前的部分发布已不再保留。',
   timelineInherited: '继承',
-  timelineHiddenBase: '你无权查看的被继承命名空间',
+  timelineHiddenBase: '你无权查看的关联命名空间',
   timelineApprovedBy: '由 {{name}} 批准',
   timelineRolloutActive: '灰度发布进行中',
   timelineRolloutStarted: '灰度开始于 {{time}}',

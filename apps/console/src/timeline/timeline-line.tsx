@@ -58,7 +58,7 @@ function Line({ at, tone, children, details, actions }: LineProps): ReactElement
   return (
     <div>
       <time className="mono dim" dateTime={date.toISOString()} title={date.toISOString()}>
-        {date.toLocaleTimeString(language, { hourCycle: 'h23' })}
+        {date.toLocaleTimeString(language, { hour: '2-digit', minute: '2-digit', second: '2-digit' })}
       </time>
       <span className={`dot ${tone}`} />
       <div className="grow">

@@ -26,7 +26,9 @@ export function incidentStories(ui: ProductionConsole): void {
     const options = { config: { instanceId: 'pod-1' }, onWarning: () => undefined };
     const { config } = ui.fixture.instance(await ui.fixture.deploy('prod', 'orders'), options);
     pod = await config.ref(Retries);
-    config.addHealthCheck(() => pod.value.max > 1 || { healthy: false, reason: 'payments time out' });
+    const check = () => pod.value.max > 1 || { healthy: false, reason: 'payments time out' };
+    // Adding the check runs it at once. Outside a rollout, its next run would be 30 seconds later.
+    pod.changes$.subscribe(() => config.addHealthCheck(check));
   });
 
   it('lets root allow emergency restores', async () => {
@@ -103,6 +105,7 @@ export function incidentStories(ui: ProductionConsole): void {
     });
     await ui.page.reload();
     await topChange().waitFor();
+    await expect.poll(() => fail).toBeDefined();
     expect(await region('Needs attention').innerText()).toMatch(/Loading$/);
     await fail?.();
     await region('Needs attention').getByText('Could not load the status').waitFor();
@@ -110,7 +113,7 @@ export function incidentStories(ui: ProductionConsole): void {
   });
 
   it('offers to remove the override, and says when that changes no value', async () => {
-    await ui.open('/prod/orders');
+    await ui.openAs('orders-releaser', '/prod/orders');
     await ui.text('Removing it changes the value to 1').waitFor();
     await infra.release({ 'retry.max': 5 });
     await ui.text('Removing it changes no value').waitFor();
@@ -133,11 +136,11 @@ export function incidentStories(ui: ProductionConsole): void {
     await ui.text('An emergency restore is not available').waitFor();
     await ui.button('Request approval').click();
     await ui.text('Includes the older secret apiKey').waitFor();
-    await team.releaser.approvals.approve({ env: 'prod', id: ui.page.url().split('/').at(-1)! });
+    await team.approver.approvals.approve({ env: 'prod', id: ui.page.url().split('/').at(-1)! });
     await ui.page.reload();
     await ui.button(/^Apply/).click();
     await rows()
-      .filter({ hasText: /apiKey.*Restored to.*Approved by orders-releaser/ })
+      .filter({ hasText: /apiKey.*Restored to.*Approved by orders-approver/ })
       .waitFor();
   });
 
