@@ -109,7 +109,7 @@ function Tools({
     <div className="row instance-tools">
       <input
         className="field"
-        style={{ width: 320 }}
+        style={{ flex: '1 1 240px', minWidth: 0, maxWidth: 360 }}
         type="search"
         aria-label={say('findInstances')}
         placeholder={say('findInstances')}

@@ -9,7 +9,8 @@ import { useQuery } from '@tanstack/react-query';
 import { Link, useParams } from '@tanstack/react-router';
 import { read } from '../center.js';
 import { Causes } from '../instances/instance-panel.js';
-import { byName, keyOf } from '../instances/instances-search.js';
+import { InstanceStatus } from '../instances/instance-status.js';
+import { byName, keyOf, stateOf } from '../instances/instances-search.js';
 import { stateDots, stateWords } from '../instances/release-state.js';
 import { RestartNote } from '../instances/restart-note.js';
 import { isSame, overriddenOf, takenBy } from '../instances/taking.js';
@@ -215,6 +216,7 @@ function Line({
             )}
           </span>
         </span>
+        {stateOf(instance) === 'unhealthy' && <InstanceStatus instance={instance} />}
         {state === 'rejected' && (
           <div className="small dim" style={{ marginLeft: 16 }}>
             {say('keepsLast')}
