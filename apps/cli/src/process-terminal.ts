@@ -30,6 +30,7 @@ export const processTerminal: InteractiveTerminal = {
   wait: (milliseconds) => new Promise((resolve) => void setTimeout(resolve, milliseconds)),
   interruption: () => new Promise((resolve) => void process.once('SIGINT', () => resolve(true))),
   now: () => performance.now(),
+  wallClock: { now: () => Date.now(), offsetMsAt: (at) => -new Date(at).getTimezoneOffset() * 60_000 },
   isOutputTerminal: process.stdout.isTTY,
   get isInputTerminal() {
     return process.stdin.isTTY;

@@ -1,3 +1,10 @@
+/** The calendar time and the local time zone. Times are milliseconds since the Unix epoch. */
+export interface WallClock {
+  now(): number;
+  /** How far local time is ahead of UTC at this time. */
+  offsetMsAt(at: number): number;
+}
+
 /** The input and output of a command. `print` and `tell` escape control characters, including newlines. */
 export interface Terminal {
   /** Prints one line of the result. */
@@ -15,6 +22,7 @@ export interface Terminal {
   interruption(): Promise<true>;
   /** A time in milliseconds that never goes back. */
   now(): number;
+  readonly wallClock: WallClock;
 }
 
 /** A terminal that also transfers raw bytes and reads input. */

@@ -32,6 +32,7 @@ export class CommandRun {
       wait: (milliseconds) => setTimeout(milliseconds),
       interruption: () => new Promise((resolve) => (this.interrupt = () => resolve(true))),
       now: () => performance.now(),
+      wallClock: { now: () => Date.now(), offsetMsAt: () => 0 },
     };
     this.exitCode = runOperatorCommand(words, terminal);
   }

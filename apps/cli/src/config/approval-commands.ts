@@ -1,19 +1,29 @@
-import { type ApprovalRequest, type ApprovalReview, type ApprovalStep } from '@conclave/center-api';
+import {
+  type ApprovalRequest,
+  type ApprovalReview,
+  type ApprovalStep,
+  type EmergencyRestore,
+  type RestoreOutcome,
+} from '@conclave/center-api';
 import { refText } from '@conclave/config-model';
 import { type Command } from 'commander';
 import { tableLines } from '../table.js';
 import { changedSettingLines, changeLines, counted, effectiveLines } from './changes.js';
 import { type MakeCommand } from './config-command.js';
 import { requireEnv } from './known-names.js';
+import { tooOldFor } from './older-center.js';
 import { enforcementWarning, preflightLines, reportPreflight } from './preflight-flags.js';
+import { exceptionLines, secretText } from './restore-command.js';
 import { type ConfigSession } from './session.js';
-import { utcTime } from './status-commands.js';
+import { restoredText, utcTime } from './status-commands.js';
 
 const decisions = {
   approve: 'allow the change of a request once; you must not have edited or requested it',
   reject: 'reject a request, or revoke an unused approval',
   withdraw: 'withdraw your own request',
 } as const;
+
+const emergencyNote = 'emergency restores are allowed';
 
 /** `conclave config approval`. Attempting a change in a protected environment creates its request. */
 export function addApprovals(
@@ -23,17 +33,22 @@ export function addApprovals(
 ): void {
   const group = config.command('approval').description('protect environments, and review their requests');
   const withId = (command: Command): Command => withEnv(command).argument('<id>', 'request id');
-  make(
-    'enable',
-    "require a second user's approval in an environment; needs root",
-    protect(true),
-    group,
-  ).argument('<env>', 'environment name');
+  make('enable', "require a second user's approval in an environment; needs root", protect(true), group)
+    .argument('<env>', 'environment name')
+    .option('--allow-emergency', 'let one releaser restore an earlier state without approval')
+    .option('--no-allow-emergency', 'require approval for every restore');
   make('disable', 'stop requiring approval in an environment; needs root', protect(false), group).argument(
     '<env>',
     'environment name',
   );
-  withEnv(make('list', 'list requests, and current releases that bypassed approval', list, group));
+  withEnv(
+    make(
+      'list',
+      'list requests, unreviewed emergency restores, and releases that bypassed approval',
+      list,
+      group,
+    ),
+  );
   withId(make('show', 'show the change of a request', show, group));
   for (const action of ['approve', 'reject', 'withdraw'] as const) {
     withId(make(action, decisions[action], decide(action), group)).option(
@@ -42,14 +57,27 @@ export function addApprovals(
     );
   }
   withId(make('apply', 'apply an approved request without waiting for instances', apply, group));
+  withEnv(make('review', "mark another user's emergency restore as reviewed", reviewEmergency, group))
+    .argument('<id>', 'emergency restore id')
+    .option('-m, --message <text>', 'comment for the audit log');
 }
 
 const protect =
   (isProtected: boolean) =>
-  async (session: ConfigSession, env: string): Promise<void> => {
-    const protection = await session.center.approvals.setProtected(env, isProtected);
+  async (
+    session: ConfigSession,
+    env: string,
+    { allowEmergency }: { readonly allowEmergency?: boolean },
+  ): Promise<void> => {
+    const protection = await session.center.approvals
+      .setProtected(env, isProtected, { allowsEmergency: allowEmergency })
+      .catch(tooOldFor('emergency restores', 'allowsEmergency'));
     if (isProtected) session.terminal.tell(enforcementWarning);
-    session.show(protection, () => [`'${env}' is ${isProtected ? 'protected' : 'not protected'}`]);
+    session.show(protection, () => [
+      `'${env}' is ${isProtected ? 'protected' : 'not protected'}`,
+      ...(protection.allowsEmergency === true ? [emergencyNote] : []),
+      ...(allowEmergency === false ? ['emergency restores are not allowed'] : []),
+    ]);
   };
 
 async function list(session: ConfigSession): Promise<void> {
@@ -71,7 +99,41 @@ async function list(session: ConfigSession): Promise<void> {
     ...approvals.unapproved.map(
       (each) => `unapproved  release ${each.release} of ${refText(each)} is current, and bypassed approval`,
     ),
+    ...(approvals.allowsEmergency === true ? [emergencyNote] : []),
+    ...(approvals.emergencies ?? []).flatMap(emergencyLines),
   ]);
+  if (approvals.emergencies !== undefined)
+    session.terminal.tell('check each emergency restore with `timeline APP`, then run `approval review ID`');
+}
+
+async function reviewEmergency(
+  session: ConfigSession,
+  id: string,
+  { message: comment }: { readonly message?: string },
+): Promise<void> {
+  const emergency = await session.center.approvals
+    .reviewEmergency({ env: session.env, id }, { comment })
+    .catch(tooOldFor('emergency restores'));
+  session.show(emergency, () => emergencyLines(emergency));
+}
+
+function emergencyLines({
+  id,
+  releases,
+  restoredTo,
+  restored,
+  reviewed,
+}: EmergencyRestore): readonly string[] {
+  const names = releases.map((each) => `${refText(each)} release ${each.release}`).join(', ');
+  return [
+    `${reviewed === undefined ? 'unreviewed' : 'reviewed'}  ${id}  emergency ${restoredText(restoredTo)}: ${names}`,
+    `  restored by ${stepText(restored)}`,
+    ...(reviewed === undefined ? [] : [`  reviewed by ${stepText(reviewed)}`]),
+  ];
+}
+
+function stepText({ by, at, comment }: ApprovalStep): string {
+  return `${by.name}, ${utcTime(at)} UTC${comment === '' ? '' : `: ${comment}`}`;
 }
 
 async function show(session: ConfigSession, id: string): Promise<void> {
@@ -97,6 +159,7 @@ async function apply(session: ConfigSession, id: string): Promise<void> {
     reportPreflight(session.terminal, result, result.preflight?.state === 'rejected' ? {} : undefined);
   session.show(result, () => [
     `applied request ${id} to ${result.documents.map(refText).join(', ')} in '${result.env}'`,
+    ...(isRestore(result) ? exceptionLines(result.documents[0]?.app ?? '', result) : []),
     ...('plan' in result
       ? [
           `started rollout ${result.id}; to follow it, run: conclave config rollout status ${result.id} --env ${result.env}`,
@@ -105,10 +168,12 @@ async function apply(session: ConfigSession, id: string): Promise<void> {
   ]);
 }
 
+function isRestore(result: object): result is RestoreOutcome {
+  return 'notRestored' in result;
+}
+
 function reviewLines(review: ApprovalReview): readonly string[] {
   const { id, kind, env, state, requested, decided, editors, diffs, documents } = review;
-  const stepText = ({ by, at, comment }: ApprovalStep): string =>
-    `${by.name}, ${utcTime(at)} UTC${comment === '' ? '' : `: ${comment}`}`;
   return [
     `${state}  ${kind} of ${documents.map(refText).join(', ')} in '${env}', request ${id}`,
     `requested by ${stepText(requested)}`,
@@ -130,13 +195,17 @@ function termLines({
   documents,
   plan,
   target,
+  restore,
   preflight,
   allowMissingKeys,
   includeAborted,
 }: ApprovalRequest): readonly string[] {
   const labels = Object.entries(plan?.labels ?? {}).map(([name, values]) => `; ${name}=${values.join('|')}`);
   return [
-    documents[0]?.restores && `restores release ${documents[0].restores}`,
+    restore
+      ? restoredText(restore.at)
+      : documents[0]?.restores && `restores release ${documents[0].restores}`,
+    ...(restore?.secrets ?? []).map((secret) => `restores the secret ${secretText(secret)}`),
     target && `runs on ${target.app}/${target.instance}`,
     plan &&
       `steps ${plan.steps.join(',')}; bake ${plan.bakeMs / 1_000}s; step deadline ${plan.deadlineMs / 1_000}s${labels.join('')}${plan.manual ? '; manual promotion' : ''}`,

@@ -77,8 +77,13 @@ export function abortedText({ rollout, paths, extends: hasBases }: AbortedChange
     ...paths.map((path) => visible(path) || 'the whole document'),
     ...(hasBases ? ['its bases'] : []),
   ];
-  const more = names.length > 10 ? ` and ${names.length - 10} more` : '';
-  return `${names.slice(0, 10).join(', ')}${more}, from the aborted rollout ${rollout}`;
+  return `${namesText(names)}, from the aborted rollout ${rollout}`;
+}
+
+/** Lists at most ten names. @param total their number, if `names` has only some of them. */
+export function namesText(names: readonly string[], total = names.length): string {
+  const listed = names.slice(0, 10);
+  return `${listed.join(', ')}${total > listed.length ? ` and ${total - listed.length} more` : ''}`;
 }
 
 function diffLines(lines: readonly DiffLine[], linesMax: number): readonly string[] {
@@ -113,6 +118,12 @@ export function changedSettingLines(settings: readonly ChangedSetting[] = []): r
 
 function shown(value: ConfigValue): string {
   return visible(JSON.stringify(value));
+}
+
+/** Truncates, because one long value would widen every row of a table. */
+export function valueCell(value: ConfigValue): string {
+  const characters = [...shown(value)];
+  return (characters.length > 80 ? [...characters.slice(0, 79), '…'] : characters).join('');
 }
 
 export function counted(count: number, what: string): string {

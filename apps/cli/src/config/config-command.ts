@@ -5,21 +5,23 @@ import { type InteractiveTerminal } from '../terminal.js';
 import { addApprovals } from './approval-commands.js';
 import { check } from './check-command.js';
 import { declared } from './declared-command.js';
-import { diff, edit, extend, set } from './edit-commands.js';
+import { diff, discard, edit, extend, set } from './edit-commands.js';
 import { exportArguments, exportFolder } from './export-command.js';
 import { errorLines, exitCodeOf } from './failures.js';
 import { get } from './get-command.js';
 import { importArguments, importFiles } from './import-command.js';
+import { addIncidents } from './incident-arguments.js';
+import { instances } from './instances-command.js';
 import { addLifecycle } from './lifecycle-arguments.js';
-import { preflightArguments } from './preflight-flags.js';
 import { compare, compareArguments, promote, promoteArguments } from './promote-commands.js';
 import { links, linksArguments } from './link-commands.js';
-import { release, rollback } from './release-commands.js';
+import { publishArguments, release, rollback } from './release-commands.js';
 import { addRollouts, rolloutArguments } from './rollout-arguments.js';
 import { cleartextFlag } from './cleartext.js';
 import { addSecrets } from './secret-arguments.js';
 import { type ConfigFlags, ConfigSession } from './session.js';
-import { history, instances, watch } from './status-commands.js';
+import { history, watch } from './status-commands.js';
+import { timeExamples } from './times.js';
 import { tryOn } from './try-command.js';
 import { nextStepLines } from './unknown-outcome.js';
 import { addUserCommands } from './user-commands.js';
@@ -52,6 +54,7 @@ export function configCommand(terminal: InteractiveTerminal, done: (exitCode: nu
   addReading(make);
   addEditing(make);
   addReleasing(make);
+  addIncidents(config, make, (command) => withEnv(command, terminal));
   addRollouts(config, make, (command) => withEnv(command, terminal));
   addApprovals(config, make, (command) => withEnv(command, terminal));
   addLifecycle(config, make, (command) => withEnv(command, terminal));
@@ -108,6 +111,10 @@ function addReading(make: MakeCommand): void {
     .argument('<namespace>', namespaceHelp)
     .argument('[path]', 'path of a value, such as retry.max or hosts.0')
     .option('--draft', 'read the draft instead of the current release')
+    .addOption(
+      new Option('--at <time>', `read the release of a time, such as ${timeExamples}`).conflicts('draft'),
+    )
+    .addOption(new Option('--release <number>', 'read an earlier release').conflicts(['draft', 'at']))
     .option('--effective', 'include the values inherited from extended namespaces');
   linksArguments(make('links', "list, approve or reject other apps' links to private namespaces", links));
   make('diff', 'show what a release would change', diff)
@@ -123,10 +130,12 @@ function addReading(make: MakeCommand): void {
     .option('--limit <number>', 'maximum number of releases', '20')
     .option('--changed <path>', 'list only releases that changed this path')
     .option('--release <number>', 'show what this release changed, including inherited values');
-  make('instances', 'list running instances and their releases', instances).argument(
-    '[app]',
-    'list only the instances of this app',
-  );
+  make('instances', 'list running and missing instances, with releases and health', instances)
+    .argument('[app]', 'list only the instances of this app')
+    .option('--missing', 'include missing instances in JSON output too')
+    .addOption(
+      new Option('--rejected-logins', 'list the rejected logins of app tokens instead').conflicts('missing'),
+    );
   exportArguments(make('export', 'write the current releases to a folder', exportFolder));
   make('watch', 'print each release of a namespace and its progress', watch).argument(
     '<namespace>',
@@ -155,6 +164,9 @@ function addEditing(make: MakeCommand): void {
   make('edit', 'edit the draft in $VISUAL or $EDITOR', edit)
     .argument('<namespace>', namespaceHelp)
     .option(...cleartextFlag);
+  make('discard', "delete the draft, including other users' unreleased changes", discard)
+    .argument('<namespace>', namespaceHelp)
+    .option('--dry-run', 'show the changes without discarding them');
   promoteArguments(make('promote', 'copy released values into the draft of another environment', promote));
   importArguments(make('import', 'create drafts from files, or from an Apollo or Nacos export', importFiles));
 }
@@ -168,29 +180,17 @@ function addReleasing(make: MakeCommand): void {
     namespaceHelp,
   );
   rolloutArguments(
-    waiting(make('release', 'release the namespaces that changed, in one transaction', release)),
+    publishArguments(make('release', 'release the namespaces that changed, in one transaction', release)),
   )
     .argument('<namespace...>', namespaceHelp)
     .option('--without <path...>', 'keep the changes at these paths in the draft')
     .option('--allow-missing-keys <reason>', 'release secrets although instances have not reported their key')
     .option('--include-aborted', 'also release the changes that an aborted rollout returned to the draft')
     .option('--rollback-on-failure', 'roll back this release if --wait fails; implies --check');
-  waiting(make('rollback', 'roll back the current release and all namespaces released with it', rollback))
+  publishArguments(
+    make('rollback', 'roll back the current release and all namespaces released with it', rollback),
+  )
     .argument('<namespace>', namespaceHelp)
     .option('--to <release>', 'restore this release number instead, in this namespace only')
     .option('--if-current <release>', 'exit with 3 and change nothing unless this release is current');
-}
-
-function waiting(command: Command): Command {
-  return preflightArguments(command)
-    .option('-m, --message <text>', 'comment for the history and audit log')
-    .option('--dry-run', 'show the changes without applying them')
-    .option(
-      '--wait [percentage]',
-      'wait until this percentage of instances has applied the release, such as 95%; without a value, until a rollout ends',
-    )
-    .option(
-      '--timeout <duration>',
-      'time limit for --wait, in seconds (60s) or minutes (2m) (default: 60s; none for a rollout)',
-    );
 }

@@ -151,6 +151,32 @@ export async function edit(
   else showDraft(session, ref, saved);
 }
 
+/** `conclave config discard`: deletes the draft, and prints its changes, because no history has them. */
+export async function discard(
+  session: ConfigSession,
+  ref: string,
+  { dryRun = false }: { readonly dryRun?: boolean },
+): Promise<void> {
+  const { center, env } = session;
+  const name = namespaceOf(ref, env);
+  const { draft, isReadOnly } = await center.namespace(name);
+  // The draft of another team's public namespace is hidden, which must not read as "no draft".
+  if (isReadOnly === true) {
+    const message = `discarding the draft of ${ref} needs the role editor; nothing was changed`;
+    throw new CenterError({ code: 'forbidden', message });
+  }
+  if (draft === null) await requireEnv(session, env);
+  else if (!dryRun) await center.discardDraft(name, draft.revision);
+  const { changes = [], settings = [] } = draft ?? {};
+  session.show({ ...name, isDiscarded: draft !== null && !dryRun, changes, settings }, () => [
+    draft === null
+      ? `unchanged  ${ref} has no draft in '${env}'`
+      : `${dryRun ? 'would discard' : 'discarded'}  the draft of ${ref} in '${env}'`,
+    ...changeLines(changes, Infinity),
+    ...changedSettingLines(settings),
+  ]);
+}
+
 /** `conclave config diff`: compares the draft with the document in force, or one environment with another. */
 export async function diff(
   session: ConfigSession,
@@ -190,7 +216,7 @@ export async function diff(
   ]);
 }
 
-function showDraft(session: ConfigSession, ref: string, draft: DraftDocument): void {
+export function showDraft(session: ConfigSession, ref: string, draft: DraftDocument): void {
   reportEncrypted(session, draft);
   session.show(draft, () => [
     `drafted  ${ref} in '${session.env}': ${counted(draft.changes.length + (draft.settings?.length ?? 0), 'change')} to release`,

@@ -15,12 +15,16 @@ import {
 import { UsageError } from '../exit-codes.js';
 import { visible } from '../table.js';
 import { counted } from './changes.js';
+import { tooOldFor } from './older-center.js';
 import { type ConfigSession } from './session.js';
-import { namespaceOf } from './words.js';
+import { exactTime, resolveTime } from './times.js';
+import { namespaceOf, positiveInteger } from './words.js';
 
 interface GetOptions {
   readonly draft?: boolean;
   readonly effective?: boolean;
+  readonly at?: string;
+  readonly release?: string;
 }
 
 /**
@@ -31,8 +35,10 @@ export async function get(
   session: ConfigSession,
   ref: string,
   path: string | undefined,
-  { draft = false, effective = false }: GetOptions,
+  options: GetOptions,
 ): Promise<void> {
+  const { draft = false, effective = false, at, release } = options;
+  if (at !== undefined || release !== undefined) return getPast(session, ref, path, options);
   const name = namespaceOf(ref, session.env);
   const state = await session.center.namespace(name);
   const own = draft ? state.draft : state.current;
@@ -44,11 +50,7 @@ export async function get(
   const ownValue = path === undefined || effective ? undefined : valueIn(own, path);
   const isMerged = bases.length > 0 && ownValue === undefined;
   const merged = isMerged ? await readEffective(session, name, { draft, effective }) : undefined;
-  for (const base of merged?.hiddenBases ?? []) {
-    session.terminal.tell(
-      visible(`values from ${refText(base)} are left out: you do not have permission to view it`),
-    );
-  }
+  reportHiddenBases(session, merged);
   if (path === undefined) {
     const { inherited = [], content = own.content } = merged ?? {};
     const result = {
@@ -66,17 +68,63 @@ export async function get(
       isMerged && merged === undefined ? `; it may inherit one from ${bases.map(refText).join(', ')}` : '';
     throw new UsageError(`${ref} has no value at '${path}'${hint}`);
   }
+  showValue(session, path, value, merged);
+}
+
+async function getPast(
+  session: ConfigSession,
+  ref: string,
+  path: string | undefined,
+  { at, release = '', effective = false }: GetOptions,
+): Promise<void> {
+  const { center, env, terminal } = session;
+  const when =
+    at === undefined
+      ? { release: positiveInteger('--release', release) }
+      : { at: resolveTime(terminal, '--at', at) };
+  const past = await center.incidents
+    .past(namespaceOf(ref, env), when)
+    .catch(tooOldFor('--at and --release'));
+  terminal.tell(
+    `release ${past.release} of ${ref}, published at ${exactTime(past.releasedAt, terminal.wallClock)}`,
+  );
+  reportHiddenBases(session, past);
+  if (path === undefined) {
+    session.showDocument(past, (effective ? past.content : past.ownContent).replace(/\n$/, ''));
+    reportOrigins(session, past.inherited, effective ? '' : '; add --effective to include them');
+    return;
+  }
+  const ownValue = effective ? undefined : valueIn({ format: past.format, content: past.ownContent }, path);
+  const value = ownValue ?? valueIn(past, path);
+  if (value === undefined) throw new UsageError(`${ref} had no value at '${path}' then`);
+  showValue(session, path, value, ownValue === undefined ? past : undefined);
+}
+
+function showValue(
+  session: ConfigSession,
+  path: string,
+  value: ConfigValue,
+  merged: EffectiveConfig | undefined,
+): void {
   session.showDocument(value, typeof value === 'string' ? value : JSON.stringify(value));
   const isShown = (other: string): boolean =>
     `${other}.`.startsWith(`${path}.`) || path.startsWith(`${other}.`);
   reportOrigins(session, merged?.inherited.filter((each) => isShown(each.path)) ?? [], '');
 }
 
+function reportHiddenBases(session: ConfigSession, merged: EffectiveConfig | undefined): void {
+  for (const base of merged?.hiddenBases ?? []) {
+    session.terminal.tell(
+      visible(`values from ${refText(base)} are left out: you do not have permission to view it`),
+    );
+  }
+}
+
 /** Without `--effective`, an invalid draft or an older config center must not hide the namespace's own document. */
 async function readEffective(
   { center }: ConfigSession,
   name: NamespaceName,
-  { draft, effective }: Required<GetOptions>,
+  { draft, effective }: Required<Pick<GetOptions, 'draft' | 'effective'>>,
 ): Promise<EffectiveConfig | undefined> {
   try {
     return await center.effective(name, draft ? 'draft' : 'current');

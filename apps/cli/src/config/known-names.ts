@@ -8,3 +8,10 @@ export async function requireEnv({ center }: ConfigSession, env: string): Promis
   const known = names.length === 0 ? 'none exists yet' : `existing: ${names.join(', ')}`;
   throw new UsageError(`there is no environment '${env}' (${known}); check the name`);
 }
+
+/** Checks the session's environment, and the app if there is one. */
+export async function requireApp(session: ConfigSession, app: string | undefined): Promise<void> {
+  await requireEnv(session, session.env);
+  if (app === undefined || (await session.center.apps()).some(({ name }) => name === app)) return;
+  throw new UsageError(`there is no app '${app}'; pass the name of an app, without a namespace`);
+}

@@ -4,13 +4,21 @@ import {
   type FailureReason,
   type NamespaceName,
   type Progress,
+  type ReleasedDocument,
   type ReleaseOutcome,
 } from '@conclave/center-api';
 import { refText } from '@conclave/config-model';
+import { type Command } from 'commander';
 import { exitCodes, UsageError } from '../exit-codes.js';
 import { changedSettingLines, changeLines, counted, effectiveLines } from './changes.js';
 import { warnOfRelease } from './declared-command.js';
-import { type PreflightFlags, preflightOptions, reportPreflight, withPreflight } from './preflight-flags.js';
+import {
+  preflightArguments,
+  type PreflightFlags,
+  preflightOptions,
+  reportPreflight,
+  withPreflight,
+} from './preflight-flags.js';
 import { hasApplied, progressLines, waitForInstances, type WaitTarget } from './release-progress.js';
 import { planOf, type RolloutOptions, startRollout, warnOfRollouts } from './rollout-commands.js';
 import { type ConfigSession } from './session.js';
@@ -18,7 +26,7 @@ import { isUnknownOutcome, withPinnedRollback } from './unknown-outcome.js';
 import { isBlocked, withheldLines } from './withheld-changes.js';
 import { namespaceOf, positiveInteger, shareOf, timeOf } from './words.js';
 
-interface PublishOptions extends PreflightFlags {
+export interface PublishOptions extends PreflightFlags {
   readonly message?: string;
   readonly dryRun?: boolean;
   readonly wait?: string | true;
@@ -35,6 +43,21 @@ interface ReleaseOptions extends PublishOptions, RolloutOptions {
 interface RollbackOptions extends PublishOptions {
   readonly to?: string;
   readonly ifCurrent?: string;
+}
+
+/** The flags of {@link PublishOptions}. */
+export function publishArguments(command: Command): Command {
+  return preflightArguments(command)
+    .option('-m, --message <text>', 'comment for the history and audit log')
+    .option('--dry-run', 'show the changes without applying them')
+    .option(
+      '--wait [percentage]',
+      'wait until this percentage of instances has applied the release, such as 95%; without a value, until a rollout ends',
+    )
+    .option(
+      '--timeout <duration>',
+      'time limit for --wait, in seconds (60s) or minutes (2m) (default: 60s; none for a rollout)',
+    );
 }
 
 /** `conclave config release`: releases those of the namespaces that changed. Returns the exit code. */
@@ -120,7 +143,7 @@ async function currentRelease({ center }: ConfigSession, name: NamespaceName): P
   }
 }
 
-function targetOf({ wait, timeout = '60s' }: PublishOptions): WaitTarget | undefined {
+export function targetOf({ wait, timeout = '60s' }: PublishOptions): WaitTarget | undefined {
   if (wait === true)
     throw new UsageError('--wait needs a percentage, such as --wait 95%, except with --rollout or --gray');
   const timeoutMs = timeOf(timeout);
@@ -138,7 +161,8 @@ function onReason<T>(
   };
 }
 
-async function conclude(
+/** Waits for the instances, prints the JSON result, and returns the exit code. */
+export async function conclude(
   session: ConfigSession,
   outcome: ReleaseOutcome,
   target: WaitTarget | undefined,
@@ -200,13 +224,21 @@ async function rollBackOwnRelease(
   return undefined;
 }
 
-function documentLines({ env, documents, effective }: ReleaseOutcome, verb: string): readonly string[] {
+export function documentLine(env: string, document: ReleasedDocument, verb: string): string {
+  return `${verb}  ${refText(document)} in '${env}' as release ${document.release}, for ${counted(document.instances, 'instance')}`;
+}
+
+export function documentLines(
+  { env, documents, effective }: ReleaseOutcome,
+  verb: string,
+  linesMax?: number,
+): readonly string[] {
   const own = documents.flatMap((document) => [
-    `${verb}  ${refText(document)} in '${env}' as release ${document.release}, for ${counted(document.instances, 'instance')}`,
-    ...changeLines(document.changes),
+    documentLine(env, document, verb),
+    ...changeLines(document.changes, linesMax),
     ...changedSettingLines(document.settings),
   ]);
-  return [...own, ...effectiveLines(effective)];
+  return [...own, ...effectiveLines(effective, linesMax)];
 }
 
 function rollbackLines(outcome: ReleaseOutcome, verb: string): readonly string[] {

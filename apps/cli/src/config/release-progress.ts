@@ -73,10 +73,18 @@ export function hasApplied({ applied, pending, rejected }: Progress, fraction: n
   return total === 0 || applied / total >= fraction;
 }
 
-export function progressLine({ applied, pending, rejected, restartNeeded, ...name }: Progress): string {
+export function progressLine({
+  applied,
+  pending,
+  rejected,
+  restartNeeded,
+  overridden,
+  ...name
+}: Progress): string {
   const restarts = restartNeeded === undefined ? '' : `, restart needed on ${restartNeeded.instances}`;
+  const overrides = overridden === undefined ? '' : `, local overrides on ${overridden.instances}`;
   const rejections = rejected === 0 ? '' : `, ${rejected} rejected`;
-  return `${refText(name)}: applied ${applied} of ${applied + pending + rejected}${restarts}${rejections}`;
+  return `${refText(name)}: applied ${applied} of ${applied + pending + rejected}${restarts}${overrides}${rejections}`;
 }
 
 export function progressLines(progress: Progress): readonly string[] {
@@ -88,5 +96,9 @@ export function progressLines(progress: Progress): readonly string[] {
     paths === undefined
       ? []
       : [`  restart needed for ${paths}; \`conclave config instances\` lists the instances`];
-  return [progressLine(progress), ...laggards, ...restart];
+  const overridden = progress.overridden?.paths.join(', ');
+  const overrides = overridden
+    ? [`  local overrides of ${overridden}; \`conclave config explain APP --path PATH\` lists the instances`]
+    : [];
+  return [progressLine(progress), ...laggards, ...restart, ...overrides];
 }

@@ -60,7 +60,7 @@ export class ConfigSession {
     else this.terminal.printDocument(text);
   }
 
-  private get isJson(): boolean {
+  get isJson(): boolean {
     return wantsJson(this.flags);
   }
 }

@@ -1,7 +1,6 @@
-import { CenterError, type InstanceNamespace, type StoreRestore } from '@conclave/center-api';
-import { refText, rolloutOfRule } from '@conclave/config-model';
+import { CenterError, type ReleaseSummary, type StoreRestore } from '@conclave/center-api';
+import { refText } from '@conclave/config-model';
 import { tableLines } from '../table.js';
-import { UsageError } from '../exit-codes.js';
 import { changedSettingLines, changeLines, effectiveLines } from './changes.js';
 import { requireEnv } from './known-names.js';
 import { pollIntervalMs, progressLine } from './release-progress.js';
@@ -33,30 +32,24 @@ export async function history(
   session.show(releases, () =>
     tableLines(
       ['RELEASE', 'TIME (UTC)', 'AUTHOR', 'COMMENT'],
-      releases.flatMap(
-        ({
-          release: number,
-          releasedAt,
-          releasedBy,
-          comment,
-          restores,
-          isInForce,
-          isUnapproved,
-          storeRestores = [],
-        }) => [
-          ...storeRestores.map(restoreRow),
-          [
-            `${number}${isInForce ? ' (current)' : ''}${isUnapproved ? ' (unapproved)' : ''}`,
-            utcTime(releasedAt),
-            releasedBy.name,
-            restores === undefined
-              ? comment
-              : `rollback to ${restores}${comment === '' ? '' : `: ${comment}`}`,
-          ],
-        ],
-      ),
+      releases.flatMap((each) => [...(each.storeRestores ?? []).map(restoreRow), releaseRow(each)]),
     ),
   );
+}
+
+function releaseRow(summary: ReleaseSummary): string[] {
+  const { release, releasedAt, releasedBy, comment, restores, restoredTo, isInForce, isUnapproved } = summary;
+  const origin = restoredTo === undefined ? restores && `rollback to ${restores}` : restoredText(restoredTo);
+  return [
+    `${release}${isInForce ? ' (current)' : ''}${isUnapproved ? ' (unapproved)' : ''}`,
+    utcTime(releasedAt),
+    releasedBy.name,
+    [origin, comment].filter(Boolean).join(': '),
+  ];
+}
+
+export function restoredText(at: number): string {
+  return `restore to ${new Date(at).toISOString()}`;
 }
 
 async function showRelease(session: ConfigSession, ref: string, number: string): Promise<void> {
@@ -64,6 +57,7 @@ async function showRelease(session: ConfigSession, ref: string, number: string):
   const { releasedBy, releasedAt, comment, changes, settings, effective } = detail;
   session.show(detail, () => [
     `release ${number} of ${refText(detail)} by ${releasedBy.name}, ${utcTime(releasedAt)} UTC${comment && `: ${comment}`}`,
+    ...(detail.restoredTo === undefined ? [] : [restoredText(detail.restoredTo)]),
     ...changeLines(changes, Infinity),
     ...changedSettingLines(settings),
     ...effectiveLines(effective, Infinity),
@@ -80,56 +74,6 @@ function restoreRow({ at, backupAt }: StoreRestore): string[] {
 
 export function utcTime(at: number): string {
   return new Date(at).toISOString().slice(0, 19).replace('T', ' ');
-}
-
-/** `conclave config instances`: lists the instances with the releases that they run. */
-export async function instances(session: ConfigSession, app: string | undefined): Promise<void> {
-  const found = await session.center.instances(session.env, app);
-  if (found.length === 0) await requireEnv(session, session.env);
-  if (
-    found.length === 0 &&
-    app !== undefined &&
-    !(await session.center.apps()).some(({ name }) => name === app)
-  ) {
-    throw new UsageError(`there is no app '${app}'; pass the name of an app, without a namespace`);
-  }
-  session.show(found, () =>
-    tableLines(
-      ['INSTANCE', 'APP', 'ADDRESS', 'NAMESPACES', 'STATE'],
-      found.map(({ instance, app: of, address = '', namespaces, state = '', health }) => [
-        instance,
-        of,
-        address,
-        namespaces.map(runningText).join(', '),
-        `${state.replaceAll('-', ' ')}${health?.reason === undefined ? '' : ` (${health.reason})`}`,
-      ]),
-    ),
-  );
-}
-
-function runningText({
-  namespace,
-  release,
-  state,
-  trial,
-  awaitsRestart,
-  extends: bases = [],
-}: InstanceNamespace): string {
-  const notes = [
-    ...(state === 'applied' ? [] : [state]),
-    ...(awaitsRestart === undefined ? [] : [`restart needed for ${awaitsRestart.join(', ')}`]),
-    ...(trial === undefined ? [] : [selectionText(trial)]),
-    ...bases.flatMap((base) =>
-      base.trial === undefined ? [] : `${refText(base)}: ${selectionText(base.trial)}`,
-    ),
-  ];
-  return `${namespace} ${release}${notes.length === 0 ? '' : ` (${notes.join('; ')})`}`;
-}
-
-/** A rollout selects its canaries with a rule that is named like a trial. */
-function selectionText(trial: string): string {
-  const rollout = rolloutOfRule(`trial:${trial}`);
-  return rollout === undefined ? 'trial' : `canary of rollout ${rollout}`;
 }
 
 /**

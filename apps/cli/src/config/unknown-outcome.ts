@@ -1,6 +1,7 @@
 import { CenterError, type CreateRollback } from '@conclave/center-api';
 import { refText } from '@conclave/config-model';
 import { type Command } from 'commander';
+import { commandLine } from './words.js';
 
 /** Commands whose response has the only copy of a secret, and the command that deletes what they create. */
 const secretOwners: Readonly<Partial<Record<string, string>>> = {
@@ -64,12 +65,14 @@ function checkOf(command: Command): readonly string[] | undefined {
     [/^locks /, ['locks', 'list', first, ...inEnv]],
     [/^elections /, ['elections', 'list', first, ...inEnv]],
     [/^(release|rollback)$/, ['config', ...(isRollout ? ['rollout', 'list'] : ['history', first]), ...inEnv]],
-    [/^(set|edit|extend)$/, ['config', 'diff', first, ...inEnv]],
+    [/^restore$/, ['config', 'timeline', first, ...inEnv]],
+    [/^(set|edit|extend|discard|override remove)$/, ['config', 'diff', first, ...inEnv]],
     [/^promote$/, ['config', 'diff', first, '--env', to]],
     [/^try$/, ['config', 'instances', ...inEnv]],
     [/^links$/, ['config', 'links', ...inEnv]],
     [/^rollout /, ['config', 'rollout', 'status', first, ...inEnv]],
     [/^approval (en|dis)able$/, ['config', 'approval', 'list', '--env', first]],
+    [/^approval review$/, ['config', 'approval', 'list', ...inEnv]],
     [/^approval /, ['config', 'approval', 'show', first, ...inEnv]],
     [/^(env|app|namespace) (delete|restore)$/, ['config', 'deleted']],
     [/^(env|app) /, ['config', path.slice(0, path.indexOf(' ')), 'list']],
@@ -87,11 +90,4 @@ function checkOf(command: Command): readonly string[] | undefined {
 function pathOf(command: Command): string {
   const group = command.parent?.name() ?? 'config';
   return group === 'config' ? command.name() : `${group} ${command.name()}`;
-}
-
-function commandLine(words: readonly string[]): string {
-  const quoted = words.map((word) =>
-    /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`,
-  );
-  return ['conclave', ...quoted].join(' ');
 }

@@ -57,3 +57,12 @@ export function positiveInteger(flag: string, text: string): string {
   if (!/^0*[1-9]\d*$/.test(text)) throw new UsageError(`${flag} ${text}: expected a positive integer`);
   return text;
 }
+
+/** A `conclave` command that can be pasted into a shell. */
+export function commandLine(words: readonly string[]): string {
+  return ['conclave', ...words.map(shellWord)].join(' ');
+}
+
+export function shellWord(word: string): string {
+  return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
+}

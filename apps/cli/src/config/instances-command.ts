@@ -1,0 +1,110 @@
+import { CenterError, type Instance, type InstanceNamespace } from '@conclave/center-api';
+import { refText, rolloutOfRule } from '@conclave/config-model';
+import { tableLines } from '../table.js';
+import { type WallClock } from '../terminal.js';
+import { counted, namesText } from './changes.js';
+import { requireApp } from './known-names.js';
+import { isUnknownRoute, tooOldFor } from './older-center.js';
+import { type ConfigSession } from './session.js';
+import { exactTime } from './times.js';
+
+interface InstancesOptions {
+  readonly missing?: boolean;
+  readonly rejectedLogins?: boolean;
+}
+
+/** `conclave config instances`. Scripts take each JSON entry for a running instance, so missing ones need a flag there. */
+export async function instances(
+  session: ConfigSession,
+  app: string | undefined,
+  { missing = false, rejectedLogins = false }: InstancesOptions,
+): Promise<void> {
+  const { center, env, terminal, isJson } = session;
+  if (rejectedLogins) return listRejectedLogins(session, app);
+  // An older center ignores the parameter, as if no instance were missing. It also lacks this route.
+  if (missing) await center.incidents.rejectedLogins(env, app).catch(tooOldFor('missing instances'));
+  const found = await center.instances(env, app, missing || !isJson ? { missing: true } : {});
+  if (found.length === 0) await requireApp(session, app);
+  session.show(found, () =>
+    tableLines(
+      ['INSTANCE', 'APP', 'ADDRESS', 'NAMESPACES', 'STATE'],
+      found.map((each) => [
+        each.instance,
+        each.app,
+        each.address ?? '',
+        each.namespaces.map(runningText).join(', '),
+        stateText(each, terminal.wallClock),
+      ]),
+    ),
+  );
+  if (!isJson) await warnOfRejectedLogins(session, app);
+}
+
+export function stateText({ state, health, missingSince }: Instance, clock: WallClock): string {
+  const since = missingSince === undefined ? '' : ` since ${exactTime(missingSince, clock)}`;
+  return `${state?.replaceAll('-', ' ') ?? ''}${since}${health?.reason === undefined ? '' : ` (${health.reason})`}`;
+}
+
+async function listRejectedLogins(session: ConfigSession, app: string | undefined): Promise<void> {
+  const { center, env, terminal } = session;
+  const result = await center.incidents.rejectedLogins(env, app).catch(tooOldFor('rejected logins'));
+  if (result.logins.length === 0) await requireApp(session, app);
+  const rows = result.logins.map((login) => [
+    login.token,
+    login.app,
+    String(login.count),
+    exactTime(login.firstAt, terminal.wallClock),
+    exactTime(login.lastAt, terminal.wallClock),
+    login.addresses.join(', '),
+  ]);
+  session.show(result, () =>
+    rows.length > 0
+      ? tableLines(['TOKEN', 'APP', 'COUNT', 'FIRST', 'LAST', 'ADDRESSES'], rows)
+      : [result.isRecorded ? `no rejected logins in '${env}'` : 'this store does not report rejected logins'],
+  );
+}
+
+/** An instance that cannot log in has no report, so the table alone would hide it. */
+async function warnOfRejectedLogins(
+  { center, env, terminal }: ConfigSession,
+  app: string | undefined,
+): Promise<void> {
+  const result = await center.incidents.rejectedLogins(env, app).catch((error: unknown) => {
+    if (!(error instanceof CenterError)) throw error;
+    if (!isUnknownRoute(error)) terminal.tell(`warning: cannot check for rejected logins: ${error.message}`);
+  });
+  for (const { token, app: owner, count, lastAt, addresses } of result?.logins ?? []) {
+    const origin = addresses.length === 0 ? '' : ` from ${addresses.join(', ')}`;
+    terminal.tell(
+      `warning: ${counted(count, 'rejected login')} with token ${token} of ${owner}${origin}, ` +
+        `last at ${exactTime(lastAt, terminal.wallClock)}; check the token that is deployed there`,
+    );
+  }
+}
+
+function runningText({
+  namespace,
+  release,
+  state,
+  trial,
+  awaitsRestart,
+  overridden = [],
+  extends: bases = [],
+}: InstanceNamespace): string {
+  const notes = [
+    ...(state === 'applied' ? [] : [state]),
+    ...(awaitsRestart === undefined ? [] : [`restart needed for ${awaitsRestart.join(', ')}`]),
+    ...(overridden.length === 0 ? [] : [`local override of ${namesText(overridden)}`]),
+    ...(trial === undefined ? [] : [selectionText(trial)]),
+    ...bases.flatMap((base) =>
+      base.trial === undefined ? [] : `${refText(base)}: ${selectionText(base.trial)}`,
+    ),
+  ];
+  return `${namespace} ${release}${notes.length === 0 ? '' : ` (${notes.join('; ')})`}`;
+}
+
+/** A rollout selects its canaries with a rule that is named like a trial. */
+function selectionText(trial: string): string {
+  const rollout = rolloutOfRule(`trial:${trial}`);
+  return rollout === undefined ? 'trial' : `canary of rollout ${rollout}`;
+}

@@ -1,0 +1,61 @@
+import { type RestoreOverride } from '@conclave/center-api';
+import { refText } from '@conclave/config-model';
+import { UsageError } from '../exit-codes.js';
+import { tableLines } from '../table.js';
+import { pathName, valueCell } from './changes.js';
+import { showDraft } from './edit-commands.js';
+import { requireApp } from './known-names.js';
+import { tooOldFor } from './older-center.js';
+import { type ConfigSession } from './session.js';
+import { exactTime } from './times.js';
+import { commandLine, namespaceOf } from './words.js';
+
+/** `conclave config override list`. */
+export async function listOverrides(session: ConfigSession, app: string): Promise<void> {
+  const overrides = await readOverrides(session, app);
+  const rows = overrides.map(({ namespace, path, value, inherited, restoredTo, isRedundant }) => [
+    refText({ app, namespace }),
+    pathName(path),
+    value === undefined ? '(secret)' : valueCell(value),
+    inherited === undefined ? '-' : valueCell(inherited),
+    exactTime(restoredTo, session.terminal.wallClock),
+    isRedundant ? 'changes nothing' : 'changes the value',
+  ]);
+  session.show(overrides, () =>
+    rows.length === 0
+      ? [`${app} has no restore overrides in '${session.env}'`]
+      : tableLines(['NAMESPACE', 'KEY', 'VALUE', 'BASE VALUE', 'RESTORED TO', 'REMOVAL'], rows),
+  );
+}
+
+/** `conclave config override remove`: edits the draft, so the removal passes the same checks as any release. */
+export async function removeOverrides(
+  session: ConfigSession,
+  ref: string,
+  paths: readonly string[],
+): Promise<void> {
+  const { center, env, terminal } = session;
+  const name = namespaceOf(ref, env);
+  const selected = (await readOverrides(session, name.app)).filter(
+    ({ namespace, path }) => namespace === name.namespace && (paths.length === 0 || paths.includes(path)),
+  );
+  const remove = selected.map(({ path }) => path);
+  const unknown = paths.find((path) => !remove.includes(path));
+  if (unknown !== undefined || remove.length === 0) {
+    throw new UsageError(
+      `${ref} has no restore override${unknown === undefined ? '' : ` at '${unknown}'`} in '${env}'; ` +
+        'nothing was changed; see `conclave config override list`',
+    );
+  }
+  showDraft(session, ref, await center.editDraft(name, { remove }));
+  for (const { path } of selected.filter(({ isRedundant }) => !isRedundant))
+    terminal.tell(`warning: the base still differs at ${pathName(path)}, so the release changes that value`);
+  terminal.tell(`to publish the draft, run: ${commandLine(['config', 'release', ref, '--env', env])}`);
+}
+
+async function readOverrides(session: ConfigSession, app: string): Promise<readonly RestoreOverride[]> {
+  const { center, env } = session;
+  const overrides = await center.incidents.overrides({ env, app }).catch(tooOldFor('restore overrides'));
+  if (overrides.length === 0) await requireApp(session, app);
+  return overrides;
+}

@@ -1,0 +1,142 @@
+import {
+  type AppPath,
+  CenterError,
+  type CreateRestore,
+  type NotRestored,
+  type RestoreOutcome,
+} from '@conclave/center-api';
+import { refText } from '@conclave/config-model';
+import { UsageError } from '../exit-codes.js';
+import { pathName } from './changes.js';
+import { tooOldFor } from './older-center.js';
+import { preflightOptions, reportPreflight } from './preflight-flags.js';
+import { conclude, documentLine, documentLines, type PublishOptions, targetOf } from './release-commands.js';
+import { type ConfigSession } from './session.js';
+import { exactTime, resolveTime } from './times.js';
+import { commandLine, shellWord } from './words.js';
+
+interface RestoreOptions extends PublishOptions {
+  readonly to?: string;
+  readonly before?: string;
+  readonly secret?: readonly string[];
+  readonly emergency?: string;
+}
+
+const reasons: Readonly<Record<NotRestored['reason'], string>> = {
+  secret: 'the secret keeps its current value',
+  'inherited-secret': "another app's secret is never copied",
+  hidden: 'you cannot view the earlier value',
+  'cannot-remove': 'the format cannot hide an inherited key',
+  'new-namespace': 'it had no release at that time',
+  'other-app': 'it belongs to another app, and instances read it directly',
+};
+
+/** `conclave config restore`: prints the preview, and releases exactly that. Returns the exit code. */
+export async function restore(session: ConfigSession, app: string, options: RestoreOptions): Promise<number> {
+  const { center, terminal } = session;
+  const target = targetOf(options);
+  const request = requestOf(session, app, options);
+  const preview = await center.incidents.restore({ ...request, dryRun: true }).catch(tooOldFor('restores'));
+  session.showLines(previewLines(app, preview));
+  if (options.dryRun === true || preview.documents.length === 0) {
+    reportPreflight(terminal, preview, request.preflight);
+    if (preview.documents.length > 0 && request.emergency === undefined)
+      reportEmergencyPath(session, preview);
+    return conclude(session, preview, undefined, false);
+  }
+  const outcome = await center.incidents
+    .restore({ ...request, seen: preview.state })
+    .catch((error: unknown) => {
+      if (error instanceof CenterError && error.approval !== undefined) {
+        reportEmergencyPath(session, preview);
+        // A relative time would mean another restore by then.
+        const time = exactTime(request.at, terminal.wallClock);
+        terminal.tell(`after the approval, run \`approval apply\`, or repeat this command with --to ${time}`);
+      }
+      throw error;
+    });
+  reportPreflight(terminal, outcome, request.preflight);
+  session.showLines(resultLines(app, outcome));
+  return conclude(session, outcome, target, false);
+}
+
+function requestOf(session: ConfigSession, app: string, options: RestoreOptions): CreateRestore {
+  const { secret, emergency, message: comment = '' } = options;
+  if (emergency?.trim() === '') throw new UsageError('--emergency needs a reason; nothing was changed');
+  const [at, preflight] = [timeOf(session, options), preflightOptions(options)];
+  return { env: session.env, app, at, comment, secrets: secret?.map(parseSecret), emergency, preflight };
+}
+
+function timeOf({ terminal }: ConfigSession, { to, before }: RestoreOptions): number {
+  if (to !== undefined) return resolveTime(terminal, '--to', to);
+  if (before !== undefined) return resolveTime(terminal, '--before', before) - 1;
+  throw new UsageError(
+    'pass --to TIME or --before TIME; nothing was changed; to undo the deletion of an app, use `conclave config app restore`',
+  );
+}
+
+function parseSecret(text: string): AppPath {
+  const [, namespace, path] = /^([^:]+):(.*)$/s.exec(text) ?? [];
+  if (namespace === undefined || path === undefined)
+    throw new UsageError('--secret needs namespace:path, such as main:db.password; nothing was changed');
+  return { namespace: namespace.replaceAll(/%25|%3A/g, decodeURIComponent), path };
+}
+
+/** The value of `--secret`. */
+export function secretText({ namespace, path }: AppPath): string {
+  return `${namespace.replaceAll(/[%:]/g, encodeURIComponent)}:${path}`;
+}
+
+function previewLines(app: string, preview: RestoreOutcome): readonly string[] {
+  const { env, documents, abortedRollouts = [] } = preview;
+  return [
+    ...(documents.length === 0 ? [`unchanged  ${app} in '${env}': nothing to restore`] : []),
+    ...documentLines(preview, 'would restore', Infinity),
+    ...exceptionLines(app, preview),
+    ...abortedRollouts.map((id) => `aborts  rollout ${id}; its changes return to the draft`),
+  ];
+}
+
+/** Where the result differs from the earlier state. */
+export function exceptionLines(app: string, { overrides, notRestored }: RestoreOutcome): readonly string[] {
+  return [
+    ...overrides.map(
+      ({ namespace, path }) =>
+        `override  ${refText({ app, namespace })} ${pathName(path)}: does not follow its base until you remove the override`,
+    ),
+    ...notRestored.map(({ path, reason, ...name }) => {
+      const text = reasons[reason] ?? reason;
+      if (path === undefined) return `not restored  ${refText(name)}: ${text}`;
+      const hint = `; to restore it, add --secret ${shellWord(secretText({ ...name, path }))}`;
+      return `not restored  ${refText(name)} ${pathName(path)}: ${text}${reason === 'secret' ? hint : ''}`;
+    }),
+  ];
+}
+
+function resultLines(
+  app: string,
+  { env, documents, overrides, emergency }: RestoreOutcome,
+): readonly string[] {
+  const command = (...words: readonly string[]): string => commandLine(['config', ...words, '--env', env]);
+  return [
+    ...documents.map((document) => documentLine(env, document, 'restored')),
+    ...(overrides.length === 0
+      ? []
+      : [`to see the overrides later, run: ${command('override', 'list', app)}`]),
+    ...(emergency === undefined
+      ? []
+      : [
+          `a second releaser must review this emergency restore: ${command('approval', 'review', emergency)}`,
+        ]),
+  ];
+}
+
+function reportEmergencyPath({ terminal }: ConfigSession, { emergencyPath }: RestoreOutcome): void {
+  if (emergencyPath === undefined) return;
+  const { isAvailable, obstacle } = emergencyPath;
+  terminal.tell(
+    isAvailable
+      ? 'this restore needs approval, or --emergency REASON'
+      : `this restore needs approval; --emergency is not available${obstacle ? `: ${obstacle}` : ''}`,
+  );
+}
