@@ -1,6 +1,7 @@
 import { type DynamicModule, Module, type Type } from '@nestjs/common';
 import { APP_FILTER, APP_PIPE } from '@nestjs/core';
 import { ActivityModule } from '../activity/audit/activity.module.js';
+import { ExplainModule } from '../activity/explain/explain.module.js';
 import { HistoryModule } from '../activity/history/history.module.js';
 import { SearchModule } from '../activity/search/search.module.js';
 import { WebhookModule } from '../activity/webhook/webhook.module.js';
@@ -23,6 +24,8 @@ import { RuntimeModule } from '../platform/runtime/runtime.module.js';
 import { ApprovalModule } from '../release/approval/approval.module.js';
 import { DeliveryModule } from '../release/delivery/delivery.module.js';
 import { ReleaseModule } from '../release/direct/release.module.js';
+import { RestoreModule } from '../release/restore/restore.module.js';
+import { TimelineModule } from '../release/timeline/timeline.module.js';
 import { RolloutModule } from '../release/rollout/rollout.module.js';
 import { TrialModule } from '../release/trial/trial.module.js';
 import { FailureFilter } from './failure.filter.js';
@@ -39,6 +42,7 @@ const features: readonly Type[] = [
   DeclaredModule,
   DeliveryModule,
   DraftModule,
+  ExplainModule,
   HistoryModule,
   InfoModule,
   InstanceModule,
@@ -46,11 +50,13 @@ const features: readonly Type[] = [
   LiveModule,
   ReleaseModule,
   RequestsModule,
+  RestoreModule,
   RolloutModule,
   ApprovalModule,
   SearchModule,
   SecretModule,
   SharingModule,
+  TimelineModule,
   TokenModule,
   TrialModule,
   UsersModule,
