@@ -35,21 +35,30 @@ function Draft({
   readonly draft: PlannedDraft;
 }): ReactElement {
   const { say } = useTexts();
-  const { namespace, draft } = state;
-  const notes = settings.map(
-    ({ setting, before, after }) =>
-      `${say(setting === 'format' ? 'format' : 'extendsTitle')}${say('colon')}${before || '–'} → ${after || '–'}`,
-  );
+  const { env, app, namespace, draft } = state;
   const isOnlyComments = changes.length + settings.length === 0 && count > 0;
   return (
     <>
       {draft?.problem !== undefined && <div className="notice bad">{draft.problem}</div>}
-      {changes.length > 0 && <Diff name={namespace} changes={changes} />}
-      {[...notes, ...(isOnlyComments ? [say('onlyComments')] : [])].map((text) => (
-        <p key={text} className="body">
-          {namespace} · {text}
+      {draft?.conflicts !== undefined && (
+        <p className="notice">
+          <Link
+            style={{ textDecoration: 'underline' }}
+            to="/$env/$app/$namespace"
+            params={{ env, app, namespace }}
+          >
+            {namespace + say('colon') + say('competingConflicts', { count: draft.conflicts.length })}
+          </Link>
         </p>
-      ))}
+      )}
+      {changes.length + settings.length > 0 && (
+        <Diff name={namespace} changes={changes} settings={settings} />
+      )}
+      {isOnlyComments && (
+        <p className="body">
+          {namespace} · {say('onlyComments')}
+        </p>
+      )}
     </>
   );
 }
