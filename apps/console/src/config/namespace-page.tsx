@@ -5,7 +5,7 @@ import { lazy, type ReactElement, Suspense, useState } from 'react';
 import { read } from '../center.js';
 import { CleartextNotice } from '../declared/key-warnings.js';
 import { MaskedText } from '../declared/masked-text.js';
-import { AppTabs } from '../home/app-tabs.js';
+import { AppTabs, useIsViewer } from '../home/app-tabs.js';
 import { useAppName } from '../home/home-queries.js';
 import { AppSettings } from '../lifecycle/app-settings.js';
 import { Failure, Skeleton } from '../parts/failure.js';
@@ -42,11 +42,12 @@ export function NamespacePage(): ReactElement {
 export function ConfigTab(): ReactElement {
   const { env = '', app = '', namespace } = useParams({ strict: false });
   const { data: namespaces = [] } = useQuery(read.namespaces(env, app));
+  const isOtherTeam = !useIsViewer({ env, app }) && namespaces.length > 0;
   return (
     <div className={namespace === undefined ? 'settings' : 'beside'}>
       <NamespaceList env={env} app={app} namespaces={namespaces} isWide={namespace === undefined} />
       {namespace === undefined ? (
-        <AppSettings key={app} env={env} app={app} />
+        !isOtherTeam && <AppSettings key={app} env={env} app={app} />
       ) : (
         <Namespace key={`${env}/${app}/${namespace}`} env={env} app={app} namespace={namespace} />
       )}

@@ -16,6 +16,7 @@ export function AppHome(): ReactElement {
   if (!useIsViewer(name))
     return (
       <Suspense>
+        <h1 className="app-title">{name.app}</h1>
         <ConfigTab />
       </Suspense>
     );
