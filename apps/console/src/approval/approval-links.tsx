@@ -61,11 +61,13 @@ export function ApprovalLinks({
       {requests.map((request) => (
         <Link key={request.id} to="/$env/-/approvals/$id" params={{ env, id: request.id }}>
           <span className={`dot ${tones[request.state]}`} />
-          <span className="grow">
-            <RequestTitle request={request} /> · {say(`approvalState_${request.state}`)}
-          </span>
-          <span className="small dim">
-            {request.requested.by.name} · <When at={request.requested.at} />
+          <span className="grow problem">
+            <span>
+              <RequestTitle request={request} /> · {say(`approvalState_${request.state}`)}
+            </span>
+            <span className="small dim">
+              {request.requested.by.name} · <When at={request.requested.at} />
+            </span>
           </span>
         </Link>
       ))}

@@ -125,6 +125,8 @@ export function incidentStories(ui: ProductionConsole): void {
 
   it('restores a selected secret only with approval', async () => {
     const { team, name } = orders;
+    // A request for approval has this status.
+    ui.expectErrors(/status of 403 .*\/restores/);
     for (const value of ['old', 'new']) {
       await team.editor.secrets.set(name, [{ path: 'apiKey', value }]);
       await team.release('prod', 'billing');
