@@ -192,6 +192,8 @@ function Heading({ env, app, namespace, state }: Name & { readonly state: Namesp
               {say('appliedOf', { applied: running.applied, all })}
               {running.restartNeeded &&
                 say('comma') + say('restartOn', { count: running.restartNeeded.instances })}
+              {running.overridden &&
+                say('comma') + say('explainOverridden', { count: running.overridden.instances })}
             </Link>
           )}
         </p>

@@ -6,7 +6,8 @@ export function ProgressBar({
   progress,
   isLarge = false,
 }: {
-  readonly progress: Pick<Progress, 'applied' | 'pending' | 'rejected' | 'restartNeeded'> | undefined;
+  readonly progress:
+    Pick<Progress, 'applied' | 'pending' | 'rejected' | 'restartNeeded' | 'overridden'> | undefined;
   /** A large bar has its numbers in a heading, so it shows no caption. */
   readonly isLarge?: boolean;
 }) {
@@ -15,9 +16,11 @@ export function ProgressBar({
   const all = applied + pending + rejected;
   if (all === 0) return <span className="small faint">{say('noInstances')}</span>;
   const awaiting = progress?.restartNeeded?.instances ?? 0;
+  const overriding = progress?.overridden?.instances ?? 0;
   const text =
     say('appliedOf', { applied, all }) +
-    (awaiting > 0 ? say('comma') + say('restartOn', { count: awaiting }) : '');
+    (awaiting > 0 ? say('comma') + say('restartOn', { count: awaiting }) : '') +
+    (overriding > 0 ? say('comma') + say('explainOverridden', { count: overriding }) : '');
   return (
     <div role="img" aria-label={text}>
       <div className="bar" style={{ height: isLarge ? 8 : 6 }}>

@@ -157,6 +157,37 @@ export function incidentStories(ui: ProductionConsole): void {
     expect(await obstacles(ui.page)).toEqual([]);
   });
 
+  it('pages the timeline, and previews again when a release overtakes a restore', async () => {
+    const { team } = orders;
+    const name = { ...orders.name, env: 'dev' };
+    const content = async (): Promise<string | undefined> =>
+      (await team.viewer.namespace(name)).current?.content;
+    const release = async (max: number): Promise<void> => {
+      await team.editor.editDraft(name, { set: { max } });
+      await team.release('dev', 'billing');
+    };
+    for (const max of [1, 2, 3]) await release(max);
+    // Smaller pages save 28 releases.
+    onTestFinished(() => ui.page.unrouteAll());
+    await ui.page.route(/\/api\/.*\/timeline/, (route) => {
+      const url = new URL(route.request().url());
+      url.searchParams.set('limit', '2');
+      return route.continue({ url: url.href });
+    });
+    await ui.open('/dev/orders');
+    await ui.button('Show more').click();
+    await expect.poll(() => rows().count()).toBe(3);
+    await ui.button('Restore to before this').last().click();
+    await ui.dialog.getByText('- 3').waitFor();
+    await release(4);
+    await ui.button('Restore values').click();
+    await ui.dialog.getByText('- 4').waitFor();
+    expect(await content()).toBe('max: 4\n');
+    await ui.button('Restore values').click();
+    await rows().filter({ hasText: '4 → 1' }).getByRole('button', { name: 'Roll back' }).click();
+    await expect.poll(content).toBe('max: 4\n');
+  });
+
   it('gives a team without apps the Overview', async () => {
     await ui.fixture.root.users.create({ name: 'founder', password, roles: ['config:admin:*/startup/*'] });
     await ui.openAs('founder', '/');
