@@ -1,14 +1,17 @@
 import { changeCount, type NamespaceState, type NamespaceSummary } from '@conclave/center-api';
 import { useQuery } from '@tanstack/react-query';
 import { Link, useParams, useSearch } from '@tanstack/react-router';
-import { lazy, Suspense, useState } from 'react';
+import { lazy, type ReactElement, Suspense, useState } from 'react';
 import { read } from '../center.js';
 import { CleartextNotice } from '../declared/key-warnings.js';
 import { MaskedText } from '../declared/masked-text.js';
+import { AppTabs, useIsViewer } from '../home/app-tabs.js';
+import { useAppName } from '../home/home-queries.js';
 import { AppSettings } from '../lifecycle/app-settings.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { When } from '../parts/when.js';
 import { WriteButton } from '../parts/write-button.js';
+import { Overrides } from '../restore/overrides.js';
 import { type NamespaceView, namespaceViews } from '../router.js';
 import { AbortedNote, RolloutNotes } from '../rollout/rollout-links.js';
 import { NamespaceLinks } from '../sharing/private-links.js';
@@ -25,15 +28,26 @@ const SettingsView = lazy(() => import('../settings/settings-view.js'));
 /** Other teams can view only the released values of a public namespace. */
 const publicViews: readonly NamespaceView[] = ['table', 'text'];
 
-/** One namespace with its values, text and history, beside a list of all namespaces of the app. */
-export function NamespacePage() {
+/** A namespace has its own title and main action, so it shows the app's tabs without the app's title. */
+export function NamespacePage(): ReactElement {
+  return (
+    <>
+      <AppTabs {...useAppName()} />
+      <ConfigTab />
+    </>
+  );
+}
+
+/** The app's namespaces, next to the selected one or the app's settings. */
+export function ConfigTab(): ReactElement {
   const { env = '', app = '', namespace } = useParams({ strict: false });
   const { data: namespaces = [] } = useQuery(read.namespaces(env, app));
+  const isOtherTeam = !useIsViewer({ env, app }) && namespaces.length > 0;
   return (
-    <div className="beside">
-      <NamespaceList env={env} app={app} namespaces={namespaces} />
+    <div className={namespace === undefined ? 'settings' : 'beside'}>
+      <NamespaceList env={env} app={app} namespaces={namespaces} isWide={namespace === undefined} />
       {namespace === undefined ? (
-        <AppSettings key={app} env={env} app={app} />
+        !isOtherTeam && <AppSettings key={app} env={env} app={app} />
       ) : (
         <Namespace key={`${env}/${app}/${namespace}`} env={env} app={app} namespace={namespace} />
       )}
@@ -45,29 +59,41 @@ function NamespaceList({
   env,
   app,
   namespaces,
+  isWide,
 }: {
   readonly env: string;
   readonly app: string;
   readonly namespaces: readonly NamespaceSummary[];
+  readonly isWide: boolean;
 }) {
   const { say } = useTexts();
   const [isMaking, setIsMaking] = useState(false);
   return (
-    <nav className="namespaces" aria-label={say('namespaces')}>
-      {namespaces.map(({ namespace, draftChanges }) => (
+    <nav className={isWide ? 'panel list' : 'namespaces'} aria-label={say('namespaces')}>
+      {isWide && <h2>{say('namespaces')}</h2>}
+      {namespaces.map(({ namespace, draftChanges, description, release }) => (
         <Link key={namespace} to="/$env/$app/$namespace" params={{ env, app, namespace }}>
-          <span className="grow cut">{namespace}</span>
+          <span className="grow cut">
+            {namespace} {isWide && <span className="dim">{description}</span>}
+          </span>
           {draftChanges > 0 && <span className="chip">{draftChanges}</span>}
+          {isWide && (
+            <span className="small dim">
+              {release === undefined ? say('neverReleased') : say('release', { number: release })}
+            </span>
+          )}
         </Link>
       ))}
-      <WriteButton
-        className="button quiet"
-        needs={{ role: 'admin', scope: { env: '*', app, namespace: '*' } }}
-        onClick={() => setIsMaking(true)}
-      >
-        + {say('newNamespace')}
-      </WriteButton>
-      {isMaking && <NewNamespace env={env} app={app} onClose={() => setIsMaking(false)} />}
+      <div>
+        <WriteButton
+          className="button quiet"
+          needs={{ role: 'admin', scope: { env: '*', app, namespace: '*' } }}
+          onClick={() => setIsMaking(true)}
+        >
+          + {say('newNamespace')}
+        </WriteButton>
+        {isMaking && <NewNamespace env={env} app={app} onClose={() => setIsMaking(false)} />}
+      </div>
     </nav>
   );
 }
@@ -102,6 +128,7 @@ function Namespace(name: Name) {
       <RolloutNotes env={name.env} app={name.app} namespaces={[name.namespace]} />
       {aborted !== undefined && <AbortedNote env={name.env} aborted={aborted} />}
       <TrialNotes trials={trials} states={[state.data]} />
+      {!isReadOnly && <Overrides {...name} />}
       <Views {...name} views={views} view={view} />
       {isReadOnly && <div className="notice">{say('publicReadOnly', { app: name.app })}</div>}
       {view === 'settings' && <NamespaceLinks {...name} />}
@@ -165,6 +192,8 @@ function Heading({ env, app, namespace, state }: Name & { readonly state: Namesp
               {say('appliedOf', { applied: running.applied, all })}
               {running.restartNeeded &&
                 say('comma') + say('restartOn', { count: running.restartNeeded.instances })}
+              {running.overridden &&
+                say('comma') + say('explainOverridden', { count: running.overridden.instances })}
             </Link>
           )}
         </p>

@@ -36,12 +36,6 @@ export function AppSettings({ env, app }: { readonly env: string; readonly app: 
   }
   return (
     <div className="grow">
-      <div className="title">
-        <div className="grow">
-          <h1>{app}</h1>
-          <p>{say('chooseNamespace')}</p>
-        </div>
-      </div>
       <div className="settings">
         <section className="panel">
           <h2>{say('aboutTitle')}</h2>
