@@ -404,6 +404,7 @@ export class Configs {
     });
     this.report = report;
     this.subscriptions.add(reader.news$.subscribe(() => this.healthChecks.refresh()));
+    this.subscriptions.add(this.changes.subscribe(() => this.healthChecks.valuesChanged()));
     this.subscriptions.add(reader.news$.subscribe(() => report.due()));
     // A client that reads no configuration needs no watch for checks.
     const firstRequest$ = reader.news$.pipe(

@@ -64,6 +64,19 @@ describe('health checks', () => {
     expect(checks.health).toEqual({ state: 'unknown' });
   });
 
+  it('run 2 s after values change, even if further changes follow', async () => {
+    let isHealthy = true;
+    const { clock, checks, rollouts } = checking(() => isHealthy);
+    rollouts.isActive = false;
+    await clock.advance(1_000);
+    isHealthy = false;
+    for (const state of ['healthy', 'failing']) {
+      checks.valuesChanged();
+      await clock.advance(1_000);
+      expect(checks.health?.state).toBe(state);
+    }
+  });
+
   it('run rarely without a rollout, and not after the stop', async () => {
     let calls = 0;
     const { clock, checks, rollouts } = checking(() => (calls += 1));

@@ -50,6 +50,10 @@ export class HealthChecks {
   private waiting: ((hasPassed: boolean) => void)[] = [];
   /** True when the round in progress began before a check was added. */
   private isIncomplete = false;
+  /** True when the values have changed since the last round began. */
+  private hasNewValues = false;
+  /** True while the next round is a whole idle interval after the last one. */
+  private isIdle = false;
   private isRunning = false;
   private isStopped = false;
 
@@ -84,6 +88,12 @@ export class HealthChecks {
     if (this.checks.size > 0 && this.isOutdated()) this.schedule(0);
   }
 
+  /** Checks soon after a release, so that its harm, or the recovery, does not go unreported for an idle interval. */
+  valuesChanged(): void {
+    this.hasNewValues = true;
+    if (this.isIdle) this.schedule(activeIntervalMs);
+  }
+
   /** Resolves to the result of a round that begins after this call. It is false during a shutdown. */
   passesNow(): Promise<boolean> {
     if (this.isStopped || this.checks.size === 0) return Promise.resolve(!this.isStopped);
@@ -107,6 +117,7 @@ export class HealthChecks {
 
   private schedule(ms: number): void {
     if (this.isRunning || this.isStopped) return;
+    this.isIdle = ms === idleIntervalMs;
     this.timer?.cancel();
     this.timer =
       this.checks.size + this.waiting.length === 0
@@ -119,6 +130,7 @@ export class HealthChecks {
     const covered = this.waiting.length;
     this.isRunning = true;
     this.isIncomplete = false;
+    this.hasNewValues = false;
     const reasons = await Promise.all([...this.checks].map((check) => this.failureOf(check)));
     this.isRunning = false;
     if (this.isStopped) return;
@@ -130,7 +142,9 @@ export class HealthChecks {
     if (JSON.stringify(this.health) !== before) this.context.changed();
     for (const resolve of this.waiting.splice(0, covered)) resolve(reason === undefined);
     const intervalMs =
-      isActive || (reason !== undefined && failures < failuresMax) ? activeIntervalMs : idleIntervalMs;
+      isActive || this.hasNewValues || (reason !== undefined && failures < failuresMax)
+        ? activeIntervalMs
+        : idleIntervalMs;
     this.schedule(this.isOutdated() || this.waiting.length > 0 ? 0 : intervalMs);
   }
 

@@ -27,8 +27,7 @@ export function incidentStories(ui: ProductionConsole): void {
     const { config } = ui.fixture.instance(await ui.fixture.deploy('prod', 'orders'), options);
     pod = await config.ref(Retries);
     const check = () => pod.value.max > 1 || { healthy: false, reason: 'payments time out' };
-    // Adding the check runs it at once. Outside a rollout, its next run would be 30 seconds later.
-    pod.changes$.subscribe(() => config.addHealthCheck(check));
+    config.addHealthCheck(check);
   });
 
   it('lets root allow emergency restores', async () => {
