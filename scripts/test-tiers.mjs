@@ -22,6 +22,7 @@ export const overrides = {
     'apps/server/src/options/identity.spec.ts',
     'libs/client/src/remote/tls/tls-source.spec.ts',
     // These take too much of the quick tier's budget.
+    'apps/center/src/activity/explain/',
     'apps/center/src/application/requests/requests.spec.ts',
     'apps/center/src/release/restore/',
     'apps/center/src/release/rollout/containment.spec.ts',
