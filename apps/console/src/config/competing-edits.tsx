@@ -135,7 +135,7 @@ function useValues(text: DocumentText | null | undefined): (path: string) => Con
   return useMemo(() => {
     if (!text || valuesOf(text) === undefined) return () => undefined;
     const { values, tree } = parseStored(text.format, text.content);
-    return (path) => (values.has(path) ? values.get(path) : valueAt(tree, path));
+    return (path: string) => (values.has(path) ? values.get(path) : valueAt(tree, path));
   }, [text]);
 }
 
