@@ -9,7 +9,7 @@ import { refText } from '@conclave/config-model';
 import { UsageError } from '../exit-codes.js';
 import { tableLines } from '../table.js';
 import { type WallClock } from '../terminal.js';
-import { namesText, pathName, valueCell } from './changes.js';
+import { counted, namesText, pathName, valueCell } from './changes.js';
 import { stateText } from './instances-command.js';
 import { requireApp } from './known-names.js';
 import { tooOldFor } from './older-center.js';
@@ -74,7 +74,7 @@ function valueRow(value: ExplainedValue): readonly string[] {
 }
 
 function keyLines({ path, namespaces }: KeyExplanation): readonly string[] {
-  return namespaces.flatMap(({ current, variants, ...name }, at) => {
+  return namespaces.flatMap(({ current, variants, omitted = 0, ...name }, at) => {
     const rows = variants.map((variant) => [
       `${variant.differs ? 'differs' : 'current'}${variant.cause ? ` (${variant.cause.replaceAll('-', ' ')})` : ''}`,
       valueText(variant),
@@ -87,6 +87,9 @@ function keyLines({ path, namespaces }: KeyExplanation): readonly string[] {
       ...(rows.length === 0
         ? ['no instance reads it']
         : tableLines(['STATE', 'VALUE', 'SOURCE', 'INSTANCES'], rows)),
+      ...(omitted === 0
+        ? []
+        : [`incomplete: too many variants; ${counted(omitted, 'more instance')} may differ`]),
     ];
   });
 }

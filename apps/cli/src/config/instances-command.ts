@@ -60,7 +60,11 @@ async function listRejectedLogins(session: ConfigSession, app: string | undefine
   session.show(result, () =>
     rows.length > 0
       ? tableLines(['TOKEN', 'APP', 'COUNT', 'FIRST', 'LAST', 'ADDRESSES'], rows)
-      : [result.isRecorded ? `no rejected logins in '${env}'` : 'this store does not report rejected logins'],
+      : [
+          result.isRecorded
+            ? `no rejected logins in '${env}'`
+            : 'a standalone config center cannot record rejected logins',
+        ],
   );
 }
 

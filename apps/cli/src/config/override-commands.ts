@@ -19,7 +19,7 @@ export async function listOverrides(session: ConfigSession, app: string): Promis
     value === undefined ? '(secret)' : valueCell(value),
     inherited === undefined ? '-' : valueCell(inherited),
     exactTime(restoredTo, session.terminal.wallClock),
-    isRedundant ? 'changes nothing' : 'changes the value',
+    isRedundant ? 'changes nothing' : 'can change the value',
   ]);
   session.show(overrides, () =>
     rows.length === 0
@@ -49,7 +49,9 @@ export async function removeOverrides(
   }
   showDraft(session, ref, await center.editDraft(name, { remove }));
   for (const { path } of selected.filter(({ isRedundant }) => !isRedundant))
-    terminal.tell(`warning: the base still differs at ${pathName(path)}, so the release changes that value`);
+    terminal.tell(
+      `warning: the release can change ${pathName(path)}; check it with \`conclave config diff\``,
+    );
   terminal.tell(`to publish the draft, run: ${commandLine(['config', 'release', ref, '--env', env])}`);
 }
 

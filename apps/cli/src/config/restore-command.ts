@@ -25,10 +25,11 @@ interface RestoreOptions extends PublishOptions {
 const reasons: Readonly<Record<NotRestored['reason'], string>> = {
   secret: 'the secret keeps its current value',
   'inherited-secret': "another app's secret is never copied",
-  hidden: 'you cannot view the earlier value',
+  hidden: 'its base was private then, or is no longer shared',
   'cannot-remove': 'the format cannot hide an inherited key',
   'new-namespace': 'it had no release at that time',
   'other-app': 'it belongs to another app, and instances read it directly',
+  rollout: 'its active rollout continues; to end it, run `conclave config rollout abort`',
 };
 
 /** `conclave config restore`: prints the preview, and releases exactly that. Returns the exit code. */

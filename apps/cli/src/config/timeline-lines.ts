@@ -57,7 +57,7 @@ function releaseText(row: TimelineRelease, clock: WallClock): RowText {
   ].filter(Boolean);
   return {
     label: releaseLabel(row),
-    summary: `${releases.join('; ')}${by ? ` by ${by.name}` : ''}${comment ? `: ${comment}` : ''}`,
+    summary: `${releases.join('; ') || 'a base that you cannot view'}${by ? ` by ${by.name}` : ''}${comment ? `: ${comment}` : ''}`,
     details: [...(notes.length === 0 ? [] : [notes.join(', ')]), ...valueLines(row)],
   };
 }
