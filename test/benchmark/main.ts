@@ -6,6 +6,7 @@ import { etcdProgram, hasProgram, repositoryRoot } from '../members/member-proce
 import { measureBackup } from './backup.js';
 import { ceilingTable } from './ceiling/ceiling.js';
 import { measureCenter } from './center/center.js';
+import { measureIncidentCosts } from './center/incident-costs.js';
 import { measurePageCosts } from './center/page-costs.js';
 import { measurePolls } from './center/poll-times.js';
 import { measurePreflight } from './center/preflight-times.js';
@@ -57,6 +58,8 @@ const usage = `npm run bench -- [options]
                                restore, the time from a snapshot to the first read; locks, lock throughput
                                against release 6c23ad2, and the list of 10,000 held locks; pages, the CPU time of
                                each console page with 1,000 apps; preload, its CPU time against an import of the SDK
+  --only=incident              the CPU time of the app home and explain with 1,000 apps that share a base, and the
+                               writes and timeline rows that flapping health causes
   --only=latency               locks, puts and releases on three members; --shape takes a list of
                                ${latencyShapes.join(', ')}; not by default: failover
   --only=headline              six rows of the mix, on one member and on three
@@ -186,6 +189,11 @@ async function pollFigures(effort: ClusterEffort): Promise<void> {
   process.stdout.write(`${limitTable(limits, 'long polls with authentication')}\n\n`);
 }
 
+async function incidentFigures(): Promise<void> {
+  const limits = await measureIncidentCosts(values.quick);
+  process.stdout.write(`${limitTable(limits, 'apps that share a base')}\n\n`);
+}
+
 async function centerFigures(effort: ClusterEffort): Promise<void> {
   const limits = await withTargets((targets) => measureCenter(targets.conclave, effort, values.quick));
   process.stdout.write(`${limitTable(limits, 'the config center')}\n\n`);
@@ -234,6 +242,7 @@ async function main(): Promise<void> {
     process.stdout.write(
       `${limitTable(await measurePageCosts(values.quick), 'a center with 1,000 apps')}\n\n`,
     );
+  if (parts.includes('incident')) await incidentFigures();
   if (parts.includes('locks')) process.stdout.write(`${await measureLocks(effort, values.quick)}\n\n`);
   if (parts.includes('preflight')) await preflightFigures();
   if (parts.includes('polls')) await pollFigures(effort);

@@ -34,12 +34,9 @@ export async function measurePageCosts(isQuick: boolean): Promise<Limit[]> {
       instancesPerApp: 5,
       releases: isQuick ? 3 : 100,
     });
-    const requests = await requestsOfPages(member.url);
+    const requests = await requestsOfPages(member.url, pages);
     const afterFilling = peakMegabytes(centerPid(member));
-    // A restart empties the center's caches.
-    await member.stop();
-    await member.start();
-    while ((await center.audit({ limit: 1 })).isIndexing) await delay(200);
+    await restartCenter(member, center);
     const pid = centerPid(member);
     const limits: Limit[] = [];
     for (const [page, urls] of requests) limits.push(await costOf(pid, page, urls));
@@ -54,12 +51,22 @@ export async function measurePageCosts(isQuick: boolean): Promise<Limit[]> {
   }
 }
 
+/** A restart empties the center's caches. */
+export async function restartCenter(member: MemberProcess, center: CenterClient): Promise<void> {
+  await member.stop();
+  await member.start();
+  while ((await center.audit({ limit: 1 })).isIndexing) await delay(200);
+}
+
 /** A browser finds the requests, so that the benchmark follows changes to the pages. */
-async function requestsOfPages(url: string): Promise<ReadonlyMap<string, readonly string[]>> {
+export async function requestsOfPages(
+  url: string,
+  paths: Readonly<Record<string, string>>,
+): Promise<ReadonlyMap<string, readonly string[]>> {
   const browser = await openBrowser();
   try {
     const requests = new Map<string, readonly string[]>();
-    for (const [name, path] of Object.entries(pages)) {
+    for (const [name, path] of Object.entries(paths)) {
       const page = await openPage(browser, 'Ann', []);
       const urls = new Set<string>();
       page.on('request', (request) => {
@@ -78,7 +85,7 @@ async function requestsOfPages(url: string): Promise<ReadonlyMap<string, readonl
   }
 }
 
-async function costOf(pid: number, page: string, urls: readonly string[]): Promise<Limit> {
+export async function costOf(pid: number, page: string, urls: readonly string[]): Promise<Limit> {
   const costs: number[] = [];
   for (let round = 0; round <= repeats; round += 1) {
     const before = cpuMs(pid);
