@@ -3,6 +3,7 @@ import { configClass, type ConfigRef } from '@conclave/client';
 import { instanceKey } from '@conclave/config-model';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { type Deployment, ProductionFixture } from '../../production/production-fixture.js';
+import { until } from '../../production/until.js';
 import { runCommand } from '../server/command.js';
 
 // The tests are the steps of one incident, so each needs those before it.
@@ -72,13 +73,15 @@ beforeAll(async () => {
     onWarning: () => undefined,
   });
   settings = await client.config.ref(Settings);
-  client.config.addHealthCheck(() => ({ healthy: settings.value.level !== 'trace', reason }));
-  await expect.poll(() => stateOf('pod')).toBe('up-to-date');
+  await until('the first report', async () => (await stateOf('pod')) === 'up-to-date');
   await releaseBase('trace');
-  await expect.poll(() => settings.value.level).toBe('trace');
-  await expect
-    .poll(async () => (await fixture.pay.viewer.incidents.timeline(main)).rows)
-    .toContainEqual(expect.objectContaining({ event: expect.objectContaining({ kind: 'unhealthy' }) }));
+  await until('the inherited value', () => settings.value.level === 'trace');
+  // A new check runs at once, and an existing one only every 30 s.
+  client.config.addHealthCheck(() => ({ healthy: settings.value.level !== 'trace', reason }));
+  await until('the health event', async () => {
+    const { rows } = await fixture.pay.viewer.incidents.timeline(main);
+    return rows.some((row) => row.kind === 'fleet' && row.event.kind === 'unhealthy');
+  });
 });
 
 afterAll(() => fixture?.end());
@@ -133,11 +136,13 @@ it('lists the emergency restore until a second user reviews it', async () => {
   expect(await config(`approval review ${id} -m agreed`, { user: 'pay-approver' })).toMatch(
     /by pay-approver.*agreed/,
   );
-  expect((await fixture.pay.viewer.approvals.list(env)).emergencies).toBeUndefined();
+  await config('approval enable prod --no-allow-emergency', { user: 'root' });
+  const { emergencies, allowsEmergency } = await fixture.pay.viewer.approvals.list(env);
+  expect([emergencies, allowsEmergency]).toEqual([undefined, undefined]);
 });
 
 it('removes the override after the base is corrected', async () => {
-  expect(await config('override remove pay/main log.level')).toContain('the base still differs');
+  expect(await config('override remove pay/main log.level')).toContain('the release can change log.level');
   expect(await config('discard pay/main --dry-run')).toContain('would discard');
   expect(await config('discard pay/main')).toMatch(/^discarded.*\n +- log\.level/);
   expect((await fixture.pay.viewer.namespace(main)).draft).toBeNull();
@@ -157,7 +162,8 @@ it('restores a secret only if it is selected and approved', async () => {
     /not restored.*--secret main:db\.password/,
   );
   const restore = `restore pay --before ${time} --secret main:db.password`;
-  await config(`${restore} --emergency outage`, { code: 5 });
+  await fixture.root.approvals.setProtected(env, true, { allowsEmergency: true });
+  expect(await config(`${restore} --emergency outage`, { code: 5 })).toContain('older secret');
   const id = /approval show (\S+)/.exec(await config(restore, { code: 5 }))?.[1];
   expect(await config(`approval approve ${id}`, { user: 'pay-approver' })).toMatch(
     /restore of pay\/main[^]*restore to .*\nrestores the secret main:db\.password/,
