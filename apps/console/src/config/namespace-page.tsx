@@ -132,7 +132,7 @@ function Namespace(name: Name) {
       <Views {...name} views={views} view={view} />
       {isReadOnly && <div className="notice">{say('publicReadOnly', { app: name.app })}</div>}
       {view === 'settings' && <NamespaceLinks {...name} />}
-      {conflicts.length > 0 && (
+      {conflicts.length > 0 && view !== 'table' && view !== 'text' && (
         <div className="notice" role="status">
           <strong>{say('conflictTitle')}</strong>
           {say('sentenceGap')}

@@ -3,6 +3,7 @@ import { familyOf, formatRef } from '@conclave/config-model';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { center, queries, read } from '../center.js';
+import { baseForSave } from '../config/draft-base.js';
 import { DescriptionForm } from '../lifecycle/description-form.js';
 import { ownerOf } from '../lifecycle/lifecycle-queries.js';
 import { ObjectPanel } from '../lifecycle/object-actions.js';
@@ -42,7 +43,7 @@ export default function SettingsView({
           ? { content }
           : { format, content: converted(state.format, content, format) }),
         seen: draft?.revision ?? '0',
-        basedOn: current?.release ?? '0',
+        basedOn: baseForSave(state),
         ...change,
       }),
     onSuccess: () => queries.invalidateQueries({ queryKey: ['config'] }),
@@ -77,7 +78,9 @@ export default function SettingsView({
             />
           </div>
         </section>
-        <FormatChoice format={state.format} choose={(format) => saving.mutate({ format })} />
+        <fieldset className="settings" disabled={draft?.conflicts !== undefined}>
+          <FormatChoice format={state.format} choose={(format) => saving.mutate({ format })} />
+        </fieldset>
       </fieldset>
       <SecretsPanel name={name} />
       <ObjectPanel env={name.env} object={{ kind: 'namespace', app: name.app, namespace: name.namespace }} />

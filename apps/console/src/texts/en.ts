@@ -122,8 +122,7 @@ export const en = {
   emptyNamespace: 'This namespace is empty. Add a key, or paste a document in the Text tab.',
   noMatch: 'No keys or values match the filter.',
   conflictTitle: 'This draft conflicts with a newer release.',
-  conflictText:
-    'The release also changed {{paths}}. To resolve the conflict, save the values you want to keep.',
+  conflictText: 'The release also changed {{paths}}. Choose the values to keep on the Table or Text tab.',
   draftMoved:
     'Another user edited this draft, and the edits were merged. You both changed {{paths}}; your version was kept.',
   pasteHint: 'The draft is saved automatically.',

@@ -115,7 +115,7 @@ export const zh: Texts = {
   emptyNamespace: '该命名空间暂无配置。请新增配置项，或在“文本”中粘贴整份配置。',
   noMatch: '没有匹配的键或值。',
   conflictTitle: '草稿与最新发布冲突。',
-  conflictText: '该发布也修改了 {{paths}}。请保存要保留的值以解决冲突。',
+  conflictText: '该发布也修改了 {{paths}}。请在“表格”或“文本”中选择要保留的值。',
   draftMoved: '其他人也修改了这份草稿，双方的修改已合并；{{paths}} 双方都改过，保留了你的值。',
   pasteHint: '草稿会自动保存。',
   discard: '放弃草稿',
