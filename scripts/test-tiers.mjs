@@ -76,6 +76,7 @@ export const overrides = {
     'test/e2e/center/layout.spec.ts',
     'test/e2e/center/proxies.spec.ts',
     'test/e2e/center/stories/cluster.spec.ts',
+    'test/e2e/center/vanished-instances.spec.ts',
     'test/e2e/cli/full-store.spec.ts',
     'test/e2e/cluster/first-start.spec.ts',
     'test/e2e/cluster/force-new-cluster.spec.ts',

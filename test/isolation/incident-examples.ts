@@ -44,5 +44,5 @@ export const incidentReads = [
   example(`GET ${app}/explain/instance`, (t) => ({ query: { instance: `${t.instance}0` } })),
   example(`GET ${app}/explain/key`, () => ({ query: { path: 'owner' } })),
   example('GET /instances', ({ env }) => ({ query: { env, missing: 'true' } })),
-  example('GET /rejected-logins', inEnv, general),
+  example('GET /rejected-logins', inEnv),
 ];

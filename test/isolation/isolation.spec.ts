@@ -122,9 +122,10 @@ describe('one team', () => {
   });
 });
 
-/** Removes the list items about other teams' apps, of which root sees more, and an instance's state, which sums them up. */
+/** Removes the list items about other teams' apps and releases, of which root sees more, and an instance's state, which sums them up. */
 function ownPart({ body }: Response): unknown {
   const isForeign = (item: Record<string, unknown> | null): boolean =>
+    item?.['isInherited'] === true ||
     [common.app, new Team('beta').app].includes(String(item?.['app'] ?? item?.['name']));
   return JSON.parse(JSON.stringify(body), (_, value: unknown) => {
     if (Array.isArray(value)) return (value as Record<string, unknown>[]).filter((item) => !isForeign(item));

@@ -3,6 +3,7 @@ import { GrpcChannel, GrpcError, nodeRuntime } from '@conclave/grpc';
 import { etcdserverpb as pb } from '@conclave/protocol';
 import { clusterSourcePaths } from '../../apps/center/src/fleet/cluster/cluster-source.js';
 import { EndpointSource } from '../../apps/center/src/fleet/cluster/endpoint-source.js';
+import { loginRejectionsPath } from '../../apps/center/src/identity/token/login-rejections.js';
 import { failureOfCall } from '../../apps/center/src/platform/member/member-calls.js';
 import { StoreUsers } from '../../apps/center/src/platform/member/store-users.js';
 import { StoreWriter } from '../../apps/center/src/platform/store/store-writer.js';
@@ -18,6 +19,15 @@ const roles: Readonly<Record<string, readonly string[]>> = {
   roleless: [],
   ...Object.fromEntries(teamNames.flatMap((name) => [name, `${name}2`].map((user) => [user, rolesOf(name)]))),
 };
+
+/** What the member's monitor would report after a wrong password for each team's token. */
+const rejections = teamNames.map((name) => ({
+  user: `${name}-app@prod/aaaaaa`,
+  count: 1,
+  firstAt: 1,
+  lastAt: 1,
+  addresses: [],
+}));
 
 export interface Users {
   readonly member: Member;
@@ -42,6 +52,7 @@ export async function startUsers(): Promise<Users> {
     call: async (path, request) => {
       if (path === clusterSourcePaths.observe) return Buffer.from(JSON.stringify(await cluster.observe()));
       if (path === clusterSourcePaths.metrics) return Buffer.from(JSON.stringify(await cluster.metrics()));
+      if (path === loginRejectionsPath) return Buffer.from(JSON.stringify(rejections));
       try {
         const { message } = await channel.unary(path, request, { timeoutMs: 60_000, metadata });
         // A real center's connection is privileged whether or not authentication is enabled.

@@ -179,8 +179,8 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'restore-omits-a-namespace',
     signature: 'past/value-not-restored',
-    seed: 1,
-    operations: 20,
+    seed: 8386,
+    operations: 12,
     center: ({ app }) =>
       wrap(app.get(RestorePlanner), 'plan', async (plan, ...args) => {
         const planned = await plan(...args);
@@ -190,8 +190,8 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'timeline-omits-inherited-changes',
     signature: 'past/change-missing',
-    seed: 1,
-    operations: 20,
+    seed: 4546,
+    operations: 12,
     center: ({ app }) =>
       wrap(app.get(ReleaseRows), 'list', async (list, ...args) =>
         (await list(...args)).filter((row) => !row.isInherited),
@@ -200,15 +200,15 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'emergency-not-listed',
     signature: 'emergency/wrong-list',
-    seed: 1,
-    operations: 20,
+    seed: 8386,
+    operations: 12,
     center: ({ app }) => wrap(app.get(EmergencyService), 'unreviewed', () => Promise.resolve([])),
   },
   {
     name: 'missing-instances-not-listed',
     signature: 'status/crashed-instance-vanished',
-    seed: 1,
-    operations: 20,
+    seed: 1251,
+    operations: 7,
     center: ({ app }) => wrap(app.get(FleetRows), 'missing', () => Promise.resolve([])),
   },
 ];

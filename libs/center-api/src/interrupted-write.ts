@@ -38,6 +38,11 @@ export async function concludeInterrupted(
 ): Promise<Conclusion> {
   if (isRelease(request))
     return concludeRelease(request.body as CreateRelease | CreateRollback, outcome, tryRead);
+  // Only a plan has the paths that were not restored, so the response of an applied restore cannot be rebuilt.
+  if (request.path === '/restores')
+    return {
+      state: outcome.actions.some(({ action }) => action === 'rolled-back') ? 'unknown' : 'not-applied',
+    };
   if (request.method === 'POST' && repeatablePaths.test(request.path)) return { state: 'repeatable' };
   const draft = await savedDraft(request, outcome, tryRead);
   if (draft === undefined) return { state: 'unknown' };

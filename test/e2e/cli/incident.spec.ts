@@ -73,11 +73,10 @@ beforeAll(async () => {
     onWarning: () => undefined,
   });
   settings = await client.config.ref(Settings);
+  client.config.addHealthCheck(() => ({ healthy: settings.value.level !== 'trace', reason }));
   await until('the first report', async () => (await stateOf('pod')) === 'up-to-date');
   await releaseBase('trace');
   await until('the inherited value', () => settings.value.level === 'trace');
-  // A new check runs at once, and an existing one only every 30 s.
-  client.config.addHealthCheck(() => ({ healthy: settings.value.level !== 'trace', reason }));
   await until('the health event', async () => {
     const { rows } = await fixture.pay.viewer.incidents.timeline(main);
     return rows.some((row) => row.kind === 'fleet' && row.event.kind === 'unhealthy');
