@@ -221,11 +221,14 @@ export class CenterClient {
     return this.get(`${pathOf(name)}/releases/${segment(release)}`, { against });
   }
 
-  /** The running instances of one app, or of all. `missing` adds those that ended without announcing it. */
+  /**
+   * The running instances of one app, or of all. `missing` adds those that ended without announcing it, and `problems`
+   * leaves out those that are up to date.
+   */
   instances(
     env: string,
     app?: string,
-    options: { readonly missing?: true } = {},
+    options: { readonly missing?: true; readonly problems?: true } = {},
   ): Promise<readonly Instance[]> {
     return this.get('/instances', { env, app, ...options });
   }

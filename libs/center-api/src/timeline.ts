@@ -13,7 +13,7 @@ export interface TimelineQuery {
   readonly until?: number;
   /** The `id` of the previous page's last row. */
   readonly before?: string;
-  /** Default 30, at most 100. */
+  /** Default 20, at most 100. */
   readonly limit?: number;
 }
 

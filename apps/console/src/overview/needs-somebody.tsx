@@ -37,7 +37,7 @@ export function NeedsSomebody({ env }: { readonly env: string }) {
   const problems = cluster.data?.problems ?? [];
   const failingJobs = summarizeJobs(cluster.data?.jobs).filter(isFailing);
   const locks = useLongHeldLocks(env);
-  const fleet = useFleet(env);
+  const fleet = useFleet(env, undefined, { problems: true });
   const logins = useRejectedLogins(env);
   const { isKnown, hasFailed } = useSourceStatus(env, [progress, namespaces, fleet, logins]);
   const issues = issuesByApp(env, {

@@ -21,7 +21,7 @@ export class SecretPaths {
 
   /** True when one of the values has a secret that is not encrypted. */
   hides(path: string, ...values: readonly (ConfigValue | undefined)[]): boolean {
-    return values.some((value) => this.cleartextAt(path, value).length > 0);
+    return this.paths.length > 0 && values.some((value) => this.cleartextAt(path, value).length > 0);
   }
 
   /** The paths of the secrets in a document that are not encrypted. */

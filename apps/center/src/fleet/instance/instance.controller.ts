@@ -20,13 +20,23 @@ export class InstanceController {
     type: Boolean,
     description: 'Also list instances that ended without announcing a stop.',
   })
+  @ApiQuery({
+    name: 'problems',
+    required: false,
+    type: Boolean,
+    description: 'Leave out instances that are up to date.',
+  })
   instances(
     @Caller() principal: Principal,
     @Query('env') env: string,
     @Query('app') app?: string,
     @Query('missing') missing?: string,
+    @Query('problems') problems?: string,
   ): Promise<readonly Instance[]> {
-    return this.service.list(principal, env, app, { missing: missing === 'true' });
+    return this.service.list(principal, env, app, {
+      missing: missing === 'true',
+      problems: problems === 'true',
+    });
   }
 
   @Get('progress')

@@ -29,10 +29,11 @@ export class InstanceService {
     principal: Principal,
     env: string,
     app?: string,
-    { missing = false }: { readonly missing?: boolean } = {},
+    { missing = false, problems = false }: { readonly missing?: boolean; readonly problems?: boolean } = {},
   ): Promise<readonly Instance[]> {
     principal.checkAnyRole();
-    return this.describe(principal, env, await this.select(principal, env, app, missing));
+    const all = await this.describe(principal, env, await this.select(principal, env, app, missing));
+    return problems ? all.filter(({ state }) => state !== 'up-to-date') : all;
   }
 
   /** A running or missing instance. Only `instance` is scoped: `row` also has namespaces that the caller cannot view. */

@@ -25,12 +25,21 @@ export function overriddenPaths(
   for (const [requested, { overridden, extends: bases }] of row.namespaces) {
     if (overridden === undefined || (requested !== name && bases?.has(name) !== true)) continue;
     const inherited = requested === name ? [...(bases?.keys() ?? [])].filter(canView) : [];
-    const released = [name, ...inherited].flatMap((each) => current.get(each)?.current ?? []).map(pathsOf);
+    const released = [name, ...inherited].flatMap((each) => current.get(each)?.current ?? []);
     const isOwn = requested === name && parseRef(name).app === id.app;
-    const isReleased = (path: string): boolean => released.some((known) => known?.has(path) ?? isOwn);
+    const isReleased = (path: string): boolean => released.some((each) => hasPath(each, path) ?? isOwn);
     paths.push(...overridden.filter(isReleased).slice(0, restartLimits.paths));
   }
   return paths.map((path) => path.slice(0, restartLimits.length));
+}
+
+/** The Overview checks every namespace, so a document whose text lacks one of the path's names is not parsed. */
+function hasPath(release: CurrentRow, path: string): boolean | undefined {
+  const { content } = release;
+  if (pathsByRelease.has(release)) return pathsOf(release)?.has(path);
+  const isAbsent =
+    content?.includes('\\') === false && path.match(/[a-z]+/gi)?.some((name) => !content.includes(name));
+  return isAbsent === true ? false : pathsOf(release)?.has(path);
 }
 
 /** The paths of all values and of their parents. Undefined if the row has no readable document. */

@@ -61,6 +61,10 @@ export async function effectiveDifference(
   after: Layers,
 ): Promise<EffectiveDifference> {
   const [from, to] = await Promise.all([merged(ref, before), merged(ref, after)]);
+  return mergedDifference(from, to);
+}
+
+export function mergedDifference(from: Merged, to: Merged): EffectiveDifference {
   const leaves = differenceOf(from.values, to.values).flatMap((change) =>
     leafChanges(change).map((leaf) => ({
       ...leaf,

@@ -6,12 +6,15 @@ import { type ConfigHistory, type ReleaseGroup } from '../../activity/history/co
 import { type Moment } from '../../activity/history/release-chain.js';
 import {
   type EffectiveDifference,
-  effectiveDifference,
+  type Merged,
+  merged,
+  mergedDifference,
   type Origin,
 } from '../../pipeline/changes/effective-values.js';
 import { type RoleHolder } from '../../platform/namespace/sharing.js';
 
 const cacheBytesMax = 24 * 1024 * 1024;
+const mergesMax = 8;
 
 /**
  * The effective differences of past releases, unmasked. A timeline would otherwise parse dozens of documents for each
@@ -20,6 +23,8 @@ const cacheBytesMax = 24 * 1024 * 1024;
 @Injectable()
 export class PastDifferences {
   private readonly cache = new LRUCache<string, EffectiveDifference>({ maxSize: cacheBytesMax });
+  /** For one request. Rows come newest first, so the state before one is the state after the next of its namespace. */
+  private readonly merges = new WeakMap<ConfigHistory, LRUCache<string, Merged>>();
 
   async of(
     caller: RoleHolder,
@@ -27,14 +32,15 @@ export class PastDifferences {
     id: NamespaceId,
     { before, after }: ReleaseGroup,
   ): Promise<EffectiveDifference> {
-    const key = JSON.stringify([
-      id.env,
+    const [from, to] = [
       await sideKey(caller, history, id, before),
       await sideKey(caller, history, id, after),
-    ]);
+    ];
+    const key = from + to;
     const known = this.cache.get(key);
     if (known !== undefined) return known;
-    const { leaves, ...rest } = await effectiveDifference(id, history.at(before), history.at(after));
+    const later = await this.merge(history, id, after, to);
+    const { leaves, ...rest } = mergedDifference(await this.merge(history, id, before, from), later);
     // Without an earlier release, every value would look new.
     const certain = rest.hasGap
       ? leaves.filter(({ from, to }) => from !== undefined && to !== undefined)
@@ -48,14 +54,22 @@ export class PastDifferences {
     this.cache.set(key, difference, { size: 3 * copy.length + 2 * key.length + 400 });
     return difference;
   }
+
+  private async merge(history: ConfigHistory, id: NamespaceId, moment: Moment, key: string): Promise<Merged> {
+    const merges = this.merges.get(history) ?? new LRUCache<string, Merged>({ max: mergesMax });
+    this.merges.set(history, merges);
+    const state = merges.get(key) ?? (await merged(id, history.at(moment)));
+    merges.set(key, state);
+    return state;
+  }
 }
 
-function sideKey(
+async function sideKey(
   caller: RoleHolder,
   history: ConfigHistory,
   id: NamespaceId,
   moment: Moment,
-): Promise<readonly unknown[]> {
+): Promise<string> {
   const parts = history.withBases(id, moment).map(async (ref) => {
     const release = history.releaseAt(ref, moment);
     if (typeof release !== 'object') return [formatRef(ref), release];
@@ -64,7 +78,7 @@ function sideKey(
     const { secrets = [] } = (await history.layers.publicPast(release.id)) ?? {};
     return [...row, await history.isVisible(release), secrets.map(({ path, list }) => [path, list])];
   });
-  return Promise.all(parts);
+  return JSON.stringify([id.env, await Promise.all(parts)]);
 }
 
 function withoutText(origin: Origin | undefined): Origin | undefined {

@@ -15,7 +15,7 @@ export class TimelineQueryDto implements TimelineQuery {
   @Matches(/^\d{16}-[\w-]{1,100}$/, { message: 'before must be the id of a row' })
   readonly before?: string;
 
-  @OptionalNumber('Default 30.', 1, limitMax)
+  @OptionalNumber('Default 20.', 1, limitMax)
   readonly limit?: number;
 }
 

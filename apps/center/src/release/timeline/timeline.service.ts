@@ -21,7 +21,7 @@ import { ReleaseRows } from './release-rows.js';
 import { type IdRange, idRangeOf, rowId, rowsIn } from './row-ids.js';
 import { TimelineRollouts } from './timeline-rollouts.js';
 
-const pageDefault = 30;
+const pageDefault = 20;
 /** Limits for the Overview's inherited changes. */
 const inheritingMax = 50;
 const inheritedMax = 10;
