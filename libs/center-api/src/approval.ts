@@ -2,7 +2,7 @@ import { type Actor } from '@conclave/config-model';
 import { type ChangedSetting } from './draft-changes.js';
 import { type ChangedValue, type EffectiveChange, type Int64 } from './namespace.js';
 import { type Preflight, type PreflightOptions } from './preflight.js';
-import { type EmergencyRestore, type RestoreTarget } from './restore.js';
+import { type EmergencyRestore, type RestoreNotes, type RestoreTarget } from './restore.js';
 import { type RolloutInstance, type RolloutPlan } from './rollout.js';
 
 /** Whether changes in an environment need a second user's approval. */
@@ -82,6 +82,8 @@ export interface ApprovalReview extends ApprovalRequest {
   readonly effective?: readonly EffectiveChange[];
   /** The result of preflight when the change was requested, with the messages that you and the requester can view. */
   readonly preflightResult?: Preflight;
+  /** For a restore, if you can view the whole app. */
+  readonly restoreNotes?: RestoreNotes;
 }
 
 /** A current release that bypassed approval, through an older config center or a direct write. */

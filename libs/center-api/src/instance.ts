@@ -75,23 +75,31 @@ export function stateOfRelease(
 export type InstanceState =
   'missing' | 'rejected' | 'unhealthy' | 'from-cache' | 'pending' | 'restart-needed' | 'up-to-date';
 
+type StateInputs = Pick<Instance, 'namespaces' | 'health' | 'missingSince'>;
+
 /** An instance is up to date only if nothing else applies. One failed health check counts as unhealthy. */
-export function instanceState({
+export function instanceState(instance: StateInputs): InstanceState {
+  return instanceProblems(instance)[0] ?? 'up-to-date';
+}
+
+/** Every state that applies, the most urgent first. Nothing else is known about a missing instance. */
+export function instanceProblems({
   namespaces,
   health,
   missingSince,
-}: Pick<Instance, 'namespaces' | 'health' | 'missingSince'>): InstanceState {
-  if (missingSince !== undefined) return 'missing';
+}: StateInputs): readonly InstanceState[] {
+  if (missingSince !== undefined) return ['missing'];
   const states = namespaces
     .flatMap((running) => [running, ...(running.extends ?? [])])
     .map(({ state }) => state);
-  if (states.includes('rejected')) return 'rejected';
-  if (health?.state === 'failing' || health?.state === 'unhealthy') return 'unhealthy';
-  if (namespaces.some(({ source }) => source === 'cache')) return 'from-cache';
-  if (states.includes('pending')) return 'pending';
-  return namespaces.some(({ awaitsRestart }) => awaitsRestart !== undefined)
-    ? 'restart-needed'
-    : 'up-to-date';
+  const found: readonly (InstanceState | false)[] = [
+    states.includes('rejected') && 'rejected',
+    (health?.state === 'failing' || health?.state === 'unhealthy') && 'unhealthy',
+    namespaces.some(({ source }) => source === 'cache') && 'from-cache',
+    states.includes('pending') && 'pending',
+    namespaces.some(({ awaitsRestart }) => awaitsRestart !== undefined) && 'restart-needed',
+  ];
+  return found.filter((state) => state !== false);
 }
 
 /** A running process of an app. */

@@ -46,16 +46,20 @@ export interface NotRestored {
     'secret' | 'inherited-secret' | 'hidden' | 'cannot-remove' | 'new-namespace' | 'other-app' | 'rollout';
 }
 
-/** `documents` is empty when there is nothing to restore. */
-export interface RestoreOutcome extends ReleaseOutcome {
-  readonly at: number;
-  /** Identifies the current releases on which the plan is based. */
-  readonly state: string;
+/** What a restore does besides changing values, and what it leaves as it is. */
+export interface RestoreNotes {
   /** The old values of other apps' bases that become values of the app's own documents. */
   readonly overrides: readonly AppPath[];
   readonly notRestored: readonly NotRestored[];
   /** The active rollouts that this release aborts. */
   readonly abortedRollouts?: readonly string[];
+}
+
+/** `documents` is empty when there is nothing to restore. */
+export interface RestoreOutcome extends ReleaseOutcome, RestoreNotes {
+  readonly at: number;
+  /** Identifies the current releases on which the plan is based. */
+  readonly state: string;
   /** In the preview for a protected environment: whether `emergency` would be accepted, or why not. */
   readonly emergencyPath?: { readonly isAvailable: boolean; readonly obstacle?: string };
   /** The id of an emergency restore, which a second user must review. */

@@ -182,6 +182,16 @@ describe('an interrupted write', () => {
     });
   });
 
+  it('is sent again if it is a restore that has released nothing', async () => {
+    const restore = (action: AppliedAction['action']) =>
+      scripted(lost, interrupted({ action }), json({ at: 1 })).center.incidents.restore({
+        ...billing,
+        at: 1,
+      });
+    expect(await restore('preflight-overridden')).toEqual({ at: 1 });
+    await expect(restore('rolled-back')).rejects.toMatchObject({ code: 'unknown-outcome' });
+  });
+
   it.each(['promote', 'abort'] as const)("is repeated if it is a rollout's %s", async (action) => {
     const { center } = scripted(lost, interrupted(), json({ id: 'r1' }));
     expect(await center.rollouts[action]({ env: 'prod', id: 'r1' })).toEqual({ id: 'r1' });

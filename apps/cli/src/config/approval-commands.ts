@@ -187,6 +187,7 @@ function reviewLines(review: ApprovalReview): readonly string[] {
       ...(changes.length + settings.length === 0 ? ['  no value changes'] : []),
     ]),
     ...effectiveLines(review.effective, Infinity),
+    ...(review.restoreNotes === undefined ? [] : exceptionLines(documents[0]!.app, review.restoreNotes)),
     ...(review.preflightResult === undefined ? [] : preflightLines(review.preflightResult)),
   ];
 }

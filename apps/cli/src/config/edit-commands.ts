@@ -185,7 +185,7 @@ export async function diff(
 ): Promise<void> {
   const state = await session.center.namespace(namespaceOf(ref, session.env));
   if (other === undefined) {
-    const { changes = [], problem, aborted } = state.draft ?? {};
+    const { changes = [], problem, aborted, conflicts } = state.draft ?? {};
     if (problem !== undefined) {
       throw new UsageError(`the draft is invalid (${problem}); correct it with \`conclave config edit\``);
     }
@@ -196,6 +196,7 @@ export async function diff(
     session.show(changes, () => [
       ...(lines.length === 0 ? [none] : lines),
       ...effectiveLines(effective, Infinity),
+      ...conflictLines(conflicts),
       ...(aborted === undefined ? [] : [`a release leaves out ${abortedText(aborted)}`]),
     ]);
     return;
@@ -223,6 +224,10 @@ export function showDraft(session: ConfigSession, ref: string, draft: DraftDocum
     ...changeLines(draft.changes),
     ...changedSettingLines(draft.settings),
     ...(draft.problem === undefined ? [] : [`  it cannot be released yet: ${draft.problem}`]),
-    ...(draft.conflicts ?? []).map(({ path }) => `  conflict: a newer release also changed '${path}'`),
+    ...conflictLines(draft.conflicts),
   ]);
+}
+
+function conflictLines(conflicts: DraftDocument['conflicts'] = []): readonly string[] {
+  return conflicts.map(({ path }) => `  conflict: a newer release also changed '${path}'`);
 }

@@ -42,7 +42,7 @@ export async function explain(
   if (result.namespaces.length === 0) {
     await requireApp(session, app);
     throw new UsageError(
-      `no release or instance of ${app} in '${env}' has the key '${path}'; pass the full path of one value`,
+      `'${path}' has no value for ${app} in '${env}': it is not set, or a null hides its inherited value; pass the full path of one value`,
     );
   }
   session.show(result, () => keyLines(result));

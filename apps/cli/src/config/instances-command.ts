@@ -90,6 +90,7 @@ function runningText({
   namespace,
   release,
   state,
+  keptRelease,
   trial,
   awaitsRestart,
   overridden = [],
@@ -97,6 +98,7 @@ function runningText({
 }: InstanceNamespace): string {
   const notes = [
     ...(state === 'applied' ? [] : [state]),
+    ...(keptRelease === undefined ? [] : [`runs ${keptRelease}`]),
     ...(awaitsRestart === undefined ? [] : [`restart needed for ${awaitsRestart.join(', ')}`]),
     ...(overridden.length === 0 ? [] : [`local override of ${namesText(overridden)}`]),
     ...(trial === undefined ? [] : [selectionText(trial)]),

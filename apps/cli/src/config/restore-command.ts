@@ -3,6 +3,7 @@ import {
   CenterError,
   type CreateRestore,
   type NotRestored,
+  type RestoreNotes,
   type RestoreOutcome,
 } from '@conclave/center-api';
 import { refText } from '@conclave/config-model';
@@ -89,17 +90,19 @@ export function secretText({ namespace, path }: AppPath): string {
 }
 
 function previewLines(app: string, preview: RestoreOutcome): readonly string[] {
-  const { env, documents, abortedRollouts = [] } = preview;
+  const { env, documents } = preview;
   return [
     ...(documents.length === 0 ? [`unchanged  ${app} in '${env}': nothing to restore`] : []),
     ...documentLines(preview, 'would restore', Infinity),
     ...exceptionLines(app, preview),
-    ...abortedRollouts.map((id) => `aborts  rollout ${id}; its changes return to the draft`),
   ];
 }
 
-/** Where the result differs from the earlier state. */
-export function exceptionLines(app: string, { overrides, notRestored }: RestoreOutcome): readonly string[] {
+/** Where the result differs from the earlier state, and the rollouts that end. */
+export function exceptionLines(
+  app: string,
+  { overrides, notRestored, abortedRollouts = [] }: RestoreNotes,
+): readonly string[] {
   return [
     ...overrides.map(
       ({ namespace, path }) =>
@@ -111,6 +114,7 @@ export function exceptionLines(app: string, { overrides, notRestored }: RestoreO
       const hint = `; to restore it, add --secret ${shellWord(secretText({ ...name, path }))}`;
       return `not restored  ${refText(name)} ${pathName(path)}: ${text}${reason === 'secret' ? hint : ''}`;
     }),
+    ...abortedRollouts.map((id) => `aborts  rollout ${id}; its changes return to the draft`),
   ];
 }
 

@@ -23,6 +23,7 @@ export async function timeline(session: ConfigSession, app: string, options: Tim
   const result = await readPages(session, app, range, limit);
   const { rows, hasMore, retainedSince } = result;
   if (rows.length === 0) await requireApp(session, app);
+  else if (!session.isJson) terminal.tell(`${app} in '${env}', newest first`);
   session.show(result, () =>
     rows.length === 0
       ? [`no events for ${app} in '${env}'${Object.keys(range).length === 0 ? '' : ' in this range'}`]

@@ -9,6 +9,7 @@ import { DocumentDiffs } from '../parts/values.js';
 import { When } from '../parts/when.js';
 import { ReasonButton, useDenial, useNeedsAll } from '../parts/write-button.js';
 import { PreflightResult } from '../preflight/preflight-panel.js';
+import { RestoreNoteList } from '../restore/restore-preview.js';
 import { useTexts } from '../texts/texts.js';
 import { exact } from '../texts/time.js';
 import { RequestTitle, tones } from './approval-links.js';
@@ -51,6 +52,7 @@ export function ReviewPage(): ReactElement {
           )}
           <DocumentDiffs documents={diffs} effective={effective} />
         </div>
+        {review.restoreNotes !== undefined && <RestoreNoteList env={env} {...review.restoreNotes} />}
         {preflightResult !== undefined && (
           <PreflightResult title={say('approvalPreflight')} result={preflightResult} />
         )}

@@ -1,4 +1,4 @@
-import { type Instance, type InstanceState, instanceState } from '@conclave/center-api';
+import { type Instance, instanceProblems, type InstanceState, instanceState } from '@conclave/center-api';
 import { byName } from '../instances/instances-search.js';
 
 /** The most urgent state comes first. */
@@ -24,7 +24,7 @@ export function groupByState(
   states: readonly InstanceState[] = Object.keys(stateTones) as InstanceState[],
 ): readonly StateGroup[] {
   const isIn = (instance: Instance, state: InstanceState): boolean =>
-    instanceState(state === 'unhealthy' ? { ...instance, namespaces: [] } : instance) === state;
+    state === 'unhealthy' ? instanceProblems(instance).includes(state) : instanceState(instance) === state;
   return states
     .map((state) => ({ state, instances: all.filter((each) => isIn(each, state)).sort(byName) }))
     .filter(({ instances }) => instances.length > 0);

@@ -1,4 +1,4 @@
-import { type Instance, type InstanceState, instanceState } from '@conclave/center-api';
+import { type Instance, instanceProblems, type InstanceState, instanceState } from '@conclave/center-api';
 
 /** The filters for instances that need attention. */
 export const shows = ['unhealthy', 'refused', 'missing', 'cache', 'behind', 'restart', 'overridden'] as const;
@@ -74,7 +74,7 @@ export function stateOf(instance: Instance): InstanceState {
 
 export function isShown(instance: Instance, show: Show | undefined): boolean {
   if (show === 'overridden') return hasOverrides(instance);
-  return show === undefined || stateOf(instance) === shownStates[show];
+  return show === undefined || instanceProblems(instance).includes(shownStates[show]);
 }
 
 /** Formats labels as `zone=a, version=2.4`. */

@@ -2,6 +2,7 @@ import { type ExplainedValue, type SourcedValue, type ValueSource } from '@concl
 import { Link } from '@tanstack/react-router';
 import { type ReactElement, useState } from 'react';
 import { textOf } from '../parts/values.js';
+import { useDenials } from '../parts/write-button.js';
 import { explainEn } from '../texts/explain.js';
 import { type Say, useTexts } from '../texts/texts.js';
 import { isSame } from './taking.js';
@@ -58,6 +59,7 @@ interface SourceProps {
 
 export function Source({ env, within, source }: SourceProps): ReactElement {
   const { say } = useTexts();
+  const denialOf = useDenials();
   if (source === undefined) return <>–</>;
   const { kind, name, release } = source;
   const label = codeText(say, 'Source', kind);
@@ -74,18 +76,30 @@ export function Source({ env, within, source }: SourceProps): ReactElement {
       </>
     );
   const { app, namespace } = release;
+  const text = (
+    <>
+      {' '}
+      {!isSame(release, within) && `${app} / ${namespace}${say('comma')}`}
+      {say('release', { number: release.release })}
+    </>
+  );
+  // Other teams can open only the current release of a public namespace.
+  const isLinked = denialOf({ role: 'viewer', scope: { env, app, namespace } }) === undefined;
   return (
     <>
       {kind !== 'release' && kind !== 'base' && label + say('comma')}
-      <Link
-        className="source-link"
-        to="/$env/$app/$namespace"
-        params={{ env, app, namespace }}
-        search={{ view: 'history', release: release.release }}
-      >
-        {!isSame(release, within) && `${app} / ${namespace}${say('comma')}`}
-        {say('release', { number: release.release })}
-      </Link>
+      {isLinked ? (
+        <Link
+          className="source-link"
+          to="/$env/$app/$namespace"
+          params={{ env, app, namespace }}
+          search={{ view: 'history', release: release.release }}
+        >
+          {text}
+        </Link>
+      ) : (
+        text
+      )}
       {name !== undefined && say('comma') + say('explainGrayRule', { name })}
     </>
   );

@@ -5,7 +5,7 @@ import { useIsProtected } from '../approval/approval-queries.js';
 import { center, read } from '../center.js';
 import { Ask } from '../parts/ask.js';
 import { Failure, Skeleton } from '../parts/failure.js';
-import { DocumentDiffs } from '../parts/values.js';
+import { OutcomeChanges } from '../parts/outcome-changes.js';
 import { WriteButton } from '../parts/write-button.js';
 import { blockingGroups, PreflightPanel, releaseOptions } from '../preflight/preflight-panel.js';
 import { isPreflightFailure } from '../preflight/use-preflight.js';
@@ -94,11 +94,7 @@ function RollbackDialog({ request, name, isProduction, confirm, onClose }: Dialo
         {isProtected && <p className="dim">{say('approvalRollback')}</p>}
         {check.isPending && <Skeleton rows={2} />}
         <Failure error={check.error} />
-        {check.data !== undefined && (
-          <section className="panel changes-preview" aria-label={say('whatChanges')} tabIndex={0}>
-            <DocumentDiffs documents={check.data.documents} effective={check.data.effective} />
-          </section>
-        )}
+        {check.data !== undefined && <OutcomeChanges {...check.data} />}
         {isBlocked && <PreflightPanel query={check} hasInstances {...{ options, setOptions }} />}
         <div className="row">
           <button type="button" className="button" onClick={onClose}>

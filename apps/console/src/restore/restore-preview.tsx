@@ -1,7 +1,7 @@
-import { type AppPath, type RestoreOutcome } from '@conclave/center-api';
+import { type AppPath, type RestoreNotes, type RestoreOutcome } from '@conclave/center-api';
 import { Link } from '@tanstack/react-router';
 import { type ReactElement, type ReactNode, useState } from 'react';
-import { Diff } from '../parts/values.js';
+import { OutcomeChanges } from '../parts/outcome-changes.js';
 import { useTexts } from '../texts/texts.js';
 
 interface Props {
@@ -15,15 +15,31 @@ const idOf = ({ namespace, path }: AppPath): string => `${namespace}/${path}`;
 /** What a restore changes, and what it leaves as it is. */
 export function RestorePreview(props: Props): ReactElement {
   const { say } = useTexts();
-  const { env, documents, overrides, notRestored, abortedRollouts = [] } = props.plan;
+  const { documents, notRestored } = props.plan;
   const kept = notRestored.filter(({ reason, path }) => reason !== 'secret' || path === undefined);
   return (
     <>
       {documents.length > 0 ? (
-        <Changes plan={props.plan} />
+        <OutcomeChanges {...props.plan} />
       ) : (
         <p role="status">{say(notRestored.length === 0 ? 'restoreNothing' : 'restoreNothingElse')}</p>
       )}
+      <Secrets {...props} />
+      <RestoreNoteList {...props.plan} notRestored={kept} />
+    </>
+  );
+}
+
+/** The requester and the approver both see these. */
+export function RestoreNoteList({
+  env,
+  overrides,
+  notRestored,
+  abortedRollouts = [],
+}: RestoreNotes & { readonly env: string }): ReactElement {
+  const { say } = useTexts();
+  return (
+    <>
       <Part title={say('restoreOverrides')} hint={say('restoreOverridesHint')}>
         {overrides.map((each) => (
           <div key={idOf(each)}>
@@ -31,9 +47,8 @@ export function RestorePreview(props: Props): ReactElement {
           </div>
         ))}
       </Part>
-      <Secrets {...props} />
       <Part title={say('restoreKept')}>
-        {kept.map(({ app, namespace, path = '', reason }, at) => (
+        {notRestored.map(({ app, namespace, path = '', reason }, at) => (
           <div key={at}>
             <Path namespace={`${app} / ${namespace}`} path={path} />
             <div className="small dim">{say(`restoreKept_${reason}`, { defaultValue: reason })}</div>
@@ -49,28 +64,6 @@ export function RestorePreview(props: Props): ReactElement {
         </p>
       ))}
     </>
-  );
-}
-
-function Changes({ plan: { documents, effective = [] } }: Pick<Props, 'plan'>): ReactElement {
-  const { say } = useTexts();
-  const changed = effective.filter(({ changes }) => changes.length > 0);
-  const isPartial = effective.some((each) => each.isPartial);
-  return (
-    <section className="panel changes-preview" aria-label={say('whatChanges')} tabIndex={0}>
-      {changed.map(({ app, namespace, changes }) => (
-        <Diff key={`${app}/${namespace}`} name={`${app} / ${namespace}`} changes={changes} />
-      ))}
-      {documents.map(
-        ({ app, namespace, settings }) =>
-          settings && (
-            <Diff key={namespace} name={`${app} / ${namespace}`} changes={[]} settings={settings} />
-          ),
-      )}
-      {(isPartial || changed.length === 0) && (
-        <p className="body dim">{say(isPartial ? 'effectivePartial' : 'noValueChanged')}</p>
-      )}
-    </section>
   );
 }
 

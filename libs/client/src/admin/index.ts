@@ -193,6 +193,7 @@ export type {
   PastConfig,
   RejectedLogin,
   RejectedLogins,
+  RestoreNotes,
   RestoreOutcome,
   RestoreOverride,
   RestoreTarget,

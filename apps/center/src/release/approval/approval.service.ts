@@ -29,6 +29,7 @@ import { currentVersion } from '../../platform/namespace/stored-namespace.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { EmergencyService } from '../restore/emergency.service.js';
+import { RestoreLimits } from '../restore/restore-limits.js';
 import { RestorePlanner } from '../restore/restore-planner.js';
 import { requestedChange, type RequestedDocument } from './requested-change.js';
 import { UnapprovedReleases } from './unapproved-releases.js';
@@ -59,6 +60,7 @@ export class ApprovalService {
     private readonly clock: CenterClock,
     private readonly writer: StoreWriter,
     private readonly planner: RestorePlanner,
+    private readonly limits: RestoreLimits,
     private readonly emergencies: EmergencyService,
   ) {}
 
@@ -163,7 +165,18 @@ export class ApprovalService {
       diffs: await Promise.all(diffs),
       effective: await this.changes.ofProposal(principal, env, documents),
       ...(preflightResult && { preflightResult: { ...preflightResult, groups } }),
+      ...(await this.restoreNotes(principal, row)),
     };
+  }
+
+  private async restoreNotes(
+    principal: Principal,
+    { env, restore }: RequestRow,
+  ): Promise<Pick<ApprovalReview, 'restoreNotes'>> {
+    if (restore === undefined || !principal.may('viewer', { env, app: restore.app, namespace: '*' }))
+      return {};
+    const plan = await this.planner.plan(env, restore);
+    return { restoreNotes: await this.limits.of(principal, { env, app: restore.app }, plan) };
   }
 
   /** A rollback or restore encrypts the cleartext that its release has where the current one has a secret. */

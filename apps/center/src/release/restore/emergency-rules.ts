@@ -46,7 +46,8 @@ function rejectedRelease(
     const isUndone =
       later.some(({ restores }) => restores !== undefined && restores < head.number) ||
       [...later, ...laterOf(id)].some(({ restore }) => restore !== undefined && restore.to < head.createdAt);
-    if (isUndone) return `${name} has been undone`;
+    if (isUndone)
+      return `${name} has been undone; a time before that release, or after its undo, can qualify`;
     if (later.length === 0) continue;
     if (isUnapproved({ createRevision }, head, since)) return `${name} was not approved`;
     if ((history.chains.get(formatRef(ref))?.completeSince ?? 0) > head.createdAt)

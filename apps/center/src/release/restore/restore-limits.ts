@@ -1,4 +1,4 @@
-import { type NotRestored, type RestoreOutcome } from '@conclave/center-api';
+import { type NotRestored, type RestoreNotes } from '@conclave/center-api';
 import { formatRef, type NamespaceRef } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { borrowedNamespaces } from '../../activity/history/borrowed-namespaces.js';
@@ -23,11 +23,7 @@ export class RestoreLimits {
     private readonly publics: PublicNamespaces,
   ) {}
 
-  async of(
-    principal: Principal,
-    app: AppId,
-    plan: RestorePlan,
-  ): Promise<Pick<RestoreOutcome, 'notRestored' | 'abortedRollouts'>> {
+  async of(principal: Principal, app: AppId, plan: RestorePlan): Promise<RestoreNotes> {
     const { env } = app;
     const released = plan.changed.map(({ stored }) => stored.id);
     const publics = await this.publics.read();
@@ -38,6 +34,7 @@ export class RestoreLimits {
       .filter((ref) => plan.history.isUsedAt(ref, plan.moment.at))
       .filter((ref) => canViewReleased(principal, { ...ref, env }, publics.has(formatRef(ref))));
     return {
+      overrides: plan.overrides,
       notRestored: [
         ...plan.notRestored,
         ...listed(continuing, 'rollout'),

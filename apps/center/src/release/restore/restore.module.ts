@@ -31,6 +31,6 @@ import { RestoreService } from './restore.service.js';
   ],
   controllers: [RestoreController],
   providers: [EmergencyService, OverrideService, RestoreLimits, RestorePlanner, RestoreService],
-  exports: [EmergencyService, RestorePlanner],
+  exports: [EmergencyService, RestoreLimits, RestorePlanner],
 })
 export class RestoreModule {}

@@ -77,7 +77,6 @@ export class RestoreService {
     const about = {
       at,
       state: plan.state,
-      overrides: plan.overrides,
       ...(await this.limits.of(caller, { env, app }, plan)),
     };
     const { request: preflight, response: checked } = requestPreflight(create);

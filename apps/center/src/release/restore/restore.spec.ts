@@ -177,6 +177,10 @@ describe('a restore to a time', () => {
     const review = await approvals().decide(lead, { env, id }, 'approved');
     const outcome = await world.restore(at, options);
     expect(outcome.effective).toEqual(review.effective);
+    expect(review.restoreNotes).toEqual({
+      overrides: [{ namespace: 'main', path: 'pool' }],
+      notRestored: [],
+    });
     expect([await content(), await world.reveal(main, 'key')]).toEqual([
       expect.stringContaining('enc:v1'),
       'old',
