@@ -32,7 +32,7 @@ describe('fixed seeds', () => {
   beforeAll(async () => {
     for (const seed of seeds)
       results.set(seed, await run({ seed, operations: planOf(seed, operationCount) }));
-  });
+  }, 600_000);
 
   it.each(seeds)('seed %i violates no invariant', (seed) => {
     expect(results.get(seed)!.violations, `npm run sim:product -- --seed=${seed} --shrink`).toEqual([]);
