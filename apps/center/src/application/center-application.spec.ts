@@ -113,7 +113,6 @@ describe('the HTTP API', () => {
       spied.incidents.rejectedLogins(''),
       spied.incidents.restore({ ...name, at: 0 }),
       spied.incidents.overrides(name),
-      spied.approvals.reviewEmergency({ env: '~env', id: '~id' }),
       spied.search({ text: '' }),
       spied.audit(),
       spied.session(),
@@ -157,7 +156,7 @@ describe('the HTTP API', () => {
       spied.coordination.addKeyPrefix(''),
       spied.coordination.removeKeyPrefix(''),
     ]);
-    const methods = [spied, spied.users, spied.coordination, spied.webhooks]
+    const methods = [spied, spied.users, spied.coordination, spied.webhooks, spied.incidents]
       .flatMap((client) => Object.getOwnPropertyNames(Object.getPrototypeOf(client)))
       .filter((method) => !['constructor', 'get', 'send'].includes(method));
     expect(asked.size).toBe(methods.length);
@@ -204,7 +203,7 @@ describe('the HTTP API', () => {
     await Promise.all([
       approvals.list('~env'),
       approvals.setProtected('~env', true),
-      ...(['get', 'approve', 'reject', 'withdraw'] as const).map((call) =>
+      ...(['get', 'approve', 'reject', 'withdraw', 'reviewEmergency'] as const).map((call) =>
         approvals[call]({ env: '~env', id: '~id' }),
       ),
     ]);
