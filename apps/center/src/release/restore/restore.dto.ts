@@ -1,7 +1,18 @@
 import { type AppPath, type CreateRestore } from '@conclave/center-api';
 import { ApiProperty, ApiPropertyOptional } from '@nestjs/swagger';
 import { Type } from 'class-transformer';
-import { ArrayMaxSize, IsArray, IsBoolean, IsInt, IsOptional, IsString, Matches, Max, Min, ValidateNested } from 'class-validator';
+import {
+  ArrayMaxSize,
+  IsArray,
+  IsBoolean,
+  IsInt,
+  IsOptional,
+  IsString,
+  Matches,
+  Max,
+  Min,
+  ValidateNested,
+} from 'class-validator';
 import { IsPreflightOptions, PreflightOptionsDto } from '../../pipeline/preflight/preflight.dto.js';
 import { AppInEnvParams } from '../../platform/dto/app-in-env-params.js';
 import { OptionalText, timeMax } from '../../platform/dto/query-fields.js';
