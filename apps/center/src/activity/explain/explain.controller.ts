@@ -3,7 +3,8 @@ import { Controller, Get, Param, Query } from '@nestjs/common';
 import { ApiTags } from '@nestjs/swagger';
 import { Caller } from '../../platform/access/decorators.js';
 import { Principal } from '../../platform/access/principal.js';
-import { ExplainInstanceQuery, ExplainKeyQuery, ExplainParams } from './explain.dto.js';
+import { AppInEnvParams } from '../../platform/dto/app-in-env-params.js';
+import { ExplainInstanceQuery, ExplainKeyQuery } from './explain.dto.js';
 import { ExplainService } from './explain.service.js';
 
 /** The values that instances run, and their sources. */
@@ -15,7 +16,7 @@ export class ExplainController {
   @Get('instance')
   explainInstance(
     @Caller() principal: Principal,
-    @Param() { env, app }: ExplainParams,
+    @Param() { env, app }: AppInEnvParams,
     @Query() { instance }: ExplainInstanceQuery,
   ): Promise<InstanceExplanation> {
     return this.service.instance(principal, { env, app, instance });
@@ -24,7 +25,7 @@ export class ExplainController {
   @Get('key')
   explainKey(
     @Caller() principal: Principal,
-    @Param() app: ExplainParams,
+    @Param() app: AppInEnvParams,
     @Query() { path }: ExplainKeyQuery,
   ): Promise<KeyExplanation> {
     return this.service.key(principal, app, path);

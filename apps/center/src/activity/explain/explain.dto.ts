@@ -1,16 +1,6 @@
 import { ApiProperty } from '@nestjs/swagger';
 import { IsString, MaxLength } from 'class-validator';
 
-export class ExplainParams {
-  @ApiProperty({ example: 'prod' })
-  @IsString()
-  readonly env!: string;
-
-  @ApiProperty({ example: 'shop' })
-  @IsString()
-  readonly app!: string;
-}
-
 export class ExplainInstanceQuery {
   @ApiProperty({ example: 'pod-1' })
   @IsString()
