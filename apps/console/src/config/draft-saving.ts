@@ -153,7 +153,7 @@ export class DraftSaving {
     this.isSaving = false;
     this.told.failed(problem);
     const isRefused = problem !== undefined && !isTriedAgain(problem);
-    // A refused text is saved again only after it was changed.
+    // Rejected text is saved again only after it was changed.
     if (!this.isDone && (!isRefused || this.text !== content)) this.typed(this.text);
     this.endIfDone();
   }

@@ -36,7 +36,7 @@ const marksBytesMax = 16 * 1024;
 /**
  * Plans restores, and writes nothing. It does not authorize.
  *
- * A plan uses what a viewer of only this app may view, whoever requests it. So it copies no private value into a
+ * A plan uses what a viewer of only this app may view, for every requester. So it copies no private value into a
  * document that the whole team reads, and an approver gets the same plan as the requester.
  */
 @Injectable()
