@@ -105,9 +105,10 @@ function fleetText(event: FleetEvent, clock: WallClock): RowText {
   const { kind, count, instances, reason, build, previousBuild, at, lastAt } = event;
   const builds =
     build === undefined ? '' : `${previousBuild === undefined ? '' : `${previousBuild} → `}${build} on `;
+  const subject = kind === 'rejected' ? 'a release, by ' : builds;
   return {
     label: kind,
-    summary: `${builds}${counted(count, 'instance')} (${namesText(instances, count)})${reason ? `: ${reason}` : ''}`,
+    summary: `${subject}${counted(count, 'instance')} (${namesText(instances, count)})${reason ? `: ${reason}` : ''}`,
     details: lastAt > at ? [`last change at ${exactTime(lastAt, clock)}`] : [],
   };
 }

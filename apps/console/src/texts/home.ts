@@ -52,6 +52,8 @@ export const homeEn = {
   timelineEvent_recovered_other: '{{count, number}} instances recovered',
   timelineEvent_flapping_one: 'The health of {{count, number}} instance changed repeatedly',
   timelineEvent_flapping_other: 'The health of {{count, number}} instances changed repeatedly',
+  timelineEvent_rejected_one: '{{count, number}} instance rejected a release',
+  timelineEvent_rejected_other: '{{count, number}} instances rejected a release',
   timelineEvent_missing_one: '{{count, number}} instance went missing',
   timelineEvent_missing_other: '{{count, number}} instances went missing',
 } as const;
@@ -107,6 +109,8 @@ export const homeZh: Readonly<Record<keyof typeof homeEn, string>> = {
   timelineEvent_recovered_other: '{{count, number}} 个实例恢复健康',
   timelineEvent_flapping_one: '{{count, number}} 个实例的健康状态反复变化',
   timelineEvent_flapping_other: '{{count, number}} 个实例的健康状态反复变化',
+  timelineEvent_rejected_one: '{{count, number}} 个实例拒绝了一次发布',
+  timelineEvent_rejected_other: '{{count, number}} 个实例拒绝了一次发布',
   timelineEvent_missing_one: '{{count, number}} 个实例失联',
   timelineEvent_missing_other: '{{count, number}} 个实例失联',
 };

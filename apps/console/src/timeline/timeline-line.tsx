@@ -28,6 +28,7 @@ const eventTones: Readonly<Record<FleetEvent['kind'], string>> = {
   recovered: 'good',
   flapping: 'warn',
   missing: 'warn',
+  rejected: 'bad',
 };
 
 export function TimelineLine({ name, row }: Props<TimelineRow>): ReactElement {
@@ -160,7 +161,7 @@ function Fleet({ name, row: event }: Props<FleetEvent>): ReactElement {
   return (
     <Line at={at} tone={eventTones[kind]} details={details.filter(Boolean).join(' · ')}>
       <Link to="/$env/$app/-/instances" params={name} data-line>
-        {kind === 'unhealthy' ? <strong>{title}</strong> : title}
+        {eventTones[kind] === 'bad' ? <strong>{title}</strong> : title}
       </Link>
     </Line>
   );

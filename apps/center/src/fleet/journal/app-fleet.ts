@@ -7,6 +7,7 @@ import { type MissingReport } from '../instance/missing-report.js';
 import { type Report } from '../instance/taken-releases.js';
 import { type Departure } from './departures.js';
 import { trackedMax } from './journal-state.js';
+import { rejectedReleases } from './rejections.js';
 
 /** What this center has seen of one app. The maps are keyed by instance name. */
 export interface AppFleet {
@@ -61,8 +62,7 @@ export class AppFleets {
       else fleet.running.set(id.instance, { id, row });
       const revision = isDeleted ? view.revision : modRevision;
       if (revision > fleet.changedAt || fleet.changedAt > view.revision) fleet.changedAt = revision;
-      const isSame = before && before.build === row.build && before.health?.state === row.health?.state;
-      return isSame && !isDeleted ? [] : fleet.id;
+      return before && looksSame(before, row) && !isDeleted ? [] : fleet.id;
     });
   }
 
@@ -85,6 +85,12 @@ export class AppFleets {
     if (departures.size > trackedMax) departures.delete(departures.keys().next().value!);
     return id;
   }
+}
+
+function looksSame(a: InstanceRow, b: InstanceRow): boolean {
+  return (
+    a.build === b.build && a.health?.state === b.health?.state && rejectedReleases(a) === rejectedReleases(b)
+  );
 }
 
 function changesOf<Row>(

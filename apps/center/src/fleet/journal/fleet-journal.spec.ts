@@ -66,6 +66,27 @@ afterAll(stopCenters);
 beforeEach(() => void (app = `app${(apps += 1)}`));
 afterEach(() => expect(defects).toEqual([]));
 
+it('records each release that instances reject once, without their message', async () => {
+  const running = (state: 'applied' | 'rejected', release: bigint) => ({
+    namespaces: new Map([[`${app}/main`, { state, release, sha256: String(release), error: 'planted' }]]),
+  });
+  const steps = [
+    [running('applied', 1n), 0],
+    [running('rejected', 2n), 1],
+    [{ ...running('rejected', 2n), ...healthy }, 1],
+    [running('rejected', 3n), 2],
+    [running('applied', 1n), 2],
+    [running('rejected', 3n), 3],
+  ] as const;
+  for (const [row, count] of steps) {
+    skippedMs += 120_000;
+    await Promise.all(['a', 'b'].map((name) => report(name, row)));
+    await wait();
+    expect(await events()).toMatchObject(Array(count).fill({ kind: 'rejected', instances: ['a', 'b'] }));
+  }
+  expect((await stored()).map(({ text }) => text).join()).not.toContain('planted');
+});
+
 describe('missing instances', () => {
   it('are those that ended unannounced, and only their team sees them', async () => {
     const [{ instances, app: nest }] = centers;

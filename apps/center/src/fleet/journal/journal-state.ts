@@ -6,7 +6,7 @@ import { rowVersion } from '@conclave/config-model';
 /** The number of an app's instances that an event counts, and whose health the state remembers. */
 export const trackedMax = 1_000;
 
-/** The recent events of one subject: health, builds or missing instances. */
+/** The recent events of one subject: health, builds, rejections or missing instances. */
 export interface Series {
   /** Later changes may be merged into it. */
   readonly last: FleetEvent;
@@ -30,10 +30,17 @@ export interface BuildState {
   readonly series?: Series | undefined;
 }
 
+export interface RejectionState {
+  /** A digest for each instance, together with the releases that it rejects. */
+  readonly rejecting: readonly string[];
+  readonly series: Series;
+}
+
 /** What the next observation of an app is compared with. */
 export interface Observed {
   readonly health: HealthState;
   readonly builds: BuildState;
+  readonly rejections?: RejectionState | undefined;
   readonly missing?: Series | undefined;
 }
 

@@ -6,6 +6,7 @@ import { type Departure } from './departures.js';
 import { withChange } from './event-series.js';
 import { calmAt, observeHealth } from './health-changes.js';
 import { type Observed } from './journal-state.js';
+import { observeRejections } from './rejections.js';
 
 /** The difference between an app's instances and what is recorded about them. */
 export interface Observation {
@@ -44,6 +45,7 @@ export function observe(
   const observed = {
     health: observeHealth(before.health, reports, now),
     builds: observeBuilds(before.builds, reports, now),
+    rejections: observeRejections(before.rejections, reports, now),
     missing:
       lost.length === 0
         ? before.missing
@@ -63,6 +65,6 @@ export function observe(
   };
 }
 
-function lastEvents({ health, builds, missing }: Observed): readonly (FleetEvent | undefined)[] {
-  return [health.series?.last, builds.series?.last, missing?.last];
+function lastEvents({ health, builds, rejections, missing }: Observed): readonly (FleetEvent | undefined)[] {
+  return [health.series?.last, builds.series?.last, rejections?.series.last, missing?.last];
 }
