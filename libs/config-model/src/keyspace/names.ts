@@ -1,4 +1,5 @@
 import { ConfigModelError } from '../error.js';
+import { byteLength } from '../limits.js';
 
 /** The names of apps, environments, namespaces and rules that users may choose. */
 const plainName = /^[a-z0-9][a-z0-9._-]{0,62}$/;
@@ -13,7 +14,7 @@ export function isName(value: string): boolean {
 
 /** True for any Unicode string of 1 to 255 bytes except `.` and `..`, which a URL cannot address. */
 export function isImportableName(value: string): boolean {
-  return !/^\.{0,2}$|\p{Cs}/u.test(value) && new TextEncoder().encode(value).length <= mostBytes;
+  return !/^\.{0,2}$|\p{Cs}/u.test(value) && byteLength(value) <= mostBytes;
 }
 
 /**

@@ -20,6 +20,9 @@ import { ConfigHistory } from './config-history.js';
 import { ReleaseChain } from './release-chain.js';
 import { ReleaseDigests } from './release-digests.js';
 
+/** Parallel reads share a write to the socket. The limit bounds the memory for large documents. */
+const parallelChains = 3;
+
 /** Reads the histories from which timelines, earlier values and restores are computed. It does not authorize. */
 @Injectable()
 export class ConfigHistories {
@@ -43,17 +46,26 @@ export class ConfigHistories {
 
   async of(caller: RoleHolder, env: string, subjects: readonly NamespaceId[]): Promise<ConfigHistory> {
     const chains = new Map<string, ReleaseChain>();
-    for (const id of subjects) chains.set(formatRef(id), await this.chain(id));
+    await this.addChains(chains, subjects);
     const bases = [...chains.values()].flatMap(({ releases }) =>
       releases.flatMap(({ head }) => head.extends),
     );
-    for (const base of distinctRefs(bases))
-      if (!chains.has(formatRef(base))) chains.set(formatRef(base), await this.chain({ ...base, env }));
+    await this.addChains(
+      chains,
+      distinctRefs(bases).flatMap((base) => (chains.has(formatRef(base)) ? [] : { ...base, env })),
+    );
     return new ConfigHistory(
       subjects,
       chains,
       new ReleasedLayers(this.client, env, caller, await this.publics.read()),
     );
+  }
+
+  private async addChains(chains: Map<string, ReleaseChain>, ids: readonly NamespaceId[]): Promise<void> {
+    for (let from = 0; from < ids.length; from += parallelChains) {
+      const batch = await Promise.all(ids.slice(from, from + parallelChains).map((id) => this.chain(id)));
+      for (const chain of batch) chains.set(formatRef(chain.id), chain);
+    }
   }
 
   private async chain(id: NamespaceId): Promise<ReleaseChain> {

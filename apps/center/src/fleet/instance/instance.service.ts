@@ -74,10 +74,8 @@ export class InstanceService {
   ): Promise<readonly Report[]> {
     const deletions = await this.tombstones.read();
     const isListed = (name: string): boolean =>
-      (app === undefined || name === app) &&
-      !deletions.hides({ env, app: name }) &&
-      principal.may('viewer', { env, app: name });
-    return this.instances.select(env, isListed, withMissing);
+      !deletions.hides({ env, app: name }) && principal.may('viewer', { env, app: name });
+    return this.instances.select({ env, app }, isListed, withMissing);
   }
 
   private async describe(

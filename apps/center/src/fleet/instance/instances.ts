@@ -51,6 +51,7 @@ export class Instances {
   /** Grouping the current rows is most of the cost of a small request, so it is done once for each view. */
   private readonly inForceByView = new WeakMap<object, ReadonlyMap<string, InForceByName>>();
   private readonly reported = new LastResults<readonly Report[]>();
+  private readonly byApp = new LastResults<ReadonlyMap<string, readonly Report[]>>();
   private readonly subscribers = new LastResults<ReadonlyMap<string, readonly Report[]>>();
 
   constructor(
@@ -60,9 +61,19 @@ export class Instances {
   ) {}
 
   /** The reports of these apps' running instances, followed by those of the missing ones if requested. */
-  async select(env: string, isListed: AppFilter, withMissing: boolean): Promise<readonly Report[]> {
-    const running = (await this.reports(env)).filter(({ id }) => isListed(id.app));
-    const missing = withMissing ? (await this.fleet.missing(env)).filter(({ id }) => isListed(id.app)) : [];
+  async select(
+    { env, app }: { readonly env: string; readonly app: string | undefined },
+    isListed: AppFilter,
+    withMissing: boolean,
+  ): Promise<readonly Report[]> {
+    const reports = await this.reports(env);
+    const isSelected = ({ id }: Report): boolean => id.app === (app ?? id.app) && isListed(id.app);
+    const running = (
+      app === undefined
+        ? reports
+        : (this.byApp.of(env, [reports], () => reportsByApp(reports)).get(app) ?? [])
+    ).filter(isSelected);
+    const missing = withMissing ? (await this.fleet.missing(env)).filter(isSelected) : [];
     if (missing.length === 0) return running;
     const names = new Map<string, string[]>();
     for (const report of running) for (const name of namesOf(report)) append(names, report.id.app, name);
@@ -99,19 +110,9 @@ export class Instances {
     const found = new Map<Report, string[]>();
     for (const { app, namespace } of refs) {
       const name = formatRef({ app, namespace });
-      const users = all.filter((report) => isTaker(report, name, inForce));
-      const allowed = await this.readership.among(
-        { env, app, namespace },
-        users.map(({ id }) => id.app),
-      );
-      const isReleased = inForce.get(name)?.current !== undefined;
-      for (const report of users) {
-        const isAllowed = allowed.has(report.id.app);
-        // Before the first release, nothing shows whether another app's token has the permission.
-        const isWaiting = report.id.app === app || (isAllowed && !isReleased);
-        if (!isWaiting && !hasReceived(report.row, name)) continue;
-        found.set(report, [...(found.get(report) ?? []), ...(isAllowed ? [name] : [])]);
-      }
+      const { readers, allowed } = await this.readersOf({ env, app, namespace }, all, inForce);
+      for (const report of readers)
+        found.set(report, [...(found.get(report) ?? []), ...(allowed.has(report.id.app) ? [name] : [])]);
     }
     return [...found].map(([report, shared]) => ({ ...report, shared }));
   }
@@ -156,9 +157,11 @@ export class Instances {
     const reports = await this.reports(env);
     const users = this.subscribers.of(env, [reports, inForce], () => reportsByName(reports, inForce));
     const refs = [...inForce.keys()].map(parseRef).filter(isListed);
-    return Promise.all(
-      refs.map((ref) => this.progress({ env, ...ref }, scope, users.get(formatRef(ref)) ?? [])),
-    );
+    const all = refs.map(async (ref) => {
+      const { readers } = await this.readersOf({ env, ...ref }, users.get(formatRef(ref)) ?? [], inForce);
+      return progressOf(ref, inForce, readers, scope);
+    });
+    return Promise.all(all);
   }
 
   /** The last report of every running instance. */
@@ -171,12 +174,39 @@ export class Instances {
     );
   }
 
+  /** `allowed` has the apps that may read the namespace. */
+  private async readersOf(
+    id: NamespaceId,
+    reports: readonly Report[],
+    inForce: InForceByName,
+  ): Promise<{ readonly readers: readonly Report[]; readonly allowed: ReadonlySet<string> }> {
+    const name = formatRef(id);
+    const users = reports.filter((report) => isTaker(report, name, inForce));
+    const allowed = await this.readership.among(
+      id,
+      users.map((report) => report.id.app),
+    );
+    const isReleased = inForce.get(name)?.current !== undefined;
+    // Before the first release, nothing shows whether another app's token has the permission.
+    const isWaiting = (app: string): boolean => app === id.app || (allowed.has(app) && !isReleased);
+    return {
+      readers: users.filter((each) => isWaiting(each.id.app) || hasReceived(each.row, name)),
+      allowed,
+    };
+  }
+
   private async inForce(env: string): Promise<InForceByName> {
     const { entries } = await this.rows.view('config');
     const byEnv = this.inForceByView.get(entries) ?? inForceByEnv(entries.values());
     this.inForceByView.set(entries, byEnv);
     return byEnv.get(env) ?? new Map();
   }
+}
+
+function reportsByApp(reports: readonly Report[]): ReadonlyMap<string, readonly Report[]> {
+  const byApp = new Map<string, Report[]>();
+  for (const report of reports) append(byApp, report.id.app, report);
+  return byApp;
 }
 
 function reportsByName(

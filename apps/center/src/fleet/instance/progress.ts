@@ -25,13 +25,16 @@ export function progressOf(
   const laggards: Progress['laggards'][number][] = [];
   const awaited: (readonly string[])[] = [];
   const overridden: (readonly string[])[] = [];
-  for (const { id, row } of readers) {
-    const taken = stateOfReport({ id, row }, inForce).taken.get(name);
+  for (const report of readers) {
+    const { id, row } = report;
+    const known = stateOfReport(report, inForce);
+    const taken = known.taken.get(name);
     if (taken === undefined) continue;
     const { state, error, errorOf = name } = taken;
     counts[state] += 1;
     if (state === 'applied' && taken.awaitsRestart !== undefined) awaited.push(taken.awaitsRestart);
-    const paths = state === 'applied' ? overriddenPaths({ id, row }, name, inForce, canView) : [];
+    const paths =
+      state === 'applied' && known.hasOverrides ? overriddenPaths(report, name, inForce, canView) : [];
     if (paths.length > 0) overridden.push(paths);
     if (state === 'applied' || state === 'unknown' || laggards.length === laggardsMax) continue;
     if (id.app !== app && !isNamed(id.app)) continue;

@@ -12,19 +12,31 @@ import {
 export interface ReportState {
   readonly instance: Instance;
   readonly taken: ReadonlyMap<string, TakenRelease>;
+  readonly hasOverrides: boolean;
+}
+
+interface KnownState extends ReportState {
+  readonly compared: readonly unknown[];
+  /** Stands for the environment's rows at the last comparison, without keeping them in memory. */
+  checkedWith: symbol;
 }
 
 /** Rows are immutable, so a state is valid while its report and the rows that it was compared with are the same objects. */
-const known = new WeakMap<InstanceRow, ReportState & { readonly compared: readonly unknown[] }>();
+const known = new WeakMap<InstanceRow, KnownState>();
+const marks = new WeakMap<InForceByName, symbol>();
 
 /** Pages ask for thousands of these, and few have changed since the previous request. */
 export function stateOfReport(report: Report, inForce: InForceByName): ReportState {
-  const compared = comparedRows(report.row, inForce);
+  const checkedWith = marks.get(inForce) ?? Symbol();
   const before = known.get(report.row);
+  if (before?.checkedWith === checkedWith) return before;
+  marks.set(inForce, checkedWith);
+  const compared = comparedRows(report.row, inForce);
   if (before?.compared.length === compared.length && compared.every((row, at) => row === before.compared[at]))
-    return before;
+    return Object.assign(before, { checkedWith });
   const instance = instanceOf(report, inForce);
-  const state = { instance, taken: takenReleases(instance.namespaces), compared };
+  const hasOverrides = instance.namespaces.some(({ overridden }) => overridden !== undefined);
+  const state = { instance, taken: takenReleases(instance.namespaces), hasOverrides, compared, checkedWith };
   known.set(report.row, state);
   return state;
 }

@@ -55,14 +55,12 @@ export class TimelineService {
       limit: limit + 1,
       isOwn: (id) => id.app === app,
     });
-    const rows = rowsIn(
-      [
-        ...(await this.rollouts.addTo(principal, { env, app }, history, releases)),
-        ...(await this.requests(principal, { env, app })),
-        ...(await this.events({ env, app }, range, limit)),
-      ],
-      range,
-    );
+    const parts = await Promise.all([
+      this.rollouts.addTo(principal, { env, app }, history, releases),
+      this.requests(principal, { env, app }),
+      this.events({ env, app }, range, limit),
+    ]);
+    const rows = rowsIn(parts.flat(), range);
     const retainedSince = completeSince(history);
     return {
       rows: rows.slice(0, limit),
