@@ -86,6 +86,8 @@ export interface EmergencyRestore {
   readonly app: string;
   readonly restoredTo: number;
   readonly releases: readonly NumberedRelease[];
+  /** What stayed as it was, as far as you can view it. At most 100 entries. */
+  readonly notRestored?: readonly NotRestored[];
   /** Its comment is the reason. */
   readonly restored: ApprovalStep;
   readonly reviewed?: ApprovalStep;

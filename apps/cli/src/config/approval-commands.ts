@@ -119,6 +119,8 @@ async function reviewEmergency(
 
 function emergencyLines({
   id,
+  app,
+  notRestored = [],
   releases,
   restoredTo,
   restored,
@@ -128,6 +130,7 @@ function emergencyLines({
   return [
     `${reviewed === undefined ? 'unreviewed' : 'reviewed'}  ${id}  emergency ${restoredText(restoredTo)}: ${names}`,
     `  restored by ${stepText(restored)}`,
+    ...exceptionLines(app, { overrides: [], notRestored }).map((line) => `  ${line}`),
     ...(reviewed === undefined ? [] : [`  reviewed by ${stepText(reviewed)}`]),
   ];
 }

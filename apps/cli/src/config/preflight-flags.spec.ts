@@ -21,5 +21,5 @@ it('names the keys that need a restart, also without flags', () => {
   const group = { app: 'shop', isOtherApp: false, instances: 1, checkedBy: [], violations: [], restartKeys };
   const preflight: Preflight = { state: 'passed', isBlocked: false, groups: [{ ...group, state: 'passed' }] };
   reportPreflight({ tell: (line) => void lines.push(line) }, { preflight }, undefined);
-  expect(lines).toContain('    restart needed for PORT');
+  expect(lines).toContain('    restart needed for PORT, where an instance started with another value');
 });

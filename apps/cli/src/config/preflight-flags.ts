@@ -109,7 +109,9 @@ function groupLines({
 
 function restartText(keys: NonNullable<PreflightGroup['restartKeys']>): string {
   const paths = [...new Set(keys.map(({ path }) => path))].join(', ');
-  return paths === '' ? 'restart needed' : `restart needed for ${visible(paths)}`;
+  return paths === ''
+    ? 'restart needed'
+    : `restart needed for ${visible(paths)}, where an instance started with another value`;
 }
 
 /** Prints the result to standard error. Without flags it prints only rejections, restarts, and what enforcement has not checked. */

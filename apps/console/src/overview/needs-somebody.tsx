@@ -39,6 +39,7 @@ export function NeedsSomebody({ env }: { readonly env: string }) {
   const locks = useLongHeldLocks(env);
   const fleet = useFleet(env, undefined, { problems: true });
   const logins = useRejectedLogins(env);
+  const hasLogins = useQuery(read.session()).data?.user !== undefined;
   const { isKnown, hasFailed } = useSourceStatus(env, [progress, namespaces, fleet, logins]);
   const issues = issuesByApp(env, {
     instances: fleet.data ?? [],
@@ -79,6 +80,9 @@ export function NeedsSomebody({ env }: { readonly env: string }) {
         <LongHeldLocks env={env} locks={locks.data ?? []} />
         <FailingWebhooks webhooks={webhooks} />
         <AppIssues env={env} issues={issues} />
+        {hasLogins && logins.data?.isRecorded === false && (
+          <div className="small dim">{say('loginsNotRecorded')}</div>
+        )}
       </div>
     </section>
   );

@@ -11,6 +11,7 @@ import { When } from '../parts/when.js';
 import { ReasonButton, useDenial, useNeedsAll } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
 import { exact } from '../texts/time.js';
+import { RestoreNoteList } from './restore-preview.js';
 
 interface Props {
   readonly emergency: EmergencyRestore;
@@ -40,7 +41,7 @@ export function EmergencyLine({ emergency }: Props): ReactElement {
 
 function ReviewDialog({ emergency, onClose }: Props & { readonly onClose: () => void }): ReactElement {
   const { say, language } = useTexts();
-  const { env, app, releases, restored, restoredTo } = emergency;
+  const { env, app, releases, restored, restoredTo, notRestored = [] } = emergency;
   const [comment, setComment] = useState('');
   const names = releases.map((each) => ({ env, ...each }));
   const details = useQueries({ queries: names.map((name) => read.release(name, name.release)) });
@@ -76,6 +77,7 @@ function ReviewDialog({ emergency, onClose }: Props & { readonly onClose: () => 
             <DocumentDiffs documents={documents} effective={[...effective.values()]} />
           </section>
         )}
+        <RestoreNoteList env={env} overrides={[]} notRestored={notRestored} />
         <Failure error={review.error ?? details.find(({ isError }) => isError)?.error} />
         <input
           className="field"

@@ -1,13 +1,19 @@
 import { type ApprovalStep, CenterError, type EmergencyRestore } from '@conclave/center-api';
 import { compare, op } from '@conclave/client';
-import { encodeSegment, formatRef, type NamespaceId } from '@conclave/config-model';
+import { encodeSegment, formatRef, type NamespaceId, type NamespaceRef } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../../platform/access/principal.js';
 import { audited } from '../../platform/audit-log/audit-entry.js';
 import { couldView } from '../../platform/audit-log/audit-readers.js';
+import { canViewReleased } from '../../platform/namespace/sharing.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
+import { PublicNamespaces } from '../../platform/store/public-namespaces.js';
 import { StoreWriter, type Write } from '../../platform/store/store-writer.js';
 import { Tombstones } from '../../platform/store/tombstones.js';
+
+/** The row shares the transaction of its release, so its size is bounded. */
+const listedMax = 100;
+const pathLengthMax = 200;
 
 type EmergencyName = Pick<EmergencyRestore, 'env' | 'id'>;
 
@@ -19,18 +25,22 @@ export class EmergencyService {
     private readonly writer: StoreWriter,
     private readonly clock: CenterClock,
     private readonly tombstones: Tombstones,
+    private readonly publics: PublicNamespaces,
   ) {}
 
   /** Newest first. */
   async unreviewed(principal: Principal, env: string): Promise<readonly EmergencyRestore[]> {
     principal.checkAnyRole();
     const { entries } = await this.client.kv.range(keyOf({ env, id: '' }), { prefix: true });
-    const deletions = await this.tombstones.read();
+    const [deletions, publics] = await Promise.all([this.tombstones.read(), this.publics.read()]);
+    const isVisible = ({ app, namespace }: NamespaceRef): boolean =>
+      canViewReleased(principal, { env, app, namespace }, publics.has(formatRef({ app, namespace })));
     return entries
       .flatMap(({ text }) => decoded(text) ?? [])
       .filter((row) =>
         placesIn(row).every((place) => couldView(principal, place, row.restored.at, deletions)),
       )
+      .map((row) => ({ ...row, notRestored: row.notRestored?.filter(isVisible) }))
       .sort((a, b) => b.restored.at - a.restored.at);
   }
 
@@ -53,8 +63,11 @@ export class EmergencyService {
 
 /** They belong in the transaction of the release, so that no emergency restore escapes its review. */
 export function emergencyWrites(row: EmergencyRestore): readonly Write[] {
+  const notRestored = row.notRestored
+    ?.slice(0, listedMax)
+    .map((each) => ({ ...each, path: each.path?.slice(0, pathLengthMax) }));
   return [
-    op.put(keyOf(row), JSON.stringify({ version: 1, emergency: row })),
+    op.put(keyOf(row), JSON.stringify({ version: 1, emergency: { ...row, notRestored } })),
     auditOf('emergency-restored', row, row.restored),
   ];
 }

@@ -98,7 +98,7 @@ export class RestoreService {
     const released = await this.pipeline.release(proposal, {
       comment,
       instances,
-      also: emergency && recordOf(emergency),
+      also: emergency && recordOf({ ...emergency, notRestored: about.notRestored }),
     });
     return {
       ...outcomeOf(env, shown, released),

@@ -226,6 +226,17 @@ describe('an emergency restore', () => {
     ]);
   });
 
+  it('shows the reviewer what it did not restore, as far as they can view it', async () => {
+    await world.publish('shop/main', 'retries: 5\n', { secrets: { key: 'new' } });
+    await world.publish('shop/base', 'added: 1\n');
+    await world.protect(true);
+    await world.restore(good, emergency);
+    const listed = async (by: typeof lead) => (await approvals().list(by, env)).emergencies?.[0]?.notRestored;
+    const secret = { app: 'shop', namespace: 'main', path: 'key', reason: 'secret' };
+    expect(await listed(lead)).toEqual([{ app: 'shop', namespace: 'base', reason: 'new-namespace' }, secret]);
+    expect(await listed(userWith('narrow', 'config:releaser:prod/shop/main'))).toEqual([secret]);
+  });
+
   it('is denied to editors, and with an older secret or an override', async () => {
     await world.publish('shop/main', 'retries: 5\n', { secrets: { key: 'new' } });
     await world.protect(true);
