@@ -1,0 +1,55 @@
+import { CenterClient } from '@conclave/center-api';
+import { expect, it, onTestFinished } from 'vitest';
+import { hasProgram } from '../../members/member-process.js';
+import { CenterFixture } from './center-fixture.js';
+import { Retries } from './retries.js';
+
+const env = 'prod';
+const base = { env, app: 'infra', namespace: 'billing' };
+const own = { ...base, app: 'shop' };
+
+it.skipIf(!hasProgram('etcd'))('shows, explains and undoes an inherited change on etcd', async () => {
+  const fixture = await CenterFixture.start('etcd');
+  onTestFinished(() => fixture.end());
+  const center = new CenterClient({ url: fixture.url, author: { kind: 'person', name: 'on-call' } });
+  const { incidents } = center;
+  const release = async (name: typeof base, content: string) => {
+    await center.saveDraft(name, { content, extends: name === own ? ['infra/billing'] : [], seen: '0' });
+    await center.release({ env, documents: [{ app: name.app, namespace: name.namespace }] });
+  };
+  const newest = async () => (await incidents.timeline(own)).rows[0];
+  await center.createEnv({ name: env });
+  for (const name of [base, own]) {
+    await center.createApp({ name: name.app });
+    await center.createNamespace(name.app, { name: 'billing', isPublic: name === base });
+    await release(name, name === base ? 'retry: { max: 5 }\n' : 'banner: spring\n');
+  }
+  const { at } = await newest();
+  const { config } = fixture.client({
+    config: { env, app: 'shop', instanceId: 'pod' },
+    onWarning: () => undefined,
+  });
+  const pod = await config.ref(Retries);
+
+  await release(base, 'retry: { max: 1 }\n');
+  expect(await newest()).toMatchObject({
+    isInherited: true,
+    effective: [{ changes: [{ before: 5, after: 1 }] }],
+  });
+  await expect.poll(() => pod.value.max).toBe(1);
+  await release(base, 'retry: { max: 99 }\n');
+  await expect.poll(newest).toMatchObject({ event: { kind: 'rejected', instances: ['pod'] } });
+  const [{ values }] = (await incidents.explainInstance(own, 'pod')).namespaces;
+  expect(values.find(({ path }) => path === 'retry.max')).toMatchObject({
+    value: 1,
+    source: { kind: 'base', release: { app: 'infra', release: '2' } },
+  });
+
+  await center.editDraft(own, { set: { 'retry.max': 2 } });
+  await incidents.restore({ env, app: 'shop', at });
+  await expect.poll(() => pod.value.max).toBe(5);
+  expect(await incidents.overrides(own)).toMatchObject([{ path: 'retry.max', value: 5, inherited: 99 }]);
+  const { stdout } = await fixture.config('diff', 'shop/billing', '--env', env);
+  expect(stdout.toString()).toContain("conflict: a newer release also changed 'retry.max'");
+  expect(await incidents.rejectedLogins(env)).toEqual({ isRecorded: false, logins: [] });
+});
