@@ -22,3 +22,4 @@ export * from './txn-size.js';
 export * from './range-response.js';
 export * from './watch-response.js';
 export { MalformedMessageError } from './wire-reader.js';
+export { hasRandomPassword, withRandomPassword } from './random-password.js';

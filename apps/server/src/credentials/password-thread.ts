@@ -27,8 +27,8 @@ export class PasswordThread implements Passwords {
     this.worker ??= this.start();
   }
 
-  async hash(password: string): Promise<string> {
-    return String(await this.ask({ kind: 'hash', password, cost: this.cost }));
+  async hash(password: string, cost: number = this.cost): Promise<string> {
+    return String(await this.ask({ kind: 'hash', password, cost }));
   }
 
   async matches(password: string, hash: string): Promise<boolean> {

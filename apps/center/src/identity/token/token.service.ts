@@ -92,7 +92,7 @@ export class TokenService {
     await this.users.addRole(name);
     try {
       for (const right of all) await this.users.grantRight(name, right);
-      await this.users.addUser(name, password);
+      await this.users.addTokenUser(name, password);
       await this.users.grantRole(name, name);
       // Users cannot be part of a transaction, so a concurrent delete undoes the token.
       await checkNotDeleted(this.client, [{ env, app }]);

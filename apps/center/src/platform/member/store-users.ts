@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { CenterError, type KeyRight } from '@conclave/center-api';
-import { authpb, etcdserverpb as pb, type ProtocolErrorName } from '@conclave/protocol';
+import { authpb, etcdserverpb as pb, type ProtocolErrorName, withRandomPassword } from '@conclave/protocol';
 import { Injectable } from '@nestjs/common';
 import { Member } from '../runtime/runtime.js';
 import { openRequest } from '../store/request-receipts.js';
@@ -29,6 +29,13 @@ export class StoreUsers {
     const options = password === undefined ? { no_password: true } : undefined;
     const request = pb.AuthUserAddRequest.fromPartial({ name, password, options });
     await this.change('UserAdd', pb.AuthUserAddRequest.encode(request).finish(), 'UserAlreadyExist');
+  }
+
+  /** @param secret 256 random bits, never a password that a person chose: the store may use its fastest hash. */
+  async addTokenUser(name: string, secret: string): Promise<void> {
+    const request = pb.AuthUserAddRequest.fromPartial({ name, password: secret });
+    const bytes = withRandomPassword(pb.AuthUserAddRequest.encode(request).finish());
+    await this.change('UserAdd', bytes, 'UserAlreadyExist');
   }
 
   async changePassword(name: string, password: string): Promise<void> {

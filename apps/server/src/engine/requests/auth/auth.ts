@@ -1,5 +1,12 @@
 import { Buffer } from 'node:buffer';
-import { accountspb, authpb, etcdserverpb as pb, ProtocolError, WireWriter } from '@conclave/protocol';
+import {
+  accountspb,
+  authpb,
+  etcdserverpb as pb,
+  hasRandomPassword,
+  ProtocolError,
+  WireWriter,
+} from '@conclave/protocol';
 import { permissionOf } from '../../apply/commands/auth.js';
 import { CommandKind } from '../../apply/command.js';
 import { type Permission } from '../../auth/account.js';
@@ -45,7 +52,7 @@ export const authMethods: readonly MethodDefinition[] = [
         pb.AuthUserAddRequest.encode({ ...stored, hashedPassword }).finish();
       if (request.options?.no_password === true)
         return changeAccounts(parts, context, CommandKind.UserAdd, encode(''), reply);
-      withHash(parts, request, reply, (hash) =>
+      withHash(parts, { ...request, isRandom: hasRandomPassword(bytes) }, reply, (hash) =>
         changeAccounts(parts, context, CommandKind.UserAdd, encode(hash), reply),
       );
     }),

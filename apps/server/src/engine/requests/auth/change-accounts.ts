@@ -1,6 +1,7 @@
 import { GrpcStatus, ProtocolError, type ProtocolErrorName } from '@conclave/protocol';
 import { CommandKind } from '../../apply/command.js';
 import { nameBytesMax } from '../../auth/caller.js';
+import { randomPasswordCost } from '../../platform/passwords.js';
 import { withAccountLog } from './account-log.js';
 import { asProtocolError } from '../decode.js';
 import { checkPasswordLength } from './logins.js';
@@ -10,6 +11,15 @@ import { proposeAndReply } from '../unary.js';
 
 /** Shorter passwords are accepted with a warning in the log. */
 const shortPassword = 12;
+/** 256 bits in base64. A shorter password gets the full cost, whatever its request declares. */
+const randomPasswordLength = 43;
+
+interface NewPassword {
+  readonly name: string;
+  readonly password: string;
+  /** Only the generator of a password knows this. It is never inferred from the name or the characters. */
+  readonly isRandom?: boolean;
+}
 
 /**
  * Proposes a change of users or roles. The first one makes the cluster write a format that releases without
@@ -68,14 +78,15 @@ function refusalWithoutAccounts(kind: CommandKind): ProtocolErrorName | undefine
 /** Hashes the password of a request, so that it never reaches the log. @throws ProtocolError InvalidArgument */
 export function withHash(
   { passwords, logger }: MemberComponents,
-  { name, password }: { readonly name: string; readonly password: string },
+  { name, password, isRandom = false }: NewPassword,
   reply: Reply,
   done: (hash: string) => void,
 ): void {
   checkPasswordLength(password);
   if (password.length < shortPassword)
     logger.warn(`a password has fewer than ${shortPassword} characters and may be guessed`, { user: name });
-  passwords.hash(password).then(done, (error: unknown) => reply(asProtocolError(error), undefined));
+  const cost = isRandom && password.length >= randomPasswordLength ? randomPasswordCost : undefined;
+  passwords.hash(password, cost).then(done, (error: unknown) => reply(asProtocolError(error), undefined));
 }
 
 /** @throws ProtocolError when the name of a user or a role is empty or too long. */

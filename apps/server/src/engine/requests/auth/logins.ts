@@ -1,7 +1,7 @@
 import { GrpcStatus, ProtocolError } from '@conclave/protocol';
 import { rootUser, type User } from '../../auth/account.js';
 import { type AuthState } from '../../auth/auth-state.js';
-import { type Passwords } from '../../platform/passwords.js';
+import { costOf, type Passwords, randomPasswordCost } from '../../platform/passwords.js';
 import { sha256 } from '../../platform/sha256.js';
 import { LoginQueue, type WaitingLogin } from './login-queue.js';
 
@@ -44,7 +44,7 @@ export class Logins {
     const digest = digestOf(password, hash ?? '');
     if (user !== undefined && hash !== undefined && this.right.get(name) === digest) return user;
     // For an unknown user the password is compared with that of root, so that the answer takes as long.
-    const compared = hash ?? this.auth.user(rootUser)?.password ?? '';
+    const compared = hash ?? this.rootHash;
     const isHopeless = hash === undefined || this.proven.get(name) === hash;
     const waiting = { address, name: user === undefined ? unknownUser : name, isHopeless };
     const isRight = await this.once(`${name} ${digest}`, () =>
@@ -56,8 +56,15 @@ export class Logins {
     return user;
   }
 
+  private get rootHash(): string {
+    return this.auth.user(rootUser)?.password ?? '';
+  }
+
   private async matches(name: string, password: string, hash: string): Promise<boolean> {
     const isRight = await this.passwords.matches(password, hash);
+    // A fast rejection would distinguish the name of an app token from an unknown name.
+    if (!isRight && costOf(hash) === randomPasswordCost && costOf(this.rootHash) > randomPasswordCost)
+      await this.passwords.matches(password, this.rootHash);
     if (this.proven.size >= rememberedMax) this.proven.clear();
     if (isRight) this.proven.set(name, hash);
     return isRight;
