@@ -1,3 +1,4 @@
+import { type Subscription } from 'rxjs';
 import { settledWithin } from '../base/cancellation.js';
 import { isConclaveError, LockLostError, type LossReason } from '../base/errors.js';
 import { type Clock } from '../base/runtime.js';
@@ -25,7 +26,7 @@ export async function runGuarded<T>(
       running = false;
     });
   work.catch(() => undefined);
-  await endOrLoss(clock, held.signal, work, graceMs);
+  await endOrLoss(clock, held, work, graceMs);
   if (running) {
     const reason = lossReasonOf(held.signal.reason);
     throw new LockLostError(`${what} is lost (${reason}) and its function still runs`, reason, true);
@@ -36,20 +37,18 @@ export async function runGuarded<T>(
   return result;
 }
 
-async function endOrLoss(
-  clock: Clock,
-  signal: AbortSignal,
-  work: Promise<unknown>,
-  graceMs: number,
-): Promise<void> {
-  let onAbort = (): void => undefined;
-  const lost = new Promise<void>((resolve) => {
-    onAbort = resolve;
-    signal.addEventListener('abort', onAbort, { once: true });
+/** Observes the validity, so that the signal is only created for a function that uses it. */
+async function endOrLoss(clock: Clock, held: Held, work: Promise<unknown>, graceMs: number): Promise<void> {
+  let subscription: Subscription | undefined;
+  const isLost = await new Promise<boolean>((resolve) => {
+    subscription = held.validity$.subscribe(({ kind }) => {
+      if (kind === 'lost') resolve(true);
+    });
+    const ended = (): void => resolve(false);
+    work.then(ended, ended);
   });
-  if (!signal.aborted) await Promise.race([work.catch(() => undefined), lost]);
-  signal.removeEventListener('abort', onAbort);
-  if (signal.aborted) await settledWithin(clock, graceMs, work);
+  subscription?.unsubscribe();
+  if (isLost) await settledWithin(clock, graceMs, work);
 }
 
 function lossReasonOf(error: unknown): LossReason {
