@@ -1,4 +1,3 @@
-import { type Subscription } from 'rxjs';
 import { settledWithin } from '../base/cancellation.js';
 import { isConclaveError, LockLostError, type LossReason } from '../base/errors.js';
 import { type Clock } from '../base/runtime.js';
@@ -26,7 +25,7 @@ export async function runGuarded<T>(
       running = false;
     });
   work.catch(() => undefined);
-  await endOrLoss(clock, held, work, graceMs);
+  await endOrLoss(clock, held.signal, work, graceMs);
   if (running) {
     const reason = lossReasonOf(held.signal.reason);
     throw new LockLostError(`${what} is lost (${reason}) and its function still runs`, reason, true);
@@ -37,18 +36,20 @@ export async function runGuarded<T>(
   return result;
 }
 
-/** Observes the validity, so that the signal is only created for a function that uses it. */
-async function endOrLoss(clock: Clock, held: Held, work: Promise<unknown>, graceMs: number): Promise<void> {
-  let subscription: Subscription | undefined;
-  const isLost = await new Promise<boolean>((resolve) => {
-    subscription = held.validity$.subscribe(({ kind }) => {
-      if (kind === 'lost') resolve(true);
-    });
-    const ended = (): void => resolve(false);
-    work.then(ended, ended);
+async function endOrLoss(
+  clock: Clock,
+  signal: AbortSignal,
+  work: Promise<unknown>,
+  graceMs: number,
+): Promise<void> {
+  let onAbort = (): void => undefined;
+  const lost = new Promise<void>((resolve) => {
+    onAbort = resolve;
+    signal.addEventListener('abort', onAbort, { once: true });
   });
-  subscription?.unsubscribe();
-  if (isLost) await settledWithin(clock, graceMs, work);
+  if (!signal.aborted) await Promise.race([work.catch(() => undefined), lost]);
+  signal.removeEventListener('abort', onAbort);
+  if (signal.aborted) await settledWithin(clock, graceMs, work);
 }
 
 function lossReasonOf(error: unknown): LossReason {

@@ -68,6 +68,11 @@ export abstract class Held implements AsyncDisposable {
   private over: 'released' | LossReason | undefined;
   private releasing: Promise<void> | undefined;
 
+  /**
+   * Aborts on loss, never on release. A timer does this, which may be late after a blocked event loop, so use
+   * {@link assertHeld} as well.
+   */
+  readonly signal: AbortSignal = this.abort.signal;
   /** Emits the newest validity on subscription. Completes after `lost` or a release. */
   readonly validity$: Observable<Validity>;
 
@@ -120,15 +125,6 @@ export abstract class Held implements AsyncDisposable {
     if (!this.isUnwatched) this.context.host.warn(unwatched(this.kind.what, this.key, error));
     this.isUnwatched = true;
     this.watchTimer = this.context.clock.setTimer(watchAgainMs, () => this.watchOwnKey());
-  }
-
-  /**
-   * Aborts on loss, never on release. A timer does this, which may be late after a blocked event loop, so use
-   * {@link assertHeld} as well.
-   */
-  get signal(): AbortSignal {
-    // Node creates a controller's signal on first use, which is expensive compared with a short hold.
-    return this.abort.signal;
   }
 
   get token(): FencingToken {

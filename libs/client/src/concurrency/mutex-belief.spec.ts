@@ -1,4 +1,4 @@
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { LockLostError, UnauthorizedError } from '../base/errors.js';
 import { FakeWorld } from '../testing/fake-client.js';
 import { outcomeOf } from '../testing/outcome.js';
@@ -38,22 +38,6 @@ describe('mutex: belief and time', () => {
     await world.clock.settle();
     expect(during?.isHeld()).toBe(false);
     expect(result.error).toMatchObject({ code: 'lock-lost', lossReason: 'lease-expired-local' });
-  });
-
-  it('creates the signal on first use, and already aborted after a loss', async () => {
-    const world = new FakeWorld();
-    const mutex = world.client().locks.mutex('m', { ttl: '3s' });
-    const handle = await mutex.acquire();
-    const signalReads = vi.spyOn(AbortController.prototype, 'signal', 'get');
-    onTestFinished(() => signalReads.mockRestore());
-    await handle.release();
-    await mutex.run(() => Promise.resolve());
-    const lost = await mutex.acquire();
-    expect(signalReads).not.toHaveBeenCalled();
-    world.clock.stall(10_000);
-    expect(lost.isHeld()).toBe(false);
-    expect(lost.signal.reason).toMatchObject({ lossReason: 'lease-expired-local' });
-    expect(handle.signal.aborted).toBe(false);
   });
 
   it('P2 refuses in assertHeld after a stall, and wants the asked time to remain', async () => {
