@@ -4,6 +4,7 @@ import {
   type Acquire,
   competitors,
   contendedRates,
+  distinctLockRate,
   lockRate,
   relayRate,
   sdkLock,
@@ -32,6 +33,7 @@ const measurements: Readonly<Record<string, Measurement>> = {
   lock: uncontendedLock,
   'hand-off': handOffs,
   p99: steadyPuts,
+  names: distinctLocks,
   leader: (stage, effort) => putThroughput(stage, effort, 'leader'),
   follower: (stage, effort) => putThroughput(stage, effort, 'follower'),
   single: singleConnection,
@@ -119,6 +121,27 @@ async function uncontendedLock(stage: Stage, effort: Effort): Promise<RatioRow[]
       series['etcd'],
     ),
     ...redis.map(([name]) => redlockRow('Uncontended lock and release', series['Conclave'], series[name])),
+  ];
+}
+
+async function distinctLocks(stage: Stage, effort: Effort): Promise<RatioRow[]> {
+  const [conclave, etcd] = [await stage.cluster('conclave', 'leader'), await stage.cluster('etcd', 'leader')];
+  const load =
+    (acquire: Acquire): Side =>
+    (seconds) =>
+      distinctLockRate(acquire, seconds);
+  const sides: Sides = {
+    Conclave: [conclave, load(sdkLock(stage.client(conclave)))],
+    etcd: [etcd, load(sdkLock(stage.client(etcd)))],
+  };
+  const redis = await stage.redis();
+  for (const [name, servers] of redis) sides[name] = load(servers.client());
+  // Concurrent requests share batches, so the code that runs once per batch needs more cycles to warm up.
+  const series = await measure(stage, 'names', sides, effort, (cycles) => cycles / 10);
+  const what = 'Lock cycles on distinct names, 100 callers';
+  return [
+    rateRow(`${what}, over etcd`, series['Conclave'], series['etcd'], 1.5),
+    ...redis.map(([name]) => redlockRow(what, series['Conclave'], series[name])),
   ];
 }
 

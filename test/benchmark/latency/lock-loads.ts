@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { type ConclaveClient } from '@conclave/client';
 import { filter, firstValueFrom, merge, mergeMap } from 'rxjs';
@@ -19,6 +20,11 @@ export function sdkLock(client: ConclaveClient): Acquire {
 /** Cycles of acquire and release per second, one after the other. */
 export function lockRate(acquire: Acquire, seconds: number): Promise<number> {
   return perSecond(async () => (await acquire('uncontended'))(), 1, seconds);
+}
+
+/** Cycles per second of 100 concurrent callers. Each name is used once, like that of an invoice. */
+export function distinctLockRate(acquire: Acquire, seconds: number): Promise<number> {
+  return perSecond(async () => (await acquire(`invoice/${randomUUID()}`))(), 100, seconds);
 }
 
 /** Pairs of sequential puts per second. A lock cycle needs two durable writes, so this is its ceiling. */

@@ -1,7 +1,14 @@
 import { createClient } from '@conclave/client';
 import { type MixRow } from '../mix/mix-row.js';
 import { type MixTarget } from '../mix/mix-target.js';
-import { type Acquire, competitors, contendedRates, lockRate, sdkLock } from './lock-loads.js';
+import {
+  type Acquire,
+  competitors,
+  contendedRates,
+  distinctLockRate,
+  lockRate,
+  sdkLock,
+} from './lock-loads.js';
 import { steadyPutP99, steadyRate } from './put-loads.js';
 
 /** The latency loads that the mix lacks, for `--only=profile`. */
@@ -14,6 +21,10 @@ export const profiledLoads: readonly Pick<MixRow, 'name' | 'run'>[] = [
     name: 'SDK lock, hand-offs',
     run: (target, { seconds }) =>
       withLocks(target, competitors, async (locks) => (await contendedRates(locks, seconds)).handOffs),
+  },
+  {
+    name: 'SDK lock, distinct names',
+    run: (target, { seconds }) => withLocks(target, 1, ([acquire]) => distinctLockRate(acquire, seconds)),
   },
   {
     name: 'put at a steady rate',
