@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { etcdProgram, hasProgram, repositoryRoot } from '../members/member-process.js';
 import { measureBackup } from './backup.js';
+import { measureLockNames } from './capacity/lock-names.js';
+import { measureTokenRestart } from './capacity/token-restart.js';
 import { ceilingTable } from './ceiling/ceiling.js';
 import { measureCenter } from './center/center.js';
 import { measureIncidentCosts } from './center/incident-costs.js';
@@ -58,6 +60,8 @@ const usage = `npm run bench -- [options]
                                restore, the time from a snapshot to the first read; locks, lock throughput
                                against release 6c23ad2, and the list of 10,000 held locks; pages, the CPU time of
                                each console page with 1,000 apps; preload, its CPU time against an import of the SDK
+  --only=lock-names            a member's heap after 165,000 lock names
+  --only=token-restart         the locks that 1,000 clients with their own app tokens lose in a cluster restart
   --only=incident              the CPU time of the app home and explain with 1,000 apps that share a base, and the
                                writes and timeline rows that flapping health causes
   --only=latency               locks, puts and releases on three members; --shape takes a list of
@@ -204,6 +208,15 @@ async function rolloutFigures(): Promise<void> {
   process.stdout.write(`${limitTable([limit], 'rollouts')}\n\n`);
 }
 
+async function capacityFigures(parts: readonly string[]): Promise<void> {
+  if (parts.includes('lock-names')) {
+    const limits = await measureLockNames(values.quick ? 5_000 : 165_000);
+    process.stdout.write(`${limitTable(limits, 'one member')}\n\n`);
+  }
+  if (parts.includes('token-restart'))
+    process.stdout.write(`${limitTable(await measureTokenRestart(values.quick ? 20 : 1_000))}\n\n`);
+}
+
 async function importFigures(): Promise<void> {
   process.stdout.write(`${limitTable(await measureImport(values.quick), 'imports and input limits')}\n\n`);
 }
@@ -247,6 +260,7 @@ async function main(): Promise<void> {
   if (parts.includes('preflight')) await preflightFigures();
   if (parts.includes('polls')) await pollFigures(effort);
   if (parts.includes('rollout')) await rolloutFigures();
+  await capacityFigures(parts);
   if (parts.includes('import')) await importFigures();
   if (parts.includes('users')) await userFigures(effort);
   if (parts.includes('ceiling')) await ceilingFigures(effort);

@@ -1,0 +1,54 @@
+import { type ConclaveClient, createClient } from '@conclave/client';
+import { MemberProcess } from '../../members/member-process.js';
+import { eventually } from '../cluster/cluster-target.js';
+import { type Limit } from '../cluster/limit.js';
+import { thousands } from '../report.js';
+
+const rangeCacheMiB = 64;
+
+/** The growth of a member's heap with the number of lock names. The second use of a name fills the range cache. */
+export async function measureLockNames(names: number): Promise<Limit[]> {
+  const nodeArguments = ['--expose-gc', `--import=${new URL('./heap-probe.js', import.meta.url).href}`];
+  const member = await MemberProcess.create('conclave', { nodeArguments });
+  let client: ConclaveClient | undefined;
+  try {
+    await member.start();
+    // Loads the HTTP application, which would otherwise count as growth.
+    await (await fetch(`${member.url}/metrics`)).text();
+    client = createClient({ endpoints: [member.address], auth: 'none', keyPrefix: 'benchmark/' });
+    const before = await liveHeapMiB(member);
+    const limits: Limit[] = [];
+    for (const uses of ['once', 'twice']) {
+      await lockEach(client, names);
+      const after = await liveHeapMiB(member);
+      limits.push({
+        name: `heap growth after ${thousands(names)} lock names, each used ${uses}`,
+        unit: 'MiB',
+        value: after - before,
+        atMost: rangeCacheMiB,
+        note: `whole heap ${after.toFixed(0)} MiB`,
+      });
+    }
+    return limits;
+  } finally {
+    await client?.close();
+    await member.remove();
+  }
+}
+
+async function lockEach({ locks }: ConclaveClient, names: number): Promise<void> {
+  let next = 0;
+  const caller = async (): Promise<void> => {
+    while (next < names) await (await locks.mutex(`invoice/${next++}`).acquire()).release();
+  };
+  await Promise.all(Array.from({ length: 100 }, caller));
+}
+
+async function liveHeapMiB(member: MemberProcess): Promise<number> {
+  const from = member.output.length;
+  process.kill(member.pid, 'SIGUSR2');
+  const bytes = await eventually('the member reports its heap', () =>
+    Promise.resolve(/live heap (\d+)\n/.exec(member.output.slice(from))?.[1]),
+  );
+  return Number(bytes) / 2 ** 20;
+}

@@ -1,0 +1,97 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { CenterClient } from '@conclave/center-api';
+import { type ConclaveClient, createClient, type LockHandle } from '@conclave/client';
+import { MemberCluster } from '../../members/member-cluster.js';
+import { type Limit } from '../cluster/limit.js';
+import { thousands } from '../report.js';
+import { password } from '../secured-user.js';
+
+const place = { env: 'prod', app: 'shop' };
+const root = { name: 'root', password };
+const defaultTtlMs = 15_000;
+const keyPrefix = 'benchmark/';
+
+/** Restarts three members while each client holds one lock with an app token of its own. */
+export async function measureTokenRestart(tokens: number): Promise<Limit[]> {
+  const cluster = await MemberCluster.create('conclave', 3);
+  const clients: ConclaveClient[] = [];
+  try {
+    await cluster.start();
+    const locks: LockHandle[] = [];
+    for (const token of await createTokens(cluster, tokens)) {
+      const [username, secret] = token.split(':');
+      const client = createClient({
+        endpoints: cluster.urls,
+        keyPrefix,
+        auth: { username, password: secret },
+        // Every client would report the outage.
+        onWarning: () => undefined,
+      });
+      clients.push(client);
+      locks.push(await client.locks.mutex(`job-${locks.length}`).acquire({ wait: '30s' }));
+    }
+    return [
+      await lostIn('a rolling restart', locks, () => restartInTurn(cluster)),
+      await lostIn('a restart of all members at once', locks, () => restartAtOnce(cluster)),
+    ];
+  } finally {
+    await Promise.all(clients.map((client) => client.close()));
+    await cluster.remove();
+  }
+}
+
+async function restartInTurn({ members }: MemberCluster): Promise<void> {
+  for (const member of members) {
+    await member.stop();
+    await member.start();
+  }
+}
+
+async function restartAtOnce(cluster: MemberCluster): Promise<void> {
+  await Promise.all(cluster.members.map((member) => member.stop('SIGKILL')));
+  await cluster.start();
+}
+
+async function lostIn(
+  what: string,
+  locks: readonly LockHandle[],
+  restart: () => Promise<void>,
+): Promise<Limit> {
+  const held = locks.filter((lock) => lock.isHeld());
+  if (held.length === 0) throw new Error(`all locks were lost before ${what}; retry on an idle machine`);
+  const stoppedAt = performance.now();
+  await restart();
+  const seconds = (performance.now() - stoppedAt) / 1_000;
+  // A lock that is held one TTL later has been renewed by the new processes.
+  await delay(defaultTtlMs);
+  return {
+    name: `lost in ${what}, of ${thousands(held.length)} with one app token each`,
+    unit: 'locks',
+    value: held.filter((lock) => !lock.isHeld()).length,
+    atMost: 0,
+    note: `the restart took ${seconds.toFixed(1)} s`,
+  };
+}
+
+/** Also enables authentication. */
+async function createTokens({ urls }: MemberCluster, count: number): Promise<string[]> {
+  await using store = createClient({ endpoints: urls, auth: 'none' });
+  await store.cluster.call('userAdd', { ...root, hashedPassword: '', options: undefined });
+  await store.cluster.call('userGrantRole', { user: root.name, role: 'root' });
+  await store.cluster.call('authEnable', {});
+  const center = new CenterClient({
+    url: urls[0],
+    author: { kind: 'program', name: 'benchmark' },
+    user: root,
+  });
+  await center.createEnv({ name: place.env });
+  await center.createApp({ name: place.app });
+  const rights = [{ key: keyPrefix, isPrefix: true, access: 'readwrite' as const }];
+  const tokens: string[] = [];
+  let requested = 0;
+  const create = async (): Promise<void> => {
+    while (requested++ < count) tokens.push((await center.createAppToken({ ...place, rights })).token);
+  };
+  await Promise.all(Array.from({ length: 10 }, create));
+  return tokens;
+}
