@@ -39,21 +39,25 @@ async function world(options: Partial<ClientOptions> = {}) {
 }
 
 describe('a frozen leader', () => {
-  it('is left right after the election: reads are retried, and a write is not sent twice', async () => {
-    const { clock, network, client, a, states, elect, put } = await world();
-    a.mode = 'silent';
-    const write = put();
-    const read = outcomeOf(client.store.range(pb.RangeRequest.create()));
-    await clock.advance(1_600);
-    expect(write.settled).toBe(false);
-    elect();
-    await clock.advance(400);
-    expect(write.error?.code).toBe('maybe-applied');
-    expect(read.value).toBeDefined();
-    expect(states).toEqual(['a', 'suspended', 'b']);
-    expect(network.connections).toEqual(['b']);
-    expect(network.calls.filter(({ path }) => path.endsWith('/Put'))).toHaveLength(1);
-  });
+  it.each([0, 60_000])(
+    'is left right after the election, with %i ms of idle time: reads are retried, and a write is not sent twice',
+    async (idleMs) => {
+      const { clock, network, client, a, states, elect, put } = await world();
+      await clock.advance(idleMs);
+      a.mode = 'silent';
+      const write = put();
+      const read = outcomeOf(client.store.range(pb.RangeRequest.create()));
+      await clock.advance(1_600);
+      expect(write.settled).toBe(false);
+      elect();
+      await clock.advance(400);
+      expect(write.error?.code).toBe('maybe-applied');
+      expect(read.value).toBeDefined();
+      expect(states).toEqual(['a', 'suspended', 'b']);
+      expect(network.connections).toEqual(['b']);
+      expect(network.calls.filter(({ path }) => path.endsWith('/Put'))).toHaveLength(1);
+    },
+  );
 
   it.each<Partial<FakeMember>>([{ mode: 'down' }, { mode: 'silent' }, { hasLeader: false }])(
     'is left by an idle client, even if the first other member has %o',
@@ -123,6 +127,18 @@ describe('no false failover', () => {
     a.term = 4n;
     put();
     await clock.settle();
+    a.beforeResponse = delay(4_000);
+    const write = put();
+    await clock.advance(5_000);
+    expect(write.value).toBeDefined();
+    expect(states).toEqual(['a']);
+  });
+
+  it('from a loaded member, after an earlier election that the idle client has missed', async () => {
+    const { clock, a, states, elect, put, delay } = await world();
+    elect();
+    a.term = 4n;
+    await clock.advance(60_000);
     a.beforeResponse = delay(4_000);
     const write = put();
     await clock.advance(5_000);

@@ -11,6 +11,8 @@ const pollMs = 250;
 const pollsPerMember = 8;
 /** After this time the default keepalive is about to close the connection anyway. */
 const limitMs = 10_000;
+/** A client with a default lease hears its member's term more often, even counting the delay of a probe. */
+const termValidMs = 10_000;
 
 export interface FailoverCheckOptions {
   readonly clock: Clock;
@@ -31,9 +33,10 @@ export async function hasFailedOver(link: Link, options: FailoverCheckOptions): 
   const end = (): void => stop.abort();
   dialer.probe(link, limitMs).then(end, end);
 
+  const isSupersededBy = supersession(link);
   const poll = async (other: Link): Promise<boolean> => {
     for (let polls = 0; polls < pollsPerMember && !signal.aborted; polls += 1) {
-      if (supersedes(await abortable(dialer.authorizedStatus(other), signal), link.header)) return true;
+      if (isSupersededBy(await abortable(dialer.authorizedStatus(other), signal))) return true;
       await pause(clock, pollMs, signal);
     }
     return false;
@@ -50,11 +53,26 @@ export async function hasFailedOver(link: Link, options: FailoverCheckOptions): 
   }
 }
 
+/**
+ * An idle client can have missed an election that its member survived. It then abandons calls only for an election
+ * that it observes during the check.
+ */
+function supersession(link: Link): (status: etcdserverpb.StatusResponse | undefined) => boolean {
+  let isRecent = link.headerAgeMs <= termValidMs;
+  let firstTerm: bigint | undefined;
+  return (status) => {
+    if (status === undefined) return false;
+    firstTerm ??= status.raftTerm;
+    isRecent ||= status.raftTerm > firstTerm || status.leader === 0n;
+    return (isRecent || !link.hasPendingCalls) && supersedes(status, link.header);
+  };
+}
+
 function supersedes(
-  status: etcdserverpb.StatusResponse | undefined,
+  status: etcdserverpb.StatusResponse,
   known: etcdserverpb.ResponseHeader | undefined,
 ): boolean {
-  if (known === undefined || status?.header?.cluster_id !== known.cluster_id) return false;
+  if (known === undefined || status.header?.cluster_id !== known.cluster_id) return false;
   // Two addresses can lead to the same member.
   if (status.header.member_id === known.member_id) return false;
   return status.raftTerm > known.raft_term && status.leader !== 0n && status.leader !== known.member_id;

@@ -31,6 +31,7 @@ export class Link {
   private gone = false;
   private overdueTimer: Timer | undefined;
   private responses = 0;
+  private headerAt = 0;
   private termHeader: etcdserverpb.ResponseHeader | undefined;
 
   constructor(
@@ -48,8 +49,17 @@ export class Link {
   }
 
   noteHeader(header: etcdserverpb.ResponseHeader | undefined): void {
-    if (header !== undefined && header.raft_term > (this.termHeader?.raft_term ?? 0n))
-      this.termHeader = header;
+    if (header === undefined || header.raft_term < (this.termHeader?.raft_term ?? 1n)) return;
+    this.termHeader = header;
+    this.headerAt = this.clock.monotonic();
+  }
+
+  get headerAgeMs(): number {
+    return this.clock.monotonic() - this.headerAt;
+  }
+
+  get hasPendingCalls(): boolean {
+    return this.unaryRunning > 0;
   }
 
   async unary(path: string, request: Uint8Array, options: UnaryOptions): Promise<Uint8Array> {
