@@ -32,6 +32,16 @@ export { beginningsOf, joinPath, mostDepth, pathSegment, plainPath, splitPath } 
 export { type AddressBlock, contains, parseBlock } from './gray/address.js';
 export { bucketOf, buckets, isInShare } from './gray/bucket.js';
 export { checkGrayRule, type GrayMatch, type GrayPercentage } from './gray/gray-rule.js';
+export {
+  decodeShard,
+  encodeShard,
+  parseShardKey,
+  type ShardedCohort,
+  shardKey,
+  type ShardSet,
+  shardsCapability,
+  shardsPrefix,
+} from './gray/cohort-shards.js';
 export { chooseGray, type InstanceTraits, matches } from './gray/match.js';
 export {
   type ConfigKey,

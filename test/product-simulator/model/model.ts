@@ -70,7 +70,7 @@ export class Model {
         /^\/conclave\/config\/([^/]+)\/([^/]+\/[^/_]+)\/(current|gray)/.exec(key) ?? [];
       if (row === 'current') released.push({ env, name });
       if (row === 'current') this.setCurrent(`${env}/${name}`, text);
-      if (row === 'gray') this.setGray(`${env}/${name}`, key, text);
+      if (row === 'gray') this.setGray(`${env}/${name}`, key, text, writes);
     }
     const commit = { revision, writes, audit, before, after: this.published, released };
     const release = entryOf(commit, 'released', 'rolled-back');
@@ -182,12 +182,15 @@ export class Model {
     this.published = new Published(current, this.published.grays);
   }
 
-  private setGray(location: string, key: string, text: string | undefined): void {
+  private setGray(location: string, key: string, text: string | undefined, writes: Commit['writes']): void {
     const grays = new Map<string, Gray>(this.published.grays);
     if (text === undefined) grays.delete(key);
     else {
       const { instances = [] } = (JSON.parse(text) as { match: { instances?: string[] } }).match;
       const rollout = /\/trial:rollout:(.+)$/.exec(decodeURIComponent(key))?.[1];
+      for (const [other, shard] of writes)
+        if (shard !== undefined && other.includes(`/_center/cohorts/${rollout}/`))
+          instances.push(...(JSON.parse(shard) as { instances: string[] }).instances);
       grays.set(key, { ...this.documents.read(location, text), location, rollout, instances });
     }
     this.published = new Published(this.published.current, grays);

@@ -13,6 +13,7 @@ import { memberKeyringsPath } from '../../../apps/center/src/pipeline/keys/membe
 import { Jobs } from '../../../apps/center/src/platform/jobs/jobs.js';
 import { failureOfCall } from '../../../apps/center/src/platform/member/member-calls.js';
 import { type Member } from '../../../apps/center/src/platform/runtime/runtime.js';
+import { CohortWrites } from '../../../apps/center/src/release/rollout/cohort-writes.js';
 import { openTestCenter, type TestCenter } from '../../../apps/center/src/testing/test-center.js';
 import { trackSignInWork } from '../../identity/real-work.js';
 import { masterKeys } from './cast.js';
@@ -72,6 +73,8 @@ export class Center {
       world.notify('onWebhook', new URL(url).pathname.slice(1), body);
       return Promise.resolve({ delivered: true, status: 200 });
     };
+    // The fleet is small. With both sizes, a rollout can change between lists and shards.
+    if (world.newRandom('shards').below(2) === 0) app.get(CohortWrites).shardSize = 1;
     trackSignInWork(center.application, world.time.realWork);
     world.plant?.center?.(center.application, world);
     await app.getHttpAdapter().getInstance().ready();

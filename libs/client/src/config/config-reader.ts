@@ -8,6 +8,7 @@ import { ClosedError, type ConclaveError, UnavailableError } from '../base/error
 import { type KvStore } from '../base/kv-store.js';
 import { type BatchCause } from '../watch/revision-batch.js';
 import { type ConfigSettings, namespaceName, shownName } from './config-options.js';
+import { CohortLookup } from './cohort-lookup.js';
 import { DataKeys } from './data-keys.js';
 import { type ConfigFreshness, type DocumentView, type NamespaceStatus } from './document-view.js';
 import { type DocumentLayers, documentOrRefusal, extendedNames } from './effective-document.js';
@@ -24,7 +25,7 @@ import { type ClassIdentity, type ClassRejection, TrackedNamespace } from './tra
 import { type Update } from './whole-release.js';
 import { withheldBases } from './withheld-bases.js';
 
-export interface ReaderDependencies extends Omit<FeedDependencies, 'traits' | 'dataKeys'> {
+export interface ReaderDependencies extends Omit<FeedDependencies, 'traits' | 'dataKeys' | 'cohorts'> {
   readonly store: KvStore;
 }
 
@@ -69,6 +70,7 @@ export class ConfigReader {
   private replaced: Subscription | undefined;
   private readonly unknown: ConfigFreshness;
   private readonly layers: LayerSources;
+  private readonly cohorts: CohortLookup;
 
   constructor(
     private readonly context: ReaderDependencies,
@@ -99,6 +101,7 @@ export class ConfigReader {
     this.cache = cache && new StateCache({ store: cache, id, clock, traits, warn, collect });
     this.files = new LocalFiles(settings, id, clock, () => this.refresh('change'));
     this.dataKeys = new DataKeys(context, settings, () => this.onNewKeys());
+    this.cohorts = new CohortLookup(context.kv, { env, app, instance: traits.instanceId });
     this.pacing = new ReportPacing(clock, () => [...this.tracked.values()].map(({ live }) => live?.release));
     const error = new UnavailableError('the store has not been reached yet');
     this.unknown = { kind: 'stale', since: clock.wall(), error };
@@ -302,7 +305,7 @@ export class ConfigReader {
     this.gate.watch(name);
     tracked.feed = new NamespaceFeed(
       { ...parseRef(name), env },
-      { ...this.context, traits, dataKeys: this.dataKeys },
+      { ...this.context, traits, dataKeys: this.dataKeys, cohorts: this.cohorts },
       {
         state: (state) => {
           // The namespaces that this one extends must be read too, before the gate can let it pass.

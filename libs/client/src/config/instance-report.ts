@@ -5,6 +5,7 @@ import {
   type InstanceHealth,
   preflightCapability,
   probeCapability,
+  shardsCapability,
   restartCapability,
 } from '@conclave/config-model';
 import { type Backoff } from '../base/backoff.js';
@@ -228,7 +229,8 @@ export class InstanceReport {
     const { respondsToChecks, settings } = this.context;
     return [
       ...capabilities,
-      ...(respondsToChecks() ? [preflightCapability, probeCapability] : []),
+      // Checks and shards need the same permission.
+      ...(respondsToChecks() ? [preflightCapability, probeCapability, shardsCapability] : []),
       ...(settings.restartsApplication ? [restartCapability] : []),
     ];
   }

@@ -1,10 +1,4 @@
-import {
-  ConfigModelError,
-  formatRef,
-  type InstanceTraits,
-  type NamespaceId,
-  namespacePrefix,
-} from '@conclave/config-model';
+import { ConfigModelError, formatRef, type NamespaceId, namespacePrefix } from '@conclave/config-model';
 import { type Subscription } from 'rxjs';
 import { type Backoff } from '../base/backoff.js';
 import { pause } from '../base/cancellation.js';
@@ -16,13 +10,16 @@ import { type Kv, type RangeResult } from '../kv/kv.js';
 import { type WatchSignal } from '../watch/resuming-watch.js';
 import { type RevisionBatch } from '../watch/revision-batch.js';
 import { type Watches } from '../watch/watches.js';
+import { type CohortLookup } from './cohort-lookup.js';
 import { type DataKeys } from './data-keys.js';
 import { isPast } from './past-revision.js';
 import {
   chooseRelease,
   groupOf,
   nameOf,
+  type ReaderTraits,
   type ReleaseChoice,
+  shardedRuleOf,
   type StoredRow,
   type StoredRows,
   textOf,
@@ -41,7 +38,8 @@ export interface FeedDependencies {
   readonly watches: Watches;
   readonly clock: Clock;
   readonly newBackoff: () => Backoff;
-  readonly traits: InstanceTraits;
+  readonly traits: ReaderTraits;
+  readonly cohorts: CohortLookup;
   readonly dataKeys: Pick<DataKeys, 'lacks' | 'fetch'>;
 }
 
@@ -86,6 +84,9 @@ export class NamespaceFeed {
   /** The last current release that was read. A canary returns to it without fetching or parsing it again. */
   private current: LoadedRelease | undefined;
   private inbox: Intake[] = [];
+  /** For each sharded rule that was looked up: whether it selects this instance. */
+  private readonly selections = new WeakMap<StoredRow, boolean>();
+  private isWatchLive = false;
   private isBusy = false;
   private isCatchingUp = false;
   private readonly stopping = new AbortController();
@@ -166,6 +167,7 @@ export class NamespaceFeed {
   }
 
   private *onSignal(signal: WatchSignal): Steps {
+    this.isWatchLive = signal.kind !== 'stale';
     if (signal.kind === 'batch') yield* this.take(signal.batch);
     else if (signal.kind === 'live') this.observer.live();
     else this.observer.stale(signal.error);
@@ -188,6 +190,19 @@ export class NamespaceFeed {
   private *step(intake: Intake): Steps {
     if (intake.cause === 'store-replaced') this.current = undefined;
     const needs = this.apply(intake);
+    const { traits, cohorts } = this.context;
+    const rules = [...this.rows.values()].flatMap((row) =>
+      this.selections.has(row) ? [] : (shardedRuleOf(row) ?? []),
+    );
+    if (rules.length === 0 || traits.ignoresGray) return yield* this.evaluate(intake, needs);
+    const lookUp = async (): Promise<void> => {
+      for (const rule of rules)
+        this.selections.set(rule.row, await cohorts.isSelected(rule, intake.revision));
+    };
+    this.awaitRead(lookUp, () => this.evaluate(intake, needs));
+  }
+
+  private *evaluate(intake: Intake, needs: readonly GateNeed[]): Steps {
     const { chosen, problem } = this.choose();
     if (chosen === undefined) return this.tell(intake, undefined, problem, needs);
     const known = chosen.gray === undefined ? this.current : this.good;
@@ -198,12 +213,26 @@ export class NamespaceFeed {
       const { release, problem: refusal } = yield* this.load(chosen, undefined);
       return this.tell(intake, release, refusal, needs);
     }
+    this.awaitRead(
+      () => this.fetch(chosen.head),
+      (row) => this.fetched(intake, chosen, row, needs),
+    );
+  }
+
+  /** Later batches wait until the read has succeeded and `next` has run. */
+  private awaitRead<T>(read: () => Promise<T>, next: (result: T) => Steps): void {
     this.isBusy = true;
-    this.fetch(chosen.head).then(
-      (row) => this.parsing.add(this.fetched(intake, chosen, row, needs)),
-      // `fetch` retries until the feed is closed, so this rejection means nothing else.
+    this.retried(read).then(
+      (result) => this.parsing.add(this.resume(next(result))),
+      // The read is retried until the feed is closed, so this rejection means nothing else.
       () => undefined,
     );
+  }
+
+  private *resume(steps: Steps): Steps {
+    this.isBusy = false;
+    yield* steps;
+    yield* this.work();
   }
 
   private *fetched(
@@ -214,8 +243,6 @@ export class NamespaceFeed {
   ): Steps {
     const { release, problem } = yield* this.load(chosen, row);
     this.tell(intake, release, problem, needs);
-    this.isBusy = false;
-    yield* this.work();
   }
 
   /** Applies the changes to the rows. Returns the namespaces that must be shown together with them. */
@@ -247,7 +274,11 @@ export class NamespaceFeed {
 
   private choose() {
     try {
-      const { chosen, unreadable } = chooseRelease(this.rows, this.context.traits);
+      const { chosen, unreadable } = chooseRelease(
+        this.rows,
+        this.context.traits,
+        (row) => this.selections.get(row) === true,
+      );
       for (const message of unreadable) this.observer.remark(message);
       return { chosen, problem: undefined };
     } catch (error) {
@@ -272,19 +303,26 @@ export class NamespaceFeed {
 
   /** Reads what a head lacks: its document, and the data keys of its secrets. */
   private async fetch({ release, content }: ReleaseChoice['head']): Promise<StoredRow | undefined> {
-    const { kv, clock, dataKeys } = this.context;
+    const { kv, dataKeys } = this.context;
+    const { signal } = this.stopping;
+    const row = content === undefined ? await fetchContent(kv, this.id, release, signal) : undefined;
+    if (dataKeys.lacks(row === undefined ? (content ?? '') : textOf(row.value))) await dataKeys.fetch(signal);
+    return row;
+  }
+
+  private async retried<T>(read: () => Promise<T>): Promise<T> {
     const { signal } = this.stopping;
     const backoff = this.context.newBackoff();
-    for (;;) {
+    for (let isRetry = false; ; isRetry = true) {
       try {
-        const row = content === undefined ? await fetchContent(kv, this.id, release, signal) : undefined;
-        if (dataKeys.lacks(row === undefined ? (content ?? '') : textOf(row.value)))
-          await dataKeys.fetch(signal);
-        return row;
+        const result = await read();
+        // The watch has no reason to signal again, so the namespace would stay stale.
+        if (isRetry && this.isWatchLive && !signal.aborted) this.observer.live();
+        return result;
       } catch (error) {
         if (signal.aborted) throw error;
         this.observer.stale(asConclaveError(error));
-        await pause(clock, backoff.next(), signal);
+        await pause(this.context.clock, backoff.next(), signal);
       }
     }
   }

@@ -10,6 +10,7 @@ import {
   type InstanceTraits,
   type NamespaceId,
   parseKey,
+  rolloutOfRule,
 } from '@conclave/config-model';
 import { Buffer } from 'node:buffer';
 import { type Revision } from '../base/entry.js';
@@ -48,9 +49,14 @@ export interface Choice {
 /**
  * Chooses between the current release and the gray ones, by the traits of this instance.
  *
+ * @param isInShard true for the row of a rule whose shards list this instance.
  * @throws ConfigModelError when the current release cannot be read and no gray rule matches.
  */
-export function chooseRelease(rows: StoredRows, traits: ReaderTraits): Choice {
+export function chooseRelease(
+  rows: StoredRows,
+  traits: ReaderTraits,
+  isInShard?: (row: StoredRow) => boolean,
+): Choice {
   const rules = new Map<string, GrayRow>();
   const unreadable: string[] = [];
   let current: StoredRow | undefined;
@@ -60,7 +66,8 @@ export function chooseRelease(rows: StoredRows, traits: ReaderTraits): Choice {
     if (key?.kind === 'current') current = row;
     if (key?.kind !== 'gray' || traits.ignoresGray) continue;
     try {
-      rules.set(key.rule, grayOf(row, key.rule));
+      const gray = grayOf(row, key.rule);
+      rules.set(key.rule, isInShard?.(row) ? { ...gray, match: { instances: [traits.instanceId] } } : gray);
       places.set(key.rule, row.modRevision);
     } catch (error) {
       if (!(error instanceof ConfigModelError)) throw error;
@@ -79,6 +86,28 @@ export function chooseRelease(rows: StoredRows, traits: ReaderTraits): Choice {
   return { chosen: { head, gray: undefined, isTrial: false, modRevision }, unreadable };
 }
 
+/** A rollout's gray rule that does not list all of its canaries. */
+export interface ShardedRule {
+  readonly row: StoredRow;
+  readonly rollout: string;
+  readonly shards: number;
+}
+
+/** Undefined for any other row, and for one that cannot be read. */
+export function shardedRuleOf(row: StoredRow): ShardedRule | undefined {
+  if (!row.key.includes('/gray/')) return undefined;
+  try {
+    const key = parseKey(row.key);
+    if (key?.kind !== 'gray') return undefined;
+    const rollout = rolloutOfRule(key.rule);
+    const shards = grayOf(row, key.rule).cohort?.shards;
+    return rollout === undefined || shards === undefined ? undefined : { row, rollout, shards };
+  } catch (error) {
+    if (error instanceof ConfigModelError) return undefined;
+    throw error;
+  }
+}
+
 /** The namespaces that were released together with this row; empty when the row cannot be read. */
 export function groupOf(row: StoredRow): readonly string[] {
   try {
@@ -92,7 +121,7 @@ export function groupOf(row: StoredRow): readonly string[] {
   }
 }
 
-// Every change of a namespace evaluates all its rows, and the rule of a rollout lists thousands of instances.
+// Every change of a namespace evaluates all its rows, and the rule of a rollout can list thousands of instances.
 const currentRows = new WeakMap<StoredRow, CurrentRow>();
 const grayRows = new WeakMap<StoredRow, GrayRow>();
 

@@ -26,7 +26,8 @@ export class ReportPacing {
   changed(before: LoadedRelease | undefined, after: LoadedRelease | undefined): void {
     // The end of a gray release writes no row, and the current release may be older than the fleet.
     const hasLeftGray = before?.gray !== undefined && after?.gray === undefined;
-    const canaries = hasLeftGray ? ((before.head as GrayRow).match.instances?.length ?? 0) : 0;
+    const left = hasLeftGray ? (before.head as GrayRow) : undefined;
+    const canaries = left?.cohort?.size ?? left?.match.instances?.length ?? 0;
     const fleetMs = Math.max(after?.head.spreadMs ?? 0, Math.floor(canaries / formerCanariesPerMs));
     this.change = { at: this.clock.monotonic(), fleetMs };
   }

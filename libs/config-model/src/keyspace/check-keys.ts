@@ -8,7 +8,8 @@ export interface CheckId {
   readonly check: string;
 }
 
-function centerPrefix(env: string, app: string): string {
+/** The prefix of what the center writes for the instances of an app. */
+export function centerPrefix(env: string, app: string): string {
   return `/conclave/config/${encodeSegment(env, 'env')}/${encodeSegment(app, 'app')}/_center/`;
 }
 

@@ -1,3 +1,4 @@
+import { type ShardedCohort } from '../gray/cohort-shards.js';
 import { checkGrayRule, type GrayMatch } from '../gray/gray-rule.js';
 import { isTree, type ConfigTree } from '../value.js';
 import { ConfigModelError } from '../error.js';
@@ -14,6 +15,8 @@ export interface GrayRow extends DocumentHead {
   readonly match: GrayMatch;
   /** The id of the trial, when the rule belongs to one. */
   readonly trial?: string;
+  /** It is outside `match`, because earlier SDKs reject a rule with an unknown condition. */
+  readonly cohort?: ShardedCohort | undefined;
 }
 
 /**
@@ -30,12 +33,20 @@ export function decodeGray(text: string, rule: string): GrayRow {
     priority: row.integer('priority'),
     match,
     ...(trial === undefined ? {} : { trial }),
+    ...(row.has('cohort') ? { cohort: readCohort(row) } : {}),
   };
 }
 
 export function encodeGray(row: GrayRow): string {
-  const { priority, match, trial } = row;
-  return JSON.stringify({ version: rowVersion, priority, match, ...headFields(row), trial });
+  const { priority, match, trial, cohort } = row;
+  return JSON.stringify({ version: rowVersion, priority, match, ...headFields(row), trial, cohort });
+}
+
+function readCohort(row: RowReader): ShardedCohort {
+  const { shards, size } = row.object('cohort');
+  const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) > 0;
+  if (isCount(shards) && isCount(size)) return { shards, size };
+  throw row.wrong('cohort', 'an object with the positive integers shards and size');
 }
 
 const known = ['labels', 'addresses', 'instances', 'percentage'];

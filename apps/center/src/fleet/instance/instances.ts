@@ -196,9 +196,9 @@ export class Instances {
   }
 
   private async inForce(env: string): Promise<InForceByName> {
-    const { entries } = await this.rows.view('config');
-    const byEnv = this.inForceByView.get(entries) ?? inForceByEnv(entries.values());
-    this.inForceByView.set(entries, byEnv);
+    const rows = await this.rows.read('config');
+    const byEnv = this.inForceByView.get(rows) ?? inForceByEnv(rows);
+    this.inForceByView.set(rows, byEnv);
     return byEnv.get(env) ?? new Map();
   }
 }
@@ -235,14 +235,12 @@ function scopedInstance(instance: Instance, row: InstanceRow, canView: Namespace
   return { ...instance, namespaces, state: instanceState({ ...instance, namespaces }) };
 }
 
-function inForceByEnv(entries: Iterable<{ readonly value: LiveRow }>): ReadonlyMap<string, InForceByName> {
+function inForceByEnv(config: readonly LiveRow[]): ReadonlyMap<string, InForceByName> {
   const byEnv = new Map<
     string,
     Map<string, { current: CurrentRow | undefined; gray: Map<string, GrayRow> }>
   >();
-  for (const {
-    value: { key, row },
-  } of entries) {
+  for (const { key, row } of config) {
     if (key.kind !== 'current' && key.kind !== 'gray') continue;
     if (!byEnv.has(key.id.env)) byEnv.set(key.id.env, new Map());
     const found = byEnv.get(key.id.env)!;

@@ -99,6 +99,9 @@ function eventOf(principal: Principal, env: string, { key, row }: LiveRow): Live
       ]);
       return canViewAny(read) ? { kind: 'instances' } : undefined;
     }
+    // Its gray row changes with it.
+    case 'shard':
+      return undefined;
     case 'trial':
       return key.env === env ? when({ env, app: (row as TrialRow).app }, { kind: 'instances' }) : undefined;
     case 'env':

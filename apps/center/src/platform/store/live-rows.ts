@@ -12,6 +12,7 @@ import {
   decodeGray,
   decodeInstance,
   decodeNamespace,
+  decodeShard,
   decodeTombstone,
   decodeTrial,
   type DraftRow,
@@ -21,6 +22,9 @@ import {
   type NamespaceRow,
   parseCenterKey,
   parseKey,
+  parseShardKey,
+  rolloutOfRule,
+  type ShardSet,
   type TombstoneRow,
   type TrialRow,
 } from '@conclave/config-model';
@@ -36,6 +40,7 @@ type KeyOf<Kind> = Extract<ConfigKey | CenterKey, { readonly kind: Kind }>;
 export type LiveRow =
   | { readonly key: KeyOf<'current'>; readonly row: CurrentRow }
   | { readonly key: KeyOf<'gray'>; readonly row: GrayRow }
+  | { readonly key: ShardSet & { readonly kind: 'shard' }; readonly row: readonly string[] }
   | { readonly key: KeyOf<'instance'>; readonly row: InstanceRow }
   | { readonly key: KeyOf<'draft'>; readonly row: DraftRow }
   | { readonly key: KeyOf<'app'>; readonly row: AppRow }
@@ -106,18 +111,19 @@ export class LiveRows implements OnModuleInit {
 
   /**
    * Returns the rows of a family. The array is the same object until a row changes, so it can key a cache.
+   * A gray rule lists its whole cohort, including the instances in shards.
    *
    * @param atLeast the revision of a write that the rows must include.
    * @throws CenterError `unavailable` (rejects) when the rows do not arrive in time.
    */
   async read(family: RowFamily, atLeast: Revision = 0n): Promise<readonly LiveRow[]> {
     const { entries } = await this.view(family, atLeast);
-    const rows = this.listed.get(entries) ?? Array.from(entries.values(), ({ value }) => value);
+    const rows = this.listed.get(entries) ?? withWholeCohorts(entries);
     this.listed.set(entries, rows);
     return rows;
   }
 
-  /** Like {@link read}, with keys and revisions. */
+  /** The rows as stored, with keys and revisions. */
   async view(family: RowFamily, atLeast: Revision = 0n): Promise<StateView<LiveRow>> {
     const rows$ = this.views$(family).pipe(
       filter(({ revision }) => revision >= atLeast),
@@ -132,13 +138,34 @@ export class LiveRows implements OnModuleInit {
   }
 }
 
+function withWholeCohorts(entries: StateView<LiveRow>['entries']): readonly LiveRow[] {
+  const sharded = new Map<string, string[]>();
+  for (const { value, modRevision } of entries.values()) {
+    if (!isOfKind(value, 'shard')) continue;
+    const step = `${value.key.rollout} ${modRevision}`;
+    if (!sharded.has(step)) sharded.set(step, []);
+    sharded.get(step)!.push(...value.row);
+  }
+  return Array.from(entries.values(), ({ value, modRevision }) => {
+    if (!isOfKind(value, 'gray') || value.row.cohort === undefined) return value;
+    const { key, row } = value;
+    const instances = [
+      ...(row.match.instances ?? []),
+      ...(sharded.get(`${rolloutOfRule(key.rule)} ${modRevision}`) ?? []),
+    ];
+    return { key, row: { ...row, match: { instances } } };
+  });
+}
+
 function rowOf(key: string, text: string): LiveRow {
-  const parsed = parseKey(key) ?? parseCenterKey(key);
+  const parsed = parseKey(key) ?? parseShardKey(key) ?? parseCenterKey(key);
   switch (parsed?.kind) {
     case 'current':
       return { key: parsed, row: decodeCurrent(text) };
     case 'gray':
       return { key: parsed, row: decodeGray(text, parsed.rule) };
+    case 'shard':
+      return { key: parsed, row: decodeShard(text) };
     case 'instance':
       return { key: parsed, row: decodeInstance(text) };
     case 'draft':
@@ -162,11 +189,12 @@ function rowOf(key: string, text: string): LiveRow {
 
 type RowKind = LiveRow['key']['kind'];
 
-export function ofKind<Kind extends RowKind>(
-  rows: readonly LiveRow[],
-  kind: Kind,
-): readonly Extract<LiveRow, { readonly key: { readonly kind: Kind } }>[] {
-  return rows.filter(
-    (row): row is Extract<LiveRow, { readonly key: { readonly kind: Kind } }> => row.key.kind === kind,
-  );
+type RowOf<Kind extends RowKind> = Extract<LiveRow, { readonly key: { readonly kind: Kind } }>;
+
+function isOfKind<Kind extends RowKind>(row: LiveRow, kind: Kind): row is RowOf<Kind> {
+  return row.key.kind === kind;
+}
+
+export function ofKind<Kind extends RowKind>(rows: readonly LiveRow[], kind: Kind): readonly RowOf<Kind>[] {
+  return rows.filter((row) => isOfKind(row, kind));
 }

@@ -75,11 +75,12 @@ export function additions(
   const ids = new Set([...cohort, ...chosen].map(({ instance }) => instance));
   return others
     .filter((reader) => isAvailable(reader) && (ids.has(reader.instance) || ids.has(reader.sharedId ?? '')))
-    .map(({ app, instance, startedAt, isNewSdk, isOwnApp }) => ({
+    .map(({ app, instance, startedAt, isNewSdk, isOwnApp, readsShards }) => ({
       app,
       instance,
       startedAt,
       isTrusted: isNewSdk && isOwnApp,
+      ...(readsShards && { readsShards }),
     }));
 }
 

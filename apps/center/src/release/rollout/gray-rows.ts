@@ -2,6 +2,7 @@ import {
   bytesOf,
   type DocumentHead,
   encodeGray,
+  type GrayRow,
   requestBytesMax,
   rolloutRulePrefix,
   type Row,
@@ -16,11 +17,27 @@ export function idsOf(cohort: readonly Canary[]): readonly string[] {
   return [...new Set(cohort.map(({ instance }) => instance))].sort();
 }
 
+/** Equal for cohorts that have the same gray rows and shards. */
+export function addressesOf(cohort: readonly Canary[]): string {
+  const addresses = cohort.map(({ app, instance, readsShards }) =>
+    JSON.stringify([instance, readsShards && app]),
+  );
+  return [...new Set(addresses)].sort().join();
+}
+
 /** A rollout's row and the gray releases that send its documents to its cohort. They are written together. */
-export function rowsOf(row: RolloutRow, heads: readonly DocumentHead[]): readonly Row[] {
-  const match = { instances: idsOf(row.progress.cohort) };
+export function rowsOf(
+  row: RolloutRow,
+  heads: readonly DocumentHead[],
+  { match, cohort }: Pick<GrayRow, 'match' | 'cohort'> = { match: { instances: idsOf(row.progress.cohort) } },
+): readonly Row[] {
   // `trial` is the rule's name without the prefix that all trials have.
-  const rule = { priority: rolloutPriority, match, trial: rolloutRulePrefix.replace('trial:', '') + row.id };
+  const rule = {
+    priority: rolloutPriority,
+    match,
+    cohort,
+    trial: rolloutRulePrefix.replace('trial:', '') + row.id,
+  };
   return [
     { key: activeKey(row), value: encodeRollout(row) },
     ...grayKeysOf(row).map((key, at) => ({ key, value: encodeGray({ ...heads[at]!, ...rule }) })),

@@ -7,6 +7,7 @@ import {
   probeCapability,
   restartCapability,
   rolloutRulePrefix,
+  shardsCapability,
 } from '@conclave/config-model';
 import { type ReaderReport } from '../../fleet/instance/instances.js';
 import { messageSources } from '../../fleet/instance/report-messages.js';
@@ -24,6 +25,8 @@ export interface Reader {
   /** True when its SDK reports `stopping`. */
   readonly isNewSdk: boolean;
   readonly takesProbes: boolean;
+  /** False under an alias, because an instance looks up only its id. */
+  readonly readsShards: boolean;
   /** True when it restarts its application for a release. */
   readonly canRestart: boolean;
   /** True when it has the content, but keeps startup values instead of some of it. */
@@ -97,6 +100,9 @@ export class Readers {
       startedAt: row.startedAt,
       isOwnApp,
       takesProbes: row.capabilities?.includes(probeCapability) === true,
+      readsShards:
+        row.capabilities?.includes(shardsCapability) === true &&
+        (row.sharedId?.instanceId ?? instance) === instance,
       canRestart: row.capabilities?.includes(restartCapability) === true,
       awaitsRestart: uses.some((use) => use.content === 'applied' && use.applied.isGrayWithheld === true),
       isNewSdk: row.capabilities?.includes('rollouts') === true,

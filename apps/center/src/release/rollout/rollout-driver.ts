@@ -1,16 +1,15 @@
-import { type StateView } from '@conclave/client';
 import { Injectable, type OnModuleInit } from '@nestjs/common';
-import { audit, combineLatest, map, type Observable, startWith, tap } from 'rxjs';
+import { audit, combineLatest, map, merge, type Observable, startWith, tap } from 'rxjs';
 import { Instances } from '../../fleet/instance/instances.js';
 import { type Term } from '../../platform/jobs/job.js';
 import { Jobs } from '../../platform/jobs/jobs.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { after, every } from '../../platform/runtime/timing.js';
-import { type LiveRow, LiveRows } from '../../platform/store/live-rows.js';
+import { LiveRows } from '../../platform/store/live-rows.js';
 import { Readership } from '../../platform/store/readership.js';
+import { CohortWrites, endedShards } from './cohort-writes.js';
 import { DrivenRollout } from './driven-rollout.js';
 import { FleetWatch } from './fleet-watch.js';
-import { type StoredRollout } from './rollout-row.js';
 import { RolloutRows } from './rollout-rows.js';
 import { RolloutSteps } from './rollout-steps.js';
 import { SignsOfLife } from './signs-of-life.js';
@@ -19,11 +18,9 @@ const tickMs = 1_000;
 /** Reports within this time lead to one decision. */
 const gatherMs = 25;
 
-interface Decide {
+interface Task {
   readonly key: string;
-  readonly rollout: DrivenRollout;
-  readonly stored: StoredRollout;
-  readonly config: StateView<LiveRow>;
+  readonly run: () => Promise<void>;
 }
 
 /** Advances all rollouts while this center is elected. A slow promotion does not delay another rollout's abort. */
@@ -39,20 +36,34 @@ export class RolloutDriver implements OnModuleInit {
     private readonly readership: Readership,
     private readonly signs: SignsOfLife,
     private readonly clock: CenterClock,
+    private readonly cohorts: CohortWrites,
   ) {}
 
   onModuleInit(): void {
-    this.jobs.add<Decide>({
+    const removals$ = this.removals$();
+    this.jobs.add<Task>({
       name: 'rollouts',
-      electedWhile$: this.rollouts.active$.pipe(map(({ entries }) => entries.size > 0)),
-      trigger: (term) => this.decisions$(term),
+      electedWhile$: combineLatest([this.rollouts.active$, removals$]).pipe(
+        map(([{ entries }, removals]) => entries.size + removals.length > 0),
+      ),
+      trigger: (term) => merge(this.decisions$(term), removals$),
       keyOf: ({ key }) => key,
-      run: ({ rollout, stored, config }) => rollout.advance(stored, config),
+      run: ({ run }) => run(),
     });
   }
 
+  /** At most one task, which deletes the shards of ended rollouts. */
+  private removals$(): Observable<readonly Task[]> {
+    return combineLatest([this.rows.views$('config'), this.rollouts.active$]).pipe(
+      map(([config, active]) => {
+        const sets = endedShards(config, active);
+        return sets.length === 0 ? [] : [{ key: 'shards', run: () => this.cohorts.remove(sets) }];
+      }),
+    );
+  }
+
   /** Every rollout is due once a second, and after each change of the rollouts, the releases or the reports. */
-  private decisions$(term: Term): Observable<readonly Decide[]> {
+  private decisions$(term: Term): Observable<readonly Task[]> {
     const { clock, steps, instances, readership, signs } = this;
     const fleet = new FleetWatch(this.client, clock);
     const context = { fleet, steps, instances, readership, signs, clock, term };
@@ -73,7 +84,7 @@ export class RolloutDriver implements OnModuleInit {
           if (row === undefined) return [];
           const rollout = driven.get(key) ?? new DrivenRollout(context, row);
           driven.set(key, rollout);
-          return [{ key, rollout, stored: { row, revision }, config }];
+          return [{ key, run: () => rollout.advance({ row, revision }, config) }];
         });
       }),
     );

@@ -27,6 +27,8 @@ export interface Canary {
   readonly startedAt?: number | undefined;
   /** True when its unannounced loss proves a crash: it belongs to the rollout's app and reports `stopping`. */
   readonly isTrusted: boolean;
+  /** True when a shard can name it instead of the gray rule. */
+  readonly readsShards?: true | undefined;
   /** True when it joined after a canary was replaced, until a bake completes. */
   readonly isReplacement?: true | undefined;
 }

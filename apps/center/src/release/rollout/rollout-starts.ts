@@ -24,6 +24,7 @@ import { CenterRandom } from '../../platform/runtime/random.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { additions, withoutRestartOnly } from './cohort.js';
+import { CohortWrites } from './cohort-writes.js';
 import { fitsTransaction, rowsOf, transactionBytesMax } from './gray-rows.js';
 import { type Reader, Readers } from './readers.js';
 import { auditOfRollout } from './rollout-audit.js';
@@ -54,6 +55,7 @@ export class RolloutStarts {
     private readonly instances: Instances,
     private readonly clock: CenterClock,
     private readonly random: CenterRandom,
+    private readonly cohorts: CohortWrites,
   ) {}
 
   /** @throws CenterError `conflict` (rejects) when one of the namespaces is in a rollout. */
@@ -96,15 +98,17 @@ export class RolloutStarts {
       startedAt: this.clock.wall(),
       progress: { ...empty.progress, cohort, restartApps },
     };
-    const revision = await this.writer.commit(
-      [...conditions, ...documents.flatMap(conditionsOf)],
-      [
-        ...[...rowsOf(row, heads), ...frozen].map(({ key, value }) => op.put(key, value)),
-        ...documents.map(({ id }) => op.delete(draftKey(id))),
-        ...operations,
-        auditOfRollout(row, { action: 'rollout-started' }, row.by, row.startedAt),
-      ],
-    );
+    const compared = [...conditions, ...documents.flatMap(conditionsOf)];
+    const writes = [
+      ...documents.map(({ id }) => op.delete(draftKey(id))),
+      ...operations,
+      auditOfRollout(row, { action: 'rollout-started' }, row.by, row.startedAt),
+    ];
+    const others = { rows: frozen, conditions: compared.length, operations: writes.length };
+    const revision = await this.writer.commit(compared, [
+      ...this.cohorts.operations(row, heads, others),
+      ...writes,
+    ]);
     return revision === undefined ? undefined : row;
   }
 

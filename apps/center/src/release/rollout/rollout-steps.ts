@@ -5,7 +5,7 @@ import {
   type RolloutReasonCode,
 } from '@conclave/center-api';
 import { compare, type Comparison, type Entry, op } from '@conclave/client';
-import { currentKey, decodeGray, type Row } from '@conclave/config-model';
+import { currentKey, decodeGray } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Promotion } from '../../pipeline/publishing/candidate.js';
 import { ReleaseRefusedError } from '../../pipeline/publishing/release-request.js';
@@ -14,8 +14,9 @@ import { centerActor } from '../../platform/audit-log/audit-entry.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { isStoreError } from '../../platform/store/store-errors.js';
 import { StoreWriter, type Write } from '../../platform/store/store-writer.js';
+import { CohortWrites } from './cohort-writes.js';
 import { type Decision } from './decision.js';
-import { fitsTransaction, idsOf, rowsOf } from './gray-rows.js';
+import { addressesOf, fitsTransaction, rowsOf } from './gray-rows.js';
 import { auditOfRollout } from './rollout-audit.js';
 import { RolloutEndings } from './rollout-endings.js';
 import {
@@ -42,6 +43,7 @@ export class RolloutSteps {
     private readonly client: StoreClient,
     private readonly writer: StoreWriter,
     private readonly endings: RolloutEndings,
+    private readonly cohorts: CohortWrites,
   ) {}
 
   apply(
@@ -103,22 +105,21 @@ export class RolloutSteps {
     const before = stored.row.progress;
     const row = { ...stored.row, progress };
     const conditions = [...fence, isUnchanged(stored)];
-    let rows: readonly Row[] = [{ key: activeKey(row), value: encodeRollout(row) }];
-    if (JSON.stringify(idsOf(before.cohort)) !== JSON.stringify(idsOf(progress.cohort))) {
+    let operations: Write[] = [op.put(activeKey(row), encodeRollout(row))];
+    if (addressesOf(before.cohort) !== addressesOf(progress.cohort)) {
       const gray = await this.intactGray(row);
       if (gray === undefined) return false;
-      rows = rowsOf(
-        row,
-        gray.map(({ text, key }) => decodeGray(text, key)),
-      );
-      if (!fitsTransaction(rows)) return this.pause(stored, { code: 'too-large' }, fence);
+      const heads = gray.map(({ text, key }) => decodeGray(text, key));
+      if (!fitsTransaction(rowsOf(row, heads))) return this.pause(stored, { code: 'too-large' }, fence);
       // A step must not bring back the rows that a hotfix has just deleted.
       conditions.push(
         ...sameCurrent(row),
         ...gray.map(({ key, modRevision }) => compare.modRevision(key).equals(modRevision)),
       );
+      operations = [
+        ...this.cohorts.operations(row, heads, { rows: [], conditions: conditions.length, operations: 1 }),
+      ];
     }
-    const operations: Write[] = rows.map(({ key, value }) => op.put(key, value));
     if (progress.pause !== undefined && before.pause === undefined) {
       const change = { action: 'rollout-paused', reason: progress.pause.code } as const;
       operations.push(auditOfRollout(row, change, centerActor));

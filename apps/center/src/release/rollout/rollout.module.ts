@@ -5,6 +5,7 @@ import { KeysModule } from '../../pipeline/keys/keys.module.js';
 import { PreflightModule } from '../../pipeline/preflight/preflight.module.js';
 import { StoreModule } from '../../platform/store/store.module.js';
 import { PipelineModule } from '../direct/pipeline.module.js';
+import { CohortWrites } from './cohort-writes.js';
 import { DraftRestorer } from './draft-restorer.js';
 import { FrozenDrafts } from './frozen-drafts.js';
 import { RolloutDriver } from './rollout-driver.js';
@@ -21,6 +22,7 @@ import { SignsOfLife } from './signs-of-life.js';
   imports: [PreflightModule, ChangesModule, InstanceModule, KeysModule, PipelineModule, StoreModule],
   controllers: [RolloutController],
   providers: [
+    CohortWrites,
     DraftRestorer,
     FrozenDrafts,
     RolloutDriver,
