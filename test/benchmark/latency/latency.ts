@@ -23,7 +23,6 @@ type Sides = Record<string, Side | ProfiledSide>;
 type LatencyEffort = Effort & { readonly instances: number };
 type Measurement = (stage: Stage, effort: LatencyEffort) => Promise<RatioRow[]>;
 
-const firstRelease = '452b565';
 const storelessCeiling = 'Its ceiling: servers without a store, TLS or authentication';
 /** V8 optimizes by the number of calls, so a warm-up by time alone would leave the slower side colder. */
 const callsPerWarmUpSecond = 1_500;
@@ -224,8 +223,7 @@ async function putThroughput(stage: Stage, effort: Effort, role: Role): Promise<
 }
 
 async function singleConnection(stage: Stage, effort: Effort): Promise<RatioRow[]> {
-  // The first release has no authentication.
-  const release = stage.security.asUser || stage.security.tls ? previousRelease : firstRelease;
+  const release = previousRelease;
   const targets = {
     Conclave: await stage.temporary(1),
     [release]: await stage.temporary(1, release),

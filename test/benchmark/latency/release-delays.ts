@@ -23,27 +23,11 @@ interface FleetResult {
   readonly responseMs: readonly number[];
 }
 
-/**
- * Compares this build with the previous release. For the ceiling it does so again with this build's SDK on the
- * previous release's server, which has no preflight or other checks of a release.
- */
+/** Compares this build with the previous release. */
 export async function releaseDelays(stage: Stage, rounds: number, instances: number): Promise<RatioRow[]> {
   const [ours, earlier] = await releaseInTurns(stage, rounds, instances);
-  const [unchecked, itsPeer] = await releaseInTurns(stage, rounds, instances, previousRelease);
   return [
     ...delayRows(instances, rounds, ours.delays, earlier.delays),
-    {
-      name: `Its ceiling: this SDK with the server of ${previousRelease}, which has no preflight`,
-      unit,
-      dividend: byRound('Conclave', rounds, unchecked.delays, 'medianMs'),
-      divisor: byRound(previousRelease, rounds, itsPeer.delays, 'medianMs'),
-    },
-    {
-      name: `Ceiling of p99 over median: this SDK with the server of ${previousRelease}`,
-      unit,
-      dividend: { name: 'p99', figures: [unchecked.delays['p99Ms']] },
-      divisor: { name: 'median', figures: [unchecked.delays['medianMs']] },
-    },
     {
       name: `Response time of saving and releasing, over ${previousRelease}`,
       unit,
@@ -54,15 +38,10 @@ export async function releaseDelays(stage: Stage, rounds: number, instances: num
 }
 
 /** Releases in turns to a fleet with this build's SDK and to one with the previous release's server and SDK. */
-async function releaseInTurns(
-  stage: Stage,
-  rounds: number,
-  instances: number,
-  serverRelease?: string,
-): Promise<FleetResult[]> {
+async function releaseInTurns(stage: Stage, rounds: number, instances: number): Promise<FleetResult[]> {
   const task = { warmUps, releases: warmUps + rounds * releasesPerRound, releasesPerRound };
   const fleets = {
-    Conclave: await start(stage, await stage.temporary(3, serverRelease), instances, task),
+    Conclave: await start(stage, await stage.temporary(3), instances, task),
     [previousRelease]: await start(stage, await stage.temporary(3, previousRelease), instances, {
       ...task,
       sdk: releasedSdk(previousRelease),
@@ -102,7 +81,7 @@ function delayRows(instances: number, rounds: number, ours: Figures, earlier: Fi
       unit,
       dividend: byRound('Conclave', rounds, ours, 'medianMs'),
       divisor: byRound(previousRelease, rounds, earlier, 'medianMs'),
-      atMost: 1,
+      atMost: 0.75,
     },
   ];
 }

@@ -11,7 +11,7 @@ import { WriteCosts } from './write-costs.js';
 export type Role = 'leader' | 'follower';
 export type Security = Pick<MixSetting, 'tls' | 'asUser'>;
 
-export const previousRelease = '6c23ad2';
+export const previousRelease = '63fc425';
 
 /** The servers and clients of a run. A cluster starts when a row first needs it, and later rows reuse it. */
 export class Stage {

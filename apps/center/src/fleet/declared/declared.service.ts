@@ -46,8 +46,10 @@ export class DeclaredService {
     const others = [...new Set(readers.map((reader) => reader.id.app))].filter((app) => app !== id.app);
     const viewable = others.filter((app) => principal.may('viewer', { env: id.env, app, namespace: '*' }));
     const apps = [id.app, ...viewable.sort().slice(0, otherAppsMax)];
-    const parts = await Promise.all(apps.map((app) => this.readBy(principal, id, app, readers)));
-    const { paths } = await this.secrets.of(id);
+    const [{ paths }, ...parts] = await Promise.all([
+      this.secrets.of(id),
+      ...apps.map((app) => this.readBy(principal, id, app, readers)),
+    ]);
     const keys = mergeKeys(
       parts.flatMap((part) => part.keys),
       paths,
@@ -76,9 +78,8 @@ export class DeclaredService {
     const { env } = id;
     const builds = await this.builds.newest({ env, app });
     const access = await this.accessTo(principal, id);
-    const running = new Set(
-      readers.filter((one) => one.id.app === app).map(({ row }) => buildKey({ env, app }, row.build)),
-    );
+    const reported = new Set(readers.filter((one) => one.id.app === app).map(({ row }) => row.build));
+    const running = new Set([...reported].map((build) => buildKey({ env, app }, build)));
     const keys = new Map<string, DeclaredKey>();
     let isOpen = false;
     let isNewest = true;

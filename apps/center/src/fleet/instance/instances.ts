@@ -107,14 +107,18 @@ export class Instances {
   ): Promise<readonly ReaderReport[]> {
     const all = reports ?? (await this.reports(env));
     const inForce = await this.inForce(env);
-    const found = new Map<Report, string[]>();
+    const found = new Map<Report, Report & { readonly shared: string[] }>();
     for (const { app, namespace } of refs) {
       const name = formatRef({ app, namespace });
       const { readers, allowed } = await this.readersOf({ env, app, namespace }, all, inForce);
-      for (const report of readers)
-        found.set(report, [...(found.get(report) ?? []), ...(allowed.has(report.id.app) ? [name] : [])]);
+      for (const report of readers) {
+        // In Node.js 20, a spread with a further property is several times slower.
+        const reader = found.get(report) ?? Object.assign({}, report, { shared: [] as string[] });
+        found.set(report, reader);
+        if (allowed.has(report.id.app)) reader.shared.push(name);
+      }
     }
-    return [...found].map(([report, shared]) => ({ ...report, shared }));
+    return [...found.values()];
   }
 
   /**

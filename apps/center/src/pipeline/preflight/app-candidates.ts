@@ -33,9 +33,7 @@ export async function candidatesFor(
   { app, reports, gray }: AskedApp,
 ): Promise<readonly CandidateRow[] | undefined> {
   const { env, documents } = candidate.proposal;
-  const namespaces = reports.flatMap(({ row }) => [...row.namespaces]);
-  const requested = new Set(namespaces.map(([name]) => name));
-  const inherited = new Set(namespaces.flatMap(([, applied]) => [...(applied.extends?.keys() ?? [])]));
+  const { requested, inherited } = namespacesIn(reports);
   const bases = distinctRefs(
     documents.flatMap((one) => (requested.has(formatRef(one.id)) ? one.extends : [])),
   );
@@ -79,11 +77,8 @@ export function pinReleases(
   reports: readonly Report[],
   { entries, revision }: StateView<LiveRow>,
 ): ReadonlyMap<string, Revision> {
-  const names = new Set(
-    reports.flatMap(({ row }) =>
-      [...row.namespaces].flatMap(([name, applied]) => [name, ...(applied.extends?.keys() ?? [])]),
-    ),
-  );
+  const { requested, inherited } = namespacesIn(reports);
+  const names = new Set([...requested, ...inherited]);
   for (const { id } of documents) names.delete(formatRef(id));
   const revisions = new Map<string, Revision>();
   for (const name of names) {
@@ -93,6 +88,17 @@ export function pinReleases(
     if (reports.some(({ row }) => hasReceived(row, name))) revisions.set(name, compared);
   }
   return revisions;
+}
+
+function namespacesIn(reports: readonly Report[]): Record<'requested' | 'inherited', ReadonlySet<string>> {
+  const [requested, inherited] = [new Set<string>(), new Set<string>()];
+  for (const { row } of reports) {
+    row.namespaces.forEach((applied, name) => {
+      requested.add(name);
+      applied.extends?.forEach((_, base) => inherited.add(base));
+    });
+  }
+  return { requested, inherited };
 }
 
 async function currentRow(

@@ -61,9 +61,11 @@ export class GroupChecks {
         mode,
         budget: isOwn ? undefined : budget,
       });
+      const checked = groups.map((group) => groupResult(proposal, group, responses));
+      if (!checked.some(isSilent)) return checked;
       const running = await this.running(proposal.env, app);
-      return groups.flatMap((group) => {
-        const result = groupResult(proposal, group, responses);
+      return checked.flatMap((result, at) => {
+        const group = groups[at]!;
         // A deployment may have stopped the last instance of a build during the check.
         if (isSilent(result) && !group.members.some((name) => running.has(name))) return [];
         return isSilent(result) && mode === 'enforced' ? { ...result, isRequired: true as const } : result;

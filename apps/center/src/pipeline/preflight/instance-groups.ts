@@ -67,8 +67,12 @@ function grayNames({ row }: Report): readonly string[] {
     .flatMap(([name, { gray }]) => (gray === undefined ? [] : name));
 }
 
-function isGray(report: Report): boolean {
-  return grayNames(report).length > 0;
+function isGray({ row }: Report): boolean {
+  for (const applied of row.namespaces.values()) {
+    if (applied.gray !== undefined) return true;
+    for (const base of applied.extends?.values() ?? []) if (base.gray !== undefined) return true;
+  }
+  return false;
 }
 
 /** A canary validates with values that a new instance does not get. During a deployment, the oldest instances stop. */

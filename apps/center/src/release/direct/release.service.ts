@@ -51,11 +51,11 @@ export class ReleaseService {
   private async attempt(caller: Principal, create: CreateRelease): Promise<ReleaseOutcome> {
     const { env, comment = '', allowMissingKeys } = create;
     const { changed, leftOut } = await this.plan(caller, create);
-    const { documents: shown, instances } = await this.described.describe(env, changed);
     // Before the commit, so that a failure to read them cannot make a successful release look failed.
-    const warnings = await Promise.all(
-      changed.map(({ stored, document }) => this.declared.warnings(caller, stored, document)),
-    );
+    const [{ documents: shown, instances }, ...warnings] = await Promise.all([
+      this.described.describe(env, changed),
+      ...changed.map(({ stored, document }) => this.declared.warnings(caller, stored, document)),
+    ]);
     const documents = changed.map(({ document }) => document);
     const { request: preflight, response: checked } = requestPreflight(create);
     const proposal = { kind: 'release', caller, env, documents, preflight, allowMissingKeys } as const;
