@@ -219,6 +219,18 @@ describe('@CronOnce with waitForCompletion', () => {
     },
   );
 
+  it('logs the due times that its own run delays, and skips them even without the marker', async () => {
+    const { a, end } = await longRun();
+    await world.client('').kv.delete(marker);
+    await fireAt(a, '03:05:00.000');
+    expect(outcomes(a)).toEqual({ busy: 1 });
+    expect(world.logs.has('its earlier run in this instance has not ended')).toBe(true);
+    end();
+    await world.clock.settle();
+    await fireAt(a, '03:10:00.000');
+    expect(outcomes(a)).toEqual({ busy: 1, ran: 2 });
+  });
+
   it('leaves the marker to its TTL when a run outlasts the shutdown', async () => {
     const { a, b } = await longRun();
     await world.close(a);

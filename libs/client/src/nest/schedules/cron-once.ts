@@ -84,7 +84,8 @@ export function CronOnce(expression: string, options: CronOnceOptions) {
     });
     addJob(method);
     declareAtStartup(method, connection, 'schedules', schedule.name, scoping);
-    scheduleMethod(expression, cron, target, key, descriptor);
+    // The scheduler would skip due times without a message, and so hide a run that hangs.
+    scheduleMethod(expression, { ...cron, waitForCompletion: false }, target, key, descriptor);
   };
 }
 
@@ -147,9 +148,11 @@ class RunClaim {
       loss.abort(marker.signal.reason);
     };
     marker.signal.addEventListener('abort', onLoss);
+    this.jobs.running.add(this.schedule.name);
     try {
       return await run(AbortSignal.any([stopping, loss.signal]));
     } finally {
+      this.jobs.running.delete(this.schedule.name);
       marker.signal.removeEventListener('abort', onLoss);
       await marker.revoke();
     }
@@ -157,6 +160,12 @@ class RunClaim {
 
   private async mark(): Promise<Lease | Extract<RunOutcome, 'busy' | 'unavailable'>> {
     const { name, ttlMs, scoping } = this.schedule;
+    if (this.jobs.running.has(name)) {
+      logger.warn(
+        `${this.title()} was skipped: its earlier run in this instance has not ended; if that run hangs, restart the instance`,
+      );
+      return 'busy';
+    }
     const ttl = Math.max(ttlMs, markerTtlMinMs);
     try {
       const marker = await this.client.schedules.markRunning(name, { ...scoping, ttl });

@@ -40,6 +40,8 @@ export type RunOutcome =
 
 /** The `@LeaderCron` and `@CronOnce` jobs of one application. */
 export class ScheduledJobs {
+  /** The `@CronOnce` jobs with `waitForCompletion` that have a run in progress in this application. */
+  readonly running = new Set<string>();
   private readonly titles: string[] = [];
   private readonly counts = new Map<string, Map<RunOutcome, number>>();
   private registry: Registry | undefined;
