@@ -54,6 +54,10 @@ for (const kind of ['conclave', 'etcd'] as const)
         await expect(pipeline(claims)).rejects.toThrow(reason);
       });
 
+      it('may add a slash to its audience', async () => {
+        await expect(pipeline({ aud: 'conclave/' })).resolves.toBeDefined();
+      });
+
       it('needs a signature from a current key', async () => {
         const { ci } = stage;
         const old = ci.token();

@@ -79,6 +79,12 @@ function checked<T extends object>(
   return { methods, signatures: { ...signatures } as Checked['signatures'] };
 }
 
+const lockName: Parameter = {
+  name: 'name',
+  expected: 'a string, or a list that contains only strings; convert numeric IDs with String(…)',
+  fits: isLockNames,
+};
+
 /**
  * The public methods with their parameters. Only values that the types forbid are refused here; the methods
  * check the rest.
@@ -108,14 +114,7 @@ const table = (): readonly Checked[] => [
     list: promises(options),
   }),
   checked(Locks.prototype, {
-    mutex: gives(
-      {
-        name: 'name',
-        expected: 'a string or a list of strings; convert numeric IDs with String(…)',
-        fits: isLockNames,
-      },
-      options,
-    ),
+    mutex: gives(lockName, options),
     semaphore: gives(text('name'), { ...object('options'), expected: 'an object, such as { limit: 3 }' }),
     rwlock: gives(text('name'), options),
     session: promises(options),

@@ -71,6 +71,10 @@ export class OperatorSession {
       url?.endpoints ??
       parseList(flags.endpoints ?? (environment['CONCLAVE_ENDPOINTS'] || '127.0.0.1:2379'));
     if (endpoints.length === 0) throw new UsageError('--endpoints is empty; pass HOST:PORT[,HOST:PORT…]');
+    if (environment['CONCLAVE_URL'] && !(url ?? flags.endpoints ?? environment['CONCLAVE_ENDPOINTS']))
+      terminal.tell(
+        `warning: this command ignores CONCLAVE_URL and uses ${endpoints.join()}; pass --endpoints and credentials`,
+      );
     const tls = await (context === undefined
       ? readTls(flags, environment, endpoints, url?.ca)
       : contextTls(context, endpoints, environment, flags));

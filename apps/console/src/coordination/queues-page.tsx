@@ -90,13 +90,16 @@ function Cells({ queue, readAt }: { readonly queue: Queue; readonly readAt: numb
       <td className="wide dim" title={scopeText(scope, say)}>
         {scopeText(scope, say)}
       </td>
-      <td>
+      <td title={holder === undefined ? blockedText(queue, say) : undefined}>
+        {/* First, because a narrow column cuts off the end. */}
+        {holderCount > 1 && (
+          <span className="chip">{say('claimHolders', { holders: holderCount })}</span>
+        )}{' '}
         {holder === undefined ? (
           <span className="dim">{blockedText(queue, say)}</span>
         ) : (
           <Claimant claim={holder} />
         )}
-        {holderCount > 1 && <span className="dim">+{holderCount - 1}</span>}
       </td>
       {search.open === undefined && (
         <>

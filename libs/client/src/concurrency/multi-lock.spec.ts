@@ -135,7 +135,7 @@ describe('a lock on several names', () => {
   it.each([
     [[], 'the list of names is empty'],
     [['a', ''], 'the name is empty'],
-    [['a', 7], 'a string or a list of strings'],
+    [['a', 7], 'a list that contains only strings'],
     [Array.from({ length: 33 }, (_, at) => `${at}`), '33 names exceed the maximum of 32'],
   ])('rejects invalid list %#', (names, message) => {
     expect(() => new FakeWorld().client().locks.mutex(names as string[])).toThrow(message);

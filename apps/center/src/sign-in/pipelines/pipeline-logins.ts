@@ -86,7 +86,7 @@ function chosenRule(
   const found = rules.filter(
     ({ row }) =>
       (wanted ?? row.name) === row.name &&
-      audiences.includes(row.audience) &&
+      audiences.some((audience) => withoutSlash(String(audience)) === withoutSlash(row.audience)) &&
       matches(row, jobOf(row, claims)),
   );
   const [first] = found;
@@ -104,4 +104,9 @@ function chosenRule(
 
 function rejected(reason: string): CenterError {
   return new CenterError({ code: 'login-needed', message: `the CI token was rejected: ${reason}` });
+}
+
+/** An audience is usually the center's URL, which people write both ways. */
+function withoutSlash(audience: string): string {
+  return audience.replace(/\/$/, '');
 }
