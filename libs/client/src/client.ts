@@ -1,5 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import { type Observable } from 'rxjs';
+import { ChurnSet } from './base/churn-map.js';
 import { checkArgumentsOfMethods, checkClientOptions, checkClusterArguments } from './argument-checks.js';
 import { Backoff, type BackoffOptions, defaultBackoff } from './base/backoff.js';
 import { settledWithin } from './base/cancellation.js';
@@ -267,7 +268,7 @@ export class StoreClient implements ConclaveClient {
       heads: new QueueHeads(),
       closing: this.closing.signal,
       acquiring: this.acquiring.signal,
-      open: new Set(),
+      open: new ChurnSet(),
     };
   }
 
@@ -337,7 +338,7 @@ export class StoreClient implements ConclaveClient {
 
   private async giveBack(options: CloseOptions): Promise<void> {
     await Promise.allSettled([
-      ...[...this.context.open].map((item) => item.close()),
+      ...[...this.context.open.keys()].map((item) => item.close()),
       this.config.close(options),
     ]);
     await this.context.sessions.close();

@@ -1,3 +1,4 @@
+import { ChurnSet } from './churn-map.js';
 import { throwUncaught } from './uncaught.js';
 
 /** Removes a listener. Idempotent. */
@@ -20,7 +21,7 @@ export class Stop {
   reason: unknown;
   /** The oldest listener. Mostly it is the only one, and no set is made. */
   private first: AbortListener | undefined;
-  private others: Set<AbortListener> | undefined;
+  private others: ChurnSet<AbortListener> | undefined;
   private controller: AbortController | undefined;
 
   /** A signal that aborts with this. It is made on first use. */
@@ -35,7 +36,7 @@ export class Stop {
   }
 
   add(listener: AbortListener): void {
-    if (this.hasListeners) (this.others ??= new Set()).add(listener);
+    if (this.hasListeners) (this.others ??= new ChurnSet()).add(listener);
     else this.first = listener;
   }
 
@@ -49,7 +50,7 @@ export class Stop {
     this.aborted = true;
     this.reason = reason;
     if (this.first !== undefined) notify(this.first);
-    this.others?.forEach(notify);
+    for (const listener of this.others?.keys() ?? []) notify(listener);
     this.first = this.others = undefined;
     this.controller?.abort(reason);
   }

@@ -1,3 +1,4 @@
+import { type ChurnSet } from '../base/churn-map.js';
 import { type Backoff } from '../base/backoff.js';
 import { type Host } from '../base/host.js';
 import { type Clock, type Runtime } from '../base/runtime.js';
@@ -39,7 +40,7 @@ export interface ConcurrencyContext {
    */
   readonly acquiring: AbortSignal;
   /** Everything that is held or being cleaned up. `close` of the client waits for it. */
-  readonly open: Set<Closable>;
+  readonly open: ChurnSet<Closable>;
 }
 
 export interface Closable {

@@ -1,3 +1,4 @@
+import { ChurnMap } from '../base/churn-map.js';
 import { cancellationOf } from '../base/cancellation.js';
 import { type Holder, type Release } from '../base/process-hold.js';
 import { type AbortListener, type Stop } from '../base/stop.js';
@@ -106,7 +107,7 @@ interface Occupancy<S extends Stop> {
  * All callers of a name pass the same number of places.
  */
 export class LocalQueues<S extends Stop> {
-  private readonly queues = new Map<string, Occupancy<S>>();
+  private readonly queues = new ChurnMap<string, Occupancy<S>>();
 
   constructor(private readonly holder: Holder = {}) {}
 

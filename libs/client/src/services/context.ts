@@ -1,3 +1,4 @@
+import { type ChurnSet } from '../base/churn-map.js';
 import { type Backoff } from '../base/backoff.js';
 import { type Host } from '../base/host.js';
 import { type Clock, type Runtime } from '../base/runtime.js';
@@ -24,5 +25,5 @@ export interface ServiceContext {
   /** Aborts with a ClosedError when the client closes. */
   readonly closing: AbortSignal;
   /** Everything that must be given back before the client closes. */
-  readonly open: Set<{ close(): Promise<void> }>;
+  readonly open: ChurnSet<{ close(): Promise<void> }>;
 }

@@ -239,12 +239,14 @@ class FileSource implements RowSource {
 
   constructor(
     rows: Rows,
-    range: Range,
-    at: { transaction: ReadTransaction },
+    { start, end, reverse, exclusiveStart, inclusiveEnd }: Range,
+    { transaction }: { transaction: ReadTransaction },
     private readonly path: string,
     private readonly copies: boolean,
   ) {
-    this.rows = rows.getRange({ ...range, ...at })[Symbol.iterator]();
+    // Spread objects would make the package's reads of these options slow.
+    const options = { start, end, reverse, exclusiveStart, inclusiveEnd, transaction };
+    this.rows = rows.getRange(options)[Symbol.iterator]();
   }
 
   next(): boolean {

@@ -1,7 +1,26 @@
 import { type MessageCodec } from './caller.js';
 
+interface Writer {
+  /** Returns a copy of the bytes, and empties the writer. */
+  finish(): Uint8Array;
+}
+
 interface Encoder<T> {
-  encode(message: T): { finish(): Uint8Array };
+  encode(message: T, writer?: Writer): Writer;
+}
+
+/** A new writer grows by several allocations, so the last one is reused unless it has grown large. */
+let idleWriter: Writer | undefined;
+const reusedBytesMax = 16 * 1024;
+
+function encoded<T>(encoder: Encoder<T>, message: T): Uint8Array {
+  const reused = idleWriter;
+  // After an error, the writer would still contain a part of this message.
+  idleWriter = undefined;
+  const writer = encoder.encode(message, reused);
+  const bytes = writer.finish();
+  if (bytes.length <= reusedBytesMax) idleWriter = writer;
+  return bytes;
 }
 
 interface Decoder<T> {
@@ -18,7 +37,7 @@ export function method<Q, S>(
   return {
     path,
     repeat,
-    encode: (message) => request.encode(message).finish(),
+    encode: (message) => encoded(request, message),
     decode: (bytes) => response.decode(bytes),
   };
 }
