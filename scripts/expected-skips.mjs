@@ -9,6 +9,7 @@ const fullRunOnly = [
   ['test/e2e/center/first-run.spec.ts'],
   ['test/e2e/center/killed-index.spec.ts'],
   ['test/e2e/cli/login.spec.ts', 'in every other command'],
+  ['test/e2e/cluster/cohort-upgrade.spec.ts'],
   ['test/e2e/cluster/release-rules-upgrade.spec.ts'],
   ['test/e2e/cluster/upgrade.spec.ts', 'a cluster of the first release'],
   ['test/e2e/cluster/sign-in-upgrade.spec.ts'],

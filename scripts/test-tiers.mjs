@@ -59,6 +59,7 @@ export const overrides = {
     'test/e2e/cluster/disaster-drill.spec.ts',
     'test/e2e/cluster/restore-rollback.spec.ts',
     'test/e2e/cluster/rollout-upgrade.spec.ts',
+    'test/e2e/cluster/cohort-upgrade.spec.ts',
     'test/e2e/cluster/approval-upgrade.spec.ts',
     'test/e2e/cluster/release-rules-upgrade.spec.ts',
     'test/e2e/cluster/scope-migration.spec.ts',

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { etcdProgram, hasProgram, repositoryRoot } from '../members/member-process.js';
 import { measureBackup } from './backup.js';
+import { measureLargeFleet } from './capacity/large-fleet.js';
 import { measureLockNames } from './capacity/lock-names.js';
 import { measureTokenRestart } from './capacity/token-restart.js';
 import { ceilingTable } from './ceiling/ceiling.js';
@@ -62,6 +63,7 @@ const usage = `npm run bench -- [options]
                                each console page with 1,000 apps; preload, its CPU time against an import of the SDK
   --only=lock-names            a member's heap after 165,000 lock names
   --only=token-restart         the locks that 1,000 clients with their own app tokens lose in a cluster restart
+  --only=fleet                 the idle CPU time of 2,000 instances, and the bytes that a rollout sends to each
   --only=incident              the CPU time of the app home and explain with 1,000 apps that share a base, and the
                                writes and timeline rows that flapping health causes
   --only=latency               locks, puts and releases on three members; --shape takes a list of
@@ -73,9 +75,9 @@ const usage = `npm run bench -- [options]
   --shape=TEXT                 only rows whose name contains this
   --members=3                  three members get the mix, by default one
   --all-settings               the mix on one member, as a user, over TLS, on three members and with all three
-  --tls                        mix and latency go over TLS
-  --user                       mix, latency, profile, start and sizes run as a user with 20 permissions
-  --rounds=N                   alternating rounds per figure, default 5; for latency and freeze 7
+  --tls                        mix, latency, failover, freeze and fleet go over TLS
+  --user                       those, and profile, start and sizes run as a user with 20 permissions
+  --rounds=N                   alternating rounds per figure, default 5; for latency, freeze and fleet 7
   --seconds=N                  length of a round, default 5; for latency and --against 1, for headline 0.5
   --keys=N                     keys of the parts keys and start, default 1000000
   --kills=N                    kills of a leader, default 50
@@ -221,6 +223,10 @@ async function capacityFigures(parts: readonly string[]): Promise<void> {
   if (parts.includes('lock-names')) {
     const limits = await measureLockNames(values.quick ? 5_000 : 165_000);
     process.stdout.write(`${limitTable(limits, 'one member')}\n\n`);
+  }
+  if (parts.includes('fleet')) {
+    const { rounds } = effortOf({ rounds: 7, seconds: 0 });
+    process.stdout.write(`${await measureLargeFleet(values.quick ? 50 : 2_000, rounds, setting)}\n\n`);
   }
   if (parts.includes('token-restart'))
     process.stdout.write(`${limitTable(await measureTokenRestart(values.quick ? 20 : 1_000))}\n\n`);

@@ -77,7 +77,7 @@ function limitOf(name: string, times: readonly number[], atMost: number): Limit 
   return { name: `leader frozen, ${name}, median`, unit: 'ms', value: median(times), atMost, note };
 }
 
-function centerAt({ token, caFile }: ClusterTarget, url: string): CenterClient {
+export function centerAt({ token, caFile }: ClusterTarget, url: string): CenterClient {
   return new CenterClient({
     url,
     author: { kind: 'person', name: 'root' },

@@ -66,6 +66,11 @@ export class StoreWriter {
     return revision;
   }
 
+  /** Makes one operation of several, for a commit that would exceed the store's limit of operations. */
+  nested(operations: readonly Operation[]): Operation {
+    return op.txn(this.client.kv.txn().do(...operations));
+  }
+
   /** A commit without conditions. */
   async write(...writes: readonly Write[]): Promise<Revision> {
     return (await this.commit([], writes))!;

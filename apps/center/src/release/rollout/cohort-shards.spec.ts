@@ -78,13 +78,13 @@ describe('a cohort in shards', () => {
   it('is read again after a failure, and the namespaces are stale only until then', async () => {
     await open(4);
     const { client } = world.instances.get('pod-1')!;
-    const get = client.kv.get.bind(client.kv);
+    const range = client.store.range.bind(client.store);
     const failing = vi
-      .spyOn(client.kv, 'get')
-      .mockImplementation((key, options) =>
-        String(key).includes('/cohorts/')
+      .spyOn(client.store, 'range')
+      .mockImplementation((request, options) =>
+        Buffer.from(request.key).includes('/cohorts/')
           ? Promise.reject(new UnavailableError('no leader'))
-          : get(key, options),
+          : range(request, options),
       );
     const freshness = async () =>
       [...(await firstValueFrom(client.config.status$)).values()].map((each) => each.freshness.kind);

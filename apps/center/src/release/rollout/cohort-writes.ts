@@ -9,7 +9,6 @@ import {
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { append } from '../../platform/namespace/link-graph.js';
-import { StoreClient } from '../../platform/runtime/runtime.js';
 import { type LiveRow } from '../../platform/store/live-rows.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { comparisonsMax } from '../../platform/store/transaction.js';
@@ -29,10 +28,7 @@ export class CohortWrites {
   /** The ids per shard. A smaller cohort is listed, which saves each reader a request. */
   shardSize: number = 16;
 
-  constructor(
-    private readonly client: StoreClient,
-    private readonly writer: StoreWriter,
-  ) {}
+  constructor(private readonly writer: StoreWriter) {}
 
   /** Writes the rollout's row first, then its gray rows, `others.rows` and the shards if they fit. */
   operations(row: RolloutRow, heads: readonly DocumentHead[], others: OtherParts): readonly Operation[] {
@@ -68,7 +64,7 @@ export class CohortWrites {
     const length = Math.max(others.conditions, others.operations + rows.length + side);
     if (length + side > comparisonsMax || !fitsTransaction([...rows, ...shards])) return undefined;
     const nested = Array.from({ length: Math.ceil(shards.length / side) }, (_, at) =>
-      op.txn(this.client.kv.txn().do(...putsOf(shards.slice(at * side, (at + 1) * side)))),
+      this.writer.nested(putsOf(shards.slice(at * side, (at + 1) * side))),
     );
     return [...putsOf(rows), ...nested];
   }
