@@ -90,7 +90,7 @@ describe('a cohort in shards', () => {
       [...(await firstValueFrom(client.config.status$)).values()].map((each) => each.freshness.kind);
     await world.rollOut(half);
     await world.conclave.advance('1s');
-    expect([world.running(2), await freshness()]).toEqual([['pod-2'], ['stale', 'stale']]);
+    expect([world.running(2), await freshness()]).toEqual([[], ['stale', 'stale']]);
     failing.mockRestore();
     await world.conclave.advance('5s');
     expect([world.running(2), await freshness()]).toEqual([
