@@ -8,7 +8,7 @@ const page = readFileSync(join(repositoryRoot, propertyPage), 'utf8');
 const explained = explainedCodes(page);
 
 describe('codes of properties', () => {
-  it('each one that a source or a document uses is explained in docs/internals/properties.md', () => {
+  it('each one that a source or a document uses is explained in test/README.md', () => {
     expect(unexplainedCodes(readTexts(), explained)).toEqual([]);
   });
 

@@ -4,7 +4,7 @@ import ts from 'typescript';
 import { repositoryRoot } from './source-tree.js';
 
 /** The page that explains every code. */
-export const propertyPage = 'docs/internals/properties.md';
+export const propertyPage = 'test/README.md';
 
 /**
  * A code is one letter with one or two digits, and stands alone. A number behind it means that it belongs to the

@@ -1,13 +1,13 @@
-import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync } from 'node:fs';
 import { type ConclaveClient, createClient, type LeaderInfo } from '@conclave/client';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { readSection } from '../docs/markdown.js';
 import { runCommand } from '../e2e/server/command.js';
 import { MemberCluster } from '../members/member-cluster.js';
-import { hasProgram, repositoryRoot } from '../members/member-process.js';
+import { hasProgram } from '../members/member-process.js';
 import { bytes, ok, patience, QueueSubject, statusOf } from './queue-subject.js';
 
-const guide = readFileSync(join(repositoryRoot, 'docs/guides/other-languages.md'), 'utf8');
+const guide = readSection('docs/guides/lock-command.md', 'Other languages');
 const python = '/usr/bin/python3';
 
 describe('a caller of the Lock and Election services and the SDK at another member', () => {

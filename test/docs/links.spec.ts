@@ -37,6 +37,13 @@ async function brokenLinks(page: string, text: string): Promise<string[]> {
   return broken;
 }
 
+async function linksToTests(page: string, text: string): Promise<string[]> {
+  return (await parseMarkdown(text))
+    .flatMap(({ url }) => (url === undefined || /^[a-z]+:/.test(url) ? [] : [url]))
+    .filter((url) => /(^|\/)test(data)?([/#]|$)|\.spec\.tsx?/.test(url))
+    .map((url) => `${page}: ${url}`);
+}
+
 it('resolves every relative link and anchor', async () => {
   const broken = await Promise.all(pagesIn('').map((page) => brokenLinks(page, readPage(page))));
   expect(broken.flat()).toEqual([]);
@@ -46,6 +53,21 @@ it('lists every page of the manual in its index', () => {
   const index = readPage('docs/README.md');
   const pages = pagesIn('docs').map((page) => posix.relative('docs', page));
   expect(pages.filter((page) => page !== 'README.md' && !index.includes(`(${page})`))).toEqual([]);
+});
+
+it('has no link from the manual to a test', async () => {
+  const pages = ['README.md', 'README.zh-CN.md', ...pagesIn('docs')];
+  const links = await Promise.all(pages.map((page) => linksToTests(page, readPage(page))));
+  expect(links.flat()).toEqual([]);
+});
+
+it('finds links to a test folder and a spec', async () => {
+  const text = '[a](guides/testing.md) [b](../test) [c](../test/README.md#keys) [d](../libs/a.spec.ts)';
+  expect(await linksToTests('docs/page.md', text)).toEqual([
+    'docs/page.md: ../test',
+    'docs/page.md: ../test/README.md#keys',
+    'docs/page.md: ../libs/a.spec.ts',
+  ]);
 });
 
 it('finds a missing page, anchor and image', async () => {

@@ -17,6 +17,14 @@ export function readPage(path: string): string {
   return readFileSync(join(repositoryRoot, path), 'utf8');
 }
 
+/** Returns the text under a second-level heading, including its subsections. */
+export function readSection(path: string, heading: string): string {
+  const sections = readPage(path).split('\n## ');
+  const section = sections.find((text) => text.startsWith(`${heading}\n`));
+  if (section === undefined) throw new Error(`${path} has no section "${heading}"`);
+  return section;
+}
+
 /** Returns all nodes of a page in document order. */
 export async function parseMarkdown(text: string): Promise<MarkdownNode[]> {
   return flatten((await parsers.markdown.parse(text, {} as ParserOptions)) as MarkdownNode);
@@ -26,8 +34,9 @@ export function textOf(node: MarkdownNode): string {
   return node.value ?? (node.children ?? []).map(textOf).join('');
 }
 
-export async function codeBlocks(path: string): Promise<MarkdownNode[]> {
-  return (await parseMarkdown(readPage(path))).filter(({ type }) => type === 'code');
+export async function codeBlocks(path: string, heading?: string): Promise<MarkdownNode[]> {
+  const text = heading === undefined ? readPage(path) : readSection(path, heading);
+  return (await parseMarkdown(text)).filter(({ type }) => type === 'code');
 }
 
 function flatten(node: MarkdownNode): MarkdownNode[] {

@@ -1,14 +1,13 @@
 import { spawn } from 'node:child_process';
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { CenterClient } from '@conclave/center-api';
 import { type ConclaveClient, createClient } from '@conclave/client';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { hasProgram, MemberProcess, repositoryRoot } from '../../members/member-process.js';
+import { readSection } from '../../docs/markdown.js';
+import { hasProgram, MemberProcess } from '../../members/member-process.js';
 import { runCommand } from '../server/command.js';
 import { CenterProcess } from './center-process.js';
 
-const guide = readFileSync(join(repositoryRoot, 'docs/guides/http-config.md'), 'utf8');
+const guide = readSection('docs/guides/run.md', 'Read over HTTP');
 const password = 'first password';
 const env = 'prod';
 const billing = { app: 'shop', namespace: 'billing' };

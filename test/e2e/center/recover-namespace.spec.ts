@@ -44,7 +44,8 @@ async function saveBackup(folder: string, webhookUrl: string): Promise<void> {
 
 async function runPage(folder: string, centerUrl: string): Promise<string> {
   const [client, peer] = await freePorts(2);
-  const page = (await codeBlocks('docs/operations/recover-namespace.md')).map(textOf).join('\n');
+  const blocks = await codeBlocks('docs/operations/backup.md', 'Recover one namespace');
+  const page = blocks.map(textOf).join('\n');
   const script = page.replace(':32380', `:${peer}`).replace(':32379', `:${client}`);
   symlinkSync(conclaveProgram, join(folder, 'conclave'));
   const env = {

@@ -52,7 +52,6 @@ describe('the guide', () => {
       'Fencing',
       'Elections',
       'Services, topics, schedules',
-      'Testing',
     ]);
   });
 

@@ -21,8 +21,8 @@ beforeAll(async () => {
 });
 afterAll(() => fixture.end());
 
-describe('docs/guides/multi-locks-and-semaphores.md', () => {
-  const files = new PageFiles('docs/guides/multi-locks-and-semaphores.md');
+describe('docs/guides/locks.md', () => {
+  const files = new PageFiles('docs/guides/locks.md');
   beforeAll(() => files.place((code) => code.replace('127.0.0.1:2379', fixture.address)));
   afterAll(() => files.remove());
 
