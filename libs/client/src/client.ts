@@ -43,37 +43,25 @@ export interface RetryOptions {
   readonly base?: Duration;
   /** Upper bound of every delay; default 5 s. */
   readonly max?: Duration;
-  /** Default `full`. */
+  /** How delays are randomized. Default: `full`. */
   readonly jitter?: 'full' | 'decorrelated';
 }
 
 export interface ClientOptions extends NetworkOptions, MigrationOptions {
-  /**
-   * The prefix that is added to every key that is sent, and removed from every key that arrives. It is never
-   * applied to keys under `/conclave/`, so it does not affect the scopes `app` and `env`. Default: none.
-   */
+  /** A prefix for all keys outside `/conclave/`. It does not affect the scopes `app` and `env`. Default: none. */
   readonly keyPrefix?: string;
   readonly retry?: RetryOptions;
-  /** Default: the clock of this process. */
+  /** The source of time and timers. Default: the system clock. */
   readonly clock?: Clock;
-  /** Returns a number in [0, 1), for jitter. Default: Math.random. */
+  /** Returns a number in [0, 1), for jitter. Default: `Math.random`. */
   readonly random?: () => number;
-  /**
-   * Receives warnings, such as a blocked event loop. Default: the logger if there is one, otherwise a warning
-   * of the process.
-   */
+  /** Receives warnings, such as a blocked event loop. Default: `telemetry.logger`, or else a process warning. */
   readonly onWarning?: (warning: ClientWarning) => void;
-  /**
-   * Spans, metrics and lines: `openTelemetry(api)`, `{ meter: prometheusMeter(prom), logger: console }`, or
-   * both. Default none.
-   */
+  /** Spans, metrics and logs, such as `openTelemetry(api)`. Default: none. */
   readonly telemetry?: TelemetryOptions;
-  /**
-   * The app and environment whose configuration `client.config` reads. Default: those in `CONCLAVE_URL`.
-   * Without an app, only plain keys are available.
-   */
+  /** What `client.config` reads. Without an app, only plain keys are available. Default: from `CONCLAVE_URL`. */
   readonly config?: Partial<ConfigOptions>;
-  /** Opens connections to members. Default: gRPC over HTTP/2, from `grpcTransport`. */
+  /** Opens connections to members. Default: `grpcTransport`. */
   readonly transport?: TransportFactory;
 }
 
@@ -81,8 +69,8 @@ export interface CloseOptions {
   /** How long to wait for locks to be released and leases to be revoked; default 5 s. */
   readonly drain?: Duration;
   /**
-   * Set it when you close after a fatal error. No clean shutdown is reported then, so the config center lists the
-   * instance as missing, and a rollout counts a crash.
+   * Set it after a fatal error: the instance is listed as missing, and a rollout counts a crash. Default:
+   * false.
    */
   readonly crashed?: boolean;
 }

@@ -1,15 +1,15 @@
 /** Where a client reports spans, metrics and log lines. Options that are not given cost nothing. */
 export interface TelemetryOptions {
-  /** Makes spans for acquiring and holding locks, campaigns, resyncs of watches and applied configuration. */
+  /** Creates spans for locks, campaigns, watch resyncs and applied configuration. Default: none. */
   readonly tracer?: TracerLike;
   /**
-   * Returns the span that the calling code runs in, for the `traceparent` of calls. With OpenTelemetry this
-   * is `trace.getActiveSpan`. Default: the innermost span of this client that the caller runs in, when a
-   * tracer is given.
+   * Returns the caller's span for `traceparent`, like `trace.getActiveSpan`. Default: this client's innermost
+   * span.
    */
   readonly activeSpan?: () => SpanLike | undefined;
+  /** Records metrics, such as `prometheusMeter(prom)`. Default: none. */
   readonly meter?: ClientMeter;
-  /** Without `onWarning`, warnings of the client go to this logger instead of to the process. */
+  /** Receives log lines, and warnings unless `onWarning` is set. Default: none. */
   readonly logger?: LoggerLike;
 }
 

@@ -101,12 +101,13 @@ export interface TransportOptions {
 
 /** Certificates in PEM. Used for endpoints that start with `https://` or have no scheme. */
 export interface TlsOptions {
-  /** The authorities to trust. Default: those of the system. */
+  /** The CAs to trust. Default: from `CONCLAVE_URL`, or else system CAs. */
   readonly ca?: string | Uint8Array;
-  /** The client's own certificate and key, for servers that ask for them. */
+  /** The client certificate. Default: none. */
   readonly cert?: string | Uint8Array;
+  /** The client private key. Default: none. */
   readonly key?: string | Uint8Array;
-  /** The expected name in the server's certificate, when it differs from the host of the endpoint. */
+  /** The expected name in the server certificate. Default: the endpoint's host. */
   readonly serverName?: string;
 }
 

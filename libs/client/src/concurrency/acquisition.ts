@@ -14,13 +14,13 @@ import { type Location, titleOf } from './scopes.js';
 import { type Session } from './session.js';
 
 export interface AcquireOptions {
-  /** How long to wait; default `'forever'`. With 0 the lock is taken only if it is free now. */
+  /** How long to wait. With 0, the call succeeds only if it does not have to queue. Default: `'forever'`. */
   readonly wait?: Duration | 'forever';
+  /** Cancels the wait. Default: none. */
   readonly signal?: AbortSignal;
   /**
-   * Called with the number of waiters ahead: when the caller is queued, and whenever that number changes.
-   * First it counts the callers in this process that share a key, then the queue in the store. It costs a
-   * watch on the whole queue; without it only the predecessor is watched.
+   * Receives the number of waiters ahead whenever it changes: first in this process, then in the store. It
+   * costs a watch on the whole queue. Default: none.
    */
   readonly onQueued?: (ahead: number) => void;
 }

@@ -26,14 +26,12 @@ import { type QueueEntry, queueLengthOf, type QueueReading } from './queue-entri
 import { Session } from './session.js';
 
 export type ElectionOptions = Omit<LockOptions, 'value'> & {
-  /**
-   * The value that observers see for this candidate. `campaign` may pass another one. Default: host and
-   * process id.
-   */
+  /** The value that observers see for this candidate. Default: host and process ID. */
   readonly value?: Value;
 };
 
 export interface CampaignOptions extends AcquireOptions {
+  /** The value that observers see. Default: the election's `value`. */
   readonly value?: Value;
 }
 

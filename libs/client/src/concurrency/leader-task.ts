@@ -9,15 +9,14 @@ import { cooldownMs, type ParticipateOptions } from './participation.js';
 
 export interface RunAsLeaderOptions extends Omit<ParticipateOptions, 'eligible$'> {
   /**
-   * Ends the participation. First `leadership.stopping` aborts, then the function may finish its work, then
-   * the key is deleted.
+   * Stops participating: `leadership.stopping` aborts, the function may finish, then the key is deleted.
+   * Default: none.
    */
   readonly signal?: AbortSignal;
   /**
-   * What to do after a loss. `restart` (default) campaigns again once the function has settled. `throw`
-   * rejects with LeadershipLostError after the function has settled or the drain is over. `exit` ends the
-   * process with code 1 when the function has not settled within the margin, because after that the store may
-   * have another leader.
+   * After a loss, `restart` campaigns again once the function settles. `throw` rejects with
+   * `LeadershipLostError` once it settles or `drain` expires. `exit` exits with code 1 unless it settles
+   * within `margin`, after which another leader may exist. Default: `restart`.
    */
   readonly onLost?: 'restart' | 'throw' | 'exit';
 }

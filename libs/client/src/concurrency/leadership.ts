@@ -30,14 +30,11 @@ export class LeadershipKind implements HeldKind {
 
 export interface ResignOptions {
   /**
-   * The candidate to resign in favour of: its key or its value, as `candidates()` returns them. Candidates in
-   * between queue again once. This is best effort: candidates of other programs ignore it, and then the queue
-   * decides.
+   * The successor's key or value, from `candidates()`. Candidates ahead of it queue again once. Best effort:
+   * other etcd clients ignore it. Default: the next candidate.
    */
   readonly to?: string;
-  /**
-   * How long work given to `waitUntil` may take to finish; default 5 s, and never beyond the local deadline.
-   */
+  /** How long work passed to `waitUntil` may take, up to the local lease deadline. Default: 5 s. */
   readonly drain?: Duration;
 }
 

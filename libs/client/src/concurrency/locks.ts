@@ -95,8 +95,11 @@ export class Locks {
 }
 
 export interface SessionOptions {
+  /** The lease TTL, at least 2 s. Default: 15 s. */
   readonly ttl?: Duration;
+  /** How long before the TTL expires the session counts as lost. Default: 10% of the TTL, at least 500 ms. */
   readonly margin?: Duration;
+  /** Cancels opening the session. Default: none. */
   readonly signal?: AbortSignal;
 }
 

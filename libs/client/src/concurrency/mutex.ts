@@ -16,22 +16,22 @@ import { type MigrationOptions } from './scopes.js';
 import { type Session } from './session.js';
 
 export interface LockOptions extends MigrationOptions {
-  /** How long after the last sign of life the store passes the lock on; default 15 s, at least 2 s. */
+  /** How long after the last renewal the lock expires, at least 2 s. Default: 15 s. */
   readonly ttl?: Duration;
   /**
-   * How long before the end of the TTL this process treats the lock as lost; default: 500 ms or 10 % of the
-   * TTL, whichever is more.
+   * How long before the TTL expires this process treats the lock as lost. Default: 10% of the TTL, at least
+   * 500 ms.
    */
   readonly margin?: Duration;
-  /** The session that the lock is bound to; default: the client's shared one for this TTL. */
+  /** The session that the lock is attached to. Default: one shared session per TTL. */
   readonly session?: Session;
-  /** Uses the name as it is, without a scope or key prefix. It is then the lock of `etcdctl lock NAME`. */
+  /** Uses the name without a scope or key prefix, as `etcdctl lock NAME` does. Default: false. */
   readonly raw?: boolean;
-  /** The value of the owner's key, for people who look at it; default: host and process id. */
+  /** The value of the holder's key. Default: host and process ID. */
   readonly value?: Value;
   /**
-   * What happens when a chain of calls asks for a lock that it already holds, under `run` or `runWithin`.
-   * `refuse`, the default, rejects with DeadlockError at once instead of waiting for ever. `wait` waits.
+   * When code inside `run` or `runWithin` requests a lock that it holds, `refuse` rejects with `DeadlockError`
+   * and `wait` queues. Default: `refuse`.
    */
   readonly reentry?: 'refuse' | 'wait';
 }

@@ -19,16 +19,11 @@ export type ElectionState =
   | { readonly role: 'draining'; readonly leadership: Leadership };
 
 export interface ParticipateOptions {
+  /** The value that observers see. Default: the election's `value`. */
   readonly value?: Value;
-  /**
-   * The pause between the end of a leadership and the next campaign. The actual pause is one to one and a
-   * half times this; default 1 s.
-   */
+  /** The pause before campaigning again, plus up to 50% jitter. Default: 1 s. */
   readonly cooldown?: Duration;
-  /**
-   * Emits whether this participant may be a candidate, from a health check for example. When it emits false,
-   * a leader resigns. Default: always eligible.
-   */
+  /** Emits whether this participant may be a candidate. On false, a leader resigns. Default: always eligible. */
   readonly eligible$?: Observable<boolean>;
   /** How long the work of a resigning leader may take to finish; default 5 s. */
   readonly drain?: Duration;

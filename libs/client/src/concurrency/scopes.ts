@@ -12,18 +12,18 @@ import { type Host } from '../base/host.js';
 /** Selects the scope of a client, or of one lock, election, topic, service or schedule. */
 export interface ScopeOptions {
   /**
-   * Who shares a name. `app`: the instances of this app in this environment. `env`: all apps in this
-   * environment. `global`: all clients with the same key prefix. `app` and `env` require an explicit `app` and
-   * `env` on the client. Default: the client's scope, and `global` for a client.
+   * Who shares a name. `app`: this app in this environment. `env`: all apps in this environment. `global`: all
+   * clients with the same key prefix. The first two require an explicit `app` and `env` on the client.
+   * Default: the client's scope; for a client, from `CONCLAVE_URL`, or else `global`.
    */
   readonly scope?: ScopeKind;
 }
 
 export interface MigrationOptions extends ScopeOptions {
   /**
-   * The scope that running instances still use; `global` for instances without a scope. Locks, elections and
-   * schedules then claim their key in both scopes with one transaction, and must own both. Remove it in the
-   * next deployment, after the last old instance has stopped. Default: the client's `migrateFrom`, or none.
+   * The scope that running instances still use, `global` if they have none. Locks, elections and schedules
+   * then claim both scopes atomically. Remove it after the last old instance stops. Default: the client's, or
+   * none.
    */
   readonly migrateFrom?: ScopeKind;
 }

@@ -3,38 +3,37 @@ import { InvalidArgumentError } from '../base/errors.js';
 
 /** Says where the values of a class are stored, and what happens to invalid ones. */
 export interface ConfigClassOptions {
-  /** A namespace of the app, or `app/namespace` for a public namespace of another app. */
+  /** A namespace of the app, or `app/namespace` for a public one. Set either this or `keys`. Default: none. */
   readonly namespace?: string;
   /**
-   * Reads plain keys under this prefix instead of a namespace, one key per path. This works on a store
-   * without a config center. Plain keys are not cached.
+   * Reads plain keys under this prefix, one per path. They need no config center and are not cached. Default:
+   * none.
    */
   readonly keys?: string;
   /**
-   * What happens to an invalid release. `keep-last` (default): the last good value stays in force. At the
-   * start that is the cached value, and without a cache the start fails. `fail`: an invalid release fails the
-   * start in any case. A later invalid release is not applied either.
+   * If the release is invalid at startup, `keep-last` uses the cache and fails without one; `fail` always
+   * fails. Later invalid releases are never applied. Default: `keep-last`.
    */
   readonly onInvalid?: 'keep-last' | 'fail';
-  /** The default of {@link ConfigPropertyOptions.restartOnly} for all properties. It needs a `namespace`. */
+  /** The `restartOnly` of properties that do not set it. Requires `namespace`. Default: false. */
   readonly restartOnly?: boolean;
 }
 
 /** Describes the source of one property. */
 export interface ConfigPropertyOptions<T = unknown> {
-  /** The path in the document, which may be written flat or nested; default: the name of the property. */
+  /**
+   * The path in the document, flat or nested. `@ConfigKey` takes it as its first argument. Default: the
+   * property name.
+   */
   readonly path?: string;
   /**
-   * The value when no other source has one. If a source has an object with some of the members, the default
-   * fills in the others, unless `parse` makes the value.
+   * The value when no source has one. Without `parse`, it also fills in the missing members of an object.
+   * Default: none.
    */
   readonly default?: T;
-  /** The name of an environment variable, which takes precedence over the store. */
+  /** An environment variable that overrides the store. Default: none. */
   readonly env?: string;
-  /**
-   * Converts the raw value. An error that it throws is reported as a violation. Default: the raw value is
-   * used. The default of the property is not parsed.
-   */
+  /** Converts the raw value, but not `default`. A thrown error is reported as a violation. Default: none. */
   readonly parse?: (value: ConfigValue) => T;
   /**
    * The path keeps its startup value, for every reader of the client. When a release changes it, the instance

@@ -15,19 +15,18 @@ import { SecretKeys } from './secret-keys.js';
  * rules.
  */
 export interface ConfigIdentity {
+  /** The app name. `CONCLAVE_URL` can supply it. */
   readonly app: string;
-  /** The environment; default `dev`. */
+  /** The environment. Default: from `CONCLAVE_URL`, or else `dev`. */
   readonly env?: string;
   /**
-   * The id of this instance; default: host name and process id. Clients that share an id match the same gray
-   * rules. The newest of them is listed under the id, and the others under the id with a suffix.
+   * Identifies this instance. Clients that share an ID match the same gray rules, and all but the newest are
+   * listed with a suffix. Default: host and process ID.
    */
   readonly instanceId?: string;
+  /** Labels for gray rules and rollouts. Default: none. */
   readonly labels?: Readonly<Record<string, string>>;
-  /**
-   * The address of this instance, for gray rules by address. Default: the first address of this host that is
-   * not a loopback one, IPv4 first.
-   */
+  /** The address for gray rules. Default: the first non-loopback address, IPv4 first. */
   readonly address?: string;
 }
 
@@ -37,36 +36,25 @@ export type StartMode = 'require-live' | 'allow-cached' | 'defaults';
 export interface ConfigOptions extends ConfigIdentity {
   readonly start?: {
     /**
-     * `allow-cached` (default): wait up to `timeout` for the store, then start with the cache; without a
-     * cache the start fails. `require-live`: the start fails without the store. `defaults`: like
-     * `allow-cached`, but without a cache the application's values and the defaults are used.
+     * If the store is unreachable at startup, `require-live` fails. `allow-cached` uses the cache and fails
+     * without one. `defaults` uses the cache, or else local values and defaults. Default: `allow-cached`.
      */
     readonly mode?: StartMode;
     /** How long to wait for the store; default 5 s. */
     readonly timeout?: Duration;
   };
-  /**
-   * The cache for the last good configuration; default: {@link fileCache}. With false nothing survives a
-   * restart.
-   */
+  /** Keeps the last valid configuration across restarts. Default: `fileCache()`. */
   readonly cache?: CacheStore | false;
   /**
-   * A file of values that take precedence over everything:
-   * `{ "version": 1, "entries": { "<namespace>": { "<path>": <value>, … } } }`. A null deletes the value. The
-   * file is read at the start, then checked every 5 s.
+   * A file that overrides all other sources, checked every 5 s:
+   * `{"version":1,"entries":{"<namespace>":{"<path>":<value>}}}`. A null deletes the value. Default: none.
    */
   readonly overrideFile?: string;
-  /**
-   * Reads the application's own configuration. It ranks below the store and above the defaults of the class.
-   * Objects are merged member by member.
-   */
+  /** Supplies values that rank below the store and above class defaults. Objects are merged. Default: none. */
   readonly moduleValues?: (path: string, namespace: string) => ConfigValue | undefined;
-  /** The environment variables; default: those of this process. */
+  /** The environment variables. Default: `process.env`. */
   readonly environment?: Readonly<Record<string, string | undefined>>;
-  /**
-   * Reports to the store which releases this instance runs (`/conclave/instances/…`, bound to a lease).
-   * Default true.
-   */
+  /** Reports which releases this instance runs, under `/conclave/instances/`. Default: true. */
   readonly report?: boolean;
   /**
    * Also reports the values from variables, the override file and `moduleValues`, so that the app's viewers see them
@@ -79,14 +67,11 @@ export interface ConfigOptions extends ConfigIdentity {
    */
   readonly build?: string;
   /**
-   * The app key that decrypts the config center's secrets, from `conclave config keys show`. Default: the
-   * environment variable `CONCLAVE_SECRET_KEY`. Separate several keys with commas.
+   * Decrypts secrets; see `conclave config keys show`. Separate several keys with commas. Default: from
+   * `CONCLAVE_URL`, or else `CONCLAVE_SECRET_KEY`.
    */
   readonly appKey?: string;
-  /**
-   * Keys of 32 bytes by key id. They open values that the center has sealed for this app. A release with a
-   * value that none of them opens is refused, and the last good one stays in force. Default none.
-   */
+  /** 32-byte decryption keys by key ID. A release that cannot be decrypted is rejected. Default: none. */
   readonly secretKeys?: Readonly<Record<string, Uint8Array>>;
   /**
    * How long a release of several namespaces waits for namespaces that are late, before they are read
@@ -94,16 +79,16 @@ export interface ConfigOptions extends ConfigIdentity {
    */
   readonly holdRelease?: Duration;
   /**
-   * Paths that keep their startup value in all namespaces, together with everything below them. When a release
-   * changes one, the instance reports that it needs a restart.
+   * Paths, with their children, that keep their startup value in all namespaces. A change is reported as
+   * needing a restart. Default: none.
    */
   readonly restartOnly?: readonly string[];
   /**
-   * Reports that this client restarts the application for a release, as `conclave run --restart` does. A rollout of
-   * restart-only keys selects only such instances. The SDK itself never restarts a process.
+   * Reports that this client restarts the application for a release, as `conclave run --restart` does.
+   * Rollouts of restart-only keys select only such instances. The SDK itself restarts nothing. Default: false.
    */
   readonly restartsApplication?: boolean;
-  /** Reads the override file; default: from the disk of this machine. */
+  /** Reads the override file. Default: the local disk. */
   readonly files?: Pick<CacheFiles, 'read'>;
 }
 

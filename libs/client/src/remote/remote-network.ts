@@ -26,45 +26,44 @@ import { tlsSource } from './tls/tls-source.js';
 /** How a client finds the members, and how it connects to them. */
 export interface NetworkOptions {
   /**
-   * The addresses of members (`http://host:port`, `https://host:port`, or `host:port`, which is encrypted
-   * when `tls` is given), as a fixed or a changing list. Default: those in the variable `CONCLAVE_URL`, which
-   * then also supplies the defaults for credentials, CA, scope, app, environment and app key.
+   * Member URLs, or `host:port`, which uses TLS if `tls` is set. Setting this option disables all of
+   * `CONCLAVE_URL`, including its credentials, CA, scope, app, environment and app key. Default: from
+   * `CONCLAVE_URL`.
    */
   readonly endpoints?: readonly string[] | Observable<readonly string[]>;
   /** Time limit of a call with all its retries; default 5 s. */
   readonly requestTimeout?: Duration;
-  /** How long one member may take to answer when connecting; default 2 s. */
+  /** Time limit for connecting to one member. Default: 2 s. */
   readonly dialTimeout?: Duration;
-  /** HTTP/2 pings that find dead connections; default 10 s and 3 s. */
-  readonly keepalive?: { readonly time?: Duration; readonly timeout?: Duration };
-  /** When true, the default, members without a leader refuse watches and leases of this client. */
+  /** HTTP/2 pings that detect dead connections. */
+  readonly keepalive?: {
+    /** The interval between HTTP/2 pings. Default: 10 s. */
+    readonly time?: Duration;
+    /** How long to wait for a ping response before closing the connection. Default: 3 s. */
+    readonly timeout?: Duration;
+  };
+  /** Members without a leader reject this client's watches and leases. Default: true. */
   readonly requireLeader?: boolean;
   /**
-   * The credentials of the client. Default: the token in `CONCLAVE_URL`, or else the variable `CONCLAVE_TOKEN`,
-   * `<user>:<password>`. Without any, or with `none`, a server with authentication refuses calls with UnauthorizedError.
+   * `{ username, password }`, or `{ token }` with an async function. `none` sends no credentials. Default:
+   * from `CONCLAVE_URL`, or else `CONCLAVE_TOKEN` (`<user>:<password>`).
    */
   readonly auth?: Credentials | 'none';
-  /**
-   * Certificates, as content or as files. Default: the CA in `CONCLAVE_URL`, or else the authorities of the
-   * system, for endpoints that begin with `https://`.
-   */
+  /** Certificates, as content or files. Default: for `https://`, the CA in `CONCLAVE_URL`, or else system CAs. */
   readonly tls?: TlsOptions | TlsFiles;
   /**
-   * Finds further members through the member list of the cluster, every `every` (default 30 s, ±20 %), and
-   * stops using members that left. `endpoints` are used until the first list arrives, and when none of the
-   * listed members answers. Default off: behind a proxy or a port mapping, members advertise addresses that
-   * this process cannot reach.
+   * Follows the cluster's member list, with `endpoints` as the fallback. Leave it off behind a proxy or port
+   * mapping, where advertised addresses are unreachable. Default: off.
    */
-  readonly discovery?: { readonly every?: Duration };
-  /**
-   * Reads never go back in time, whichever member answers. When a serializable answer is older than what the
-   * client has seen, the read is made again through the leader. Default true.
-   */
+  readonly discovery?: {
+    /** The refresh interval, with ±20% jitter. Default: 30 s. */
+    readonly every?: Duration;
+  };
+  /** Retries a serializable read through the leader if it is older than what the client has seen. Default: true. */
   readonly monotonicReads?: boolean;
   /**
-   * The number of retries per second for all calls of the client together. Unused retries are kept for ten
-   * seconds. Beyond the budget a failed call is not retried. First attempts are never held back. Default 10;
-   * 0 disables retries.
+   * Retries per second for the whole client; 0 disables them. Unused retries accumulate for 10 s. First
+   * attempts are not limited. Default: 10.
    */
   readonly retryBudget?: number;
 }

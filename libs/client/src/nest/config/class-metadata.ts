@@ -14,9 +14,8 @@ import { type StandardSchema, validateBySchema } from './standard-schema.js';
 
 export interface DecoratedClassOptions extends ConfigClassOptions {
   /**
-   * Validates instead of class-validator. Any Standard Schema works (Zod, Valibot, ArkType and others), as
-   * long as it is synchronous. The schema gets the properties under their names, and its output is assigned
-   * to an instance of the class.
+   * A synchronous Standard Schema (Zod, Valibot, ArkType). It receives the properties by name, and its output
+   * is assigned to the instance. Default: class-validator.
    */
   readonly schema?: StandardSchema;
 }

@@ -11,8 +11,8 @@ import { ChangeHandler } from './change-handler.js';
 
 export interface OnConfigChangeOptions<C extends object = object> {
   /**
-   * Calls the method only when one of these properties changes; default: any. The argument still lists all
-   * changed properties.
+   * Calls the method only when one of these properties changes. The argument still lists all changes. Default:
+   * all.
    */
   readonly keys?: readonly (keyof C & string)[];
   /** Also called with the first value, when the application starts; default false. */
@@ -20,8 +20,8 @@ export interface OnConfigChangeOptions<C extends object = object> {
   /** Calls the method only after this time without a further change; default 0. */
   readonly debounce?: Duration;
   /**
-   * `latest` (default): changes during a call are combined into one. `all`: each change has its own call, one
-   * after the other.
+   * `latest` combines the changes that arrive during a call. `all` queues one call per change. Default:
+   * `latest`.
    */
   readonly concurrency?: 'latest' | 'all';
   /** The name of the connection; default `default`. */

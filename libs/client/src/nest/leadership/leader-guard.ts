@@ -14,14 +14,11 @@ import { applicationOf } from '../shutdown/application.js';
 import { type LeaderRole } from './leader-role.js';
 
 export interface LeaderGuardOptions {
-  /** The HTTP status of a follower's answer; default 503. */
+  /** The HTTP status of a follower's response. Default: 503. */
   readonly status?: number;
-  /**
-   * Answers with a redirect (307) to the URL that the leader proclaims (option `elections.advertiseUrl`),
-   * when it is known. Default false.
-   */
+  /** Redirects (307) to the leader's `elections.advertiseUrl`, if known. Default: false. */
   readonly redirectToLeader?: boolean;
-  /** The seconds after which the caller may try again, sent with status 503 or 429; default 1. */
+  /** `Retry-After` in seconds, sent with status 503 or 429. Default: 1. */
   readonly retryAfter?: number;
   /** The name of the connection; default `default`. */
   readonly connection?: string;

@@ -15,8 +15,8 @@ export interface FollowerContext {
 
 export interface LeaderOnlyOptions {
   /**
-   * What a call on a follower does. `skip` (default) returns undefined. `throw` rejects with NotLeaderError.
-   * A function is called instead, with the same `this`.
+   * On a follower, `skip` returns undefined and `throw` rejects with `NotLeaderError`. A function is called
+   * instead, with the same `this`. Default: `skip`.
    */
   readonly onFollower?: 'skip' | 'throw' | ((context: FollowerContext) => unknown);
   /** The name of the connection; default `default`. */

@@ -13,28 +13,28 @@ import { applicationOf } from '../shutdown/application.js';
 import { LockedCall } from './locked-call.js';
 
 export interface WithLockOptions extends MigrationOptions {
-  /** Makes the lock a semaphore: up to this many calls run at once, over all instances. It takes one name. */
-  readonly limit?: number;
   /**
-   * How long after the holder's last sign of life the store passes the lock on; default 15 s, at least 2 s.
+   * Makes the lock a semaphore with this many holders across all instances. Requires a single name. Default:
+   * none.
    */
+  readonly limit?: number;
+  /** How long after the last renewal the lock expires, at least 2 s. Default: 15 s. */
   readonly ttl?: Duration;
   /** How long to wait for the lock; default `'forever'`, and 0 with `onBusy: 'throw'` or `'skip'`. */
   readonly wait?: Duration | 'forever';
   /**
-   * What happens when the lock does not become free in that time. `wait` (default) and `throw` reject with
-   * LockTimeoutError; `wait` has no time limit unless the option `wait` sets one. `skip` does not call the
-   * method, and returns undefined.
+   * If the lock is still busy after the wait, `wait` and `throw` reject with `LockTimeoutError`, and `skip`
+   * returns undefined. Default: `wait`.
    */
   readonly onBusy?: 'wait' | 'throw' | 'skip';
   /**
-   * What happens when the store does not answer. `throw` (default) does not call the method. `run` calls it
-   * without the lock, so it may run several times at once, and logs that. `run` needs a limited `wait`.
+   * If the store is unreachable, `throw` rejects. `run` logs it and calls the method without the lock, so
+   * calls may overlap; it requires a finite `wait`. Default: `throw`.
    */
   readonly onUnavailable?: 'throw' | 'run';
   /** How long the method may take to end after the lock was lost, before the call rejects; default 5 s. */
   readonly abortGrace?: Duration;
-  /** Uses the name without the scope or key prefix of the connection. It is then the lock of `etcdctl lock NAME`. */
+  /** Uses the name without a scope or key prefix, as `etcdctl lock NAME` does. Default: false. */
   readonly raw?: boolean;
   /** The name of the connection; default `default`. */
   readonly connection?: string;

@@ -13,35 +13,26 @@ export interface ConclaveModuleOptions extends Omit<ClientOptions, 'config'>, Pa
   /** The name of this connection; default `default`. */
   readonly name?: string;
   /**
-   * Lets every module inject the client without importing this one; default false. `forFeature` never needs
-   * it.
+   * Lets every module inject the client without importing this one. `forFeature` does not need it. Default:
+   * false.
    */
   readonly isGlobal?: boolean;
   readonly shutdown?: {
-    /**
-     * How long work under locks and leaderships may take to finish at shutdown; default 8 s, always less than
-     * the TTL.
-     */
+    /** How long lock holders and leaders may work at shutdown, always less than the TTL. Default: 8 s. */
     readonly drain?: Duration;
   };
   /** Options for every election that decorators and guards of this connection name. */
   readonly elections?: RoleOptions;
   /**
-   * Scopes of single locks and elections by name, where they differ from the connection's `scope`.
-   * They apply to every decorator, guard and injected lock or election with that name.
+   * Overrides `scope` for individual locks and elections by name, in decorators, guards and injection.
+   * Default: none.
    */
   readonly scopes?: NamedScopes;
-  /**
-   * The namespaces that `ConfigService` of @nestjs/config reads live; default: those of the config classes in
-   * `forFeature`.
-   */
+  /** Makes `ConfigService` of `@nestjs/config` read live values. Default: enabled. */
   readonly configService?: ConfigServiceOptions | false;
-  /**
-   * Puts the metrics of the application and of this client into a registry of prom-client. True means its
-   * default registry; default false.
-   */
+  /** Registers application and client metrics with prom-client. Default: false. */
   readonly metrics?: MetricsOptions | boolean;
-  /** Makes the client, for tests; default {@link createClient}. */
+  /** Creates the client, for tests. Default: `createClient`. */
   readonly clientFactory?: (options: ConclaveModuleOptions) => ConclaveClient;
 }
 
@@ -51,22 +42,21 @@ export interface NamedScopes {
 }
 
 export interface RoleOptions {
-  /** How long after a leader's last sign of life another one may lead; default 15 s. */
+  /** How long after the last renewal leadership expires. Default: 15 s. */
   readonly ttl?: Duration;
-  /** The pause after a leadership before this process is a candidate again; default 1 s. */
+  /** The pause before campaigning again. Default: 1 s. */
   readonly cooldown?: Duration;
   /**
-   * The URL of this instance, which it proclaims while it leads. `LeaderGuard` redirects there. A function is
-   * called at each election, for URLs that are known only after the application listens. Default: host and
-   * process id are proclaimed.
+   * The URL that `LeaderGuard` redirects to while this instance leads. A function is called at each election.
+   * Default: none (observers see host and process ID).
    */
   readonly advertiseUrl?: string | (() => string | Promise<string>);
 }
 
 export interface ConfigServiceOptions {
   /**
-   * Namespaces of the app, or `app/namespace` for public ones. If several have the same path, the first one
-   * takes precedence.
+   * Namespaces of the app, or `app/namespace` for public ones. The first takes precedence. Default: those of
+   * the classes in `forFeature`.
    */
   readonly namespaces?: readonly string[];
 }
@@ -76,8 +66,11 @@ export interface ConfigServiceOptions {
  * another value. `name` and `isGlobal` can only be given here.
  */
 export interface ConclaveModuleAsyncOptions extends Partial<ConclaveModuleOptions> {
+  /** Modules that export the providers in `inject`. Default: none. */
   readonly imports?: ModuleMetadata['imports'];
+  /** Providers to pass to `useFactory`. Default: none. */
   readonly inject?: readonly (InjectionToken | OptionalFactoryDependency)[];
+  /** Returns options that override those next to it, except `name` and `isGlobal`. */
   readonly useFactory: (
     // eslint-disable-next-line @typescript-eslint/no-explicit-any -- what is injected has the types that the application gives it
     ...dependencies: any[]
@@ -85,9 +78,9 @@ export interface ConclaveModuleAsyncOptions extends Partial<ConclaveModuleOption
 }
 
 export interface FeatureOptions {
-  /** The elections that this module injects. */
+  /** The elections that this module injects. Default: none. */
   readonly elections?: readonly string[];
-  /** The locks that this module injects. */
+  /** The locks that this module injects. Default: none. */
   readonly locks?: readonly string[];
   /** The name of the connection; default `default`. */
   readonly name?: string;

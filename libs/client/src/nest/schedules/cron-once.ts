@@ -22,19 +22,16 @@ import { type RunOutcome, type ScheduledJobs } from './scheduled-jobs.js';
 const markerTtlMinMs = 15_000;
 
 export interface CronOnceOptions extends CronOptions, MigrationOptions {
-  /**
-   * The name of the schedule. It must be the same in every instance, and is also the name of the job in the
-   * SchedulerRegistry.
-   */
+  /** Names the schedule and its `SchedulerRegistry` job. It must be the same in every instance. */
   readonly name: string;
   /**
-   * How long the store remembers a claim; default 1 minute, at least 2 s. One half allows for instances that
-   * come late, the other half for clocks that differ. Within these limits no due time has two runs.
+   * How long a claim prevents a second run, at least 2 s. Half allows for late instances, and half for clock
+   * skew. Default: 1 minute.
    */
   readonly ttl?: Duration;
   /**
-   * Skips a due time while a run is in progress on any instance; default false. After a crash, runs are skipped
-   * until `ttl` (at least 15 s) expires. `@StopSignal` aborts if this instance cannot renew its marker in that time.
+   * Skips runs while one is in progress on any instance, and after a crash until `ttl` (at least 15 s)
+   * expires. `@StopSignal` aborts if this instance cannot renew its marker in that time. Default: false.
    */
   readonly waitForCompletion?: boolean;
   /** The name of the connection; default `default`. */

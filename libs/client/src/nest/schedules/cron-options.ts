@@ -4,9 +4,9 @@ import { schedulePackage } from './scheduled-jobs.js';
  * Options of `@Cron`, which runs the job. Versions of @nestjs/schedule that do not know an option ignore it.
  */
 export interface CronOptions {
-  /** An IANA time zone; default: that of the machine. Set it when the machines have different zones. */
+  /** An IANA time zone. Set it if your machines' zones differ. Default: the machine's. */
   readonly timeZone?: string;
-  /** The offset from UTC in minutes, instead of a zone. */
+  /** The offset from UTC in minutes, instead of a zone. Default: none. */
   readonly utcOffset?: number;
   /** Skips a run that is due while the previous one has not ended; default false. */
   readonly waitForCompletion?: boolean;
@@ -16,7 +16,7 @@ export interface CronOptions {
   readonly unrefTimeout?: boolean;
   /** How many milliseconds a run may be late; default 250. */
   readonly threshold?: number;
-  /** Milliseconds from the start of the application until the schedule begins. */
+  /** Milliseconds from application startup until the schedule begins. Default: 0. */
   readonly initialDelay?: number;
 }
 

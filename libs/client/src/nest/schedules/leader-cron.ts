@@ -11,6 +11,7 @@ import { addJob } from './job-feature.js';
 import { counted } from './counted-run.js';
 
 export interface LeaderCronOptions extends CronOptions {
+  /** The election whose leader runs the job. */
   readonly election: string;
   /** The name of the job in the SchedulerRegistry; default: a random one. */
   readonly name?: string;

@@ -10,14 +10,15 @@ import { type TlsOptions } from '../../base/transport.js';
  * cannot be used, the last good ones stay in use, with a warning.
  */
 export interface TlsFiles {
-  /** The authorities to trust. Default: those of the system. */
+  /** The CAs to trust. Default: from `CONCLAVE_URL`, or else system CAs. */
   readonly caFile?: string;
-  /** The client's own certificate and key, for servers that ask for them. */
+  /** The client certificate. Default: none. */
   readonly certFile?: string;
+  /** The client private key. Default: none. */
   readonly keyFile?: string;
-  /** The expected name in the server's certificate, when it differs from the host of the endpoint. */
+  /** The expected name in the server certificate. Default: the endpoint's host. */
   readonly serverName?: string;
-  /** Default 1 minute. */
+  /** How often the files are reloaded. Default: 1 minute. */
   readonly reloadEvery?: Duration;
 }
 
