@@ -1,5 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { conclaveProgram } from '../members/member-process.js';
+import { code, table } from './markdown.js';
 
 /** The environment is empty, because variables such as CONCLAVE_ENV change the printed defaults. */
 function outputOf(words: readonly string[]): string {
@@ -43,10 +44,12 @@ function flagSection(group: string): string {
   const [title = '', ...lines] = group.split('\n');
   const flags = [...group.matchAll(/^ {2}(--\S+) \(default: (.*)\)((?:\n {6}.*)+)/gm)];
   if (flags.length === 0) return `## Ignored flags\n\n${title}\n\n\`\`\`text\n${lines.join('\n')}\n\`\`\`\n`;
-  const rows = flags.map(
-    ([, name = '', fallback = '', text = '']) => `| \`${name}\` | ${cell(fallback)} | ${cell(text)} |\n`,
-  );
-  return `## ${title.replace(/:$/, '')}\n\n| Flag | Default | Description |\n|---|---|---|\n${rows.join('')}`;
+  const rows = flags.map(([, name = '', fallback = '', text = '']) => [
+    code(name),
+    cell(fallback),
+    cell(text),
+  ]);
+  return `## ${title.replace(/:$/, '')}\n\n${table(['Flag', 'Default', 'Description'], rows)}`;
 }
 
 /** Escapes Markdown syntax, and formats sample URLs as code so that they do not become links. */
@@ -54,6 +57,6 @@ function cell(text: string): string {
   return text
     .trim()
     .replaceAll(/\s+/g, ' ')
-    .replaceAll(/[|*<$]/g, '\\$&')
+    .replaceAll(/[*<$]/g, '\\$&')
     .replaceAll(/\w+:\/\/[\w:]+/g, '`$&`');
 }

@@ -33,3 +33,14 @@ export async function codeBlocks(path: string): Promise<MarkdownNode[]> {
 function flatten(node: MarkdownNode): MarkdownNode[] {
   return [node, ...(node.children ?? []).flatMap(flatten)];
 }
+
+/** Renders a table. A pipe would end its cell, even inside a code span. */
+export function table(headings: readonly string[], rows: readonly (readonly string[])[]): string {
+  return [headings, headings.map(() => '---'), ...rows]
+    .map((cells) => `|${cells.map((cell) => cell.replaceAll('|', '\\|')).join('|')}|\n`)
+    .join('');
+}
+
+export function code(text: string): string {
+  return text === '' ? '' : `\`${text}\``;
+}
