@@ -93,7 +93,9 @@ function typeOf(schema: Schema): string {
   if ('$ref' in schema) return schema.$ref.replace(/.*\//, '');
   if (schema.items !== undefined) return `${typeOf(schema.items).replace(/.*\|.*/, '($&)')}[]`;
   if (schema.enum !== undefined) return schema.enum.map((each) => JSON.stringify(each)).join('|');
-  return (schema.allOf ?? schema.anyOf ?? schema.oneOf)?.map(typeOf).join('|') ?? schema.type ?? 'unknown';
+  return (
+    (schema.allOf ?? schema.anyOf ?? schema.oneOf)?.map(typeOf).join('|') ?? String(schema.type ?? 'unknown')
+  );
 }
 
 /** Lists the fields of request bodies, and collects the object types that they refer to. */
