@@ -15,12 +15,15 @@ import {
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { StoreClient } from '../../platform/runtime/runtime.js';
+import { type LiveRow, LiveRows, ofKind } from '../../platform/store/live-rows.js';
 import { SharedCalls } from './shared-calls.js';
 import { WaitingPolls, type Watched } from './waiting-polls.js';
 
 /** The current and gray releases of one namespace. */
 export class NamespaceReleases {
   readonly prefix: string;
+  /** The revision of its newest rule that has shards; 0n without one. */
+  readonly shardedAt: Revision = 0n;
   private current: DocumentHead | ConfigModelError | undefined;
   private readonly rules = new Map<string, GrayRow>();
 
@@ -29,15 +32,28 @@ export class NamespaceReleases {
     entries: readonly Entry[],
   ) {
     this.prefix = namespacePrefix(id);
-    for (const { key, text } of entries) {
+    for (const { key, text, modRevision } of entries) {
       const parsed = orModelError(() => parseKey(key));
       if (parsed instanceof ConfigModelError) continue;
       if (parsed?.kind === 'current') this.current = orModelError(() => decodeCurrent(text));
       if (parsed?.kind !== 'gray') continue;
       const row = orModelError(() => decodeGray(text, parsed.rule));
       // As in the SDK, an unreadable rule matches no instance.
-      if (!(row instanceof ConfigModelError)) this.rules.set(parsed.rule, row);
+      if (row instanceof ConfigModelError) continue;
+      this.rules.set(parsed.rule, row);
+      if (row.cohort !== undefined && modRevision > this.shardedAt) this.shardedAt = modRevision;
     }
+  }
+
+  /** Takes the whole cohort of each sharded rule from rows that are at least as new. False if a rollout has ended. */
+  completeCohorts(config: readonly LiveRow[]): boolean {
+    for (const [rule, row] of this.rules) {
+      if (row.cohort === undefined) continue;
+      const whole = ofKind(config, 'gray').find(({ key }) => key.rule === rule && key.id.env === this.id.env);
+      if (whole === undefined) return false;
+      this.rules.set(rule, { ...row, match: whole.row.match });
+    }
+    return true;
   }
 
   /** The bases of all of its releases. */
@@ -72,6 +88,7 @@ export class ReleaseSnapshots {
   constructor(
     private readonly client: StoreClient,
     private readonly polls: WaitingPolls,
+    private readonly rows: LiveRows,
   ) {}
 
   /** @param refs at least one. */
@@ -96,7 +113,15 @@ export class ReleaseSnapshots {
     };
     await readMissing(refs);
     await readMissing([...namespaces.values()].flatMap(({ bases }) => bases));
+    if (!(await this.completeCohorts([...namespaces.values()]))) return this.load(env, refs);
     return { namespaces, changes, prefixes: [...namespaces.values()].map(({ prefix }) => prefix) };
+  }
+
+  private async completeCohorts(all: readonly NamespaceReleases[]): Promise<boolean> {
+    const newest = all.reduce((most, { shardedAt }) => (shardedAt > most ? shardedAt : most), 0n);
+    if (newest === 0n) return true;
+    const config = await this.rows.read('config', newest);
+    return all.every((releases) => releases.completeCohorts(config));
   }
 }
 

@@ -47,6 +47,14 @@ describe('a cohort in shards', () => {
     expect(await stored('/cohorts/')).toEqual([]);
   });
 
+  it("applies to an HTTP request with a canary's id", async () => {
+    await open(4);
+    await world.rollOut(half);
+    const url = '/api/v1/envs/prod/apps/shop/config?namespace=billing&format=yaml&instance=';
+    const read = async (id: string) => (await world.any.center.app.inject({ url: url + id })).body;
+    expect([await read('pod-1'), await read('pod-3')]).toEqual(['version: 2\n', 'version: 1\n']);
+  });
+
   it('includes the instances of other apps, and is deleted after a release has ended the rollout', async () => {
     await open(2);
     for (const app of ['cart', 'mail']) await world.startInstance(`${app}-1`, { app });
