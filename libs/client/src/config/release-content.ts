@@ -40,7 +40,7 @@ export class UnusableReleaseError extends Error {
  * cannot be parsed.
  */
 export function* loadRelease(choice: ReleaseChoice, contentRow: StoredRow | undefined): Steps<LoadedRelease> {
-  const { head } = choice;
+  const { head, gray, isTrial, modRevision } = choice;
   const text =
     head.content ?? (contentRow === undefined ? undefined : decodeRelease(textOf(contentRow.value)).content);
   if (text === undefined) {
@@ -54,7 +54,8 @@ export function* loadRelease(choice: ReleaseChoice, contentRow: StoredRow | unde
       `the document of release ${head.release} has the checksum ${sha256} instead of ${head.sha256}; release it again`,
     );
   }
-  return { ...choice, text, ...(yield* parseReleasedInSteps(head.format, text)), contentRow };
+  const { document, warnings } = yield* parseReleasedInSteps(head.format, text);
+  return { head, gray, isTrial, modRevision, text, document, warnings, contentRow };
 }
 
 const namedWarnings = 5;

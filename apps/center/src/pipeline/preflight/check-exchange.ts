@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { type LeaseId, op } from '@conclave/client';
 import {
+  bytesOf,
   candidatesPrefix,
   type CheckId,
   checkKey,
@@ -24,8 +25,9 @@ import { StoreWriter } from '../../platform/store/store-writer.js';
 
 /** Removes the keys of a check whose center has crashed. */
 const leaseTtl = '15s';
-/** A probe of a large cohort must not flood the store. */
-const writesAtOnce = 100;
+/** The limits of one transaction. A usual check needs only one. */
+const batchRowsMax = 100;
+const batchBytesMax = 512 * 1024;
 
 export interface CheckTarget {
   /** The name in the key of its report. It differs from the id while another client has that id too. */
@@ -85,11 +87,8 @@ export class CheckExchange {
       const hash = createHash('sha256').update(candidates.join('')).digest('hex');
       const row = { candidates: candidates.length, hash, verdictLease, revisions };
       const check: OpenCheck = { id, lease, row, asked: new Map(), verdicts: new Map() };
-      await this.put(
-        lease,
-        candidates.map((value, at) => ({ key: `${candidatesPrefix(id)}${at}`, value })),
-      );
-      await this.run(check, first);
+      const documents = candidates.map((value, at) => ({ key: `${candidatesPrefix(id)}${at}`, value }));
+      await this.run(check, first, documents);
       const next = second?.(check.verdicts);
       if (next !== undefined) await this.run(check, next);
       return check.verdicts;
@@ -102,26 +101,31 @@ export class CheckExchange {
     }
   }
 
+  /** Keeps the order of the rows, so an instance that sees its check can read the candidates. */
   private async put(lease: LeaseId, rows: readonly Row[]): Promise<void> {
-    for (let at = 0; at < rows.length; at += writesAtOnce) {
-      const batch = rows.slice(at, at + writesAtOnce);
-      await Promise.all(batch.map(({ key, value }) => this.writer.write(op.put(key, value, { lease }))));
+    for (let at = 0; at < rows.length;) {
+      const batch = rows.slice(at, at + batchRowsMax);
+      while (batch.length > 1 && bytesOf(batch) > batchBytesMax) batch.length >>= 1;
+      await this.writer.write(...batch.map(({ key, value }) => op.put(key, value, { lease })));
+      at += batch.length;
     }
   }
 
-  private async run({ id, lease, row, asked, verdicts }: OpenCheck, round: Round): Promise<void> {
+  private async run(
+    { id, lease, row, asked, verdicts }: OpenCheck,
+    round: Round,
+    documents: readonly Row[] = [],
+  ): Promise<void> {
     const byId = new Map<string, string[]>();
     for (const { name, instanceId } of round.targets) {
       append(byId, instanceId, name);
       asked.set(verdictKey(id, name), name);
     }
-    await this.put(
-      lease,
-      [...byId].map(([instanceId, targets]) => ({
-        key: checkKey(id, instanceId),
-        value: encodeCheck({ ...row, targets }),
-      })),
-    );
+    const checks = [...byId].map(([instanceId, targets]) => ({
+      key: checkKey(id, instanceId),
+      value: encodeCheck({ ...row, targets }),
+    }));
+    await this.put(lease, [...documents, ...checks]);
     const { isDone = (): boolean => round.targets.every((target) => hasResponded(verdicts, target)) } = round;
     const collected$ = this.client.watch.events(verdictsPrefix(id), { prefix: true, initial: true }).pipe(
       tap(({ changes }) => {
