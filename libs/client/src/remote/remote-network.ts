@@ -37,7 +37,7 @@ export interface NetworkOptions {
   readonly dialTimeout?: Duration;
   /** HTTP/2 pings that detect dead connections. */
   readonly keepalive?: {
-    /** The interval between HTTP/2 pings. Default: 10 s. */
+    /** The interval between HTTP/2 pings. Setting it disables the failover probes of an idle client. Default: 10 s. */
     readonly time?: Duration;
     /** How long to wait for a ping response before closing the connection. Default: 3 s. */
     readonly timeout?: Duration;
