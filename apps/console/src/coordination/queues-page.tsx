@@ -38,7 +38,7 @@ function QueuesPage({ page }: { readonly page: QueuePage }): ReactElement {
         keyOf={({ id }) => id}
         chosen={open}
         open={({ id }) => go({ open: id })}
-        head={<Head page={page} isNarrow={open !== undefined} />}
+        head={<Head page={page} isNarrow={open !== undefined} queues={queues} />}
       >
         {(queue) => <Cells queue={queue} readAt={result.dataUpdatedAt} />}
       </LongTable>
@@ -46,18 +46,28 @@ function QueuesPage({ page }: { readonly page: QueuePage }): ReactElement {
   );
 }
 
-function Head({ page, isNarrow }: { readonly page: QueuePage; readonly isNarrow: boolean }): ReactElement {
+function Head({
+  page,
+  isNarrow,
+  queues,
+}: {
+  readonly page: QueuePage;
+  readonly isNarrow: boolean;
+  readonly queues: readonly Queue[];
+}): ReactElement {
   const { say } = useTexts();
+  // Tokens have 16 digits after a restore. Until then, the holder needs the space.
+  const hasLongToken = queues.some(({ claims }) => claims.some(({ token }) => token.length > 7));
   return (
     <>
       <th>{say('nameColumn')}</th>
       <th className="wide" style={{ width: 120 }}>
         {say('nameScope')}
       </th>
-      <th>{say(`${page}Holder`)}</th>
+      <th style={{ width: isNarrow || hasLongToken ? undefined : '24%' }}>{say(`${page}Holder`)}</th>
       {!isNarrow && (
         <>
-          <th className="claim-detail num" style={{ width: 168 }}>
+          <th className="claim-detail num" style={{ width: hasLongToken ? 168 : 88 }}>
             {say(`${page}Token`)}
           </th>
           <th className="wide" style={{ width: 208 }}>

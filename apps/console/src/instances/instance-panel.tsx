@@ -2,6 +2,7 @@ import { type Instance, type InstanceNamespace } from '@conclave/center-api';
 import { Link } from '@tanstack/react-router';
 import { SidePanel, type Step } from '../parts/side-panel.js';
 import { When } from '../parts/when.js';
+import { selectionLabel } from '../parts/selection-label.js';
 import { useTexts } from '../texts/texts.js';
 import { InstanceStatus } from './instance-status.js';
 import { InstanceValues } from './instance-values.js';
@@ -96,7 +97,7 @@ function Running({
             {app} / {namespace}
           </strong>
         </Link>
-        {trial !== undefined && <span className="chip warn">{say('onTrial')}</span>}
+        {trial !== undefined && <span className="chip warn">{say(selectionLabel(trial))}</span>}
         <span className="dim">{say('release', { number: release })}</span>
       </div>
       <dl className="facts">

@@ -1,4 +1,5 @@
 import { type InstanceNamespace } from '@conclave/center-api';
+import { selectionLabel } from '../parts/selection-label.js';
 import { useTexts } from '../texts/texts.js';
 
 const chips = { applied: 'good', pending: '', missing: '', rejected: 'bad' } as const;
@@ -37,7 +38,7 @@ export function ReleaseChips({
         style={{ marginRight: 4 }}
         title={error}
       >
-        {namespace} {release} {trial === undefined ? word : say('onTrial')}
+        {namespace} {release} {trial === undefined ? word : say(selectionLabel(trial))}
       </span>
     );
   });

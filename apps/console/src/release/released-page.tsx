@@ -19,6 +19,7 @@ import { Failure, Skeleton } from '../parts/failure.js';
 import { ProgressBar } from '../parts/progress-bar.js';
 import { When } from '../parts/when.js';
 import { WriteButton } from '../parts/write-button.js';
+import { selectionLabel } from '../parts/selection-label.js';
 import { useTexts } from '../texts/texts.js';
 import { useRollback } from './rollback-dialog.js';
 
@@ -226,11 +227,7 @@ function Line({
       </td>
       <td>
         {release === undefined ? say('notReported') : say('release', { number: release })}{' '}
-        {runs.trial !== undefined && (
-          <span className="chip warn">
-            {say(runs.trial.startsWith('rollout:') ? 'onRollout' : 'onTrial')}
-          </span>
-        )}
+        {runs.trial !== undefined && <span className="chip warn">{say(selectionLabel(runs.trial))}</span>}
       </td>
     </tr>
   );

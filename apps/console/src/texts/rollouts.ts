@@ -36,7 +36,7 @@ export const rolloutsEn = {
   rolloutFrozenNote: 'The rollout of {{name}} was aborted, and its content is not back in the draft yet.',
   rolloutFrozen: 'Not back in the draft',
   rolloutOpenDraft: 'Open draft',
-  rolloutNote: '{{name}} is being rolled out. A release or rollback aborts that rollout.',
+  rolloutNote: 'A rollout of {{name}} is in progress. A release or rollback aborts that rollout.',
   rolloutShow: 'Show rollout',
   rolloutSomeInstance: 'an instance',
   rolloutPromoteEarly: 'Promote before the rollout is complete?',

@@ -1,3 +1,4 @@
+import { resolve } from 'node:path';
 import { formatBytes } from './progress-bar.js';
 import { type RestoredMember, type SkippedRestore } from './restore-member.js';
 import { type RestorePlan } from './restore-plan.js';
@@ -54,7 +55,7 @@ export function restoreReport(plan: RestorePlan, result: RestoredMember | Skippe
       ...{ exact: plan.revision === 'exact', clusterId, clusterIdSource: identity.clusterIdSource, memberId },
     },
     lines: [
-      `Restored member ${plan.name} (${memberId}) of cluster ${clusterId} into ${plan.dataDir}.`,
+      `Restored member ${plan.name} (${memberId}) of cluster ${clusterId} into ${resolve(plan.dataDir)}.`,
       `The backup is from ${time}: revision ${revision}, ${keys} ${keys === 1 ? 'key' : 'keys'}.`,
       ...revertedLines(plan, contents),
       ...(others.length === 0
