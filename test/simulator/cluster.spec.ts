@@ -32,6 +32,10 @@ describe('clusters in the simulator', () => {
     isFull ? 3_600_000 : undefined,
   );
 
+  it('converges after administrators have waited minutes for the first leader', async () => {
+    expect((await runSeed(4_400_146, { members: 3 })).violation).toBeUndefined();
+  });
+
   it.each([
     ['several members change at once, again and again', 'joint-changes'],
     ['users lose and get rights', 'rights'],

@@ -50,7 +50,8 @@ export class Administrator {
     private readonly parts: AdministratorParts,
     private readonly client: number,
   ) {
-    this.connection = new Connection(parts, client);
+    // Requests wait for a member's first leader until they are cancelled. Their additions would exceed `membersMax`.
+    this.connection = new Connection(parts, client, true);
   }
 
   start(): void {

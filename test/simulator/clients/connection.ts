@@ -58,9 +58,11 @@ export class Connection {
    */
   private localFloor = 0;
 
+  /** @param cancels false lets an abandoned request take effect at any later time. */
   constructor(
     private readonly parts: ClientParts,
     readonly client: number,
+    private readonly cancels: boolean = false,
   ) {
     this.home = new Home(parts, client, () => (this.localFloor = 0));
   }
@@ -85,9 +87,10 @@ export class Connection {
     const { command } = request;
     const { boot } = member;
     if (command !== undefined) log.propose(boot, command.kind, command.payload, invocation);
+    const context = requestContext(user);
     member.enter(() => {
       let isInCall = true;
-      method.call(request.bytes, requestContext(user), (error, response) => {
+      method.call(request.bytes, context, (error, response) => {
         invocation.repliedAt = request.isOfLeader ? log.last : member.log.applied;
         const isRefused = error !== undefined && (isInCall || isTurnedAway(error));
         if (command !== undefined && isRefused) log.withdraw(boot, command.kind, command.payload, invocation);
@@ -100,7 +103,7 @@ export class Connection {
       });
       isInCall = false;
     });
-    if (this.parts.members.length > 1) this.losePatience(pending);
+    if (this.parts.members.length > 1) this.losePatience(pending, context);
   }
 
   /** A member died, so an answer on its way is lost. */
@@ -110,9 +113,11 @@ export class Connection {
     this.giveUp('the connection broke');
   }
 
-  private losePatience(pending: Pending): void {
+  private losePatience(pending: Pending, context: RequestCaller): void {
     this.parts.schedule.after(patienceMs, `client ${this.client} looks at its clock`, () => {
-      if (this.pending === pending) this.moveOn('no answer came');
+      if (this.pending !== pending) return;
+      if (this.cancels) context.onCancel?.();
+      this.moveOn('no answer came');
     });
   }
 
