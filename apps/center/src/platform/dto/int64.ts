@@ -7,12 +7,15 @@ const message = '$property must be an integer in a string, such as "12"';
 
 /** Validates a 64-bit number, which JSON carries as decimal text. */
 export function IsInt64(description: string): PropertyDecorator {
-  return applyDecorators(ApiProperty({ description, example: '12' }), Matches(decimal, { message }));
+  return applyDecorators(
+    ApiProperty({ description, type: String, example: '12' }),
+    Matches(decimal, { message }),
+  );
 }
 
 export function IsOptionalInt64(description: string): PropertyDecorator {
   return applyDecorators(
-    ApiPropertyOptional({ description, example: '12' }),
+    ApiPropertyOptional({ description, type: String, example: '12' }),
     IsOptional(),
     Matches(decimal, { message }),
   );
