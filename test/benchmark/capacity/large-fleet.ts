@@ -106,6 +106,8 @@ class Fleet implements AsyncDisposable {
 export function measureLargeFleet(size: number, rounds: number, security: ClusterSecurity): Promise<string> {
   return withCluster(async (cluster) => {
     await centerAt(cluster, cluster.members[0].url).createEnv({ name: env });
+    // Members would otherwise load their HTTP application and config center during the first measurement.
+    for (const { url } of cluster.members) await centerAt(cluster, url).instances(env);
     const idle = await withoutProbes(cluster, size);
     await using large = new Fleet(cluster, 'shop');
     await large.start(size);
