@@ -106,11 +106,13 @@ describe.skipIf(process.platform !== 'linux')('a rollout whose driving member is
     };
     const { kv, elections } = connect();
     const center = new CenterClient({ url: cluster.urls[0]!, author });
-    const values = await startFleet(center, connect);
+    await center.envs();
+    // Before any instance reports, because that also starts the leader's center.
     const hasCenter = cluster.members.map(({ dataDirectory }) =>
       existsSync(join(dataDirectory, 'center', 'run')),
     );
     expect(hasCenter).toEqual([true, false, false]);
+    const values = await startFleet(center, connect);
 
     await center.editDraft(billing, { set: { 'retry.max': 4 } });
     const plan = { steps: ['1', '100%'], bakeMs: 10_000 };
