@@ -304,6 +304,8 @@ export abstract class Held implements AsyncDisposable {
   private onOwnKey(signal: WatchSignal): void {
     if (signal.kind !== 'batch') return;
     if (signal.batch.cause === 'store-replaced') return this.lose('store-replaced');
+    // After a pause, the deletion of an expired key can arrive before the lease's timer fires.
+    if (!this.isHeld()) return;
     for (const change of signal.batch.changes) {
       if (change.type === 'delete' || change.createRevision !== this.token) this.lose('key-deleted');
     }

@@ -5,6 +5,16 @@ import { outcomeOf } from '../testing/outcome.js';
 import { type LockHandle } from './mutex.js';
 
 describe('mutex: belief and time', () => {
+  it('reports an expiry after a pause, even if the deletion of its key arrives before any timer fires', async () => {
+    const world = new FakeWorld();
+    const held = await world.client().locks.mutex('job').acquire();
+    await world.clock.advance(100);
+    world.clock.stall(30_000);
+    await world.client().leases.revoke(held.leaseId);
+    await world.clock.settle();
+    expect(held.signal.reason).toMatchObject({ lossReason: 'lease-expired-local' });
+  });
+
   it('P1 stops believing at the sending of the last acknowledged keep-alive + TTL - margin, partition or not', async () => {
     const world = new FakeWorld();
     const handle = await world.client().locks.mutex('m', { ttl: '9s', margin: '1s' }).acquire();
