@@ -110,3 +110,8 @@ it('formats no number twice, which would show NaN from 1,000 on', () => {
   const texts = [...Object.values(en), ...Object.values(zh)];
   expect(texts.filter((text) => /\{\{(?!count,)\w+, number/.test(text))).toEqual([]);
 });
+
+it('has no malformed placeholder, which would be shown as it is', () => {
+  const texts = [...Object.values(en), ...Object.values(zh)];
+  expect(texts.filter((text) => /[{}]/.test(text.replace(/\{\{[^{}]+\}\}/g, '')))).toEqual([]);
+});
