@@ -1,4 +1,4 @@
-import { UnavailableError } from '@conclave/client';
+import { ConclaveError, UnauthorizedError, UnavailableError } from '@conclave/client';
 import { decodeGray, decodeShard } from '@conclave/config-model';
 import { firstValueFrom } from 'rxjs';
 import { afterEach, describe, expect, it, vi } from 'vitest';
@@ -23,6 +23,19 @@ async function open(instances: number): Promise<void> {
 async function stored(part: string): Promise<string[]> {
   const { entries } = await world.store.kv.range('/conclave/config/', { prefix: true });
   return entries.filter(({ key }) => key.includes(part)).map(({ text }) => text);
+}
+
+/** All clients share this store. */
+function failShardReads(error: Error, fromRevision = 0n) {
+  const { store } = world.store;
+  const range = store.range.bind(store);
+  return vi
+    .spyOn(store, 'range')
+    .mockImplementation((request, options) =>
+      Buffer.from(request.key).includes('/cohorts/') && request.revision >= fromRevision
+        ? Promise.reject(error)
+        : range(request, options),
+    );
 }
 
 describe('a cohort in shards', () => {
@@ -83,17 +96,32 @@ describe('a cohort in shards', () => {
     expect(world.running(1)).toEqual(['pod-2', 'cart-1']);
   });
 
+  it('is read at the newest revision after a compaction', async () => {
+    await open(4);
+    failShardReads(new ConclaveError('compacted', 'compacted', false), 1n);
+    await world.rollOut(half);
+    await world.conclave.advance('1s');
+    expect(world.running(2)).toEqual(['pod-1', 'pod-2']);
+  });
+
+  it('aborts its rollout if the canaries may not read it, and blocks no later release', async () => {
+    await open(4);
+    failShardReads(new UnauthorizedError('denied', { reason: 'PermissionDenied' }));
+    const rollout = await world.rollOut({ steps: ['100%'], bakeMs: 1_000, deadlineMs: 10_000 });
+    await world.conclave.advance('15s');
+    expect(await world.any.rollouts.get(ann, rollout)).toMatchObject({
+      state: 'aborted',
+      reason: { code: 'not-applied' },
+    });
+    await world.release({ version: 3 }, [billing]);
+    await world.conclave.advance('1s');
+    expect(world.running(3)).toHaveLength(4);
+  });
+
   it('is read again after a failure, and the namespaces are stale only until then', async () => {
     await open(4);
     const { client } = world.instances.get('pod-1')!;
-    const range = client.store.range.bind(client.store);
-    const failing = vi
-      .spyOn(client.store, 'range')
-      .mockImplementation((request, options) =>
-        Buffer.from(request.key).includes('/cohorts/')
-          ? Promise.reject(new UnavailableError('no leader'))
-          : range(request, options),
-      );
+    const failing = failShardReads(new UnavailableError('no leader'));
     const freshness = async () =>
       [...(await firstValueFrom(client.config.status$)).values()].map((each) => each.freshness.kind);
     await world.rollOut(half);
