@@ -2,7 +2,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { expect, it } from 'vitest';
 import { repositoryRoot } from '../members/member-process.js';
-import { parseMarkdown, readPage, textOf } from './markdown.js';
+import { anchorOf, parseMarkdown, readPage, textOf } from './markdown.js';
 
 function pagesIn(folder: string): string[] {
   return readdirSync(join(repositoryRoot, folder), { withFileTypes: true }).flatMap((entry) => {
@@ -15,12 +15,7 @@ function pagesIn(folder: string): string[] {
 /** The anchors that GitHub derives from the headings of a page. */
 async function anchorsOf(text: string): Promise<string[]> {
   const headings = (await parseMarkdown(text)).filter(({ type }) => type === 'heading');
-  return headings.map((heading) =>
-    textOf(heading)
-      .toLowerCase()
-      .replaceAll(/[^\p{L}\p{N} _-]/gu, '')
-      .replaceAll(' ', '-'),
-  );
+  return headings.map(textOf).map(anchorOf);
 }
 
 async function brokenLinks(page: string, text: string): Promise<string[]> {

@@ -53,3 +53,10 @@ export function table(headings: readonly string[], rows: readonly (readonly stri
 export function code(text: string): string {
   return text === '' ? '' : `\`${text}\``;
 }
+
+export function anchorOf(heading: string): string {
+  return heading
+    .toLowerCase()
+    .replaceAll(/[^\p{L}\p{N} _-]/gu, '')
+    .replaceAll(' ', '-');
+}

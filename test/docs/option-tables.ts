@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import ts from 'typescript';
 import { repositoryRoot } from '../members/member-process.js';
-import { code, table } from './markdown.js';
+import { anchorOf, code, table } from './markdown.js';
 import { programOf } from './response-schemas.js';
 
 /** The exported option types by section, each with the place where an application passes it. */
@@ -147,11 +147,4 @@ function typeText(node: ts.TypeNode): string {
     .printNode(ts.EmitHint.Unspecified, node, node.getSourceFile())
     .replace(/^readonly |^Readonly<(.*)>$/, '$1')
     .replaceAll(' | ', '|');
-}
-
-function anchorOf(title: string): string {
-  return title
-    .toLowerCase()
-    .replaceAll(/[^\w ]/g, '')
-    .replaceAll(' ', '-');
 }

@@ -47,7 +47,7 @@ export async function routeTables(): Promise<string> {
   ].join('\n');
 }
 
-/** Uses the built server, because Vitest's decorator metadata turns imported aliases such as `Int64` into objects. */
+/** Uses the built server, because the decorator metadata depends on the compiler. */
 async function openApi(): Promise<OpenAPIObject> {
   const member = await MemberProcess.create('conclave');
   try {

@@ -62,17 +62,16 @@ function responds({ capabilities = [] }: InstanceRow): boolean {
 }
 
 function grayNames({ row }: Report): readonly string[] {
-  return [...row.namespaces]
-    .flatMap(([name, applied]) => [[name, applied] as const, ...(applied.extends ?? [])])
-    .flatMap(([name, { gray }]) => (gray === undefined ? [] : name));
+  const names: string[] = [];
+  for (const [name, applied] of row.namespaces) {
+    if (applied.gray !== undefined) names.push(name);
+    for (const [base, { gray }] of applied.extends ?? []) if (gray !== undefined) names.push(base);
+  }
+  return names;
 }
 
-function isGray({ row }: Report): boolean {
-  for (const applied of row.namespaces.values()) {
-    if (applied.gray !== undefined) return true;
-    for (const base of applied.extends?.values() ?? []) if (base.gray !== undefined) return true;
-  }
-  return false;
+function isGray(report: Report): boolean {
+  return grayNames(report).length > 0;
 }
 
 /** A canary validates with values that a new instance does not get. During a deployment, the oldest instances stop. */

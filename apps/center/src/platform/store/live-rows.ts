@@ -118,7 +118,9 @@ export class LiveRows implements OnModuleInit {
    */
   async read(family: RowFamily, atLeast: Revision = 0n): Promise<readonly LiveRow[]> {
     const { entries } = await this.view(family, atLeast);
-    const rows = this.listed.get(entries) ?? withWholeCohorts(entries);
+    const rows =
+      this.listed.get(entries) ??
+      (family === 'config' ? withWholeCohorts(entries) : Array.from(entries.values(), ({ value }) => value));
     this.listed.set(entries, rows);
     return rows;
   }
