@@ -21,8 +21,8 @@ export interface Hits {
 }
 
 /**
- * Searches for the input. Names that the console knows appear at once, then the answer of the center. The
- * previous answer stays until the next one arrives.
+ * Searches for the input. Names that the console knows appear at once, then the center's results. Previous results
+ * stay until the next ones arrive, but only while they match, because Enter opens the first one.
  */
 export function useHits(env: string, text: string, showKeys: () => void): Hits {
   const words = wordsOf(text);
@@ -34,7 +34,9 @@ export function useHits(env: string, text: string, showKeys: () => void): Hits {
     enabled: words.length > 0,
     placeholderData: keepPreviousData,
   });
-  const found = words.length === 0 ? [] : (data?.found ?? []).map((each) => hitOf(each, env, router, say));
+  const found = (words.length === 0 ? [] : (data?.found ?? []))
+    .map((each) => hitOf(each, env, router, say))
+    .filter((hit) => !isPlaceholderData || isMatch([hit.title, hit.text, hit.place].join(' '), words));
   const hits = new Map<string, Hit>();
   // If the center found the same app by its description, its result adds that text.
   for (const hit of [...known, ...found]) hits.set(hit.id, { ...hits.get(hit.id), ...hit });

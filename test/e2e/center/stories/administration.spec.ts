@@ -78,11 +78,19 @@ describe.skipIf(browserPath === undefined)('administration in the console', () =
       await page.keyboard.type('gu');
       await ui.text('Requires the root role.').waitFor();
       await page.keyboard.press('Control+k');
-      await page.keyboard.type('import');
+      await page.keyboard.type('i');
+      await ui.dialog
+        .getByRole('status')
+        .getByText(/result/)
+        .waitFor({ state: 'attached' });
+      // With a slow center, Enter must not open a result for the first letter.
+      await page.route(/\/search\?/, () => undefined);
+      await page.keyboard.type('mport');
       await ui.dialog.getByText('Requires the editor role').waitFor();
       await page.keyboard.press('Enter');
       expect(new URL(page.url()).pathname).toBe('/console/prod');
       await page.keyboard.press('Escape');
+      await page.unrouteAll();
     });
 
     it('applies a new role to the open page, and confirms a rollback in production', async () => {
