@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { type ConclaveClient, createClient } from '@conclave/client';
 import { afterAll, beforeAll, describe, it, type TestContext } from 'vitest';
 import { MemberProcess } from '../../members/member-process.js';
@@ -74,6 +75,10 @@ describe.concurrent('the process group gets SIGTERM, then SIGKILL', () => {
 
   it('before the lock is released, when the watchdog is killed', async (test) => {
     const { run, group, watchdog } = await hold(test, `watchdog ${longTtl}`);
+    // The command can print before the watchdog has reported its ID. The title is set after that report.
+    await test.expect
+      .poll(() => readFileSync(`/proc/${watchdog}/cmdline`, 'latin1'))
+      .toContain(` ${group[0]}`);
     process.kill(watchdog, 'SIGKILL');
     test.expect(await overlap('watchdog', group)).toEqual([]);
     test.expect(await run.status).toBe(125);

@@ -89,8 +89,9 @@ async function run(launch: Launch): Promise<Outcome> {
   } catch (error) {
     return { kind: 'not-executed', code: (error as NodeJS.ErrnoException).code ?? String(error) };
   }
-  process.title = watchdogTitle({ wrapper: wrapperSession, command: leader.pid });
+  // First, because the supervisor cannot stop the command until it has this report.
   report({ kind: 'started', sessionId: leader.pid });
+  process.title = watchdogTitle({ wrapper: wrapperSession, command: leader.pid });
   running = new RunningCommand(leader, new ProcessSession(leader.pid), graceMs, stopsLeftovers);
   running.extend(deadline);
   return running.outcome();
