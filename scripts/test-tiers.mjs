@@ -65,6 +65,7 @@ export const overrides = {
     'test/e2e/cluster/scope-migration.spec.ts',
     'test/e2e/cluster/mixed-fleet.spec.ts',
     'test/e2e/cluster/sign-in-upgrade.spec.ts',
+    'test/e2e/cluster/token-upgrade.spec.ts',
     'test/e2e/cluster/webhook-upgrade.spec.ts',
   ],
   // Slow specs outside the release path. CI runs them last, unless a slow machine has used up its time.

@@ -10,6 +10,8 @@ const place = { env: 'prod', app: 'shop' };
 const root = { name: 'root', password };
 const defaultTtlMs = 15_000;
 const keyPrefix = 'benchmark/';
+/** This share of the tokens starts with the slow hash of earlier releases. */
+const olderShare = 0.15;
 
 /** Restarts three members while each client holds one lock with an app token of its own. */
 export async function measureTokenRestart(tokens: number): Promise<Limit[]> {
@@ -93,5 +95,10 @@ async function createTokens({ urls }: MemberCluster, count: number): Promise<str
     while (requested++ < count) tokens.push((await center.createAppToken({ ...place, rights })).token);
   };
   await Promise.all(Array.from({ length: 10 }, create));
+  await using admin = createClient({ endpoints: urls, auth: { username: root.name, password } });
+  for (const token of tokens.slice(0, count * olderShare)) {
+    const [name, secret] = token.split(':');
+    await admin.cluster.call('userChangePassword', { name, password: secret, hashedPassword: '' });
+  }
   return tokens;
 }

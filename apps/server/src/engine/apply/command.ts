@@ -71,7 +71,7 @@ export enum CommandKind {
   AuthDisable = 18,
   /**
    * The caller has given the right password. The payload is the SHA-256 of the new token, or empty when the
-   * token proves itself.
+   * token proves itself. A payload of 60 bytes is a new bcrypt hash of that password.
    */
   Login = 19,
   /** An etcdserverpb.AuthUserAddRequest with the hash instead of the password. */

@@ -103,9 +103,14 @@ export class AuthState {
 
   /** Adds a user, or replaces its data. */
   setUser(user: User): void {
-    this.userByName.set(user.name, user);
-    this.backend.put('meta', userPrefix + rowName(user.name), encodeAccount(user));
+    this.store(user);
     this.change(new Set([user.name]));
+  }
+
+  /** Stores another hash of the same password. The revision stays, because members of earlier releases skip this. */
+  rehash(name: string, password: string): void {
+    const user = this.userByName.get(name);
+    if (user !== undefined) this.store({ ...user, password });
   }
 
   deleteUser(name: string): void {
@@ -128,9 +133,7 @@ export class AuthState {
     this.backend.delete('meta', rolePrefix + rowName(name));
     for (const each of users) {
       const user = this.userByName.get(each)!;
-      const without = { ...user, roles: user.roles.filter((role) => role !== name) };
-      this.userByName.set(each, without);
-      this.backend.put('meta', userPrefix + rowName(each), encodeAccount(without));
+      this.store({ ...user, roles: user.roles.filter((role) => role !== name) });
     }
     this.change(users);
   }
@@ -140,6 +143,11 @@ export class AuthState {
     const { concerned } = this;
     this.concerned = undefined;
     return concerned;
+  }
+
+  private store(user: User): void {
+    this.userByName.set(user.name, user);
+    this.backend.put('meta', userPrefix + rowName(user.name), encodeAccount(user));
   }
 
   private change(concerned: Concerned, state: Partial<StateRow> = {}): void {

@@ -24,6 +24,8 @@ const change = {
   isOfFormat2: true,
 } as const;
 
+const bcryptHashLength = 60;
+
 function encodeLoginIndex(index: number): Uint8Array {
   const body = Buffer.alloc(8);
   body.writeBigUInt64BE(BigInt(index));
@@ -59,8 +61,10 @@ export const authCommands = {
     // The result has the index of the entry, which is the second half of a simple token.
     apply: ({ auth, store, loggedIn }, { data, index }) => {
       if (!auth.isEnabled) throw ProtocolError.of('AuthNotEnabled');
-      const digest = commandPayload(data);
-      if (digest.length > 0) loggedIn(digest, index, callerOf(data));
+      const payload = commandPayload(data);
+      if (payload.length === bcryptHashLength)
+        auth.rehash(callerOf(data).name, Buffer.from(payload).toString('latin1'));
+      else if (payload.length > 0) loggedIn(payload, index, callerOf(data));
       return answered(store, encodeLoginIndex(index));
     },
   },

@@ -1,6 +1,8 @@
 import { authpb, etcdserverpb as pb } from '@conclave/protocol';
-import { beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { formatOf } from '../../apply/command.js';
+import { quickPasswords } from '../../auth/testing/quick-passwords.js';
+import { costOf } from '../../platform/passwords.js';
 import { TestCluster } from '../../replica/testing/test-cluster.js';
 import { type TestMember, type TestStream } from '../../replica/testing/test-member.js';
 import { delivered, lost } from '../../replica/testing/test-network.js';
@@ -300,5 +302,66 @@ describe('the first user', () => {
       kind === 'append' && ++dropped % 3 === 0 ? lost : delivered;
     expect(await secured.auth('UserAdd', { name: 'ann', password: 'a' })).toBeUndefined();
     expect(await secured.auth('UserAdd', { name: 'ann', password: 'a' })).toBe('UserAlreadyExist');
+  });
+});
+
+describe('an app token with a slow hash', () => {
+  const name = 'shop@prod/k7m2xq';
+  const secret = 'Zk3vQ9_xT1bLm8RwYc-5uHdNaE2gJp7sKf0oVi4BtXA';
+  let secured: SecuredCluster;
+  let root: string;
+
+  beforeEach(async () => {
+    secured = await SecuredCluster.found(3);
+    await secured.secure();
+    root = await secured.logIn('root');
+    onTestFinished(() => void vi.restoreAllMocks());
+  });
+
+  async function addAndLogIn(user: string, password: string): Promise<string> {
+    await secured.auth('UserAdd', { name: user, password }, root);
+    await secured.auth('UserGrantRole', { user, role: 'app' }, root);
+    const session = await secured.logIn(user, password);
+    await secured.cluster.run(500);
+    return session;
+  }
+
+  async function costAtRestartedFollower(user: string, password: string): Promise<number> {
+    const [follower] = secured.cluster.followers;
+    follower.kill();
+    await secured.cluster.restart(follower);
+    const matches = vi.spyOn(quickPasswords, 'matches');
+    await secured.logIn(user, password, follower);
+    return costOf(matches.mock.lastCall![1]);
+  }
+
+  it('gets a fast hash at its next login, and keeps its session', async () => {
+    const session = await addAndLogIn(name, secret);
+    expect(await secured.put('app/a', session)).toBeUndefined();
+    expect(await costAtRestartedFollower(name, secret)).toBe(4);
+  });
+
+  it.each([
+    ['ann@example.com', secret],
+    [name, secret.slice(1)],
+    [name, 'the-quick-brown-fox-jumps-over-the-lazy-dog'],
+    [name, `${'PassWord'.repeat(5)}000`],
+  ])('is not assumed for %s with the password %s', async (user, password) => {
+    await addAndLogIn(user, password);
+    expect(await costAtRestartedFollower(user, password)).toBe(10);
+  });
+
+  it('does not get its secret back after a concurrent password change', async () => {
+    const { hash } = { ...quickPasswords };
+    let finish: (() => void) | undefined;
+    vi.spyOn(quickPasswords, 'hash').mockImplementation(async (password, cost) => {
+      if (cost === 4) await new Promise<void>((resolve) => (finish = resolve));
+      return hash(password, cost);
+    });
+    await addAndLogIn(name, secret);
+    await secured.auth('UserChangePassword', { name, password: 'replaced' }, root);
+    finish!();
+    await secured.cluster.run(500);
+    expect(await costAtRestartedFollower(name, 'replaced')).toBe(10);
   });
 });

@@ -2,15 +2,16 @@ import { etcdserverpb, GrpcStatus, joined, ProtocolError, WireWriter } from '@co
 import { type ApplyResult } from '../../apply/apply-result.js';
 import { CommandKind } from '../../apply/command.js';
 import { decodeLoginIndex } from '../../apply/commands/auth.js';
-import { userCaller } from '../../auth/caller.js';
+import { type Caller, userCaller } from '../../auth/caller.js';
 import { type Random } from '../../platform/random.js';
 import { sha256 } from '../../platform/sha256.js';
 import { type SeenConnection } from '../clients/known-client.js';
 import { asProtocolError, decodeRequest } from '../decode.js';
 import { Logins } from './logins.js';
-import { type RequestCaller, type UnaryMethod } from '../method.js';
+import { type UnaryMethod } from '../method.js';
 import { type MemberComponents } from '../member-components.js';
 import { PasswordTrials } from './password-trials.js';
+import { TokenRehash } from './token-rehash.js';
 import { unary } from '../unary.js';
 
 const letters = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz';
@@ -26,6 +27,7 @@ export function authenticateMethod(parts: MemberComponents): UnaryMethod {
   const { machine, passwords, replica, clock, clients } = parts;
   const logins = new Logins(machine.auth, passwords, () => clock.now());
   const trials = new PasswordTrials(logins, machine.auth, clock);
+  const rehash = new TokenRehash(parts);
   return unary((bytes, reply, context) => {
     const { name, password } = decodeRequest(etcdserverpb.AuthenticateRequest, bytes);
     const connection = clients.connectionOf(context);
@@ -36,8 +38,11 @@ export function authenticateMethod(parts: MemberComponents): UnaryMethod {
         reply(ProtocolError.of('AuthNotEnabled'), undefined);
         return tryOut(parts, trials, { name, password }, connection, address);
       }
-      logIn(parts, logins, { name, password }, context).then(
+      // The password is checked against the user at this revision.
+      const user = userCaller(name, machine.auth.revision);
+      logIn(parts, logins, user, password, address).then(
         (token) => {
+          rehash.afterLogin(user, password);
           connection?.provedToBe(name, machine.auth.revision);
           const body = new WireWriter(64).string(2, token).take();
           reply(undefined, parts.header.response(parts.store.currentRevision, body));
@@ -80,16 +85,16 @@ function tryOut(
 async function logIn(
   parts: MemberComponents,
   logins: Logins,
-  { name, password }: NamedPassword,
-  { address = '' }: RequestCaller,
+  user: Caller,
+  password: string,
+  address: string,
 ): Promise<string> {
   const { jsonWebTokens, machine, random } = parts;
-  // The password belongs to the user at this revision.
-  const { revision } = machine.auth;
+  const { name } = user;
   await logins.check(name, password, address);
   const secret = jsonWebTokens === undefined ? randomLetters(random) : undefined;
   const digest = secret === undefined ? new Uint8Array(0) : sha256(secret);
-  const { body } = await proposed(parts, name, revision, digest);
+  const { body } = await proposed(parts, user, digest);
   if (secret !== undefined) return `${secret}.${decodeLoginIndex(joined(body))}`;
   if (jsonWebTokens?.sign !== undefined) return jsonWebTokens.sign(name, machine.auth.revision);
   throw ProtocolError.unnamed(
@@ -98,14 +103,9 @@ async function logIn(
   );
 }
 
-function proposed(
-  { replica }: MemberComponents,
-  name: string,
-  authRevision: number,
-  digest: Uint8Array,
-): Promise<ApplyResult> {
+function proposed({ replica }: MemberComponents, user: Caller, digest: Uint8Array): Promise<ApplyResult> {
   return new Promise((resolve, reject) => {
-    replica.propose(userCaller(name, authRevision), CommandKind.Login, digest, (error, result) => {
+    replica.propose(user, CommandKind.Login, digest, (error, result) => {
       // The user was deleted or got another password meanwhile.
       if (error?.reason === 'InvalidAuthToken') reject(ProtocolError.of('AuthFailed'));
       else if (error !== undefined || result === undefined) reject(error ?? ProtocolError.of('Timeout'));

@@ -17,7 +17,7 @@ const randomPasswordLength = 43;
 interface NewPassword {
   readonly name: string;
   readonly password: string;
-  /** Only the generator of a password knows this. It is never inferred from the name or the characters. */
+  /** Declared by the generator of the password. */
   readonly isRandom?: boolean;
 }
 

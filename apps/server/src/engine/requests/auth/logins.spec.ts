@@ -29,6 +29,15 @@ describe('logins', () => {
     expect(checks).toEqual([hashes.token]);
   });
 
+  it('keeps a verified password out of the queue after a rehash', async () => {
+    const hashes = { token: 'secret', root: 'r' };
+    const { logins, checks } = world(hashes);
+    await logins.check('token', 'secret', '10.0.0.1');
+    hashes.token = 'another hash';
+    await logins.check('token', 'secret', '10.0.0.1');
+    expect(checks).toHaveLength(1);
+  });
+
   it('many instances of an app at the same moment cost one check, whether there is such a user or not', async () => {
     for (const name of ['shop', 'unknown']) {
       const { logins, checks } = world({ shop: 'right', root: 'r' });

@@ -13,15 +13,20 @@ const rememberedMax = 10_000;
 /** The name under which logins of unknown users wait. No user has it. */
 const unknownUser = '';
 
+/** It is tied to `User.since` and not to the stored hash, so that it survives a rehash. */
+interface Verified {
+  readonly since: number;
+  readonly salt: string;
+  readonly digest: string;
+}
+
 /**
  * Checks passwords, one at a time. A password that was right a moment ago is recognised at once, until the user gets
  * another one.
  */
 export class Logins {
-  /** A digest of the last right password, by user. */
-  private readonly right = new Map<string, string>();
-  /** The stored hashes whose password has been seen here, by user. Every other password is wrong for them. */
-  private readonly proven = new Map<string, string>();
+  /** The last correct password, by user. */
+  private readonly verified = new Map<string, Verified>();
   private readonly queue: LoginQueue;
   /**
    * The checks under way, by user and password. Many instances of an app log in at the same moment. The names of unknown
@@ -41,18 +46,20 @@ export class Logins {
   async check(name: string, password: string, address: string): Promise<User> {
     const user = this.auth.user(name);
     const hash = user?.password;
+    const known = this.verified.get(name);
+    const isKnown = user !== undefined && known?.since === user.since;
+    if (isKnown && known.digest === digestOf(password, known.salt)) return user;
     const digest = digestOf(password, hash ?? '');
-    if (user !== undefined && hash !== undefined && this.right.get(name) === digest) return user;
     // For an unknown user the password is compared with that of root, so that the answer takes as long.
     const compared = hash ?? this.rootHash;
-    const isHopeless = hash === undefined || this.proven.get(name) === hash;
+    const isHopeless = hash === undefined || isKnown;
     const waiting = { address, name: user === undefined ? unknownUser : name, isHopeless };
     const isRight = await this.once(`${name} ${digest}`, () =>
-      this.inTurn(waiting, () => this.matches(name, password, compared)),
+      this.inTurn(waiting, () => this.matches(password, compared)),
     );
     if (!isRight || user === undefined || hash === undefined) throw ProtocolError.of('AuthFailed');
-    if (this.right.size >= rememberedMax) this.right.clear();
-    this.right.set(name, digest);
+    if (this.verified.size >= rememberedMax) this.verified.clear();
+    this.verified.set(name, { since: user.since, salt: hash, digest });
     return user;
   }
 
@@ -60,13 +67,11 @@ export class Logins {
     return this.auth.user(rootUser)?.password ?? '';
   }
 
-  private async matches(name: string, password: string, hash: string): Promise<boolean> {
+  private async matches(password: string, hash: string): Promise<boolean> {
     const isRight = await this.passwords.matches(password, hash);
     // A fast rejection would distinguish the name of an app token from an unknown name.
     if (!isRight && costOf(hash) === randomPasswordCost && costOf(this.rootHash) > randomPasswordCost)
       await this.passwords.matches(password, this.rootHash);
-    if (this.proven.size >= rememberedMax) this.proven.clear();
-    if (isRight) this.proven.set(name, hash);
     return isRight;
   }
 
