@@ -1,5 +1,5 @@
-import { releaseKey } from '@conclave/config-model';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { currentKey, releaseKey } from '@conclave/config-model';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { billing, pay, root, SecretWorld, shared } from '../../testing/secret-world.js';
 import { userWith } from '../../testing/test-center.js';
 import { SharingService } from '../sharing/sharing.service.js';
@@ -86,6 +86,21 @@ describe('the effective change', () => {
     expect((await world.center.history.release(root, shared, 2n)).effective).toEqual(effective);
     const [unlinked] = (await world.center.history.release(root, pay, 2n)).effective!;
     expect(unlinked?.changes).toContainEqual({ path: 'level', before: 'debug' });
+  });
+
+  it('does not read the released namespace again after the commit', async () => {
+    await world.save(billing, 'level: error\n', ['shop/shared']);
+    const get = vi.spyOn(world.client.kv, 'get');
+    const { effective, revision } = await world.release(billing);
+    const read = get.mock.settledResults.flatMap(
+      (result) => (result.type === 'fulfilled' && result.value) || [],
+    );
+    const revisions = read
+      .filter(({ key }) => key === currentKey(billing))
+      .map((row) => String(row.modRevision));
+    expect(revisions).not.toContain(revision);
+    expect(effective).toMatchObject([{ changes: [{ path: 'level', before: 'warn', after: 'error' }] }]);
+    expect((await world.center.history.release(root, billing, 2n)).effective).toEqual(effective);
   });
 
   it('is marked in the history when the base of that time is no longer retained', async () => {

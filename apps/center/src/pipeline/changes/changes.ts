@@ -29,6 +29,13 @@ interface Transition {
   readonly after: Layers;
 }
 
+/** What a release's own request has read. Reading it again would wait behind the delivery to all instances. */
+export interface KnownRelease {
+  readonly before: readonly Proposed[];
+  readonly after: readonly Proposed[];
+  readonly masking: Masking;
+}
+
 /** What releases change. Previews, approvals, rollouts, the history and webhooks all get it from here. */
 @Injectable()
 export class Changes {
@@ -41,12 +48,16 @@ export class Changes {
     private readonly secrets: DocumentSecrets,
   ) {}
 
+  newMasking(): Masking {
+    return new Masking(this.declared, this.secrets);
+  }
+
   /** The changes of one document and its settings. The caller must be a viewer of it. */
   async ofDocument(
     before: Version | undefined,
     after: Proposed,
+    masking: Masking = this.newMasking(),
   ): Promise<Pick<ReleasedDocument, 'changes' | 'settings'>> {
-    const masking = new Masking(this.declared, this.secrets);
     return {
       changes: await masking.document(after.id, before, after, after.changes),
       ...settingChanges(before, after),
@@ -70,14 +81,15 @@ export class Changes {
     caller: RoleHolder,
     ids: readonly NamespaceId[],
     revision: Revision,
+    known?: KnownRelease,
   ): Promise<readonly EffectiveChange[]> {
-    return this.shown(await this.past(caller, ids, revision));
+    return this.shown(await this.past(caller, ids, revision, known), known?.masking);
   }
 
   /** The other namespaces whose values the release at this revision has changed. It does not authorize. */
   async affectedBy(released: readonly NamespaceId[], revision: Revision): Promise<readonly NamespaceRef[]> {
     const { ids, before, after } = await this.past(Principal.anybody, released, revision);
-    const masking = new Masking(this.declared, this.secrets);
+    const masking = this.newMasking();
     const affected: NamespaceRef[] = [];
     for (const { app, namespace } of ids.filter((id) => !includesRef(released, id))) {
       const { leaves } = await effectiveDifference({ app, namespace }, before, after);
@@ -91,11 +103,12 @@ export class Changes {
     caller: RoleHolder,
     released: readonly NamespaceId[],
     revision: Revision,
+    known?: KnownRelease,
   ): Promise<Transition> {
     const env = released[0]?.env ?? '';
     const publics = await this.publics.read();
     const layers = new ReleasedLayers(this.client, env, caller, publics);
-    const after = layers.at(revision);
+    const after = layers.with(known?.after ?? [], revision);
     // A namespace that was released since then may have had the link, although it has none now.
     const mayHaveLinked = ({ app }: NamespaceId): boolean =>
       released.some((id) => id.app === app || publics.has(formatRef(id)));
@@ -109,7 +122,11 @@ export class Changes {
     const candidates = [...dependents, ...(await this.listed(caller, later)).slice(0, namespacesMax)];
     const bases = await Promise.all(candidates.map(async (id) => (await after(id))?.extends));
     const linked = candidates.filter((_, at) => released.some((id) => includesRef(bases[at], id)));
-    return { ids: distinctRefs([...released, ...linked]), before: layers.at(revision - 1n), after };
+    return {
+      ids: distinctRefs([...released, ...linked]),
+      before: layers.with(known?.before ?? [], revision - 1n),
+      after,
+    };
   }
 
   private async dependents(ids: readonly NamespaceId[]): Promise<readonly NamespaceId[]> {
@@ -125,8 +142,10 @@ export class Changes {
     );
   }
 
-  private async shown({ ids, before, after }: Transition): Promise<readonly EffectiveChange[]> {
-    const masking = new Masking(this.declared, this.secrets);
+  private async shown(
+    { ids, before, after }: Transition,
+    masking: Masking = this.newMasking(),
+  ): Promise<readonly EffectiveChange[]> {
     const shown: EffectiveChange[] = [];
     let room = leavesMax;
     for (const [at, id] of ids.entries()) {

@@ -44,12 +44,12 @@ export class ReleasedLayers {
     };
   }
 
-  /** The environment as it would be with these documents. */
-  with(documents: readonly (Version & { readonly id: NamespaceId })[]): Layers {
-    const now = this.at();
+  /** The environment with these documents. @param revision that of all others; default: now. */
+  with(documents: readonly (Version & { readonly id: NamespaceId })[], revision?: Revision): Layers {
+    const others = this.at(revision);
     return async (ref) => {
       const proposed = documents.find(({ id }) => includesRef([id], ref));
-      if (proposed === undefined) return now(ref);
+      if (proposed === undefined) return others(ref);
       return { ...proposed, isVisible: this.caller.may('viewer', proposed.id) };
     };
   }

@@ -52,7 +52,7 @@ export class ReleaseService {
     const { env, comment = '', allowMissingKeys } = create;
     const { changed, leftOut } = await this.plan(caller, create);
     // Before the commit, so that a failure to read them cannot make a successful release look failed.
-    const [{ documents: shown, instances }, ...warnings] = await Promise.all([
+    const [{ documents: shown, instances, effective }, ...warnings] = await Promise.all([
       this.described.describe(env, changed),
       ...changed.map(({ stored, document }) => this.declared.warnings(caller, stored, document)),
     ]);
@@ -64,7 +64,7 @@ export class ReleaseService {
       return {
         env,
         documents: withWarnings(shown, warnings, checked.preflight),
-        ...(await this.described.effective(caller, proposal)),
+        ...(await effective(caller)),
         ...leftOut,
         ...checked,
       };
@@ -72,7 +72,7 @@ export class ReleaseService {
     const released = await this.pipeline.release(proposal, { comment, instances });
     return {
       ...outcomeOf(env, withWarnings(shown, warnings, checked.preflight), released),
-      ...(await this.described.effective(caller, proposal, released)),
+      ...(await effective(caller, released)),
       ...leftOut,
       ...checked,
     };

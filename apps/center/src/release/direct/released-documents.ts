@@ -1,8 +1,7 @@
 import { type ReleasedDocument, type ReleaseOutcome } from '@conclave/center-api';
 import { Injectable } from '@nestjs/common';
 import { Instances } from '../../fleet/instance/instances.js';
-import { Changes } from '../../pipeline/changes/changes.js';
-import { type Proposal } from '../../pipeline/publishing/candidate.js';
+import { Changes, type KnownRelease } from '../../pipeline/changes/changes.js';
 import { type DocumentToRelease, type Released } from '../../pipeline/publishing/release-request.js';
 import { Principal } from '../../platform/access/principal.js';
 import { currentVersion, type StoredNamespace } from '../../platform/namespace/stored-namespace.js';
@@ -24,44 +23,49 @@ export class ReleasedDocuments {
     planned: readonly { readonly stored: StoredNamespace; readonly document: DocumentToRelease }[],
   ): Promise<Description> {
     const proposed = planned.map(({ document }) => document);
+    const replaced = planned.flatMap(({ stored }) => {
+      const version = currentVersion(stored);
+      return version === undefined ? [] : { ...version, id: stored.id };
+    });
+    const known = { before: replaced, after: proposed, masking: this.changes.newMasking() };
     const documents = planned.map(async ({ stored, document }): Promise<ReleasedDocument> => {
       const { id, current } = stored;
       return {
         app: id.app,
         namespace: id.namespace,
         release: ((current?.row.release ?? 0n) + 1n).toString(),
-        ...(await this.changes.ofDocument(currentVersion(stored), document)),
+        ...(await this.changes.ofDocument(currentVersion(stored), document, known.masking)),
         instances: (await this.instances.readers(env, [id])).length,
       };
     });
+    const shown = await Promise.all(documents);
+    const ids = proposed.map(({ id }) => id);
     return {
-      documents: await Promise.all(documents),
-      instances: (
-        await this.instances.readers(
-          env,
-          proposed.map(({ id }) => id),
-        )
-      ).length,
+      documents: shown,
+      instances: shown.length === 1 ? shown[0]!.instances : (await this.instances.readers(env, ids)).length,
+      effective: (caller, released) => this.effective(caller, env, known, released),
     };
   }
 
   /**
-   * After the commit it comes from the history, because a base may have been released meanwhile. A failure to read
+   * After the commit, other namespaces come from the history, because a base may have been released meanwhile. A failure to read
    * that must not make the release look failed.
    */
-  async effective(
+  private async effective(
     caller: Principal,
-    { env, documents }: Proposal,
+    env: string,
+    known: KnownRelease,
     released?: Released,
   ): Promise<Pick<ReleaseOutcome, 'effective'>> {
-    if (released === undefined) return { effective: await this.changes.ofProposal(caller, env, documents) };
+    if (released === undefined) return { effective: await this.changes.ofProposal(caller, env, known.after) };
     try {
       await this.rows.view('config', released.revision);
       return {
         effective: await this.changes.ofRelease(
           caller,
-          documents.map(({ id }) => id),
+          known.after.map(({ id }) => id),
           released.revision,
+          known,
         ),
       };
     } catch (error) {
@@ -75,4 +79,6 @@ interface Description {
   readonly documents: readonly ReleasedDocument[];
   /** The number of instances that use any of the documents. */
   readonly instances: number;
+  /** The changes after inheritance. Without `released`, they are a preview. */
+  readonly effective: (caller: Principal, released?: Released) => Promise<Pick<ReleaseOutcome, 'effective'>>;
 }

@@ -61,7 +61,7 @@ export class RollbackService {
       to === undefined
         ? await this.undo(principal, id, inForce, create.skipFirstReleases === true)
         : { restored: [await this.restore(stored, BigInt(to))], movedOn: [], skipped: [] };
-    const { documents: shown, instances } = await this.described.describe(env, restored);
+    const { documents: shown, instances, effective } = await this.described.describe(env, restored);
     const untouched = {
       ...(movedOn.length === 0 ? {} : { movedOn }),
       ...(skipped.length === 0 ? {} : { skipped }),
@@ -84,7 +84,7 @@ export class RollbackService {
       return {
         env,
         documents: shown,
-        ...(await this.described.effective(principal, proposal)),
+        ...(await effective(principal)),
         ...untouched,
         ...checked,
       };
@@ -92,7 +92,7 @@ export class RollbackService {
     const released = await this.pipeline.release(proposal, { comment, instances });
     return {
       ...outcomeOf(env, shown, released),
-      ...(await this.described.effective(principal, proposal, released)),
+      ...(await effective(principal, released)),
       ...untouched,
       ...checked,
     };

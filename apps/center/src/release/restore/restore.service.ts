@@ -73,7 +73,7 @@ export class RestoreService {
     }
     const { emergency, ...path } = await this.emergencyOf(caller, create, plan);
     const changed = await this.encrypted(plan);
-    const { documents: shown, instances } = await this.described.describe(env, changed);
+    const { documents: shown, instances, effective } = await this.described.describe(env, changed);
     const about = {
       at,
       state: plan.state,
@@ -88,7 +88,7 @@ export class RestoreService {
       return {
         env,
         documents: shown,
-        ...(await this.described.effective(caller, proposal)),
+        ...(await effective(caller)),
         ...about,
         ...path,
         ...checked,
@@ -102,7 +102,7 @@ export class RestoreService {
     });
     return {
       ...outcomeOf(env, shown, released),
-      ...(await this.described.effective(caller, proposal, released)),
+      ...(await effective(caller, released)),
       ...about,
       ...(emergency && { emergency: emergency.id }),
       ...checked,
