@@ -13,6 +13,8 @@ import { indexedRows, type IndexedRows, type ReadRelease } from './indexed-rows.
 const everything = '/conclave/';
 /** The prefixes of the keys that are indexed. */
 const indexed = ['/conclave/config/', '/conclave/releases/', '/conclave/audit/'] as const;
+/** Preflight writes and deletes these before each release, which must not wait for two index transactions. */
+const checkKeys = /^\/conclave\/config\/[^/]+\/[^/]+\/_center\/(?:checks|candidates)\//;
 
 /** Instance reports change nothing in the index. They move its position only this often, ahead of compaction. */
 const unwrittenRevisionsMax = 1_000n;
@@ -20,7 +22,7 @@ const unwrittenRevisionsMax = 1_000n;
 type Position = Pick<IndexPosition, 'clusterId' | 'revision'>;
 
 function isIndexed({ key }: { readonly key: string }): boolean {
-  return indexed.some((prefix) => key.startsWith(prefix));
+  return indexed.some((prefix) => key.startsWith(prefix)) && !checkKeys.test(key);
 }
 
 /**
