@@ -75,7 +75,7 @@ const usage = `npm run bench -- [options]
   --shape=TEXT                 only rows whose name contains this
   --members=3                  three members get the mix, by default one
   --all-settings               the mix on one member, as a user, over TLS, on three members and with all three
-  --tls                        mix, latency, failover, freeze and fleet go over TLS
+  --tls                        mix, latency, failover, freeze, fleet, lock-names and token-restart go over TLS
   --user                       those, and profile, start and sizes run as a user with 20 permissions
   --rounds=N                   alternating rounds per figure, default 5; for latency, freeze and fleet 7
   --seconds=N                  length of a round, default 5; for latency and --against 1, for headline 0.5
@@ -221,7 +221,7 @@ async function rolloutFigures(): Promise<void> {
 
 async function capacityFigures(parts: readonly string[]): Promise<void> {
   if (parts.includes('lock-names')) {
-    const limits = await measureLockNames(values.quick ? 5_000 : 165_000);
+    const limits = await measureLockNames(values.quick ? 5_000 : 165_000, setting);
     process.stdout.write(`${limitTable(limits, 'one member')}\n\n`);
   }
   if (parts.includes('fleet')) {
@@ -229,7 +229,9 @@ async function capacityFigures(parts: readonly string[]): Promise<void> {
     process.stdout.write(`${await measureLargeFleet(values.quick ? 50 : 2_000, rounds, setting)}\n\n`);
   }
   if (parts.includes('token-restart'))
-    process.stdout.write(`${limitTable(await measureTokenRestart(values.quick ? 20 : 1_000))}\n\n`);
+    process.stdout.write(
+      `${limitTable(await measureTokenRestart(values.quick ? 20 : 1_000, values.tls))}\n\n`,
+    );
 }
 
 async function importFigures(): Promise<void> {

@@ -1,21 +1,24 @@
 import { type ConclaveClient, createClient } from '@conclave/client';
-import { MemberProcess } from '../../members/member-process.js';
+import { type MemberProcess } from '../../members/member-process.js';
 import { eventually } from '../cluster/cluster-target.js';
 import { type Limit } from '../cluster/limit.js';
+import { type Security } from '../latency/stage.js';
+import { MixTarget } from '../mix/mix-target.js';
 import { thousands } from '../report.js';
 
 const rangeCacheMiB = 64;
 
 /** The growth of a member's heap with the number of lock names. The second use of a name fills the range cache. */
-export async function measureLockNames(names: number): Promise<Limit[]> {
+export async function measureLockNames(names: number, security: Security): Promise<Limit[]> {
   const nodeArguments = ['--expose-gc', `--import=${new URL('./heap-probe.js', import.meta.url).href}`];
-  const member = await MemberProcess.create('conclave', { nodeArguments });
+  const target = await MixTarget.start('conclave', { ...security, members: 1 }, nodeArguments);
+  const [member] = target.cluster.members;
   let client: ConclaveClient | undefined;
   try {
-    await member.start();
+    if (security.asUser) await target.logIn();
     // Loads the HTTP application, which would otherwise count as growth.
-    await (await fetch(`${member.url}/metrics`)).text();
-    client = createClient({ endpoints: [member.address], auth: 'none', keyPrefix: 'benchmark/' });
+    await target.finishStart();
+    client = createClient(target.clientOptions);
     const before = await liveHeapMiB(member);
     const limits: Limit[] = [];
     for (const uses of ['once', 'twice']) {
@@ -32,7 +35,7 @@ export async function measureLockNames(names: number): Promise<Limit[]> {
     return limits;
   } finally {
     await client?.close();
-    await member.remove();
+    await target.remove();
   }
 }
 

@@ -1,8 +1,10 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { CenterClient } from '@conclave/center-api';
 import { type ConclaveClient, createClient, type LockHandle } from '@conclave/client';
-import { MemberCluster } from '../../members/member-cluster.js';
+import { type MemberCluster } from '../../members/member-cluster.js';
 import { type Limit } from '../cluster/limit.js';
+import { trustingFetch } from '../latency/release-delays.js';
+import { MixTarget } from '../mix/mix-target.js';
 import { thousands } from '../report.js';
 import { password } from '../secured-user.js';
 
@@ -14,15 +16,16 @@ const keyPrefix = 'benchmark/';
 const olderShare = 0.15;
 
 /** Restarts three members while each client holds one lock with an app token of its own. */
-export async function measureTokenRestart(tokens: number): Promise<Limit[]> {
-  const cluster = await MemberCluster.create('conclave', 3);
+export async function measureTokenRestart(tokens: number, tls: boolean): Promise<Limit[]> {
+  const target = await MixTarget.start('conclave', { members: 3, tls, asUser: true });
+  const { cluster } = target;
   const clients: ConclaveClient[] = [];
   try {
-    await cluster.start();
     const locks: LockHandle[] = [];
-    for (const token of await createTokens(cluster, tokens)) {
+    for (const token of await createTokens(target, tokens)) {
       const [username, secret] = token.split(':');
       const client = createClient({
+        ...target.clientOptions,
         endpoints: cluster.urls,
         keyPrefix,
         auth: { username, password: secret },
@@ -38,7 +41,7 @@ export async function measureTokenRestart(tokens: number): Promise<Limit[]> {
     ];
   } finally {
     await Promise.all(clients.map((client) => client.close()));
-    await cluster.remove();
+    await target.remove();
   }
 }
 
@@ -76,13 +79,11 @@ async function lostIn(
 }
 
 /** Also enables authentication. */
-async function createTokens({ urls }: MemberCluster, count: number): Promise<string[]> {
-  await using store = createClient({ endpoints: urls, auth: 'none' });
-  await store.cluster.call('userAdd', { ...root, hashedPassword: '', options: undefined });
-  await store.cluster.call('userGrantRole', { user: root.name, role: 'root' });
-  await store.cluster.call('authEnable', {});
+async function createTokens(target: MixTarget, count: number): Promise<string[]> {
+  await target.logIn();
   const center = new CenterClient({
-    url: urls[0],
+    url: target.url,
+    ...(target.tls && { fetch: trustingFetch(target.caFile) }),
     author: { kind: 'program', name: 'benchmark' },
     user: root,
   });
@@ -95,7 +96,7 @@ async function createTokens({ urls }: MemberCluster, count: number): Promise<str
     while (requested++ < count) tokens.push((await center.createAppToken({ ...place, rights })).token);
   };
   await Promise.all(Array.from({ length: 10 }, create));
-  await using admin = createClient({ endpoints: urls, auth: { username: root.name, password } });
+  await using admin = createClient({ ...target.clientOptions, auth: { username: root.name, password } });
   for (const token of tokens.slice(0, count * olderShare)) {
     const [name, secret] = token.split(':');
     await admin.cluster.call('userChangePassword', { name, password: secret, hashedPassword: '' });

@@ -100,7 +100,7 @@ async function start(
     ...(tls ? { fetch: trustingFetch(target.caFile) } : {}),
   });
   // The previous release runs a center only on the member that gets requests.
-  await finishStartup(target, tls, task.sdk === undefined ? '/api/v1/envs' : '/metrics');
+  if (task.sdk === undefined) await target.startCenters();
   const release = await prepareReleases(center);
   const { app, env } = fleetNamespace;
   const connection = {
@@ -112,13 +112,6 @@ async function start(
     { center, release, addresses, instances, signal: stage.rowSignal() },
     { ...task, connection },
   );
-}
-
-/** Without a request, members load their HTTP API and start their centers late, which would be during a measured release. */
-async function finishStartup(target: MixTarget, tls: boolean, path: string): Promise<void> {
-  const get = tls ? trustingFetch(target.caFile) : fetch;
-  for (const address of target.addresses.split(','))
-    await (await get(`${tls ? 'https' : 'http'}://${address}${path}`)).text();
 }
 
 export function credentialsOf(token: string): { username: string; password: string } {

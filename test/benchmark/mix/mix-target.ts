@@ -35,7 +35,7 @@ export class MixTarget {
 
   private constructor(
     readonly name: MemberKind,
-    private readonly cluster: MemberCluster,
+    readonly cluster: MemberCluster,
     private readonly certificates: string,
     private member: MemberProcess,
     readonly tls: boolean,
@@ -126,10 +126,19 @@ export class MixTarget {
     for (const member of this.cluster.members) await this.metrics(member);
   }
 
-  async metrics({ url }: MemberProcess = this.member): Promise<string> {
+  /** Once instances report, every member starts its config center, which would be in the middle of a round. */
+  async startCenters(): Promise<void> {
+    for (const { url } of this.cluster.members) await this.read(`${url}/api/v1/envs`);
+  }
+
+  metrics({ url }: MemberProcess = this.member): Promise<string> {
+    return this.read(`${url}/metrics`);
+  }
+
+  private async read(url: string): Promise<string> {
     const get = this.tls ? httpsGet : httpGet;
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      get(`${url}/metrics`, { rejectUnauthorized: false, agent: false }, resolve).once('error', reject);
+      get(url, { rejectUnauthorized: false, agent: false }, resolve).once('error', reject);
     });
     return text(response);
   }
