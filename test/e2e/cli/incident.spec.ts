@@ -204,3 +204,20 @@ it('distinguishes a center without the route from an unknown name', async () => 
   expect(await config(`timeline pay --center ${fixture.url}/api/v1/older`, { code: 1 })).toContain('too old');
   expect(await config('explain pay nobody', { code: 2 })).toContain('nobody');
 });
+
+it('applies an approved rollback of several namespaces as a whole', async () => {
+  const team = await fixture.addTeam('mail');
+  const names = ['first', 'second'].map((namespace) => ({ env, app: 'mail', namespace }));
+  for (const { namespace } of names) await team.admin.createNamespace('mail', { name: namespace });
+  for (const version of [1, 2]) {
+    for (const name of names) await team.editor.editDraft(name, { set: { version } });
+    await team.release(env, 'first', 'second');
+  }
+  await team.releaser.rollback(names[1]);
+  await expect(team.releaser.rollback(names[1])).rejects.toThrow('awaits approval');
+  const { requests } = await team.approver.approvals.list(env);
+  const request = requests.find(({ kind }) => kind === 'rollback')!;
+  await team.approver.approvals.approve(request);
+  await config(`approval apply ${request.id}`, { user: 'mail-releaser' });
+  for (const name of names) expect(await team.viewer.releases(name)).toHaveLength(4);
+});
