@@ -1,6 +1,6 @@
 import { type ChangedValue, maskedChanges } from '@conclave/center-api';
 import { compare, op } from '@conclave/client';
-import { currentKey, type NamespaceId, SecretPaths } from '@conclave/config-model';
+import { currentKey, draftKey, type NamespaceId, SecretPaths } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { LiveRows } from '../../platform/store/live-rows.js';
@@ -33,7 +33,7 @@ export class DeclaredSecrets {
       this.client.kv.get(secretFlagsKey(id.env, id.app)),
       this.builds.newest(id),
     ]);
-    const flags = await this.flags(id, decodeFlags(entry?.text), builds);
+    const flags = await this.flags(id, decodeFlags(entry?.text), builds, true);
     return new SecretPaths(flags.filter(([namespace]) => namespace === id.namespace).map(([, path]) => path));
   }
 
@@ -60,23 +60,32 @@ export class DeclaredSecrets {
     });
   }
 
+  /** Call it before a namespace drops a base, whose history would otherwise lose the flags of that link. */
+  async persistNewest(id: AppId): Promise<void> {
+    await this.persist(id, await this.builds.newest(id));
+  }
+
   private async flags(
     id: AppId,
     stored: readonly Flag[],
     builds: readonly Build[],
+    withDraftLinks: boolean = false,
   ): Promise<readonly Flag[]> {
     const flags = new Map(stored.map((flag) => [flag.join('\0'), flag]));
     const add = (flag: Flag): void => void (flags.size < flagsMax && flags.set(flag.join('\0'), flag));
     const reported = builds.flatMap(({ row }) => [...(row?.namespaces ?? [])]);
     if (reported.length === 0) return stored;
     const { entries } = await this.rows.view('config');
+    const drafts = withDraftLinks ? (await this.rows.view('drafts')).entries : undefined;
     for (const [name, { keys }] of reported) {
       const paths = keys.filter(({ secret }) => secret === true).map(({ path }) => path);
       const ref = paths.length === 0 ? undefined : refOf(name);
       if (ref?.app !== id.app) continue;
       // A class also reads the values that its namespace inherits.
-      const current = entries.get(currentKey({ ...ref, env: id.env }))?.value.row;
-      const bases = current !== undefined && 'extends' in current ? current.extends : [];
+      const own = { ...ref, env: id.env };
+      const bases = [entries.get(currentKey(own)), drafts?.get(draftKey(own))].flatMap((entry) =>
+        entry !== undefined && 'extends' in entry.value.row ? entry.value.row.extends : [],
+      );
       for (const { namespace } of [ref, ...bases.filter(({ app }) => app === id.app)]) {
         for (const path of paths) add([namespace, path]);
       }

@@ -242,4 +242,17 @@ describe('cleartext at a secret path', () => {
     expect((await center.drafts.read(mailer, idOf('shop/public'))).secretPaths).toEqual(['db.password']);
     expect((await center.drafts.effective(mailer, idOf('mail/main'))).inherited).toMatchObject([masked]);
   });
+
+  it('covers a base from the draft that links it, and after the link is removed', async () => {
+    await teams.publish('shop/public', 'db:\n  password: hunter2\n');
+    await start([password]);
+    const flagged = async () => (await center.drafts.read(root, idOf('shop/public'))).secretPaths ?? [];
+    expect(await flagged()).toEqual([]);
+    await teams.save('shop/billing', 'a: 1\n', { extends: ['shop/public'] });
+    await expect.poll(flagged).toEqual(['db.password']);
+    await teams.publish('shop/billing', 'a: 1\n', { extends: ['shop/public'] });
+    await teams.publish('shop/billing', 'a: 2\n', { extends: [] });
+    await conclave.advance('2s');
+    expect(await flagged()).toEqual(['db.password']);
+  });
 });
