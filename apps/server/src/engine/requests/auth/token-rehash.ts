@@ -12,7 +12,7 @@ const lettersPerCaseMin = 4;
 const distinctMin = 20;
 
 /** Earlier releases did not record that a secret was generated, so only its form shows it. */
-export function isGeneratedToken(name: string, secret: string): boolean {
+function isGeneratedToken(name: string, secret: string): boolean {
   return (
     tokenName.test(name) &&
     tokenSecret.test(secret) &&
@@ -44,7 +44,11 @@ export class TokenRehash {
     void this.rehash(user, secret)
       .then(
         () => logger.info('rehashed an app token', { user: name }),
-        (error: unknown) => logger.debug('cannot rehash an app token', { user: name, reason: String(error) }),
+        (error: unknown) =>
+          logger.warn('cannot rehash an app token; its next login tries again', {
+            user: name,
+            reason: String(error),
+          }),
       )
       .finally(() => this.running.delete(name));
   }
