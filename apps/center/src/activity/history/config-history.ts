@@ -1,7 +1,7 @@
 import { CenterError } from '@conclave/center-api';
 import { formatRef, type NamespaceId, type NamespaceRef, refText } from '@conclave/config-model';
 import { type Layers } from '../../pipeline/changes/effective-values.js';
-import { goneLayer, type ReleasedLayers } from '../../pipeline/changes/released-layers.js';
+import { goneLayer, type ReleasedLayers, withPublicPast } from '../../pipeline/changes/released-layers.js';
 import { includesRef } from '../../platform/namespace/dependents.js';
 import { append } from '../../platform/namespace/link-graph.js';
 import { type Moment, type PastRelease, type ReleaseChain } from './release-chain.js';
@@ -83,14 +83,13 @@ export class ConfigHistory {
   }
 
   at(moment: Moment): Layers {
-    return async (ref) => {
+    return withPublicPast(async (ref) => {
       const chain = this.chains.get(formatRef(ref));
       const release = chain?.at(moment);
       if (chain === undefined || release === undefined) return undefined;
       if (release === 'unknown') return goneLayer(chain.id, 'yaml');
-      const layer = await this.layers.numbered(ref, release.head.number);
-      return layer?.wasPublic === true ? { ...layer, isVisible: true } : layer;
-    };
+      return this.layers.numbered(ref, release.head.number);
+    });
   }
 
   /** @throws CenterError `not-found` when the values of a namespace at this moment are unknown. */

@@ -109,19 +109,64 @@ describe('the effective change', () => {
     const shown = async () => (await world.center.history.release(root, billing, 2n)).effective?.[0];
     expect(await shown()).not.toHaveProperty('isPartial');
     await world.client.kv.delete(releaseKey(shared, 1n));
-    expect(await shown()).toMatchObject({ isPartial: true });
+    expect(await shown()).toMatchObject({ changes: [], isPartial: true });
   });
 
   it('says when it leaves out the values of a base that the user cannot view', async () => {
     await world.center.catalogue.changeNamespace(root, shared, { isPublic: false });
     await world.save(billing, 'other: 1\n');
     const { effective } = await preview(billing, userWith('ann', 'config:releaser:prod/shop/billing'));
-    const visible = [
-      { path: 'level', before: 'warn' },
-      { path: 'other', after: 1 },
-    ];
+    const visible = [{ path: 'other', after: 1 }];
     expect(effective).toMatchObject([{ changes: visible, isPartial: true }]);
     expect(JSON.stringify(effective)).not.toContain('info');
+  });
+});
+
+describe("the history of a namespace with another team's base", () => {
+  const viewer = userWith('ann', 'config:viewer:prod/pay/*');
+  const shown = async (release: bigint) =>
+    (await world.center.history.release(viewer, pay, release)).effective;
+  const setPublic = (isPublic: boolean) => world.center.catalogue.changeNamespace(root, shared, { isPublic });
+  beforeEach(async () => {
+    await released(shared, 'level: info\n');
+    await released(pay, 'level: warn\n', ['shop/shared']);
+    await released(pay, '{}\n');
+  });
+
+  it('keeps the values that were public after a newer release of the base', async () => {
+    const before = await shown(2n);
+    expect(before).toMatchObject([{ changes: [{ path: 'level', before: 'warn', after: 'info' }] }]);
+    await released(shared, 'level: debug\n');
+    expect(await shown(2n)).toEqual(before);
+  });
+
+  it('shows neither a value that was never public nor a removal', async () => {
+    await released(pay, 'level: warn\n');
+    await setPublic(false);
+    await world.center.app.get(SharingService).decide(root, shared, 'pay', 'approved');
+    await released(shared, 'level: private\n');
+    await released(pay, '{}\n');
+    await released(shared, 'level: debug\n');
+    await setPublic(true);
+    await released(shared, 'level: trace\n');
+    expect(await shown(4n)).toMatchObject([{ changes: [], isPartial: true }]);
+  });
+
+  it('masks a value that the owner has encrypted since', async () => {
+    await world.set(shared, 'level');
+    await world.release(shared);
+    expect(await shown(2n)).toMatchObject([{ changes: [{ path: 'level', isSecret: true }] }]);
+    expect(JSON.stringify(await shown(2n))).not.toContain('info');
+  });
+
+  it("hides its earlier public releases from the base's team", async () => {
+    await world.center.catalogue.changeNamespace(root, pay, { isPublic: true });
+    await released(shared, 'level: debug\n');
+    await released(pay, 'own: 1\n');
+    const owner = userWith('bob', 'config:viewer:prod/shop/*');
+    expect((await world.center.history.release(owner, shared, 2n)).effective).toMatchObject([
+      { app: 'shop' },
+    ]);
   });
 });
 

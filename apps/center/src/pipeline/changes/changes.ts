@@ -1,6 +1,12 @@
 import { type EffectiveChange, type ReleasedDocument } from '@conclave/center-api';
 import { type Revision } from '@conclave/client';
-import { type ChangeNotes, formatRef, type NamespaceId, type NamespaceRef } from '@conclave/config-model';
+import {
+  type ChangeNotes,
+  formatRef,
+  type NamespaceId,
+  type NamespaceRef,
+  sealedTextsIn,
+} from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { DeclaredSecrets } from '../../fleet/declared/declared-secrets.js';
 import { Principal } from '../../platform/access/principal.js';
@@ -12,9 +18,15 @@ import { LiveRows, ofKind } from '../../platform/store/live-rows.js';
 import { PublicNamespaces } from '../../platform/store/public-namespaces.js';
 import { Tombstones } from '../../platform/store/tombstones.js';
 import { DocumentSecrets } from '../keys/document-secrets.js';
-import { effectiveDifference, type EffectiveLeaf, type Layers, type Version } from './effective-values.js';
+import {
+  certainLeaves,
+  effectiveDifference,
+  type EffectiveLeaf,
+  type Layers,
+  type Version,
+} from './effective-values.js';
 import { Masking } from './masking.js';
-import { ReleasedLayers } from './released-layers.js';
+import { ReleasedLayers, withPublicPast } from './released-layers.js';
 
 /** A widely shared namespace must not make a release slow, or its response huge. */
 const namespacesMax = 200;
@@ -73,7 +85,7 @@ export class Changes {
     const layers = new ReleasedLayers(this.client, env, caller, await this.publics.read());
     const own = documents.map(({ id }) => id);
     const ids = await this.listed(caller, [...own, ...(await this.dependents(own))]);
-    return this.shown({ ids, before: layers.at(), after: layers.with(documents) });
+    return this.shown(caller, { ids, before: layers.at(), after: layers.with(documents) });
   }
 
   /** The effective change of the release at this revision, for these of its namespaces and their dependents. */
@@ -83,7 +95,7 @@ export class Changes {
     revision: Revision,
     known?: KnownRelease,
   ): Promise<readonly EffectiveChange[]> {
-    return this.shown(await this.past(caller, ids, revision, known), known?.masking);
+    return this.shown(caller, await this.past(caller, ids, revision, known), known?.masking);
   }
 
   /** The other namespaces whose values the release at this revision has changed. It does not authorize. */
@@ -143,6 +155,7 @@ export class Changes {
   }
 
   private async shown(
+    caller: RoleHolder,
     { ids, before, after }: Transition,
     masking: Masking = this.newMasking(),
   ): Promise<readonly EffectiveChange[]> {
@@ -155,8 +168,10 @@ export class Changes {
         continue;
       }
       if ((await after(id))?.isVisible !== true) continue;
-      const { leaves, inherits, hasGap } = await effectiveDifference(id, before, after);
-      const visible = await visibleLeaves(masking, leaves);
+      const { leaves, inherits, hasGap } = caller.may('viewer', id)
+        ? await effectiveDifference(id, withPublicPast(before), withPublicPast(after))
+        : await effectiveDifference(id, before, after);
+      const visible = await visibleLeaves(masking, certainLeaves(leaves, hasGap));
       const changes = await Promise.all(visible.leaves.slice(0, room).map((leaf) => masking.leaf(id, leaf)));
       const isPartial = visible.isPartial || visible.leaves.length > room || hasGap;
       room -= changes.length;
@@ -173,7 +188,7 @@ export class Changes {
   }
 }
 
-/** The real changes of which the caller can view a side. `isPartial`: a side of some change is hidden. */
+/** The real changes that the caller can view. `isPartial`: a side of some change is hidden. */
 export async function visibleLeaves(
   masking: Masking,
   all: readonly EffectiveLeaf[],
@@ -184,7 +199,12 @@ export async function visibleLeaves(
     if (!(await masking.isChange(leaf))) continue;
     const sides = [leaf.from, leaf.to].flatMap((origin) => origin?.layer.isVisible ?? []);
     isPartial ||= sides.includes(false);
-    if (sides.includes(true)) leaves.push(leaf);
+    if (sides.includes(true) && !looksRemoved(leaf)) leaves.push(leaf);
   }
   return { leaves, isPartial };
+}
+
+/** Clients show a change without a new value as a removal. An encrypted value has a kind of change instead. */
+function looksRemoved({ before, after, to }: EffectiveLeaf): boolean {
+  return to?.layer.isVisible === false && [before, after].every((value) => sealedTextsIn(value).length === 0);
 }

@@ -75,6 +75,11 @@ export function mergedDifference(from: Merged, to: Merged): EffectiveDifference 
   return { leaves, inherits: from.inherits || to.inherits, hasGap: from.hasGap || to.hasGap };
 }
 
+/** The values of a release that is no longer retained would look added or removed. */
+export function certainLeaves(leaves: readonly EffectiveLeaf[], hasGap: boolean): readonly EffectiveLeaf[] {
+  return hasGap ? leaves.filter(({ from, to }) => from !== undefined && to !== undefined) : leaves;
+}
+
 /** Merges as an instance does: one level deep, and without bases that have no release. */
 export async function merged(ref: NamespaceRef, layers: Layers): Promise<Merged> {
   const own = await layers(ref);

@@ -76,9 +76,13 @@ export class ReleasedLayers {
     if (current === undefined || current.release === number) return current;
     const release = await readRelease(this.client, id, number);
     if (release === undefined) return goneLayer(id, current.format);
+    return this.earlier(id, release, current.release ?? 0n);
+  }
+
+  private async earlier(id: NamespaceId, release: ReleaseRow, current: bigint): Promise<Layer> {
     const layer = { ...release, id, isVisible: this.caller.may('viewer', id) };
     const past = layer.isVisible ? undefined : await this.publicPast(id);
-    const wasPublic = past !== undefined && number >= past.from && number < (current.release ?? 0n);
+    const wasPublic = past !== undefined && release.number >= past.from && release.number < current;
     const content = wasPublic ? publicContent(release, past) : undefined;
     return content === undefined ? layer : { ...layer, content, wasPublic: true };
   }
@@ -90,8 +94,7 @@ export class ReleasedLayers {
     if (revision !== undefined && entry.modRevision > revision) {
       const release = await this.releaseAt(id, revision, row.release);
       if (release === undefined && entry.createRevision <= revision) return goneLayer(id, row.format);
-      // Only the current release of a public namespace is public.
-      return release && { ...release, id, isVisible: this.caller.may('viewer', id) };
+      return release && this.earlier(id, release, row.release);
     }
     const content = row.content ?? (await readRelease(this.client, id, row.release))?.content ?? '';
     return {
@@ -121,6 +124,14 @@ export class ReleasedLayers {
     const entry = last && (await kv.get(last.key));
     return entry ? decodeRelease(entry.text) : undefined;
   }
+}
+
+/** Only for the namespaces of the caller's own apps: a base's public past is limited to the teams that used it. */
+export function withPublicPast(layers: Layers): Layers {
+  return async (ref) => {
+    const layer = await layers(ref);
+    return layer?.wasPublic === true ? { ...layer, isVisible: true } : layer;
+  };
 }
 
 export function goneLayer(id: NamespaceId, format: Layer['format']): Layer {

@@ -5,6 +5,7 @@ import { LRUCache } from 'lru-cache';
 import { type ConfigHistory, type ReleaseGroup } from '../../activity/history/config-history.js';
 import { type Moment } from '../../activity/history/release-chain.js';
 import {
+  certainLeaves,
   type EffectiveDifference,
   type Merged,
   merged,
@@ -41,10 +42,7 @@ export class PastDifferences {
     if (known !== undefined) return known;
     const later = await this.merge(history, id, after, to);
     const { leaves, ...rest } = mergedDifference(await this.merge(history, id, before, from), later);
-    // Without an earlier release, every value would look new.
-    const certain = rest.hasGap
-      ? leaves.filter(({ from, to }) => from !== undefined && to !== undefined)
-      : leaves;
+    const certain = certainLeaves(leaves, rest.hasGap);
     // Parsed strings can be slices that keep their whole document in memory. A copy does not.
     const copy = serialize({
       ...rest,
