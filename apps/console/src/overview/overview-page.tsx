@@ -64,6 +64,24 @@ export function OverviewPage() {
   );
 }
 
+/** A sum would count an instance once for each namespace that it uses. Undefined without instances. */
+function furthestBehind(
+  { releases = [] }: ActivityEntry,
+  progress: readonly Progress[],
+): Progress | undefined {
+  const awaitingRestart = ({ restartNeeded }: Progress): number => restartNeeded?.instances ?? 0;
+  return progress
+    .filter((each) => releases.some(({ app, namespace }) => each.app === app && each.namespace === namespace))
+    .filter(({ applied, pending, rejected }) => applied + pending + rejected > 0)
+    .sort(
+      (a, b) =>
+        b.rejected - a.rejected ||
+        b.pending - a.pending ||
+        awaitingRestart(b) - awaitingRestart(a) ||
+        b.applied - a.applied,
+    )[0];
+}
+
 function Entry({
   env,
   entry,
@@ -78,13 +96,18 @@ function Entry({
   const { releases = [] } = entry;
   const [first] = releases;
   const isInForce = releases.length > 0 && releases.every((each) => each.isInForce);
-  const running = progress.find((each) => each.app === first?.app && each.namespace === first.namespace);
+  const running = furthestBehind(entry, progress);
   return (
     <ActivityLine env={env} entry={entry}>
       {isInForce && (
         <>
           <div className="rollout">
             <ProgressBar progress={running} />
+            {releases.length > 1 && running !== undefined && (
+              <div className="small dim cut" title={`${running.app} / ${running.namespace}`}>
+                {running.namespace}
+              </div>
+            )}
           </div>
           <div className="undo">
             {/* The first release cannot be undone, because there was nothing before it. */}

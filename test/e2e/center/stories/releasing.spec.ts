@@ -75,6 +75,18 @@ describe.skipIf(browserPath === undefined)('releasing in the console', () => {
     });
   });
 
+  it('shows the instances of a release on the Overview when its first namespace has none', async () => {
+    const billing = await addBilling(ui.fixture, 'fleet');
+    const { team, name } = billing;
+    await team.admin.createNamespace('fleet', { name: 'alerts' });
+    await team.editor.editDraft({ ...name, namespace: 'alerts' }, { set: { level: 1 } });
+    await billing.edit({ 'retry.max': 3 });
+    await team.release('dev', 'alerts', 'billing');
+    await startPods(billing, ['a', 'b']);
+    await ui.openAs('fleet-releaser', '/dev');
+    await expect.poll(() => ui.page.locator('.changes .rollout').innerText()).toMatch(/2 of 2[^]*billing/);
+  });
+
   it('shows the preflight message under the cell, and blocks a release or an undo until a reason is given', async () => {
     const { page, fixture } = ui;
     const Numeric = configClass<{ max: number }>({
