@@ -1,15 +1,26 @@
 import { type ChangedValue, maskedChanges } from '@conclave/center-api';
 import { compare, op } from '@conclave/client';
-import { currentKey, draftKey, type NamespaceId, SecretPaths } from '@conclave/config-model';
+import {
+  currentKey,
+  draftKey,
+  type NamespaceId,
+  type NamespaceRef,
+  SecretPaths,
+} from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
+import { append } from '../../platform/namespace/link-graph.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
-import { LiveRows } from '../../platform/store/live-rows.js';
+import { LastResults } from '../../platform/store/last-results.js';
+import { LiveRows, ofKind } from '../../platform/store/live-rows.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { refOf } from '../instance/report-messages.js';
 import { type AppId, type Build, DeclaredBuilds } from './declared-builds.js';
 import { decodeFlags, encodeFlags, secretFlagsKey } from './secret-flags.js';
 
 type Flag = readonly [namespace: string, path: string];
+
+/** By the key of the namespace's current release. */
+type GrayBases = ReadonlyMap<string, readonly NamespaceRef[]>;
 
 /** Bounds the work for one app, whatever its instances report. */
 const flagsMax = 10_000;
@@ -21,6 +32,8 @@ const flagsMax = 10_000;
  */
 @Injectable()
 export class DeclaredSecrets {
+  private readonly grayLinks = new LastResults<GrayBases>();
+
   constructor(
     private readonly client: StoreClient,
     private readonly writer: StoreWriter,
@@ -69,14 +82,14 @@ export class DeclaredSecrets {
     id: AppId,
     stored: readonly Flag[],
     builds: readonly Build[],
-    withDraftLinks: boolean = false,
+    withUnreleasedLinks: boolean = false,
   ): Promise<readonly Flag[]> {
     const flags = new Map(stored.map((flag) => [flag.join('\0'), flag]));
     const add = (flag: Flag): void => void (flags.size < flagsMax && flags.set(flag.join('\0'), flag));
     const reported = builds.flatMap(({ row }) => [...(row?.namespaces ?? [])]);
     if (reported.length === 0) return stored;
     const { entries } = await this.rows.view('config');
-    const drafts = withDraftLinks ? (await this.rows.view('drafts')).entries : undefined;
+    const drafts = withUnreleasedLinks ? (await this.rows.view('drafts')).entries : undefined;
     for (const [name, { keys }] of reported) {
       const paths = keys.filter(({ secret }) => secret === true).map(({ path }) => path);
       const ref = paths.length === 0 ? undefined : refOf(name);
@@ -86,10 +99,22 @@ export class DeclaredSecrets {
       const bases = [entries.get(currentKey(own)), drafts?.get(draftKey(own))].flatMap((entry) =>
         entry !== undefined && 'extends' in entry.value.row ? entry.value.row.extends : [],
       );
+      if (withUnreleasedLinks) bases.push(...((await this.grayBases()).get(currentKey(own)) ?? []));
       for (const { namespace } of [ref, ...bases.filter(({ app }) => app === id.app)]) {
         for (const path of paths) add([namespace, path]);
       }
     }
     return [...flags.values()];
+  }
+
+  /** A rollout removes its drafts, and a draft can change during its trial. */
+  private async grayBases(): Promise<GrayBases> {
+    const rows = await this.rows.read('config');
+    return this.grayLinks.of('all', [rows], () => {
+      const bases = new Map<string, NamespaceRef[]>();
+      for (const { key, row } of ofKind(rows, 'gray'))
+        for (const base of row.extends) append(bases, currentKey(key.id), base);
+      return bases;
+    });
   }
 }

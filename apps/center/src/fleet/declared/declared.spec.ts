@@ -13,6 +13,7 @@ import {
   secretMask,
 } from '@conclave/config-model';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { RolloutService } from '../../release/rollout/rollout.service.js';
 import { idOf, root, Teams } from '../../testing/teams.js';
 import { openTestCenter, type TestCenter, userWith } from '../../testing/test-center.js';
 import { DeclaredService } from './declared.service.js';
@@ -241,6 +242,22 @@ describe('cleartext at a secret path', () => {
     const mailer = userWith('max', 'config:viewer:prod/mail/*');
     expect((await center.drafts.read(mailer, idOf('shop/public'))).secretPaths).toEqual(['db.password']);
     expect((await center.drafts.effective(mailer, idOf('mail/main'))).inherited).toMatchObject([masked]);
+  });
+
+  it.each(['rollout', 'trial'])('covers a base that only a %s links', async (kind) => {
+    await teams.publish('shop/public', 'db:\n  password: hunter2\n');
+    await start([password]);
+    await teams.save('shop/billing', 'a: 1\n', { extends: ['shop/public'] });
+    const request = { env: 'prod', documents: [billing] };
+    const started =
+      kind === 'trial'
+        ? center.trials.start(root, { ...request, app: 'shop', instance: 'pod-1' })
+        : center.app.get(RolloutService).start(root, { ...request, plan: { steps: ['1'], manual: true } });
+    await Promise.all([started, conclave.advance('5s')]);
+    await teams.save('shop/billing', 'a: 2\n', { extends: [] });
+    await conclave.advance('2s');
+    const { changes } = await center.history.release(root, idOf('shop/public'), 1n);
+    expect(changes).toMatchObject([{ path: 'db.password', isSecret: true }]);
   });
 
   it('covers a base from the draft that links it, and after the link is removed', async () => {
