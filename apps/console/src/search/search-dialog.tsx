@@ -1,6 +1,6 @@
 import './search.css';
 import { useRouter } from '@tanstack/react-router';
-import { type KeyboardEvent, useState } from 'react';
+import { type KeyboardEvent, useEffect, useState } from 'react';
 import { useModal } from '../parts/modal.js';
 import { useTexts } from '../texts/texts.js';
 import { type Hit } from './hit.js';
@@ -37,15 +37,18 @@ export function SearchDialog({
     if (typeof go === 'string') router.history.push(go);
     else go();
   };
+  const setOpensFirst = useOpenFirst(found, open);
   const onKey = (event: KeyboardEvent): void => {
     const { hits } = found;
     const by = event.key === 'ArrowDown' ? 1 : event.key === 'ArrowUp' ? -1 : 0;
     const hit = hits[(at + by + hits.length) % hits.length];
     // In Chinese input, Enter also confirms a word. That must not open a result.
-    if (hit === undefined || event.nativeEvent.isComposing || (by === 0 && event.key !== 'Enter')) return;
+    if (event.nativeEvent.isComposing || (by === 0 && event.key !== 'Enter')) return;
     event.preventDefault();
-    if (by === 0) open(hit);
-    else setChosen(hit.id);
+    const isReady = hit !== undefined && (found.isFirstKnown || hit.id === chosen);
+    setOpensFirst(by === 0 && !isReady);
+    if (by !== 0) setChosen(hit?.id);
+    else if (isReady) open(hit);
   };
   return (
     <dialog
@@ -71,6 +74,7 @@ export function SearchDialog({
         onChange={({ target }) => {
           setText(target.value);
           setChosen(undefined);
+          setOpensFirst(false);
         }}
         onKeyDown={onKey}
       />
@@ -78,6 +82,21 @@ export function SearchDialog({
       <Notes found={found} text={text} />
     </dialog>
   );
+}
+
+/** Enter can come before the results. Returns a function that requests or cancels opening the first one. */
+function useOpenFirst(
+  { hits: [first], isFirstKnown, isIndexing }: Hits,
+  open: (hit: Hit) => void,
+): (isRequested: boolean) => void {
+  const [isRequested, setIsRequested] = useState(false);
+  const isDue = isRequested && isFirstKnown && (first !== undefined || !isIndexing);
+  useEffect(() => {
+    if (!isDue) return;
+    setIsRequested(false);
+    if (first !== undefined) open(first);
+  }, [isDue, first, open]);
+  return setIsRequested;
 }
 
 /** Notes below the results that explain why some are missing. */

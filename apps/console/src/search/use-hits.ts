@@ -18,17 +18,20 @@ export interface Hits {
   readonly isIndexing: boolean;
   /** True when the center has answered the current input. */
   readonly isSettled: boolean;
+  /** True when the first result, or the lack of one, belongs to the current input. */
+  readonly isFirstKnown: boolean;
 }
 
 /**
  * Searches for the input. Names that the console knows appear at once, then the center's results. Previous results
- * stay until the next ones arrive, but only while they match, because Enter opens the first one.
+ * stay until the next ones arrive, but only while they match.
  */
 export function useHits(env: string, text: string, showKeys: () => void): Hits {
   const words = wordsOf(text);
   const router = useRouter();
   const { say } = useTexts();
-  const known = [...useNames(env, words), ...useActions(env, words, showKeys)];
+  const names = useNames(env, words);
+  const known = [...names.hits, ...useActions(env, words, showKeys)];
   const { data, error, isPlaceholderData, isPending } = useQuery({
     ...read.search(env, words.join(' ')),
     enabled: words.length > 0,
@@ -41,34 +44,41 @@ export function useHits(env: string, text: string, showKeys: () => void): Hits {
   // If the center found the same app by its description, its result adds that text.
   for (const hit of [...known, ...found]) hits.set(hit.id, { ...hits.get(hit.id), ...hit });
   const all = [...hits.values()];
+  const ordered = groups.flatMap((group) => all.filter((hit) => hit.group === group));
+  const isSettled = words.length === 0 || !(isPlaceholderData || isPending);
   return {
-    hits: groups.flatMap((group) => all.filter((hit) => hit.group === group)),
+    hits: ordered,
     missing: words.length === 0 ? undefined : (data?.missing ?? error?.message),
     isIndexing: data?.isIndexing ?? false,
-    isSettled: words.length === 0 || !(isPlaceholderData || isPending),
+    isSettled,
+    isFirstKnown: !names.isLoading && (isSettled || known.some(({ id }) => id === ordered[0]?.id)),
   };
 }
 
 /** Searches the names of apps and namespaces. Those that begin with the input come first. */
-function useNames(env: string, words: readonly string[]): readonly Hit[] {
+function useNames(
+  env: string,
+  words: readonly string[],
+): { readonly hits: readonly Hit[]; readonly isLoading: boolean } {
   const router = useRouter();
   const { say } = useTexts();
-  const { data: apps = [] } = useQuery(read.apps());
-  const { data: namespaces = [] } = useQuery(read.namespaces(env));
+  const apps = useQuery(read.apps());
+  const namespaces = useQuery(read.namespaces(env));
   const [first] = words;
-  if (first === undefined) return [];
+  if (first === undefined) return { hits: [], isLoading: false };
   const best = <Named>(all: readonly Named[], nameOf: (each: Named) => string): readonly Named[] => {
     const fitting = all.filter((each) => isMatch(nameOf(each), words));
     const isBest = (each: Named): boolean => nameOf(each).toLowerCase().startsWith(first);
     return [...fitting.filter(isBest), ...fitting.filter((each) => !isBest(each))].slice(0, shownMax);
   };
-  return [
-    ...best(apps, ({ name }) => name).map(({ name, description: text = '' }) =>
+  const hits = [
+    ...best(apps.data ?? [], ({ name }) => name).map(({ name, description: text = '' }) =>
       hitOf({ kind: 'app', app: name, text }, env, router, say),
     ),
-    ...best(namespaces, ({ app, namespace }) => `${app} / ${namespace}`).map(
+    ...best(namespaces.data ?? [], ({ app, namespace }) => `${app} / ${namespace}`).map(
       ({ app, namespace, description: text = '' }) =>
         hitOf({ kind: 'namespace', app, namespace, text }, env, router, say),
     ),
   ];
+  return { hits, isLoading: [apps, namespaces].some((query) => query.isLoading && query.failureCount === 0) };
 }

@@ -335,6 +335,41 @@ describe.skipIf(browserPath === undefined)('editing in the console', () => {
       await hasFocus('Edit retry.max');
     });
 
+    /** Opens the search with results for `retry`. Later responses wait until the returned function is called. */
+    async function delaySearch(): Promise<() => void> {
+      await ui.openAs('blog-editor', '/dev');
+      await ui.button(/Search/).click();
+      await ui.dialog.getByRole('combobox').fill('retry');
+      await ui.page.getByRole('option', { name: /retry\.max/, selected: true }).waitFor();
+      let respond!: () => void;
+      const allowed = new Promise<void>((resolve) => (respond = resolve));
+      const json: SearchResult = {
+        found: [
+          { kind: 'value', env: 'dev', app: 'blog', namespace: 'billing', path: 'retry.min', text: '1' },
+        ],
+        isIndexing: false,
+      };
+      await ui.page.route('**/api/v1/search?*', (route) => allowed.then(() => route.fulfill({ json })));
+      onTestFinished(() => ui.page.unrouteAll());
+      return respond;
+    }
+
+    it.each(['retry.min', 'retry.m'])('opens the first result for %s after an early Enter', async (text) => {
+      const respond = await delaySearch();
+      await ui.dialog.getByRole('combobox').fill(text);
+      await ui.page.keyboard.press('Enter');
+      respond();
+      await expect.poll(() => ui.page.url()).toMatch(/key=retry\.min$/);
+    });
+
+    it('forgets an early Enter when the input changes', async () => {
+      const respond = await delaySearch();
+      await ui.page.keyboard.type('.mi\nn');
+      respond();
+      await ui.page.getByRole('option', { name: /retry\.min/ }).hover();
+      expect(ui.page.url()).toMatch(/\/dev$/);
+    });
+
     it('finds names without an index, and reports what is missing', async () => {
       const { page } = ui;
       const json: SearchResult = { found: [], isIndexing: false, missing: 'the database is locked' };
