@@ -20,5 +20,5 @@ function returnFocus(before: Element | null): void {
   if (document.activeElement !== null && document.activeElement !== document.body) return;
   const isThere = before instanceof HTMLElement && before !== document.body && before.isConnected;
   const target = isThere ? before : document.querySelector('main');
-  target?.focus();
+  target?.focus({ preventScroll: true });
 }

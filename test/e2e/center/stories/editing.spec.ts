@@ -370,6 +370,19 @@ describe.skipIf(browserPath === undefined)('editing in the console', () => {
       expect(ui.page.url()).toMatch(/\/dev$/);
     });
 
+    it('keeps the scroll position when Escape closes the search', async () => {
+      const page = await ui.newPage();
+      onTestFinished(() => page.close());
+      await page.setViewportSize({ width: 1_440, height: 240 });
+      await ui.openAs('blog-editor', '/dev', page);
+      await page.getByText('old.key').first().waitFor();
+      await page.evaluate('document.activeElement.blur(); scrollTo(0, 0)');
+      await page.keyboard.press('Control+K');
+      await page.getByRole('dialog').getByRole('combobox').press('Escape');
+      await expect.poll(() => page.evaluate('document.activeElement.tagName')).toBe('MAIN');
+      expect(await page.evaluate('scrollY')).toBe(0);
+    });
+
     it('finds names without an index, and reports what is missing', async () => {
       const { page } = ui;
       const json: SearchResult = { found: [], isIndexing: false, missing: 'the database is locked' };
