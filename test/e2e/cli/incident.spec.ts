@@ -217,6 +217,8 @@ it('applies an approved rollback of several namespaces as a whole', async () => 
   await expect(team.releaser.rollback(names[1])).rejects.toThrow('awaits approval');
   const { requests } = await team.approver.approvals.list(env);
   const request = requests.find(({ kind }) => kind === 'rollback')!;
+  const shown = await config(`approval show ${request.id}`, { user: 'mail-releaser' });
+  for (const { namespace } of names) expect(shown).toContain(`restores release 2 of mail/${namespace}`);
   await team.approver.approvals.approve(request);
   await config(`approval apply ${request.id}`, { user: 'mail-releaser' });
   for (const name of names) expect(await team.viewer.releases(name)).toHaveLength(4);

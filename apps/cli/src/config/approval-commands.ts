@@ -219,9 +219,9 @@ function termLines({
 }: ApprovalRequest): readonly string[] {
   const labels = Object.entries(plan?.labels ?? {}).map(([name, values]) => `; ${name}=${values.join('|')}`);
   return [
-    restore
-      ? restoredText(restore.at)
-      : documents[0]?.restores && `restores release ${documents[0].restores}`,
+    ...(restore
+      ? [restoredText(restore.at)]
+      : documents.map((each) => each.restores && `restores release ${each.restores} of ${refText(each)}`)),
     ...(restore?.secrets ?? []).map((secret) => `restores the secret ${secretText(secret)}`),
     target && `runs on ${target.app}/${target.instance}`,
     plan &&

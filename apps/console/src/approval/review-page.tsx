@@ -77,7 +77,10 @@ function Terms({ review }: { readonly review: ApprovalReview }): ReactElement {
     ...(restore?.secrets ?? []).map(({ namespace, path }) =>
       say('restoreRequestedSecret', { namespace, path }),
     ),
-    !restore && documents[0]?.restores && say('approvalRestores', { number: documents[0].restores }),
+    ...documents.map(
+      ({ app, namespace, restores: number }) =>
+        !restore && number && say('approvalRestoresOf', { number, name: `${app} / ${namespace}` }),
+    ),
     target && say('approvalTarget', { name: `${target.app} / ${target.instance}` }),
     plan &&
       say('approvalPlan', {

@@ -68,6 +68,7 @@ export const en = {
   andMore_other: 'and {{count, number}} more',
   undone: 'Rolled back',
   backTo: 'Rollback to release {{number}}',
+  backToOf: 'Rollback to release {{number}} of {{name}}',
   needsSomebody: 'Needs attention',
   allGood: 'No issues. All instances are up to date.',
   notKnown: 'Could not load the status from the config center.',

@@ -63,6 +63,7 @@ export const zh: Texts = {
   andMore_other: '另有 {{count, number}} 项',
   undone: '已回滚',
   backTo: '回滚到版本 {{number}}',
+  backToOf: '将 {{name}} 回滚到版本 {{number}}',
   needsSomebody: '待处理',
   allGood: '暂无待处理事项，配置已在所有实例生效。',
   notKnown: '无法从配置中心获取状态。',

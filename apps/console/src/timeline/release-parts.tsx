@@ -75,11 +75,12 @@ export function ReleaseFacts({ env, row }: Props): ReactElement {
   const { say, language } = useTexts();
   const denialOf = useDenials();
   const { releases, by, approval, rollout, restoredTo, emergency, comment } = row;
-  const restores = releases[0]?.restores;
+  const rollbacks = releases.map(
+    ({ app, namespace, restores: number }) =>
+      number && say(releases.length > 1 ? 'backToOf' : 'backTo', { number, name: `${app} / ${namespace}` }),
+  );
   const facts = [
-    restoredTo === undefined
-      ? restores && say('backTo', { number: restores })
-      : say('restoredTo', { time: clock(restoredTo, language) }),
+    ...(restoredTo === undefined ? rollbacks : [say('restoredTo', { time: clock(restoredTo, language) })]),
     emergency && say('kind_emergency-restored'),
     by && <Author by={by} />,
     approval?.requestedBy &&

@@ -5,6 +5,7 @@ import { browserPath, obstacles } from '../browser.js';
 import { Retries } from '../retries.js';
 import { addBilling, type Billing } from './billing.js';
 import { ProductionConsole } from './production-console.js';
+import { rollbackStories } from './rollback-stories.js';
 
 describe.skipIf(browserPath === undefined)('releasing in the console', () => {
   const ui = ProductionConsole.use();
@@ -347,6 +348,8 @@ describe.skipIf(browserPath === undefined)('releasing in the console', () => {
     await ui.open('/prod/-/approvals');
     await ui.text(/Applied/).waitFor();
   });
+
+  rollbackStories(ui);
 
   it('adds, encrypts, reveals, releases, purges and promotes secrets', async () => {
     const { page, fixture } = ui;

@@ -1,0 +1,25 @@
+import { expect, it } from 'vitest';
+import { addBilling } from './billing.js';
+import { type ProductionConsole } from './production-console.js';
+
+export function rollbackStories(ui: ProductionConsole): void {
+  it('names the restored release of each namespace in a rollback', async () => {
+    const { team, name, edit, release } = await addBilling(ui.fixture, 'vat', 'prod');
+    await team.admin.createNamespace('vat', { name: 'rates' });
+    await release({ version: 0 });
+    for (const version of [1, 2]) {
+      await edit({ version });
+      await team.editor.editDraft({ ...name, namespace: 'rates' }, { set: { version } });
+      await team.release('prod', 'billing', 'rates');
+    }
+    await team.releaser.rollback(name);
+    await expect(team.releaser.rollback(name)).rejects.toThrow('awaits approval');
+    const { requests } = await team.approver.approvals.list('prod');
+    const { id } = requests.find(({ kind }) => kind === 'rollback')!;
+    await ui.openAs('vat-approver', `/prod/-/approvals/${id}`);
+    await ui.text('Restores release 3 of vat / billing').waitFor();
+    await ui.text('Restores release 2 of vat / rates').waitFor();
+    await ui.open('/prod/vat');
+    await ui.text('Rollback to release 1 of vat / rates').waitFor();
+  });
+}
