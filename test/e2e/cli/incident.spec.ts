@@ -1,7 +1,7 @@
 import { type Instance, type RestoreOutcome, type Timeline } from '@conclave/center-api';
 import { configClass, type ConfigRef } from '@conclave/client';
 import { instanceKey } from '@conclave/config-model';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { type Deployment, ProductionFixture } from '../../production/production-fixture.js';
 import { until } from '../../production/until.js';
 import { runCommand } from '../server/command.js';
@@ -221,5 +221,27 @@ it('applies an approved rollback of several namespaces as a whole', async () => 
   for (const { namespace } of names) expect(shown).toContain(`restores release 2 of mail/${namespace}`);
   await team.approver.approvals.approve(request);
   await config(`approval apply ${request.id}`, { user: 'mail-releaser' });
+  for (const name of names) expect(await team.viewer.releases(name)).toHaveLength(4);
+});
+
+it('does not undo a release that overtakes an approved rollback of several namespaces', async () => {
+  const team = await fixture.addTeam('news');
+  const names = ['first', 'second'].map((namespace) => ({ env, app: 'news', namespace }));
+  const release = async (version: number): Promise<void> => {
+    for (const name of names) await team.editor.editDraft(name, { set: { version } });
+    await team.release(env, 'first', 'second');
+  };
+  for (const { namespace } of names) await team.admin.createNamespace('news', { name: namespace });
+  for (const version of [1, 2]) await release(version);
+  await team.releaser.rollback(names[0]);
+  await expect(team.releaser.rollback(names[0])).rejects.toThrow('awaits approval');
+  const { approvals } = team.releaser;
+  const request = (await approvals.list(env)).requests.find(({ kind }) => kind === 'rollback')!;
+  const approved = await team.approver.approvals.approve(request);
+  vi.spyOn(approvals, 'get').mockImplementationOnce(async () => {
+    await release(3);
+    return approved;
+  });
+  await expect(approvals.apply(request)).rejects.toThrow('has just changed');
   for (const name of names) expect(await team.viewer.releases(name)).toHaveLength(4);
 });
