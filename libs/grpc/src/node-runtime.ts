@@ -1,5 +1,3 @@
-import { Buffer } from 'node:buffer';
-import { constants } from 'node:crypto';
 import * as net from 'node:net';
 import { performance } from 'node:perf_hooks';
 import * as tls from 'node:tls';
@@ -10,13 +8,13 @@ import {
   type Listener,
   type ListenHandler,
   type ListenTarget,
-  type Pem,
   type Runtime,
   type ServerTlsOptions,
   type Timer,
 } from './runtime.js';
 import { writeDirectly } from './transport/direct-write.js';
 import { Handshakes } from './transport/handshakes.js';
+import { clientSecureContext, secureContextOptions } from './transport/secure-context.js';
 import { SilentSockets } from './transport/silent-sockets.js';
 import { shareReads } from './transport/shared-reads.js';
 import {
@@ -66,7 +64,7 @@ function connectSocket(target: ConnectTarget): Pipe {
   const name = serverName ?? target.host ?? 'localhost';
   const socket = tls.connect({
     ...address,
-    ...secureContextOptions(target.tls),
+    secureContext: clientSecureContext(target.tls),
     ALPNProtocols: ['h2'],
     rejectUnauthorized: insecureSkipVerify !== true,
     // A server name must not be an address (RFC 6066 §3). The certificate is verified against the address all
@@ -92,10 +90,6 @@ function closeWhenRefused(socket: tls.TLSSocket, { admits, onAdmissionChange }: 
     });
     socket.once('close', end);
   });
-}
-
-function nodePem(pem: Pem): string | Buffer {
-  return typeof pem === 'string' ? pem : Buffer.from(pem.buffer, pem.byteOffset, pem.byteLength);
 }
 
 /**
@@ -261,21 +255,6 @@ function isAdmitted(certificate: tls.PeerCertificate, admits: Admission | undefi
     each = each.issuerCertificate;
   }
   return admits(certificateOf(certificate), serialNumbers);
-}
-
-function secureContextOptions(options: ClientTlsOptions | ServerTlsOptions): tls.SecureContextOptions {
-  const { ca, cert, key, minVersion = 'TLSv1.2', maxVersion, cipherSuites } = options;
-  return {
-    minVersion,
-    ...(maxVersion === undefined ? {} : { maxVersion }),
-    ...(ca === undefined ? {} : { ca: nodePem(ca) }),
-    ...(cert === undefined ? {} : { cert: nodePem(cert) }),
-    ...(key === undefined ? {} : { key: nodePem(key) }),
-    ...(cipherSuites === undefined ? {} : { ciphers: cipherSuites, honorCipherOrder: true }),
-    // A resumed session has only the client's own certificate. Those that lie between it and the root, and may
-    // be revoked, are not sent again. So no session is resumed where certificates are examined.
-    ...(options.admits === undefined ? {} : { secureOptions: constants.SSL_OP_NO_TICKET }),
-  };
 }
 
 /** `write` returns false when a socket holds more bytes than this that the kernel has not taken. */

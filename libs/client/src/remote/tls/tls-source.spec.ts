@@ -67,7 +67,10 @@ function world(options: Partial<TlsFiles> = {}) {
 describe('certificate files', () => {
   it('are read for each connection, so that those made after a change use the new ones', async () => {
     const { source, files, warnings } = world({ serverName: 'store' });
-    expect(await source.next()).toEqual({ ...pairs.one, serverName: 'store' });
+    const first = await source.next();
+    expect(first).toEqual({ ...pairs.one, serverName: 'store' });
+    files.set('cert', Buffer.from(pairs.one.cert));
+    expect(await source.next()).toBe(first);
     files.set('cert', pairs.two.cert).set('key', pairs.two.key);
     expect(await source.next()).toEqual({ ...pairs.two, serverName: 'store' });
     expect(warnings).toEqual([]);

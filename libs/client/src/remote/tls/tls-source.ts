@@ -1,4 +1,5 @@
 import { readFile } from 'node:fs/promises';
+import { isDeepStrictEqual } from 'node:util';
 import { durationMs } from '../../base/duration.js';
 import { InvalidArgumentError, TlsError } from '../../base/errors.js';
 import { type ClientWarning } from '../../base/host.js';
@@ -70,7 +71,7 @@ class FileTlsSource implements TlsSource {
 
   async next(): Promise<TlsOptions | undefined> {
     const fault = await this.look();
-    if (this.good !== undefined) return withDefaultCa(this.good, this.options);
+    if (this.good !== undefined) return this.good;
     throw new TlsError('files', `tls: ${fault ?? 'the files could not be read'}`);
   }
 
@@ -90,9 +91,8 @@ class FileTlsSource implements TlsSource {
   }
 
   private take(found: TlsOptions | string): string | undefined {
-    const fault = typeof found === 'string' ? found : faultOf(found);
-    if (fault === undefined && typeof found !== 'string') {
-      this.good = found;
+    const fault = typeof found === 'string' ? found : this.adopt(found);
+    if (fault === undefined) {
       this.failures = 0;
       this.hasWarned = false;
     } else {
@@ -101,6 +101,15 @@ class FileTlsSource implements TlsSource {
     // The first failure may be a replacement that is half done. A second failure is worth a warning.
     if (fault !== undefined && this.failures > 1) this.warnOnce(fault);
     this.arm(this.failures === 1 ? Math.min(secondLookMs, this.everyMs) : this.everyMs);
+    return fault;
+  }
+
+  /** Unchanged files keep their object, so that neither this check nor the transport parses them again. */
+  private adopt(found: TlsOptions): string | undefined {
+    const complete = withDefaultCa(found, this.options);
+    if (isDeepStrictEqual(complete, this.good)) return undefined;
+    const fault = faultOf(found);
+    if (fault === undefined) this.good = complete;
     return fault;
   }
 
