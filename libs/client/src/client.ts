@@ -146,9 +146,11 @@ export function createClient(given: ClientOptions = {}): ConclaveClient {
   const hold = isSimulated ? undefined : nodeHost.hold;
   const own: Host = { ...nodeHost, warn: options.onWarning ?? unheard, hold };
   const host = observedHost(own, telemetryOf(options.telemetry));
-  const { store, network } = remoteNetwork(options, runtime, backoff, host);
+  const leaseRemainingMs = (): number => client.leaseRemainingMs();
+  const { store, network } = remoteNetwork(options, runtime, backoff, host, leaseRemainingMs);
   const { keyPrefix = '', config } = options;
-  return new StoreClient(store, runtime, backoff, keyPrefix, network, host, config, options);
+  const client = new StoreClient(store, runtime, backoff, keyPrefix, network, host, config, options);
+  return client;
 }
 
 function backoffOf(retry: RetryOptions): BackoffOptions {
@@ -231,6 +233,10 @@ export class StoreClient implements ConclaveClient {
     this.services = new Services(this.context);
     this.topics = new Topics(this.context);
     this.schedules = new Schedules(this.context);
+  }
+
+  leaseRemainingMs(): number {
+    return Math.min(this.leases.shortestRemainingMs(), this.background.leases.shortestRemainingMs());
   }
 
   private concurrencyContext(

@@ -32,9 +32,10 @@ export class Backoff {
     return this.attempts;
   }
 
-  /** The next delay, in milliseconds. */
-  next(): number {
-    const { baseMs, maxMs, jitter } = this.options;
+  /** The next delay, in milliseconds. `limitMs` lowers the upper bound for this delay, but not below the base. */
+  next(limitMs: number = Infinity): number {
+    const { baseMs, jitter } = this.options;
+    const maxMs = Math.min(this.options.maxMs, Math.max(baseMs, limitMs));
     this.attempts += 1;
     if (jitter === 'full') {
       // 2^30 milliseconds are twelve days. Beyond that only the cap counts, and the power stays exact.

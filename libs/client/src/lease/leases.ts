@@ -123,6 +123,11 @@ export class Leases {
     return (await this.store.leaseGrant({ TTL: seconds, ID: 0n }, options)).ID;
   }
 
+  /** The time until the first lease is lost unless it is renewed. Infinity if none is being kept alive. */
+  shortestRemainingMs(): number {
+    return [...this.alive].reduce((ms, lease) => Math.min(ms, lease.remainingMs()), Infinity);
+  }
+
   private keepAlive(id: LeaseId, marginMs: number, sent: Stamp, ttlSeconds: bigint): Lease {
     const term = new LeaseTerm(this.clock, marginMs, sent, Number(ttlSeconds) * 1_000);
     const release = this.host.hold?.();

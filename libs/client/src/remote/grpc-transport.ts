@@ -21,6 +21,8 @@ import { product } from './client-name.js';
 import { parseEndpoint } from './connection/endpoint.js';
 
 const probeTimeoutMs = 500;
+/** Longer than a round of attempts, and no longer than the default keepalive needs to detect a dead connection. */
+const connectTimeoutMs = 13_000;
 
 /** Makes transports over the given sockets and timers: those of the simulator or of this process. */
 export function grpcTransportOver(runtime: GrpcRuntime): TransportFactory {
@@ -51,6 +53,7 @@ class GrpcTransport implements Transport {
           background: options.background ?? false,
           ...(isEncrypted ? { tls: options.tls ?? {} } : {}),
         },
+        connectTimeoutMs,
         keepaliveIntervalMs: options.keepalive.timeMs,
         keepaliveTimeoutMs: options.keepalive.timeoutMs,
         ...(keepalive.probeMs === undefined || onOverdue === undefined

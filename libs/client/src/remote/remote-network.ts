@@ -33,7 +33,7 @@ export interface NetworkOptions {
   readonly endpoints?: readonly string[] | Observable<readonly string[]>;
   /** Time limit of a call with all its retries; default 5 s. */
   readonly requestTimeout?: Duration;
-  /** Time limit for connecting to one member. Default: 2 s. */
+  /** How long to wait for a connection to one member before also trying the next. Default: 2 s. */
   readonly dialTimeout?: Duration;
   /** HTTP/2 pings that detect dead connections. */
   readonly keepalive?: {
@@ -85,6 +85,7 @@ export function remoteNetwork(
   runtime: Runtime,
   backoff: BackoffOptions,
   host: Host,
+  leaseRemainingMs: () => number,
 ): { readonly store: RemoteKvStore; readonly network: ClientNetwork } {
   checkEncryption(options);
   const { clock } = runtime;
@@ -108,6 +109,7 @@ export function remoteNetwork(
     transports: observedTransports(transport, host.telemetry, clock),
     runtime,
     backoff,
+    leaseRemainingMs,
     dialTimeoutMs: positive(options.dialTimeout ?? '2s', 'dialTimeout'),
     keepalive: keepaliveOf(options),
     tls: tlsSource(options.tls, { clock, warn, defaultCa: options.defaultCa }),

@@ -5,7 +5,8 @@ import { type ConnectionState } from '../../base/connection-state.js';
 import { type Failure } from '../../base/error-mapping.js';
 import { ClosedError, UnavailableError } from '../../base/errors.js';
 import { type StopSignal } from '../../base/stop.js';
-import { type Dialled, Dialer, type DialerOptions, isBetter } from './dialer.js';
+import { dialRound } from './dial-round.js';
+import { type Dialled, Dialer, type DialerOptions, type DialLimits } from './dialer.js';
 import { type DiscoveredMembers, Endpoints } from './endpoints.js';
 import { hasFailedOver } from './failover-check.js';
 import { type Link } from './link.js';
@@ -14,10 +15,16 @@ import { StoreIdentity } from './store-identity.js';
 export interface ClusterConnectionOptions extends DialerOptions {
   readonly endpoints: readonly string[] | Observable<readonly string[]>;
   readonly backoff: BackoffOptions;
+  /** The time until the client loses a lease unless it reconnects. */
+  readonly leaseRemainingMs: () => number;
 }
 
 /** A link that stayed in use for this long was a success, even if its member had no leader at first. */
 const provenAfterMs = 1_000;
+/** A pause must leave time to connect, log in and renew a lease, so it takes at most this part of what remains. */
+const pausePerLeaseRemaining = 1 / 4;
+/** Leases that are about to expire must not cause a burst of attempts. */
+const pauseLimitMinMs = 500;
 
 /**
  * The client's connection to the cluster: at most one link to one member at a time. It dials on first use,
@@ -182,7 +189,8 @@ export class ClusterConnection {
 
   private async waitForRound(suspended: boolean): Promise<void> {
     const { clock } = this.options.runtime;
-    const delayMs = this.backoff.next();
+    const limitMs = Math.max(pauseLimitMinMs, this.options.leaseRemainingMs() * pausePerLeaseRemaining);
+    const delayMs = this.backoff.next(limitMs);
     if (!suspended) {
       const attempt = this.backoff.attempt + 1;
       const nextRetryAt = clock.wall() + delayMs;
@@ -208,36 +216,32 @@ export class ClusterConnection {
    * whole round: then the store was replaced.
    */
   private async tryRound(): Promise<Dialled | undefined> {
-    let best: Dialled | undefined;
-    for (const endpoint of this.endpoints.round()) {
-      const dialled = await this.dialOne(endpoint);
-      if (this.stop.signal.aborted) {
-        dialled?.link.close();
-        best?.link.close();
-        throw new ClosedError();
-      }
-      if (dialled === undefined) continue;
-      if (isBetter(dialled, best)) {
-        best?.link.close();
-        best = dialled;
-      } else {
-        dialled.link.close();
-      }
-      if (best?.kind === 'usable') return best;
-    }
-    return best;
+    const { runtime, dialTimeoutMs } = this.options;
+    const best = await dialRound(this.endpoints.round(), {
+      clock: runtime.clock,
+      dialTimeoutMs,
+      signal: this.stop.signal,
+      dial: (endpoint, limits) => this.dialOne(endpoint, limits),
+      onSlow: (endpoint) => {
+        this.lastError = new UnavailableError(`${endpoint} did not respond within ${dialTimeoutMs} ms`);
+      },
+    });
+    if (!this.stop.signal.aborted) return best;
+    best?.link.close();
+    throw new ClosedError();
   }
 
-  private async dialOne(endpoint: string): Promise<Dialled | undefined> {
+  private async dialOne(endpoint: string, limits: DialLimits): Promise<Dialled | undefined> {
     try {
       return await this.dialer.dial(
         endpoint,
         this.identity,
         (link, error) => this.drop(link, error),
         (link) => void this.onOverdue(link),
+        limits,
       );
     } catch (error) {
-      this.lastError = error as Error;
+      if (!limits.signal.aborted) this.lastError = error as Error;
       return undefined;
     }
   }

@@ -1,6 +1,8 @@
 import { type etcdserverpb, GrpcStatus, protocolErrorNamed } from '@conclave/protocol';
+import { abortable, throwIfCancelled } from '../../base/cancellation.js';
 import { type ClientWarning } from '../../base/host.js';
 import { type Runtime } from '../../base/runtime.js';
+import { type StopSignal } from '../../base/stop.js';
 import { TransportError, type TransportFactory, type TransportOptions } from '../../base/transport.js';
 import { type Tokens } from '../auth/tokens.js';
 import { tlsFailure } from '../tls/tls-failure.js';
@@ -35,6 +37,11 @@ export interface Dialled {
   readonly status: etcdserverpb.StatusResponse | undefined;
 }
 
+export interface DialLimits {
+  readonly timeoutMs: number;
+  readonly signal: StopSignal;
+}
+
 export function isBetter(a: Dialled, b: Dialled | undefined): boolean {
   return b === undefined || kinds.indexOf(a.kind) < kinds.indexOf(b.kind);
 }
@@ -52,12 +59,13 @@ export class Dialer {
     this.pingEveryMs = options.keepalive.timeMs;
   }
 
-  /** @throws TlsError, or TransportError for every other failure (rejects). */
+  /** @throws TlsError, CancelledError, or TransportError for every other failure (rejects). */
   async dial(
     endpoint: string,
     identity: StoreIdentity,
     onLost: (link: Link, error: Error) => void,
     onOverdue: (link: Link) => void,
+    { timeoutMs, signal }: DialLimits,
   ): Promise<Dialled> {
     let link: Link | undefined;
     try {
@@ -69,7 +77,8 @@ export class Dialer {
           if (link !== undefined) onOverdue(link);
         },
       });
-      const status = await this.probe(link);
+      throwIfCancelled(signal);
+      const status = await abortable(this.firstProbe(link, timeoutMs), signal);
       return { kind: kindOf(status, identity), link, status };
     } catch (caught) {
       link?.close();
@@ -102,12 +111,14 @@ export class Dialer {
   async probe(
     link: Link,
     timeoutMs: number = this.options.dialTimeoutMs,
+    onRejected?: (error: TransportError) => void,
   ): Promise<etcdserverpb.StatusResponse | undefined> {
     try {
       return await link.probe(timeoutMs, this.options.tokens.metadata);
     } catch (error) {
-      if (error instanceof TransportError && isRefused(error)) return undefined;
-      throw error;
+      if (!(error instanceof TransportError) || !isRefused(error)) throw error;
+      onRejected?.(error);
+      return undefined;
     }
   }
 
@@ -125,6 +136,15 @@ export class Dialer {
       if (error instanceof TransportError && tokens.judge(used, error) === 'renewable') return undefined;
       throw error;
     }
+  }
+
+  /** A restarted member knows no token. Discarding it now spares each stream a rejection and a retry delay. */
+  private firstProbe(link: Link, timeoutMs: number): Promise<etcdserverpb.StatusResponse | undefined> {
+    const { tokens } = this.options;
+    const used = tokens.hasPassword ? tokens.now() : undefined;
+    return this.probe(link, timeoutMs, (error) => {
+      if (used !== undefined) tokens.judge(used, error);
+    });
   }
 
   private async open(

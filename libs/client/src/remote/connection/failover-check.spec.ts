@@ -169,6 +169,24 @@ describe('no false failover', () => {
     expect(states).toEqual(['a']);
   });
 
+  it('and no second connection after a stall of its own process', async () => {
+    const { clock, a, dialled, delay } = await world();
+    a.beforeResponse = delay(2_010);
+    dialled[0]?.onOverdue?.();
+    clock.stall(2_000);
+    await clock.advance(1_000);
+    expect(dialled).toHaveLength(1);
+  });
+
+  it('and few probes of a member that responds to them', async () => {
+    const { clock, network, a, put, delay } = await world();
+    a.beforeResponse = (path) => delay(path.endsWith('/Put') ? 4_400 : 1)();
+    network.calls.length = 0;
+    put();
+    await clock.advance(5_000);
+    expect(network.calls.filter(({ path }) => path.endsWith('/Status'))).toHaveLength(2);
+  });
+
   it('when the status request to the own member fails', async () => {
     const { clock, a, dialled, states } = await world();
     a.beforeResponse = () => Promise.reject(new TransportError(GrpcStatus.ResourceExhausted, 'busy', true));

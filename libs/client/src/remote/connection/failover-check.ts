@@ -1,5 +1,5 @@
 import { type etcdserverpb } from '@conclave/protocol';
-import { abortable, pause } from '../../base/cancellation.js';
+import { abortable, pause, pauseWithoutStalls } from '../../base/cancellation.js';
 import { type Clock } from '../../base/runtime.js';
 import { type Dialer } from './dialer.js';
 import { type Link } from './link.js';
@@ -44,7 +44,7 @@ export async function hasFailedOver(link: Link, options: FailoverCheckOptions): 
 
   let untried: string[] = [];
   for (;;) {
-    await pause(clock, graceMs, signal).catch(() => undefined);
+    await pauseWithoutStalls(clock, graceMs, signal).catch(() => undefined);
     if (signal.aborted) return false;
     if (untried.length === 0) untried = [...options.others()];
     const endpoint = untried.shift();

@@ -16,6 +16,8 @@ import {
 const statusPath = '/etcdserverpb.Maintenance/Status';
 /** Calls are overdue when none of them succeeded during a whole period of this length. */
 const overdueMs = 500;
+/** The next period after an overdue one. A whole fleet would otherwise keep probing a member that is only busy. */
+const stillOverdueMs = 2_000;
 
 /**
  * The connection to the member that the client currently uses. After `retire` a link takes no new calls. Its
@@ -149,13 +151,14 @@ export class Link {
   }
 
   /** All calls share one timer, so that a busy link does not pay for one per call. */
-  private armOverdueTimer(): void {
+  private armOverdueTimer(delayMs: number = overdueMs): void {
     const { responses } = this;
-    this.overdueTimer = this.clock.setTimer(overdueMs, () => {
+    this.overdueTimer = this.clock.setTimer(delayMs, () => {
       this.overdueTimer = undefined;
       if (this.unaryRunning === 0) return;
-      this.armOverdueTimer();
-      if (this.responses === responses) this.options.onOverdue?.();
+      const isOverdue = this.responses === responses;
+      this.armOverdueTimer(isOverdue ? stillOverdueMs : overdueMs);
+      if (isOverdue) this.options.onOverdue?.();
     });
   }
 
