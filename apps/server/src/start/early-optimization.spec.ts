@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { describe, expect, it } from 'vitest';
-import { optimizationFlag } from './early-optimization.js';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { optimizationFlag, optimizeEarly } from './early-optimization.js';
 
 /** Calls a small function 1,000 times, and returns whether V8 has selected it for its optimizing compiler. */
 async function isOptimized(flag: string | undefined) {
@@ -24,6 +24,18 @@ describe('early optimization', () => {
     ['14.1.146.11-node.14', undefined],
   ])('selects only a flag that V8 %s is known to have', (release, expected) => {
     expect(optimizationFlag(release)).toBe(expected);
+  });
+
+  it('waits until the holders of many leases have reconnected', () => {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    const [few, many] = [vi.fn(), vi.fn()];
+    optimizeEarly(3, few);
+    optimizeEarly(1_000, many);
+    expect(few.mock.lastCall?.[0]).toBe(optimizationFlag());
+    expect(many).not.toHaveBeenCalled();
+    vi.advanceTimersByTime(15_000);
+    expect(many.mock.calls).toEqual(few.mock.calls);
   });
 
   it.skipIf(optimizationFlag() === undefined)(

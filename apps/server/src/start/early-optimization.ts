@@ -9,8 +9,20 @@ export function optimizationFlag(release: string = process.versions.v8): string 
   return /^1[23]\./.test(release) ? '--invocation-count-for-turbofan=375' : undefined;
 }
 
-/** Most functions run once per request, so by default a member serves thousands of requests with slower code. */
-export function optimizeEarly(): void {
+/** With fewer clients, reconnecting is over before much is compiled. */
+const fleetLeasesMin = 100;
+/** The SDK's default lease TTL. */
+const reconnectMs = 15_000;
+
+/**
+ * Most functions run once per request, so by default a member serves thousands of requests with slower code.
+ *
+ * @param leases the number at startup. Their holders reconnect against a deadline, and compiling the code for that
+ * would almost double the member's CPU time.
+ */
+export function optimizeEarly(leases: number, setFlag: (flag: string) => void = setFlagsFromString): void {
   const flag = optimizationFlag();
-  if (flag !== undefined) setFlagsFromString(flag);
+  if (flag === undefined) return;
+  if (leases < fleetLeasesMin) setFlag(flag);
+  else setTimeout(() => setFlag(flag), reconnectMs).unref();
 }

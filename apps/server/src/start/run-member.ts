@@ -44,7 +44,7 @@ export async function runMember(
     const server = await startServer(options, { logger, registry, threads });
     lifecycle.watch(server);
     // Not earlier, because code that only opens the store is not worth optimizing.
-    optimizeEarly();
+    optimizeEarly(registry.total('conclave_leases_active'));
     void server.ready.then(() => manager.ready()).catch(() => undefined);
   } catch (error) {
     lifecycle.fail('the member cannot start', error);
