@@ -27,7 +27,7 @@ export function authenticateMethod(parts: MemberComponents): UnaryMethod {
   const { machine, passwords, replica, clock, clients } = parts;
   const logins = new Logins(machine.auth, passwords, () => clock.now());
   const trials = new PasswordTrials(logins, machine.auth, clock);
-  const rehash = new TokenRehash(parts);
+  const rehash = new TokenRehash(parts, (user, hash) => proposed(parts, user, hash));
   return unary((bytes, reply, context) => {
     const { name, password } = decodeRequest(etcdserverpb.AuthenticateRequest, bytes);
     const connection = clients.connectionOf(context);

@@ -1,5 +1,4 @@
 import { Buffer } from 'node:buffer';
-import { CommandKind } from '../../apply/command.js';
 import { type Caller } from '../../auth/caller.js';
 import { costOf, randomPasswordCost } from '../../platform/passwords.js';
 import { type MemberComponents } from '../member-components.js';
@@ -27,7 +26,8 @@ export class TokenRehash {
   private readonly running = new Set<string>();
 
   constructor(
-    private readonly parts: Pick<MemberComponents, 'machine' | 'passwords' | 'replica' | 'logger'>,
+    private readonly parts: Pick<MemberComponents, 'machine' | 'passwords' | 'logger'>,
+    private readonly proposeLogin: (user: Caller, payload: Uint8Array) => Promise<unknown>,
   ) {}
 
   /**
@@ -55,10 +55,6 @@ export class TokenRehash {
 
   private async rehash(user: Caller, secret: string): Promise<void> {
     const hash = Buffer.from(await this.parts.passwords.hash(secret, randomPasswordCost), 'latin1');
-    await new Promise<void>((resolve, reject) => {
-      this.parts.replica.propose(user, CommandKind.Login, hash, (error) =>
-        error ? reject(error) : resolve(),
-      );
-    });
+    await this.proposeLogin(user, hash);
   }
 }
