@@ -81,6 +81,7 @@ const usage = `npm run bench -- [options]
   --seconds=N                  length of a round, default 5; for latency and --against 1, for headline 0.5
   --keys=N                     keys of the parts keys and start, default 1000000
   --kills=N                    kills of a leader, default 50
+  --tokens=N                   lock holders of token-restart, default 1000
   --quick                      one short round of everything, to see that it works`;
 
 const { values } = parseArgs({
@@ -97,6 +98,7 @@ const { values } = parseArgs({
     rounds: { type: 'string' },
     seconds: { type: 'string' },
     keys: { type: 'string', default: '1000000' },
+    tokens: { type: 'string', default: '1000' },
     kills: { type: 'string', default: '50' },
     quick: { type: 'boolean', default: false },
     help: { type: 'boolean', default: false },
@@ -230,7 +232,7 @@ async function capacityFigures(parts: readonly string[]): Promise<void> {
   }
   if (parts.includes('token-restart'))
     process.stdout.write(
-      `${limitTable(await measureTokenRestart(values.quick ? 20 : 1_000, values.tls))}\n\n`,
+      `${limitTable(await measureTokenRestart(values.quick ? 20 : Number(values.tokens), values.tls))}\n\n`,
     );
 }
 

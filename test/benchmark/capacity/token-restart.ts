@@ -17,11 +17,11 @@ const olderShare = 0.15;
 
 /** Restarts three members while each client holds one lock with an app token of its own. */
 export async function measureTokenRestart(tokens: number, tls: boolean): Promise<Limit[]> {
+  if (!Number.isInteger(tokens) || tokens < 1) throw new Error('--tokens: pass a positive integer');
   const target = await MixTarget.start('conclave', { members: 3, tls, asUser: true });
   const { cluster } = target;
   const clients: ConclaveClient[] = [];
   try {
-    const locks: LockHandle[] = [];
     for (const token of await createTokens(target, tokens)) {
       const [username, secret] = token.split(':');
       const client = createClient({
@@ -33,11 +33,11 @@ export async function measureTokenRestart(tokens: number, tls: boolean): Promise
         onWarning: () => undefined,
       });
       clients.push(client);
-      locks.push(await client.locks.mutex(`job-${locks.length}`).acquire({ wait: '30s' }));
     }
     return [
-      await lostIn('a rolling restart', locks, () => restartInTurn(cluster)),
-      await lostIn('a restart of all members at once', locks, () => restartAtOnce(cluster)),
+      await lostIn('a rolling restart with pauses of 10 s', clients, () => restartInTurn(cluster, 10_000)),
+      await lostIn('a rolling restart without pauses', clients, () => restartInTurn(cluster, 0)),
+      await lostIn('a restart of all members at once', clients, () => restartAtOnce(cluster)),
     ];
   } finally {
     await Promise.all(clients.map((client) => client.close()));
@@ -45,8 +45,9 @@ export async function measureTokenRestart(tokens: number, tls: boolean): Promise
   }
 }
 
-async function restartInTurn({ members }: MemberCluster): Promise<void> {
+async function restartInTurn({ members }: MemberCluster, pauseMs: number): Promise<void> {
   for (const member of members) {
+    if (member !== members[0]) await delay(pauseMs);
     await member.stop();
     await member.start();
   }
@@ -59,20 +60,24 @@ async function restartAtOnce(cluster: MemberCluster): Promise<void> {
 
 async function lostIn(
   what: string,
-  locks: readonly LockHandle[],
+  clients: readonly ConclaveClient[],
   restart: () => Promise<void>,
 ): Promise<Limit> {
-  const held = locks.filter((lock) => lock.isHeld());
-  if (held.length === 0) throw new Error(`all locks were lost before ${what}; retry on an idle machine`);
+  process.stderr.write(`  acquiring ${thousands(clients.length)} locks before ${what}\n`);
+  const locks: LockHandle[] = [];
+  for (const client of clients)
+    locks.push(await client.locks.mutex(`${what}/${locks.length}`).acquire({ wait: '30s' }));
   const stoppedAt = performance.now();
   await restart();
   const seconds = (performance.now() - stoppedAt) / 1_000;
   // A lock that is held one TTL later has been renewed by the new processes.
   await delay(defaultTtlMs);
+  const lost = locks.filter((lock) => !lock.isHeld()).length;
+  for (const lock of locks) await lock.release();
   return {
-    name: `lost in ${what}, of ${thousands(held.length)} with one app token each`,
+    name: `lost in ${what}, of ${thousands(locks.length)} with one app token each`,
     unit: 'locks',
-    value: held.filter((lock) => !lock.isHeld()).length,
+    value: lost,
     atMost: 0,
     note: `the restart took ${seconds.toFixed(1)} s`,
   };
