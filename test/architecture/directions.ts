@@ -27,7 +27,7 @@ const sdkDirections: readonly Direction[] = [
   {
     folder: `${sdk}/remote`,
     mayImport: sdkFolders('base', 'telemetry'),
-    packages: [protocol, grpc, 'rxjs', 'node:fs/promises', 'node:tls', buffer],
+    packages: [protocol, grpc, 'rxjs', 'node:fs/promises', 'node:tls', 'node:util', buffer],
   },
   { folder: `${sdk}/cache`, mayImport: sdkFolders('base'), packages: [model, 'node:'] },
   { folder: `${sdk}/kv`, mayImport: sdkFolders('base'), packages: [protocol, buffer] },
