@@ -68,7 +68,7 @@ export function describeFailure(error: unknown, outage?: string): string {
   if (reason !== undefined)
     return replacements[reason] ?? [message, remedies[reason] ?? []].flat().join('; ');
   if (code !== 'timeout' && code !== 'unavailable') return message;
-  return `${message}; check that a majority of the members is running, and check --endpoints and the TLS flags`;
+  return `${message}; check that the member and a majority of the cluster are running, and check --endpoints and the TLS flags`;
 }
 
 export function exitCodeOf(error: unknown): number {

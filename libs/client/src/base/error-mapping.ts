@@ -139,7 +139,12 @@ function byCode(error: TransportError, details: ErrorDetails): ConclaveError {
     case GrpcStatus.InvalidArgument:
       return new InvalidArgumentError(message, details);
     case GrpcStatus.DeadlineExceeded:
-      return new TimeoutError(message, details);
+      return new TimeoutError(
+        details.reason === undefined && details.endpoint !== undefined
+          ? `${message}: ${details.endpoint} did not respond in time`
+          : message,
+        details,
+      );
     case GrpcStatus.Unavailable:
       return new UnavailableError(message, details);
     case GrpcStatus.PermissionDenied:

@@ -40,6 +40,15 @@ it('closes slow attempts at the end of a round and with the client, and names th
   expect(network.connections).toEqual([]);
 });
 
+it('names the member that did not respond to a read', async () => {
+  const { clock, network, client } = world();
+  await client.ready();
+  network.add('a', { mode: 'silent' });
+  const read = outcomeOf(client.kv.get('k'));
+  await clock.advance(5_000);
+  expect(read.error?.message).toContain('a did not respond in time');
+});
+
 it('reconnects before a lease expires, however long the backoff has become', async () => {
   const { clock, network, client, states } = world({ random: () => 0.99 }, ['a']);
   const grant = pb.LeaseGrantResponse.encode(pb.LeaseGrantResponse.create({ ID: 1n, TTL: 15n })).finish();
