@@ -25,8 +25,12 @@ export function rememberAuthor(name: string): void {
 }
 
 /** The client for the config center that served this page. The author is the name of the user. */
-export function center(): CenterClient {
-  return new CenterClient({ url: basePath, author: { kind: 'person', name: authorName() } });
+export function center(signal?: AbortSignal): CenterClient {
+  return new CenterClient({
+    url: basePath,
+    author: { kind: 'person', name: authorName() },
+    ...(signal && { fetch: (url, init) => fetch(url, { ...init, signal }) }),
+  });
 }
 
 /** True if a write may or may not have been applied. */
@@ -78,7 +82,8 @@ export const read = {
   envs: () =>
     queryOptions({
       queryKey: ['names', 'envs'],
-      queryFn: () => center().envs(),
+      // A dead machine leaves its connections open, so only a time limit reveals it.
+      queryFn: () => center(AbortSignal.timeout(aliveMs)).envs(),
       retry: false,
       refetchInterval: ({ state }) => (state.status === 'error' ? reconnectMs : aliveMs),
     }),

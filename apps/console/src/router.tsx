@@ -6,6 +6,7 @@ import { catalogueSearch } from './config/catalogue-search.js';
 import { namesSearch } from './coordination/names-search.js';
 import { Frame } from './frame/frame.js';
 import { Gate } from './frame/gate.js';
+import { PageError } from './frame/page-error.js';
 import { StartPage } from './first-run/start-page.js';
 import { instancesSearch } from './instances/instances-search.js';
 import { OverviewPage } from './overview/overview-page.js';
@@ -260,6 +261,7 @@ export const router = createRouter({
   ]),
   basepath: `${basePath}/console`,
   defaultPreload: 'intent',
+  defaultErrorComponent: PageError,
 });
 
 declare module '@tanstack/react-router' {

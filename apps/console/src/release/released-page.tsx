@@ -21,6 +21,7 @@ import { When } from '../parts/when.js';
 import { WriteButton } from '../parts/write-button.js';
 import { selectionLabel } from '../parts/selection-label.js';
 import { useTexts } from '../texts/texts.js';
+import { ReleasedWith } from './released-with.js';
 import { useRollback } from './rollback-dialog.js';
 
 const shownMax = 200;
@@ -81,6 +82,7 @@ export function ReleasedPage() {
       </div>
       <Failure error={back.error} />
       {back.dialog}
+      <ReleasedWith name={name} />
       {takers.length + counted === 0 && <div className="panel empty">{say('waitingForInstances')}</div>}
       {running !== undefined && takers.length + counted > 0 && <HowFar progress={running} />}
       {takers.length > 0 && (

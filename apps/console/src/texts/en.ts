@@ -37,6 +37,8 @@ export const en = {
   asOf: 'Disconnected · last updated {{time}}',
   noAnswer: 'Config center unreachable',
   offline: 'Editing is disabled until the connection to the config center is restored.',
+  pageFailed: 'This page could not be loaded. The config center may be restarting; retry in a moment.',
+  releasedAlso: 'This release also changed other namespaces. Check their instances:',
   tryAgain: 'Retry',
   unknownOutcome:
     'The outcome of your last change is unknown, because its response was lost. Check whether it was applied before you retry.',

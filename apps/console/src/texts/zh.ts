@@ -37,6 +37,8 @@ export const zh: Texts = {
   asOf: '连接已断开 · 数据截至 {{time}}',
   noAnswer: '无法连接配置中心',
   offline: '与配置中心恢复连接前无法修改。',
+  pageFailed: '无法加载此页面。配置中心可能正在重启，请稍后重试。',
+  releasedAlso: '本次发布还修改了其他命名空间，请检查它们的实例：',
   tryAgain: '重试',
   unknownOutcome: '上一次操作的响应已丢失，结果未知。重试前请先确认它是否已生效。',
   cancel: '取消',

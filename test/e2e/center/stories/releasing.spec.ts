@@ -4,6 +4,7 @@ import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { browserPath, obstacles } from '../browser.js';
 import { Retries } from '../retries.js';
 import { addBilling, type Billing } from './billing.js';
+import { outageStories } from './outage-stories.js';
 import { ProductionConsole } from './production-console.js';
 import { rollbackStories } from './rollback-stories.js';
 
@@ -350,6 +351,7 @@ describe.skipIf(browserPath === undefined)('releasing in the console', () => {
   });
 
   rollbackStories(ui);
+  outageStories(ui);
 
   it('adds, encrypts, reveals, releases, purges and promotes secrets', async () => {
     const { page, fixture } = ui;

@@ -21,5 +21,7 @@ export function rollbackStories(ui: ProductionConsole): void {
     await ui.text('Restores release 2 of vat / rates').waitFor();
     await ui.open('/prod/vat');
     await ui.text('Rollback to release 1 of vat / rates').waitFor();
+    await ui.open('/prod/vat/rates/released');
+    await ui.text('This release also changed').getByRole('link', { name: 'vat / billing' }).waitFor();
   });
 }
