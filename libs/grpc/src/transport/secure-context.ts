@@ -12,7 +12,7 @@ interface CachedContext {
 const clientContexts = new WeakMap<ClientTlsOptions, CachedContext>();
 
 /**
- * Parsing certificates costs as much as a handshake, and a client makes many attempts while servers restart.
+ * Parsing certificates is slow, and a client makes many attempts while servers restart.
  * The contents are compared because a caller can rotate a certificate inside the same object.
  */
 export function clientSecureContext(options: ClientTlsOptions): SecureContext {
