@@ -359,6 +359,8 @@ describe('connection', () => {
   it('closing ends everything and leaves no connection and no timer', async () => {
     const { clock, network, client, states } = world();
     await client.ready();
+    // The fake network keeps the deadline of the first call, although it has finished.
+    await clock.advance(20_000);
     Object.assign(network.members.get('a') ?? {}, { answer: () => new Promise(() => undefined) });
     const read = outcomeOf(client.kv.get('k'));
     let completed = false;
@@ -367,8 +369,7 @@ describe('connection', () => {
       .subscribe({ complete: () => (completed = true) });
     await clock.settle();
     await client.close();
-    // The fake network does not cancel the deadlines of finished calls.
-    await clock.advance(20_000);
+    await clock.advance(10_000);
     expect(read.error).toMatchObject({ code: 'closed' });
     expect(completed).toBe(true);
     expect(states.at(-1)).toBe('closed');
