@@ -6,12 +6,11 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import {
-  buildConsole,
+  buildAll,
+  buildServer,
+  bundleMember,
   checkNodeVersion,
-  compile,
   finish,
-  packClient,
-  runNode,
   skipPrepare,
 } from './build-steps.mjs';
 
@@ -33,7 +32,5 @@ if (!existsSync(marker) || readFileSync(marker, 'utf8') !== lockHash) {
 }
 // CI checks the formatting during the build.
 if (process.argv.includes('--install-only')) process.exit(0);
-// Nothing is printed meanwhile, and the first time it takes half a minute.
-if (!existsSync('apps/server/dist')) console.log('Building …');
-await finish(compile(), buildConsole());
-await finish(runNode('scripts/bundle-member.mjs'), packClient());
+await (process.argv.includes('--server-only') ? buildServer() : buildAll());
+await finish(bundleMember());

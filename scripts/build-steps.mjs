@@ -16,8 +16,12 @@ export function checkNodeVersion() {
   process.exit(1);
 }
 
-/** @param {readonly string[]} args */
-export async function runNode(...args) {
+/**
+ * @param {string} title
+ * @param {readonly string[]} args
+ */
+async function runStep(title, ...args) {
+  console.log(`${title} …`);
   const [status, signal] = await once(spawn(process.execPath, args, { stdio: 'inherit' }), 'exit');
   if (status !== 0) throw new Error(`node ${args.join(' ')} failed (${signal ?? `exit code ${status}`})`);
 }
@@ -33,23 +37,46 @@ export async function finish(...steps) {
   if (failures.length > 0) process.exit(1);
 }
 
-/** @param {readonly string[]} projects all of them by default */
-export const compile = (...projects) => runNode('node_modules/typescript/bin/tsc', '-b', ...projects);
+const tsc = ['node_modules/typescript/bin/tsc', '-b'];
 
-/** Vite reads the sources, so this step can run during {@link compile}. */
-export function buildConsole() {
+/** Compiles and type-checks every project, including the tests and examples. */
+export async function buildAll() {
+  await finish(runStep('Compiling and type-checking all projects', ...tsc), buildConsole());
+  await finish(packClient());
+}
+
+/** Builds what a member runs or serves. TypeScript records that the check is pending, so {@link buildAll} still does it. */
+export async function buildServer() {
+  await finish(runStep('Compiling the libraries', ...tsc, '--noCheck', 'libs/client'), buildConsole());
+  await finish(
+    runStep('Compiling the server and the CLI', ...tsc, '--noCheck', 'apps/server', 'apps/cli'),
+    packClient(),
+  );
+}
+
+export const bundleMember = () => runStep('Bundling the server', 'scripts/bundle-member.mjs');
+
+/** Vite reads the sources, so this step can run during the compilation. */
+function buildConsole() {
   const step = {
     sources: ['apps/console', 'libs/center-api', 'libs/config-model', ...settings],
     output: 'apps/console/dist/site/index.html',
     stamp: 'apps/console/dist/sources',
   };
   return buildIfChanged(step, () =>
-    runNode('node_modules/vite/bin/vite.js', 'build', 'apps/console', '--logLevel', 'warn'),
+    runStep(
+      'Building the console',
+      'node_modules/vite/bin/vite.js',
+      'build',
+      'apps/console',
+      '--logLevel',
+      'warn',
+    ),
   );
 }
 
 /** Needs the compiled declarations. A member in a checkout serves this tarball. */
-export const packClient = () => pack('client', ['libs']);
+const packClient = () => pack('client', ['libs']);
 
 /** Needs the compiled declarations, the console and the SDK's tarball. */
 export const packServer = () =>
@@ -76,5 +103,5 @@ function pack(name, sources) {
     // Packing empties this folder, so running pack.mjs directly also invalidates the stamp.
     stamp: `dist/packages/${name}/.sources`,
   };
-  return buildIfChanged(step, () => runNode('scripts/pack.mjs', name));
+  return buildIfChanged(step, () => runStep(`Packing @conclave/${name}`, 'scripts/pack.mjs', name));
 }

@@ -2,15 +2,7 @@
 // and twice when it installs the repository from a Git URL.
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import {
-  buildConsole,
-  checkNodeVersion,
-  compile,
-  finish,
-  packClient,
-  packServer,
-  skipPrepare,
-} from './build-steps.mjs';
+import { buildServer, checkNodeVersion, finish, packServer, skipPrepare } from './build-steps.mjs';
 
 if (process.env[skipPrepare] === '1') process.exit(0);
 process.chdir(resolve(import.meta.dirname, '..'));
@@ -19,5 +11,5 @@ if (!existsSync('node_modules/typescript')) {
   console.error('Cannot build Conclave without its development dependencies. Run `npm ci --include=dev`.');
   process.exit(1);
 }
-await finish(buildConsole(), compile('apps/server', 'apps/cli').then(packClient));
+await buildServer();
 await finish(packServer());
