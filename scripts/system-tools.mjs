@@ -3,8 +3,9 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, symlinkSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
 
-/** The Debian package of each executable or absolute path pattern. Helm's package is on conda-forge. */
+/** The Debian package of each executable or absolute path pattern. Those of actionlint and Helm are on conda-forge. */
 export const systemTools = {
+  actionlint: 'actionlint',
   caddy: 'caddy',
   cc: 'gcc',
   'chromium-headless-shell': 'chromium-headless-shell',

@@ -4,6 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expectedSkips } from './expected-skips.mjs';
+import { slowestFiles } from './file-times.mjs';
 import { linkBaseTools, missingPackages, systemTools } from './system-tools.mjs';
 import { TestSummary } from './test-summary.mjs';
 import { tiers } from './test-tiers.mjs';
@@ -34,6 +35,7 @@ const summary = new TestSummary({
 // Inside the repository, so that the packed server finds LMDB's native library.
 mkdirSync('dist', { recursive: true });
 const folder = mkdtempSync(resolve('dist', 'test-run-'));
+const fileTimes = join(folder, 'file-times');
 
 /**
  * @param {readonly string[]} selection
@@ -42,14 +44,20 @@ const folder = mkdtempSync(resolve('dist', 'test-run-'));
 function runVitest(selection, environment = {}, workers = 2) {
   const report = join(folder, 'report.json');
   rmSync(report, { force: true });
-  const options = ['--reporter=default', '--reporter=json', `--outputFile.json=${report}`, ...forwarded];
+  const reporters = ['default', 'json', './scripts/file-times.mjs'].map((name) => `--reporter=${name}`);
+  const options = [...reporters, `--outputFile.json=${report}`, ...forwarded];
   if (!forwarded.some((arg) => arg.startsWith('--maxWorkers'))) options.push(`--maxWorkers=${workers}`);
   const { status } = spawnSync(
     process.execPath,
     ['node_modules/vitest/vitest.mjs', 'run', ...selection, ...options],
     {
       stdio: 'inherit',
-      env: { ...process.env, ...(isFull ? { CONCLAVE_FULL: '1' } : {}), ...environment },
+      env: {
+        ...process.env,
+        ...(isFull ? { CONCLAVE_FULL: '1' } : {}),
+        CONCLAVE_FILE_TIMES: fileTimes,
+        ...environment,
+      },
     },
   );
   summary.addRun(report, status);
@@ -97,6 +105,7 @@ try {
   );
   if (hasFilter) runVitest(named.map((tier) => `--project=${tier}`));
   else for (const tier of chosen) runners[tier]();
+  for (const line of slowestFiles(fileTimes)) console.log(line);
 } finally {
   rmSync(folder, { recursive: true, force: true });
 }
