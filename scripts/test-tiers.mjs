@@ -53,6 +53,7 @@ export const overrides = {
     'test/robustness/storage-faults/',
   ],
   mutants: ['test/simulator/mutants/'],
+  // These install from the npm registry: an earlier release, or the dependencies of a new application.
   upgrade: [
     'test/e2e/center/secrets.spec.ts',
     'test/e2e/cluster/upgrade.spec.ts',
@@ -67,8 +68,10 @@ export const overrides = {
     'test/e2e/cluster/sign-in-upgrade.spec.ts',
     'test/e2e/cluster/token-upgrade.spec.ts',
     'test/e2e/cluster/webhook-upgrade.spec.ts',
+    'test/e2e/cluster/production-upgrade.spec.ts',
+    'test/e2e/packages/applications.spec.ts',
   ],
-  // Slow specs outside the release path. CI runs them last, unless a slow machine has used up its time.
+  // Slow specs outside the release path.
   extended: [
     'apps/server/src/engine/backend/lmdb-install.spec.ts',
     'apps/server/src/restore/snapshot-command.spec.ts',

@@ -4,19 +4,17 @@ import { CenterClient } from '@conclave/center-api';
 import type * as Sdk from '@conclave/client';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { conclaveProgram, MemberProcess } from '../../members/member-process.js';
-import { hasRelease, releasedProgram, releasedSdk } from '../../members/released-program.js';
+import { hasRelease, latestRelease, releasedProgram, releasedSdk } from '../../members/released-program.js';
 
-const previousCommit = '63fc425';
 const password = 'first password';
 const env = 'prod';
 const patience = { timeout: 90_000 };
 const nameOf = (namespace: string) => ({ env, app: 'shop', namespace });
 const selection = (namespace: string) => ({ env, documents: [{ app: 'shop', namespace }] });
 
-// Building another release does not fit into CI's budget.
-const isRun = process.env['CONCLAVE_FULL'] === '1' && hasRelease(previousCommit);
+const commits = process.env['CONCLAVE_FULL'] === '1' ? ['63fc425', latestRelease] : [latestRelease];
 
-describe.runIf(isRun)(`after an upgrade from ${previousCommit}`, () => {
+describe.runIf(commits.every(hasRelease)).each(commits)('after an upgrade from %s', (previousCommit) => {
   it(
     'its rollout and requests complete, its releases can be restored, and its SDK and CLI keep working',
     { timeout: 600_000 },

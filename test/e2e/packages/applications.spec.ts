@@ -3,8 +3,11 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { repositoryRoot } from '../../members/member-process.js';
 import { PackedPackages } from './packed-packages.js';
 
-/** The dependencies are installed from the registry, which takes minutes. */
-describe.runIf(process.env['CONCLAVE_FULL'] === '1')('new applications outside of the repository', () => {
+/** Each one installs its dependencies from the registry, so only a full run has them all. */
+const applications =
+  process.env['CONCLAVE_FULL'] === '1' ? ['nest10', 'nest11', 'nest12', 'node-esm', 'node-cjs'] : ['nest12'];
+
+describe('new applications outside of the repository', () => {
   let packed: PackedPackages;
 
   beforeAll(() => {
@@ -13,13 +16,13 @@ describe.runIf(process.env['CONCLAVE_FULL'] === '1')('new applications outside o
 
   afterAll(() => packed.remove());
 
-  it.each(['nest10', 'nest11', 'nest12', 'node-esm', 'node-cjs'])(
+  it.each(applications)(
     'install, type-check, test and run: %s',
     (name) => {
       const { status, stdout, stderr } = spawnSync(
         process.execPath,
         ['scripts/try-packages.mjs', `--out=${packed.out}`, name],
-        { cwd: repositoryRoot, encoding: 'utf8' },
+        { cwd: repositoryRoot, encoding: 'utf8', env: { ...process.env, SCARF_ANALYTICS: 'false' } },
       );
       expect(status, `${stdout}${stderr}`).toBe(0);
     },

@@ -7,9 +7,7 @@ import { targets } from '../../client/targets.js';
 import { Belief } from './belief.js';
 import { expectDocumented } from './failure-table.js';
 
-const full = process.env['CONCLAVE_FULL'] === '1';
-
-describe.runIf(full).each(targets)('a holder whose member of %s is cut off from the others', (kind) => {
+describe.each(targets)('a lock holder on a partitioned member of %s', (kind) => {
   let cluster: TestedCluster | undefined;
   const clients: ConclaveClient[] = [];
   afterEach(async () => {
@@ -17,7 +15,7 @@ describe.runIf(full).each(targets)('a holder whose member of %s is cut off from 
     await cluster?.remove();
   });
 
-  it('goes to another member, and holds on', async () => {
+  it('moves to another member and keeps its lock', async () => {
     cluster = await TestedCluster.start(kind, 3);
     const { members, network } = cluster;
     const client = createClient({ endpoints: members.map(({ url }) => url), requestTimeout: '30s' });

@@ -1,0 +1,218 @@
+import { type CenterClient, type CenterError } from '@conclave/center-api';
+import type * as Sdk from '@conclave/client';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { WebhookReceiver } from '../../../apps/center/src/testing/webhook-receiver.js';
+import { signIn } from '../../identity/console-client.js';
+import { TokenIssuer } from '../../identity/token-issuer.js';
+import { conclaveProgram, type MemberProcess } from '../../members/member-process.js';
+import { hasRelease, latestRelease, releasedProgram, releasedSdk } from '../../members/released-program.js';
+import { httpsFetch } from '../../production/https-fetch.js';
+import { ProductionFixture } from '../../production/production-fixture.js';
+import { password } from '../../production/team.js';
+import { findViews, type Get, readViews } from './center-views.js';
+
+const patience = { timeout: 90_000, interval: 500 };
+const nameOf = (env: string, app: string, namespace = 'main') => ({ env, app, namespace });
+const selection = (env: string, app: string) => ({ env, documents: [{ app, namespace: 'main' }] });
+const retired = { kind: 'namespace', app: 'shop', namespace: 'retired' } as const;
+
+let fixture: ProductionFixture;
+let receiver: WebhookReceiver;
+let issuer: TokenIssuer;
+let send: typeof fetch;
+
+/** A worker of `shop` in `prod` on the released SDK. It reads a secret and an inherited value, holds a lock and leads. */
+async function startWorker() {
+  const sdk = (await import(releasedSdk(latestRelease))) as typeof Sdk;
+  const { token, appKey } = await fixture.deploy('prod', 'shop');
+  const [username, secret] = token.split(':');
+  const client = sdk.createClient({
+    endpoints: fixture.cluster.urls,
+    tls: { ca: fixture.cluster.credentials.ca },
+    auth: { username, password: secret },
+    scope: 'app',
+    config: { app: 'shop', env: 'prod', appKey, instanceId: 'worker', cache: false, environment: {} },
+    onWarning: () => undefined,
+  });
+  const properties = {
+    max: { path: 'retry.max' },
+    level: { path: 'log.level' },
+    db: { path: 'db.password' },
+  };
+  const config = await client.config.ref(
+    sdk.configClass<object>({
+      name: 'Worker',
+      namespace: 'main',
+      properties,
+      validate: (value) => ({ value }),
+    }),
+  );
+  const lock = await client.locks.mutex('invoices', { ttl: '120s' }).acquire();
+  const leadership = await client.elections.election('scheduler', { ttl: '120s' }).campaign();
+  return { client, config, lock, leadership };
+}
+
+/** Leaves a request, a rollout, a trial and a deletion unfinished. */
+async function startChanges() {
+  const { root, shop, pay } = fixture;
+  await shop.editor.editDraft(nameOf('prod', 'shop'), { set: { 'retry.max': 4 } });
+  const id = await shop.releaser
+    .release(selection('prod', 'shop'))
+    .then(String, ({ approval }: CenterError) => String(approval));
+  await pay.editor.editDraft(nameOf('dev', 'pay'), { set: { 'retry.max': 5 } });
+  const plan = { steps: ['100%'], bakeMs: 1_000, manual: true };
+  const rollout = await pay.releaser.rollouts.start({ ...selection('dev', 'pay'), plan });
+  await vi.waitFor(async () => expect((await root.rollouts.get(rollout)).state).toBe('waiting'), patience);
+  await shop.editor.editDraft(nameOf('dev', 'shop'), { set: { 'retry.max': 6 } });
+  // A trial ends with the center that started it, and the first member restarts before the rows are compared.
+  const [, second] = fixture.cluster.members;
+  await untilCenterResponds(second);
+  await fixture
+    .center('shop-releaser', second.url)
+    .tryOn({ ...selection('dev', 'shop'), app: 'shop', instance: 'shop-dev-1' });
+  await shop.admin.createNamespace('shop', { name: retired.namespace });
+  await shop.admin.lifecycle.delete(retired);
+  return { request: { env: 'prod', id }, rollout };
+}
+
+/** Returns the console session of a person. */
+async function configureAccess(): Promise<CenterClient> {
+  const { root } = fixture;
+  await root.webhooks.create({ name: 'plain', url: `${receiver.url}/plain` });
+  await root.webhooks.create({ name: 'header', url: `${receiver.url}/header`, authorization: 'Bearer abc' });
+  await root.signIn.createRule(issuer.rule('deploy'));
+  await root.users.grantRole('pipeline:deploy', 'config:releaser:dev/shop/*');
+  const provider = await fixture.startProvider();
+  await root.signIn.configureProvider(provider.settings);
+  provider.accounts.set('ann', { preferred_username: 'ann' });
+  const person = await signIn(provider, 'ann', fixture.url, send);
+  const user = String((await person.session()).user);
+  await root.users.grantRole(user, 'config:releaser:prod/shop/*');
+  await root.signIn.link({ account: 'shop-viewer', person: user });
+  return person;
+}
+
+function getAt({ url }: MemberProcess): Get {
+  const authorization = `Basic ${btoa(`root:${password}`)}`;
+  return (path) => send(url + path, { headers: { authorization } });
+}
+
+async function switchTo(program: string, members: readonly MemberProcess[]): Promise<void> {
+  for (const member of members) {
+    await member.stop();
+    member.program = program;
+    await member.start();
+    await untilCenterResponds(member);
+  }
+}
+
+async function untilCenterResponds({ url }: MemberProcess): Promise<void> {
+  await vi.waitFor(() => fixture.center('root', url).envs(), patience);
+}
+
+const running = (id: string) => fixture.instances.find((each) => each.id === id)?.config.value.maxRetries;
+
+// The tests are the steps of one upgrade, and run in order.
+describe.runIf(hasRelease(latestRelease))(
+  `a production cluster of ${latestRelease}`,
+  { timeout: 600_000 },
+  () => {
+    let worker: Awaited<ReturnType<typeof startWorker>>;
+    let changes: Awaited<ReturnType<typeof startChanges>>;
+    let person: CenterClient;
+    let views: readonly string[];
+
+    beforeAll(async () => {
+      [receiver, issuer] = await Promise.all([WebhookReceiver.start(), TokenIssuer.start()]);
+      fixture = await ProductionFixture.start({ program: releasedProgram(latestRelease) });
+      send = httpsFetch({ ca: Buffer.from(fixture.cluster.credentials.ca) });
+      worker = await startWorker();
+      changes = await startChanges();
+      person = await configureAccess();
+    }, 1_200_000);
+    afterAll(async () => {
+      await worker?.client.close({ drain: '1s' });
+      await fixture?.end();
+      receiver.close();
+      issuer.close();
+    });
+
+    it('shows the same rows at its first upgraded member', async () => {
+      const [first, second] = fixture.cluster.members;
+      const common = {
+        namespace: 'main',
+        release: '1',
+        path: 'retry.max',
+        text: 'retry',
+        at: String(Date.now()),
+      };
+      const { coordination } = fixture.root;
+      const queues = [
+        await coordination.locks({ env: 'prod' }),
+        await coordination.elections({ env: 'prod' }),
+      ];
+      views = await findViews(getAt(second), [
+        ...queues.map(({ items: [{ id }] }) => ({ id })),
+        { ...common, env: 'prod', app: 'shop', instance: 'worker', id: changes.request.id },
+        { ...common, env: 'dev', app: 'pay', instance: 'pay-dev-1', id: changes.rollout.id },
+      ]);
+      await switchTo(conclaveProgram, [first]);
+      await expectSameViews(first, second);
+      expect(await fixture.root.trials('dev')).toHaveLength(1);
+    });
+
+    /** Responses of the current build may have additional fields. Reports and the search index settle after a restart. */
+    async function expectSameViews(current: MemberProcess, released: MemberProcess): Promise<void> {
+      await vi.waitFor(async () => {
+        const expected = await readViews(getAt(released), views);
+        expect(await readViews(getAt(current), views)).toMatchObject(expected);
+      }, patience);
+    }
+
+    it('keeps the lock and the leadership of its SDK through the rolling upgrade', async () => {
+      await switchTo(conclaveProgram, fixture.cluster.members.slice(1));
+      await worker.lock.verify();
+      await worker.leadership.verify();
+      const current = fixture.instance(await fixture.deploy('prod', 'shop'));
+      expect(await current.locks.mutex('invoices').tryAcquire()).toBeNull();
+      await worker.lock.release();
+      expect((await current.locks.mutex('invoices').acquire()).token).toBeGreaterThan(worker.lock.token);
+    });
+
+    it('finishes its request with its session and CLI, and notifies its SDK and webhooks', async () => {
+      await person.approvals.approve(changes.request);
+      const { code, stderr } = await fixture.cli(
+        'shop-releaser',
+        ...['config', 'release', 'shop/main', '--env=prod', '--wait=100%'],
+      );
+      expect(code, stderr).toBe(0);
+      expect(worker.config.value).toEqual({ max: 4, level: 'info', db: 'shop-prod-db-password' });
+      const published = () =>
+        receiver.messages
+          .filter(({ payload }) => payload.type === 'release.published')
+          .map(({ url, headers }) => `${url} ${headers.authorization ?? 'anonymous'}`);
+      await expect
+        .poll(published, patience)
+        .toEqual(expect.arrayContaining(['/hook/plain anonymous', '/hook/header Bearer abc']));
+    });
+
+    it('finishes its rollout and deletion, and accepts its pipeline rule and keys', async () => {
+      const { root, shop, pay } = fixture;
+      expect(await pay.releaser.rollouts.promote(changes.rollout)).toMatchObject({ state: 'promoted' });
+      const { session } = await root.sessions.logInPipeline({ idToken: issuer.token() });
+      expect(session.user).toBe('pipeline:deploy');
+      await shop.release('dev', 'main');
+      await expect.poll(() => ['pay-dev-1', 'shop-dev-1'].map(running), patience).toEqual([5, 6]);
+      await shop.admin.lifecycle.restore(retired);
+      expect(await root.lifecycle.deleted()).toEqual([]);
+      const { value } = await pay.admin.secrets.reveal(nameOf('prod', 'pay'), { path: 'db.password' });
+      expect(value).toBe('pay-prod-db-password');
+    });
+
+    it('shows the same rows at a member that is downgraded again', async () => {
+      const [first, second] = fixture.cluster.members;
+      await switchTo(releasedProgram(latestRelease), [second]);
+      await expectSameViews(first, second);
+    });
+  },
+);
