@@ -12,7 +12,13 @@ import { checkHistory } from '../history/history-checker.js';
 const full = process.env['CONCLAVE_FULL'] === '1';
 const kind: MemberKind = process.env['CONCLAVE_MEMBERS'] === 'etcd' ? 'etcd' : 'conclave';
 /** The seeds of drawn campaigns, such as `101..110`. They run beside the fixed ones. */
-const [firstSeed, lastSeed] = (process.env['CONCLAVE_SEEDS'] ?? '1..12').split('..').map(Number);
+const [firstSeed, lastSeed = firstSeed + 11] = (
+  process.env['CONCLAVE_SEEDS'] ??
+  process.env['CONCLAVE_SEED'] ??
+  '1'
+)
+  .split('..')
+  .map(Number);
 
 const quickFaults = [
   'kill -9 the leader',

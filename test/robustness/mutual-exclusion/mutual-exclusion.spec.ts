@@ -2,10 +2,10 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { judge, type Verdict } from './judge.js';
 import { database, Laboratory, type TrialOptions } from './trial.js';
 
-const { CONCLAVE_FULL, CONCLAVE_SECONDS, CONCLAVE_SEEDS } = process.env;
+const { CONCLAVE_FULL, CONCLAVE_SECONDS, CONCLAVE_SEED, CONCLAVE_SEEDS } = process.env;
 const full = CONCLAVE_FULL === '1';
 const seconds = Number(CONCLAVE_SECONDS ?? (full ? 600 : 12));
-const seeds = (CONCLAVE_SEEDS ?? '1').split(',').map(Number);
+const seeds = (CONCLAVE_SEEDS ?? CONCLAVE_SEED ?? '1').split(',').map(Number);
 
 let laboratory: Laboratory | undefined;
 afterEach(async () => {
