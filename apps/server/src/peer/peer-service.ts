@@ -213,7 +213,11 @@ export class PeerService {
       );
     }
     if (to !== memberId) {
-      return refusal('receiver', `this is member ${idText(memberId)}, the caller looks for ${idText(to)}`);
+      return refusal(
+        'receiver',
+        `this is member ${idText(memberId)}, the caller looks for ${idText(to)}. After a restore, check that both ` +
+          'were restored from the same file, with the same member list, options and version.',
+      );
     }
     if (from === memberId)
       return refusal('own-id', `the caller uses the id of this member, ${idText(memberId)}`);

@@ -15,18 +15,20 @@ export interface RestoredIdentity extends FoundingIdentity {
 }
 
 /**
- * Derives the same ids on every member. Member ids depend on the file and on the revision options, so an old
- * disk, or a member that was restored differently, is not a member of this cluster.
+ * Derives the same ids on every member. Member ids depend on the file, the revision options and the member
+ * list, so an old disk, or a member that was restored differently, is not a member of this cluster.
  */
 export function restoredIdentity(
   plan: RestorePlan,
   digest: string,
   contents: SnapshotContents,
 ): RestoredIdentity {
-  const fresh = deriveFoundingIdentity(plan.members, plan.name, `${plan.token}/${digest}/${plan.revision}`);
+  const derive = (token: string): FoundingIdentity => deriveFoundingIdentity(plan.members, plan.name, token);
+  const token = `${plan.token}/${digest}/${plan.revision}`;
+  const list = [...plan.members].flatMap(([name, urls]) => urls.map((url) => `${name}=${url}`)).sort();
   const [clusterId, clusterIdSource] =
-    plan.clusterId === 'new' ? [fresh.clusterId, 'new' as const] : keptClusterId(plan, contents);
-  return { ...fresh, clusterId, clusterIdSource };
+    plan.clusterId === 'new' ? [derive(token).clusterId, 'new' as const] : keptClusterId(plan, contents);
+  return { ...derive(`${token}/${list.join()}`), clusterId, clusterIdSource };
 }
 
 function keptClusterId(plan: RestorePlan, contents: SnapshotContents): readonly [bigint, ClusterIdSource] {

@@ -182,6 +182,14 @@ describe('conclave snapshot restore', () => {
     expect(new Set(results.map(({ memberId }) => memberId)).size).toBe(results.length);
   });
 
+  it('derives member ids from the member list, in any order', async () => {
+    const [a, b, c] = ['a=http://a:2380', 'b=http://b:2380', 'c=http://c:2380'];
+    const ids: unknown[] = [];
+    for (const list of [[a, b, c], [c, a, b], [a, b], [a]])
+      ids.push((await restoreAndDiscard('--name=a', `--initial-cluster=${list.join()}`))['memberId']);
+    expect(ids.map((id) => ids.indexOf(id))).toEqual([0, 0, 2, 3]);
+  });
+
   it('takes another cluster id on request, and warns when it has to guess', async () => {
     expect((await restoreAndDiscard('--new-cluster-id'))['clusterId']).not.toBe(goldenClusterId);
     expect(await restoreAndDiscard('--cluster-id=0xAB')).toMatchObject({ clusterId: 'ab' });

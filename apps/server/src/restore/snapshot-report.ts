@@ -58,17 +58,32 @@ export function restoreReport(plan: RestorePlan, result: RestoredMember | Skippe
       `Restored member ${plan.name} (${memberId}) of cluster ${clusterId} into ${resolve(plan.dataDir)}.`,
       `The backup is from ${time}: revision ${revision}, ${keys} ${keys === 1 ? 'key' : 'keys'}.`,
       ...revertedLines(plan, contents),
-      ...(others.length === 0
-        ? []
-        : [`Restore the same file with the same options on: ${others.join(', ')}.`]),
+      others.length === 0
+        ? 'It is the only member, and serves alone. Do not restore this file on another member.'
+        : `Restore the same file with the same member list and options on: ${others.join(', ')}.`,
       plan.revision === 'exact'
         ? 'Revisions, history and leases are unchanged. Fencing tokens issued after the backup will repeat.'
         : 'Once started, the cluster waits for --restore-grace, raises its revision, and then serves clients.',
       ...keyringNote(contents).map((note) => `Secrets need these master keys: ${note}.`),
       'Keep the old cluster stopped.',
     ],
-    warnings: identity.clusterIdSource === 'flags' ? [guessedIdWarning(clusterId)] : [],
+    warnings: [
+      ...(identity.clusterIdSource === 'flags' ? [guessedIdWarning(clusterId)] : []),
+      ...omittedMembersWarning(plan, contents),
+    ],
   };
+}
+
+/** Members with different lists reject each other, but a short list can have a quorum of its own. */
+function omittedMembersWarning(plan: RestorePlan, { members }: SnapshotContents): readonly string[] {
+  const names = members.map(({ name }) => name);
+  const omitted = names.filter((name) => name !== '' && !plan.members.has(name)).sort();
+  if (plan.clusterId === 'new' || omitted.length === 0 || !names.includes(plan.name)) return [];
+  return [
+    `the backup's cluster also had ${omitted.join(', ')}, which --initial-cluster omits. If the list is outdated, ` +
+      'correct it (`conclave init sync`), empty the data directory and restore again. Members with different ' +
+      'lists form separate clusters.',
+  ];
 }
 
 function revertedLines(plan: RestorePlan, { hasCenterData }: SnapshotContents): readonly string[] {
