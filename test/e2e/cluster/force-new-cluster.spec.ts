@@ -80,9 +80,9 @@ it('a survivor goes on alone with all that was acknowledged, refuses the others,
   expect(await lost[0]!.startExpectingEnd()).toBe(0);
   expect(lost[0]!.output).toContain('was removed from the cluster');
 
-  // From now on the member is started without the flag.
+  // The flag is left over from now on.
   await forced.stop('SIGTERM');
-  const single = await again(survivor!, initialCluster, []);
+  const single = await again(survivor!, initialCluster, ['--force-new-cluster']);
   open.push(() => single.stop('SIGKILL'));
   await single.start();
   const joined: MemberProcess[] = [];
@@ -106,6 +106,21 @@ it('a survivor goes on alone with all that was acknowledged, refuses the others,
   const rest = fixture.client(joined);
   await rest.kv.put('after', '2');
   expect((await rest.kv.range('key/', { prefix: true, countOnly: true })).count).toBe(BigInt(keys));
+
+  // The leftover flag removes no member, so the write that the survivor missed stays.
+  await single.start();
+  expect(await names(single)).toEqual(['m1', 'n2', 'n3']);
+  expect((await fixture.client([single]).kv.get('after'))?.text).toBe('2');
+  expect(single.output).toContain('this member was already recovered');
+
+  // After a start without the flag, it recovers from the next quorum loss.
+  await single.stop('SIGKILL');
+  const plain = await again(survivor!, initialCluster, []);
+  open.push(() => plain.stop('SIGKILL'));
+  await plain.start();
+  await Promise.all([plain, ...joined].map((member) => member.stop('SIGKILL')));
+  await single.start();
+  expect(await names(single)).toEqual(['m1']);
 });
 
 it('a member without data is told what the flag is for', async () => {

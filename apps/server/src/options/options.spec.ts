@@ -309,6 +309,26 @@ describe('readOptions', () => {
   });
 });
 
+describe('recovery flags', () => {
+  const cluster = '--initial-cluster=a=http://a:2380,b=http://b:2380';
+  const start = (...flags: string[]): ParsedOptions => read([cluster, ...flags], {}, disk({}, true));
+
+  it('recover only the named member, and raise its revision', () => {
+    const { options } = start('--name=a', '--recover-member=a');
+    expect(options).toMatchObject({ forceNewCluster: true, bumpRevision: 'time' });
+    expect(start('--name=a', '--recover-member=a', '--bump-revision=7').options.bumpRevision).toBe(7);
+    const other = start('--name=b', '--recover-member=a', '--force-new-cluster', '--bump-revision=7');
+    expect(other.options).toMatchObject({ forceNewCluster: false, bumpRevision: undefined });
+    expect(other.notices.map(({ text }) => text).join()).toContain('b, starts without a recovery');
+  });
+
+  it('report an unknown member, and a bump without a recovery', () => {
+    expect(() => start('--name=a', '--recover-member=x')).toThrow('names no member');
+    const { notices } = start('--name=a', '--bump-revision=7');
+    expect(notices.map(({ text }) => text).join()).toContain('--bump-revision is ignored');
+  });
+});
+
 describe('configuration files', () => {
   const file = (content: unknown): OptionsDisk =>
     disk({ 'c.json': typeof content === 'string' ? content : JSON.stringify(content) });
@@ -331,6 +351,16 @@ describe('configuration files', () => {
       options.certFile,
     ]).toEqual(['infra1', 50, 5_000, ['stderr', 'a.log'], 'cert.pem']);
     expect(notices.map(({ text }) => text)).toContain('--name is ignored because --config-file is set');
+  });
+
+  it('accepts the recovery flags next to a file, but not their variables', () => {
+    const content = file({ name: 'a', 'force-new-cluster': false, 'restore-grace': '1s' });
+    const flags = ['--force-new-cluster', '--bump-revision=7', '--restore-grace=2s'];
+    const { options, notices } = read(['--config-file=c.json', ...flags], {}, content);
+    expect(options).toMatchObject({ forceNewCluster: true, bumpRevision: 7, restoreGrace: 2_000 });
+    expect(notices.filter(({ text }) => text.includes('ignored'))).toEqual([]);
+    const env = { ETCD_FORCE_NEW_CLUSTER: 'true', CONCLAVE_RECOVER_MEMBER: 'a' };
+    expect(read(['--config-file=c.json'], env, content).options.forceNewCluster).toBe(false);
   });
 
   it("reads etcd's YAML, with comments and keys that are left empty", () => {

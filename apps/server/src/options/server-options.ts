@@ -10,6 +10,7 @@ import { emptySource, type Given, mistakeAbout, type Notice, parseGiven, type So
 import { type InitialCluster, parseInitialCluster } from './initial-cluster.js';
 import { movePorts } from './moved-ports.js';
 import { OptionsError } from './options-error.js';
+import { deriveRecovery, recoveryOptions } from './recovery.js';
 import { exposureNotices } from './exposure.js';
 import { findMistakes } from './validation.js';
 
@@ -77,7 +78,7 @@ const defaultQuotaBytes = 2 * 1024 ** 3;
 /**
  * Reads all options. The command line takes precedence over the environment, which takes precedence over the
  * defaults. `CONCLAVE_X` and `ETCD_X` must be equal when both are set. With `--config-file` only the file
- * counts.
+ * and the recovery flags count.
  *
  * @throws OptionsError with all mistakes, if there are any.
  */
@@ -123,7 +124,7 @@ function mergeSources({ argv, env, disk }: OptionsInput): Source {
   const fromArguments = readArguments(argv);
   const fromEnvironment = readEnvironment(env);
   const file = fromArguments.given.get('configFile') ?? fromEnvironment.given.get('configFile');
-  if (file !== undefined && file.text !== '') return onlyFile(file, [fromArguments, fromEnvironment], disk);
+  if (file !== undefined && file.text !== '') return onlyFile(file, fromArguments, fromEnvironment, disk);
   const merged = emptySource();
   for (const source of [fromEnvironment, fromArguments]) {
     merged.mistakes.push(...source.mistakes);
@@ -143,20 +144,19 @@ function mergeSources({ argv, env, disk }: OptionsInput): Source {
   return merged;
 }
 
-function onlyFile(file: Given, others: readonly Source[], disk: OptionsDisk): Source {
+function onlyFile(file: Given, fromArguments: Source, fromEnvironment: Source, disk: OptionsDisk): Source {
   const content = disk.readText(file.text);
   const source = content === undefined ? emptySource() : readConfigFile(file.text, content);
   if (content === undefined) {
     source.mistakes.push({ subject: file.subject, given: file.text, problem: 'the file cannot be read' });
   }
-  for (const other of others) {
+  for (const other of [fromArguments, fromEnvironment]) {
     source.mistakes.push(...other.mistakes);
     for (const given of other.given.values()) {
       if (given.option === 'configFile') continue;
-      source.notices.push({
-        level: 'warn',
-        text: `${given.subject} is ignored because ${file.subject} is set`,
-      });
+      const text = `${given.subject} is ignored because ${file.subject} is set`;
+      if (other === fromArguments && recoveryOptions.has(given.option)) source.given.set(given.option, given);
+      else source.notices.push({ level: 'warn', text });
     }
   }
   source.given.set('configFile', file);
@@ -166,10 +166,12 @@ function onlyFile(file: Given, others: readonly Source[], disk: OptionsDisk): So
 function deriveOptions(values: OptionValues, source: Source): ServerOptions {
   const peerTls = derivePeerTls(values);
   const dataDir = values.dataDir === '' ? `${values.name}.etcd` : values.dataDir;
+  const initialMembers = deriveInitialMembers(values, source);
   return {
     ...values,
+    ...deriveRecovery(values, initialMembers, source),
     dataDir,
-    initialMembers: deriveInitialMembers(values, source),
+    initialMembers,
     quotaBytes: values.quotaBackendBytes < 0 ? undefined : values.quotaBackendBytes || defaultQuotaBytes,
     autoCompaction: deriveAutoCompaction(values, source),
     tls: deriveClientPortTls(values, dataDir),

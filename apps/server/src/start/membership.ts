@@ -46,7 +46,7 @@ export async function resolveMembership(
   const stored = readIdentity(directory);
   if (stored !== undefined) return membershipOf(options, stored, logger);
   refuseEtcd(options.dataDir);
-  if (options.forceNewCluster) throw nothingToForce(options.dataDir);
+  if (options.forceNewCluster) throw nothingToForce(options);
   const membership =
     options.initialClusterState === 'existing'
       ? await joinCluster(options, ask)
@@ -87,9 +87,10 @@ function tellOfOverruledCluster(options: ServerOptions, stored: StoredIdentity, 
   );
 }
 
-function nothingToForce(dataDir: string): MembershipError {
+function nothingToForce({ dataDir, recoverMember }: ServerOptions): MembershipError {
+  const flag = recoverMember === '' ? '--force-new-cluster' : '--recover-member';
   return new MembershipError(
-    `--force-new-cluster needs the data of a surviving member, but --data-dir ${dataDir} is empty. Use ` +
+    `${flag} needs the data of a surviving member, but --data-dir ${dataDir} is empty. Use ` +
       'the data directory of a survivor; to bootstrap or join a cluster, remove the flag.',
   );
 }

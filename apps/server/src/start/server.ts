@@ -47,6 +47,7 @@ import { type NodePlatform } from './node-platform.js';
 import { listMembers, memberNames, viewMembers } from './own-members.js';
 import { PeerPorts } from './peer-ports.js';
 import { productVersion } from './product-version.js';
+import { RecoveryRecord } from './recovery-record.js';
 import { startMonitor } from './start-monitor.js';
 import { type StorageThreads } from './storage-threads.js';
 
@@ -116,8 +117,10 @@ export async function startServer(options: ServerOptions, parts: ServerDependenc
     opened.push(platform);
     const transport = await openTransport(options, parts, home, peerPorts);
     opened.push(transport);
-    const engineOptions = engineOptionsOf(options, home.membership, ports.advertisedUrls);
+    const recovery = new RecoveryRecord(options, logger);
+    const engineOptions = recovery.filter(engineOptionsOf(options, home.membership, ports.advertisedUrls));
     const engine = await createEngine({ ...engineOptions, ...home.storage }, platform, transport);
+    if (parts.openHome === undefined) recovery.update();
     // The clients of the last run will log in again.
     if (engine.state.isAuthEnabled()) platform.passwords.prepare();
     if (transport instanceof GrpcPeerTransport) servePeers(peerPorts, transport, engine);

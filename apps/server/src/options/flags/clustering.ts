@@ -5,7 +5,7 @@ const bumpAmount = wholeNumber('bump-revision', 1, { min: 1, max: 1e15 }, '');
 const bumpRevision: Flag<number | 'time' | undefined> = {
   ...bumpAmount,
   description:
-    'With --force-new-cluster, raise the revision as a restore does, so that fencing tokens keep increasing: ' +
+    'With --force-new-cluster or --recover-member, raise the revision as a restore does, so that fencing tokens keep increasing: ' +
     'to the current time in microseconds (time), or by a number.',
   expects: `${bumpAmount.expects}, or the word time`,
   defaultText: '',
@@ -44,10 +44,16 @@ export const clusteringFlags = {
     'etcd-cluster',
     'Token that distinguishes clusters bootstrapped with the same URLs. Member and cluster IDs are derived from it.',
   ),
+  recoverMember: text(
+    'recover-member',
+    '',
+    'Name of the member that recovers from permanent quorum loss, as with --force-new-cluster --bump-revision=time. ' +
+      'Other members ignore it. It acts once; remove it afterward.',
+  ),
   forceNewCluster: toggle(
     'force-new-cluster',
     false,
-    'Recover from permanent quorum loss by making this member the only member. Remove the flag after one start.',
+    'Recover from permanent quorum loss by making this member the only member. It acts once; remove it afterward.',
   ),
   bumpRevision,
   restoreGrace: duration(

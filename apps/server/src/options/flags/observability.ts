@@ -80,6 +80,7 @@ export const tuningFlags = {
   configFile: text(
     'config-file',
     '',
-    'Path to a YAML or JSON configuration file whose keys are flag names. If set, other flags and environment variables are ignored.',
+    'Path to a YAML or JSON configuration file whose keys are flag names. If set, environment variables and other flags are ignored, ' +
+      'except the flags --recover-member, --force-new-cluster, --bump-revision and --restore-grace.',
   ),
 } as const;
