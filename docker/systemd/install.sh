@@ -1,17 +1,32 @@
 #!/bin/sh
-# Installs and starts the member in this folder, which `conclave init` wrote. Run it again to install renewed certificates.
-# Usage: sudo sh install.sh [SERVER_TARBALL]
+# Installs and starts the member in this folder, which `conclave init` wrote. Run it again to install renewed certificates
+# or a changed member list. --no-start prepares a machine for a restore.
+# Usage: sudo sh install.sh [--no-start] [SERVER_TARBALL]
 set -eu
 umask 022
 from=$(dirname "$0")
 to=/etc/conclave
 unit=/etc/systemd/system/conclave.service
+start=yes
+if [ "${1-}" = --no-start ]; then
+  start=no
+  shift
+fi
 
 fail() {
   echo "error: $1; nothing was changed; $2" >&2
   exit 1
 }
 
+# Prints the config file $1 with the line $2 in place of its member list, which may span several lines.
+with_list() {
+  LIST=$2 awk '
+    /^initial-cluster:/ { inside = 1; print ENVIRON["LIST"]; next }
+    inside && /^[ -]/ { next }
+    { inside = 0; print }' "$1"
+}
+
+[ $# -le 1 ] || fail 'too many arguments' 'run: sudo sh install.sh [--no-start] [SERVER_TARBALL]'
 [ "$(id -u)" = 0 ] || fail 'this script needs root' 'run it with sudo'
 for file in conclave.yaml conclave.service master.keys tls/ca.crt tls/peer.crt tls/peer.key tls/server.crt tls/server.key; do
   [ -f "$from/$file" ] || fail "$from/$file is missing" 'copy the whole member folder that conclave init wrote'
@@ -28,12 +43,19 @@ if [ -e $unit ] || [ -e $to/conclave.yaml ] || [ -e $to/tls/peer.key ]; then
   cmp -s "$from/tls/peer.key" $to/tls/peer.key ||
     fail 'another member is installed on this machine' "use that member's folder, or move $to, $unit and its data away"
 fi
+list=$(grep '^initial-cluster: .*=' "$from/conclave.yaml") ||
+  fail "$from/conclave.yaml has no member list on one line" 'run conclave init sync, and copy the folder again'
+if [ -e $to/conclave.yaml ] && ! grep -q '^initial-cluster:' $to/conclave.yaml; then
+  fail "$to/conclave.yaml has no initial-cluster line" "add this one: $list"
+fi
 
+# The unit of a member without quorum is still activating.
+if systemctl is-active --quiet conclave || [ "$(systemctl is-active conclave 2>/dev/null)" = activating ]; then
+  [ $start = yes ] || fail 'the member is running' 'stop all members before a restore'
+  [ $# = 0 ] || fail 'the member is running' 'omit the tarball, or stop the member to upgrade it'
+fi
 if [ $# -gt 0 ]; then
   [ -f "$1" ] || fail "$1 is not a file" 'pass the server tarball'
-  if systemctl is-active --quiet conclave; then
-    fail 'the member is running' 'omit the tarball, or stop the member to upgrade it'
-  fi
   npm install --global --prefix /usr/local --ignore-scripts --no-audit --no-fund "$(realpath "$1")"
 fi
 [ -x /usr/local/bin/conclave ] || fail '/usr/local/bin/conclave is not installed' 'pass the server tarball'
@@ -43,10 +65,18 @@ id conclave >/dev/null 2>&1 ||
 install -d -o conclave -g conclave -m 700 /var/lib/conclave /var/backups/conclave
 install -d -g conclave -m 750 $to $to/tls
 
+# A restore founds a cluster on this list, so it must be the same on every machine.
+if [ -e $to/conclave.yaml ] && ! grep -qxF "$list" $to/conclave.yaml; then
+  cp -p $to/conclave.yaml $to/conclave.yaml.new
+  with_list $to/conclave.yaml "$list" >$to/conclave.yaml.new
+  sync $to/conclave.yaml.new
+  mv $to/conclave.yaml.new $to/conclave.yaml
+  echo "Updated the member list in $to/conclave.yaml."
+fi
 # The installed files may be newer: edited settings, a rotated keyring, or a second CA.
 for file in tls/peer.key tls/ca.crt master.keys conclave.yaml; do
   if [ -e $to/$file ]; then
-    cmp -s "$from/$file" $to/$file || echo "Kept the installed $to/$file."
+    cmp -s "$from/$file" $to/$file || echo "Kept the installed $to/$file, which differs from this folder's."
   else
     install -g conclave -m 640 "$from/$file" $to/$file
   fi
@@ -55,10 +85,14 @@ install --compare --backup=numbered -g conclave -m 640 "$from/tls/server.key" $t
 install --compare -g conclave -m 640 "$from/tls/server.crt" "$from/tls/peer.crt" $to/tls/
 
 # A renewal must not start a member that you stopped.
-if [ $# = 0 ] && systemctl is-enabled --quiet conclave 2>/dev/null; then
-  echo 'Installed the certificates. A running member loads them within seconds.'
+if [ $start = yes ] && [ $# = 0 ] && systemctl is-enabled --quiet conclave 2>/dev/null; then
+  echo 'Installed the certificates and the member list. A running member needs no restart.'
   exit
 fi
 [ -e $unit ] || install -D -m 644 "$from/conclave.service" $unit
+if [ $start = no ]; then
+  echo 'Installed the member. After the restore, start it with: systemctl enable --now --no-block conclave'
+  exit
+fi
 systemctl enable --now --no-block conclave
 echo 'The member is starting. Follow its log with: journalctl --unit conclave --follow'

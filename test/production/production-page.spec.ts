@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { parse } from 'yaml';
 import { readPage } from '../docs/markdown.js';
 import { copyPackages, Sandbox, unpack } from '../e2e/packages/sandbox.js';
 import { repositoryRoot } from '../members/member-process.js';
@@ -12,8 +13,13 @@ import { password } from './team.js';
 const tools = {
   scp: 'for to; do :; done; for file; do case $file in -r | *:) ;; *) cp -r "$file" "../${to%:}/" ;; esac; done',
   rsync: 'shift; for to; do :; done; for file; do [ "$file" = "$to" ] || cp -a "$file" "../${to%:}/"; done',
-  systemctl:
-    'case $1 in enable | start) touch /run/enabled ;; is-*) test -e /run/enabled ;; *) exit 1 ;; esac',
+  systemctl: `case $1 in
+    enable | start) touch /run/enabled /run/active ;;
+    stop) rm -f /run/active ;;
+    disable) rm -f /run/enabled /run/active ;;
+    is-*) test -e /run/\${1#is-} ;;
+    *) exit 1 ;;
+  esac`,
 };
 
 /** Holds one lock while three workers compete for another. Any error ends it. */
@@ -40,13 +46,14 @@ function commandsOf(heading: string): string[] {
   const section = readPage('docs/operations/production.md')
     .split('\n## ')
     .find((text) => text.startsWith(heading))!;
-  return [...section.matchAll(/```sh\n([^`]*)\n```/g)].flatMap(([, block]) => block!.split('\n'));
+  return [...section.matchAll(/```sh\n([^`]*)\n```/g)].flatMap(([, block]) => block!.split(/(?: &&)?\n */));
 }
 
 describe.skipIf(!(await canMakeNamespaces()))('the production page', () => {
   const machines = new Map<string, Machine>();
   let sandbox: Sandbox;
   let network: NamespaceNetwork;
+  let lostRevision: bigint;
   const workstation = (): Machine => machines.get('workstation')!;
   const machineOf = (line: string): Machine => machines.get(/# on (\S+)$/.exec(line)?.[1] ?? 'workstation')!;
 
@@ -89,7 +96,9 @@ describe.skipIf(!(await canMakeNamespaces()))('the production page', () => {
         : machine.run(`. ./variables\n${line}\nexport -p > variables`));
       output = stdout.toString();
       expect(code, `${line}\n${output}${stderr}`).toBe(0);
-      if (/install\.sh|systemctl start/.test(line) && machine.ready === undefined) await machine.startUnit();
+      if (/systemctl (stop|disable)/.test(line)) await machine.killAll();
+      const starts = /install\.sh(?! --no-start)|systemctl (start|enable)/.test(line);
+      if (starts && machine.ready === undefined) await machine.startUnit();
     }
     return output;
   }
@@ -99,6 +108,25 @@ describe.skipIf(!(await canMakeNamespaces()))('the production page', () => {
       'conclave --endpoints b.example:2379 --cacert conclave-cluster/ca.crt user add intruder:x',
     );
     expect([code, stderr]).toEqual([1, expect.stringMatching(message)]);
+  }
+
+  async function expectInstalledList(names: readonly string[]): Promise<void> {
+    const list = names.map((name) => `${name}=https://${name}.example:2380`).join();
+    for (const name of names) {
+      const config = await run(`sudo -u conclave cat /etc/conclave/conclave.yaml # on ${name}.example`);
+      expect(parse(config)).toMatchObject({ 'initial-cluster': list });
+    }
+  }
+
+  /** Runs a CLI command with root's certificate, which the page selects under "Emergency access". */
+  function asRoot(command: string, name = 'a'): Promise<string> {
+    const status = commandsOf('Emergency access').at(-1)!;
+    return run(status.replace('a.example', `${name}.example`).replace(/status$/, command));
+  }
+
+  /** The revision of a write, which is what a lock acquired now would have as its fencing token. */
+  async function write(key: string, name = 'a'): Promise<bigint> {
+    return BigInt(/"revision": ?"?(\d+)/.exec(await asRoot(`put ${key} written --json`, name))![1]!);
   }
 
   /** The service has only its URL, and no cache from an earlier run. */
@@ -159,9 +187,19 @@ describe.skipIf(!(await canMakeNamespaces()))('the production page', () => {
     // A learner rejects writes.
     await run('conclave --endpoints d.example:2379 put key value');
     await run('conclave config keyring status --center https://d.example:2379');
+    await run(...commandsOf('Install the member list'));
+    await expectInstalledList(['a', 'b', 'c', 'd']);
     clients.write('stop\n');
     await clients.says('still held');
     expect(Number(/(\d+) rounds/.exec(clients.output)![1])).toBeGreaterThan(20);
+  });
+
+  it('removes a member', async () => {
+    const [remove, ...rest] = commandsOf('Remove a member');
+    // The cluster rejects changes until the promoted member has been connected for a while.
+    await vi.waitFor(() => run(remove!));
+    await run(...rest, ...commandsOf('Install the member list'));
+    await expectInstalledList(['a', 'b', 'c']);
   });
 
   it("does not install another member's folder", async () => {
@@ -177,24 +215,71 @@ describe.skipIf(!(await canMakeNamespaces()))('the production page', () => {
   it('authenticates root by its certificate, also without a quorum', async () => {
     const [unset, status] = commandsOf('Emergency access');
     await run(unset!, status!.replace(/status$/, 'snapshot save restore.db'));
-    for (const name of ['b', 'c', 'd']) await machines.get(`${name}.example`)!.killAll();
+    lostRevision = await write('after-backup');
+    for (const name of ['b', 'c']) await machines.get(`${name}.example`)!.killAll();
     expect(await run(status!)).toContain('a.example:2379');
   });
 
-  it('restores a backup onto new disks', async () => {
-    for (const machine of machines.values()) await machine.killAll();
-    const commands = [
-      'sudo rm -r /var/lib/conclave /var/backups/conclave',
-      'sudo echo "restore-grace: 0s" >> /etc/conclave/conclave.yaml',
-      ...commandsOf('Restore'),
-    ];
-    await Promise.all(
-      ['a.example', 'b.example', 'c.example'].map(async (host) => {
-        await workstation().run(`scp restore.db ${host}:`);
-        await run(...commands.map((line) => `${line} # on ${host}`));
-        await machines.get(host)!.ready!();
-      }),
+  it('restores onto a machine with an outdated list, a new disk and a new machine', async () => {
+    const [sync, copy, ...onMachine] = commandsOf('Restore');
+    const start = onMachine.pop()!;
+    await run(sync!, copy!);
+    await expect(run(`${onMachine[0]} # on a.example`)).rejects.toThrow('stop all members');
+    const outdated = String.raw`s|^initial-cluster:.*|initial-cluster:\n- a=https://a.example:2380|`;
+    const damage = {
+      a: [`sudo sed -i '${outdated}' /etc/conclave/conclave.yaml`],
+      b: ['sudo rm -r /var/lib/conclave /var/backups/conclave'],
+      c: commandsOf('Remove a member').slice(2),
+    };
+    const each = (lines: (name: keyof typeof damage) => readonly string[]): Promise<string[]> =>
+      Promise.all(
+        (['a', 'b', 'c'] as const).map((name) =>
+          run(...lines(name).map((line) => `${line.replace(/# on .*/, '')} # on ${name}.example`)),
+        ),
+      );
+    await each((name) => ['sudo systemctl stop conclave', ...damage[name]]);
+    await each((name) =>
+      onMachine.map((line) => line.replace(' a/', ` ${name}/`).replace(/\S+\.tgz/, name === 'c' ? '$&' : '')),
     );
+    await expectInstalledList(['a', 'b', 'c']);
+    await each(() => ['sudo echo "restore-grace: 0s" >> /etc/conclave/conclave.yaml', start]);
+    for (const name of ['a', 'b', 'c']) await machines.get(`${name}.example`)!.ready!();
+    expect(await write('after-restore', 'c')).toBeGreaterThan(lostRevision);
+    expect(await asRoot('get --prefix after- --keys-only')).toMatch(/^after-restore\s*$/);
+    await expectSecret();
+  });
+
+  it('recovers from quorum loss without changing the unit or the settings, and grows again', async () => {
+    const survivor = machines.get('a.example')!;
+    const settings =
+      'sudo cat /etc/systemd/system/conclave.service /etc/conclave/conclave.yaml # on a.example';
+    const before = await run(settings);
+    // The others accept a write that the survivor misses.
+    await survivor.killAll();
+    await vi.waitFor(async () => (lostRevision = await write('after-survivor', 'b')));
+    for (const name of ['b', 'c']) await run(`sudo systemctl disable --now conclave # on ${name}.example`);
+
+    const [stop, copy, recover, start, list, ...update] = commandsOf('Recover from quorum loss');
+    await run(stop!, copy!);
+    const foreground = survivor.start(recover!.replace('sudo -u conclave', 'exec'), 'conclave');
+    await foreground.says('ready to serve client requests');
+    await foreground.stop('SIGINT');
+    await run(start!);
+    await survivor.ready!();
+    expect(await run(settings)).toBe(before);
+    expect((await run(list!)).match(/\w\.example:2380/g)).toEqual(['a.example:2380']);
+    expect(await write('alone')).toBeGreaterThan(lostRevision);
+    await run(...update);
+    await expectInstalledList(['a']);
+
+    const again = [...commandsOf('Remove a member').slice(2), ...commandsOf('Add a member')].map((line) =>
+      line.replaceAll(/\bd\b/g, 'b'),
+    );
+    await run(`export CONCLAVE_USER=root CONCLAVE_PASSWORD=${password}`, ...again.slice(0, -1));
+    await machines.get('b.example')!.ready!();
+    await vi.waitFor(() => run(again.at(-1)!));
+    const keys = await run('conclave --endpoints b.example:2379 get --prefix after- --keys-only');
+    expect(keys).toMatch(/^after-restore\s*$/);
     await expectSecret();
   });
 

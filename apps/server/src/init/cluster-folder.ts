@@ -6,6 +6,7 @@ import { InitError } from './init-error.js';
 export class ClusterFolder {
   private readonly created = new Map<string, string>();
   private readonly replaced = new Map<string, string>();
+  private readonly moved = new Map<string, string>();
 
   constructor(readonly root: string) {}
 
@@ -34,6 +35,16 @@ export class ClusterFolder {
     this.replaced.set(file, content);
   }
 
+  /** Moves a folder to `target`, or to `target.N` if that exists. Returns its new path, if there is a folder. */
+  moveAside(source: string, target: string): string | undefined {
+    if (!this.has(source)) return undefined;
+    let free = target;
+    for (let number = 1; this.has(free) || [...this.moved.values()].includes(free); number++)
+      free = `${target}.${number}`;
+    this.moved.set(source, free);
+    return this.path(free);
+  }
+
   /** Existing files are replaced only after everything is on disk. */
   commit(): void {
     const temporary = (file: string): string => `${file}.${process.pid}.new`;
@@ -43,6 +54,8 @@ export class ClusterFolder {
     ];
     const written: string[] = [];
     try {
+      for (const target of this.moved.values())
+        mkdirSync(dirname(this.path(target)), { recursive: true, mode: 0o700 });
       for (const [file, content] of files) {
         const path = this.path(file);
         mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
@@ -58,6 +71,7 @@ export class ClusterFolder {
       );
     }
     for (const file of this.replaced.keys()) renameSync(this.path(temporary(file)), this.path(file));
+    for (const [source, target] of this.moved) renameSync(this.path(source), this.path(target));
   }
 }
 

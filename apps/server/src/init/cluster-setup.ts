@@ -1,21 +1,18 @@
 import { randomBytes } from 'node:crypto';
 import { type CertificateRequest, type Validity } from '../certificates/certificate-authority.js';
 import { CertificateWriter, readCertificates } from './certificate-writer.js';
-import { type ClusterFolder } from './cluster-folder.js';
 import { type ClusterManifest, formatManifest, manifestFile, validateManifest } from './cluster-manifest.js';
 import { type ExternalCertificates } from './external-certificates.js';
 import { createHelmFiles, helmHosts, writeTlsSecrets } from './helm-files.js';
 import { InitError, InitUsageError } from './init-error.js';
 import { type MemberAddress, parseMembers } from './member-address.js';
 import { memberConfig, systemdFiles } from './member-files.js';
+import { type MemberFolders, syncMemberList } from './member-list.js';
 
 /** The inputs of one run. Its files are written when the caller commits the folder. */
-export interface Setup {
-  readonly folder: ClusterFolder;
-  readonly manifest: ClusterManifest;
+export interface Setup extends MemberFolders {
   readonly validity: Validity;
   readonly external: ExternalCertificates | undefined;
-  readonly templates: string;
 }
 
 /** A folder with a server and a peer certificate: that of a member, or of all pods of a Helm release. */
@@ -90,6 +87,7 @@ export async function addMember(setup: Setup, entry: string): Promise<MemberAddr
   const member = parseMembers(manifest.members).at(-1)!;
   await writeTls(setup, await openExistingCa(setup), tlsFolders(manifest).at(-1)!, 'create');
   createMemberFiles({ ...setup, manifest }, member, 'existing');
+  syncMemberList({ ...setup, manifest });
   setup.folder.replace(manifestFile, formatManifest(manifest));
   return member;
 }
@@ -110,7 +108,7 @@ async function openExistingCa({ folder, manifest, validity }: Setup): Promise<Ce
     if (!folder.has(path))
       throw new InitError(
         `${folder.path(path)} does not exist`,
-        `restore it, or delete a removed member from ${manifestFile}`,
+        'restore it, or run `conclave init remove` for a former member',
       );
     writer.checkTrustedBy(`${path}/ca.crt`);
   }

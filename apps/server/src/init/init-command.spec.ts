@@ -25,6 +25,7 @@ afterEach(() => rmSync(root, { recursive: true }));
 
 const path = (file: string): string => join(root, 'out', file);
 const read = (file: string): string => readFileSync(path(file), 'utf8');
+const configOf = (name: string): unknown => parse(read(`members/${name}/conclave.yaml`));
 
 function files(): Record<string, string> {
   const names = readdirSync(root, { recursive: true, encoding: 'utf8' }).map((name) => join(root, name));
@@ -106,6 +107,50 @@ describe('conclave init', () => {
       ).toBe(true);
   });
 
+  it('writes the same member list to every folder, keeps edits, and names the machines', async () => {
+    await init('a --data-dir=data');
+    writeFileSync(path('members/a/conclave.yaml'), '# mine\nlog-level: debug\n', { flag: 'a' });
+    await init('add b');
+    expect(await init('add c')).toMatch(/a\/conclave\.yaml +# to a\n.*b\/conclave\.yaml +# to b\n$/);
+    for (const name of ['a', 'b', 'c'])
+      expect(configOf(name)).toMatchObject({
+        'initial-cluster': 'a=https://a:2380,b=https://b:2380,c=https://c:2380',
+        'initial-cluster-state': 'existing',
+      });
+    expect(read('members/a/conclave.yaml')).toContain('# mine\nlog-level: debug\n');
+  });
+
+  it('removes members without the CA, keeps their keys, and frees their names', async () => {
+    await init('a b c');
+    const key = read('members/b/tls/peer.key');
+    await init('remove b');
+    await init('add b');
+    for (const lost of ['ca', 'members/c']) rmSync(path(lost), { recursive: true });
+    expect(await init('remove b', 1)).toContain('run `conclave init remove c`');
+    expect(await init('remove b c')).toMatch(
+      /member remove c\n.*member remove b\n[^]*a\/install\.sh +# on a\n$/,
+    );
+    expect([readdirSync(path('members')), readdirSync(path('removed'))]).toEqual([['a'], ['b', 'b.1']]);
+    expect(read('removed/b/tls/peer.key')).toBe(key);
+    expect(configOf('a')).toMatchObject({ 'initial-cluster': 'a=https://a:2380' });
+    expect(JSON.parse(read('cluster.json'))).toMatchObject({ members: ['a'] });
+    expect(await init('remove a', 2)).toContain('at least one member');
+    expect(await init('remove b', 2)).toContain('no member named "b"');
+  });
+
+  it('repairs the outdated list and install script of an earlier version', async () => {
+    await init('a b');
+    const [config, script] = [read('members/a/conclave.yaml'), read('members/a/install.sh')];
+    writeFileSync(path('members/a/conclave.yaml'), '[');
+    expect(await init('sync', 1)).toContain('not a valid YAML object');
+    writeFileSync(path('members/a/conclave.yaml'), config.replace(',b=https://b:2380', ''));
+    writeFileSync(path('members/a/install.sh'), 'outdated');
+    await init('sync');
+    expect(read('members/a/conclave.yaml')).toBe(config.replace('state: new', 'state: existing'));
+    expect(read('members/a/install.sh')).toBe(script);
+    expect(configOf('b')).toMatchObject({ 'initial-cluster-state': 'new' });
+  });
+
   it('rejects the CA of another cluster', async () => {
     await init('a');
     await init('a', 0, join(root, 'other'));
@@ -141,6 +186,7 @@ describe('conclave init', () => {
   it("writes and renews the chart's Secrets", async () => {
     await init('--helm=store --namespace=platform');
     await init('renew');
+    expect(await init('remove store-conclave-2', 2)).toContain('lower `replicas`');
     const peer = parseAllDocuments(read('helm/tls-secrets.yaml'))[1]!;
     const certificate = atob(peer.getIn(['data', 'tls.crt']) as string);
     expect(certificate).toBe(read('helm/tls/peer.crt'));

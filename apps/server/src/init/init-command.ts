@@ -7,7 +7,8 @@ import { addMember, createCluster, renewCertificates, type Setup } from './clust
 import { ExternalCertificates } from './external-certificates.js';
 import { InitUsageError } from './init-error.js';
 import { memberSyntax } from './member-address.js';
-import { afterAdd, afterCreate, afterRenew } from './next-steps.js';
+import { type MemberFolders, removeMembers, syncMemberList } from './member-list.js';
+import { afterAdd, afterCreate, afterRemove, afterRenew, afterSync } from './next-steps.js';
 import { createRoot } from './root-user.js';
 
 export interface InitEnvironment {
@@ -62,33 +63,56 @@ function initCommand(environment: InitEnvironment): Command {
     .helpCommand(true)
     .hook('preSubcommand', rejectEarlyOptions)
     .exitOverride();
-  const finish = ({ folder }: Setup, nextSteps: string): void => {
-    folder.commit();
-    stdout.write(`${nextSteps}\n`);
-  };
   withCreateOptions(withFolderOptions(init))
     .argument('[member...]', memberSyntax)
     .action(async (members: string[], flags: CreateFlags) => {
       const setup = setupOf(flags, environment, manifestOf(members, flags));
       await createCluster(setup);
-      finish(setup, afterCreate(setup));
+      finish(setup, afterCreate(setup), environment);
     });
   withFolderOptions(init.command('renew'))
     .description('renew the certificates of all members and of root')
     .action(async (flags: FolderFlags) => {
       const setup = setupOf(flags, environment);
       await renewCertificates(setup);
-      finish(setup, afterRenew(setup));
+      finish(setup, afterRenew(setup), environment);
     });
+  addMemberListCommands(init, environment);
+  addRootCommand(init, environment);
+  return init;
+}
+
+function finish({ folder }: MemberFolders, nextSteps: string, { stdout }: InitEnvironment): void {
+  folder.commit();
+  stdout.write(`${nextSteps}\n`);
+}
+
+function addMemberListCommands(init: Command, environment: InitEnvironment): void {
   withFolderOptions(init.command('add'))
-    .description('write the folder of a new member, which joins as a learner')
+    .description(
+      'write the folder of a new member, which joins the running cluster as a learner, and update the member list',
+    )
     .argument('<member>', memberSyntax)
     .action(async (entry: string, flags: FolderFlags) => {
       const setup = setupOf(flags, environment);
-      finish(setup, afterAdd(setup, await addMember(setup, entry)));
+      finish(setup, afterAdd(setup, await addMember(setup, entry)), environment);
     });
-  addRootCommand(init, environment);
-  return init;
+  withDirOption(init.command('remove'))
+    .description('remove members from the member list, and move their folders to removed/')
+    .argument('<name...>', 'member names')
+    .action((names: string[], { dir }: Pick<FolderFlags, 'dir'>) => {
+      const [folders, removed] = removeMembers(foldersOf(dir, environment), names);
+      finish(folders, afterRemove(folders, removed), environment);
+    });
+  withDirOption(init.command('sync'))
+    .description(
+      'write the member list of cluster.json and the current install script to every member folder',
+    )
+    .action(({ dir }: Pick<FolderFlags, 'dir'>) => {
+      const folders = foldersOf(dir, environment);
+      syncMemberList(folders);
+      finish(folders, afterSync(folders), environment);
+    });
 }
 
 /** `init --dir X renew` would otherwise renew the default folder. */
@@ -116,9 +140,12 @@ function addRootCommand(init: Command, { stdout, stderr, now, readPassword }: In
     });
 }
 
+function withDirOption(command: Command): Command {
+  return command.option('--dir <folder>', 'folder for the CA and the member folders', 'conclave-cluster');
+}
+
 function withFolderOptions(command: Command): Command {
-  return command
-    .option('--dir <folder>', 'folder for the CA and the member folders', 'conclave-cluster')
+  return withDirOption(command)
     .option('--days <number>', 'certificate validity in days', integerUpTo(daysMax), 365)
     .option(
       '--certs <folder>',
@@ -175,18 +202,21 @@ function manifestOf(members: readonly string[], flags: CreateFlags): ClusterMani
   };
 }
 
-function setupOf(
-  { dir, days, certs }: FolderFlags,
-  { now, templates }: InitEnvironment,
-  manifest?: ClusterManifest,
-): Setup {
+function foldersOf(dir: string, { templates }: InitEnvironment, manifest?: ClusterManifest): MemberFolders {
   if (dir === '') throw new InitUsageError('--dir is empty', 'pass a folder');
   const folder = new ClusterFolder(dir);
+  return { folder, manifest: manifest ?? readManifest(folder), templates };
+}
+
+function setupOf(
+  { dir, days, certs }: FolderFlags,
+  environment: InitEnvironment,
+  manifest?: ClusterManifest,
+): Setup {
+  const { now } = environment;
   return {
-    folder,
-    manifest: manifest ?? readManifest(folder),
+    ...foldersOf(dir, environment, manifest),
     validity: { from: new Date(now()), days },
     external: certs === undefined ? undefined : new ExternalCertificates(certs, now()),
-    templates,
   };
 }

@@ -24,10 +24,8 @@ export function memberConfig(
     'Metrics and health checks without TLS. They need no credentials, here or on the client port.': {
       'listen-metrics-urls': `http://${hostPort(listen, member.ports.metrics)}`,
     },
-    'For the first start and for a restore.': {
-      'initial-cluster': parseMembers(manifest.members)
-        .map((each) => `${each.name}=${urlOf(each, 'peer')}`)
-        .join(','),
+    'For the first start and for a restore. `conclave init add` and `remove` update the list.': {
+      'initial-cluster': initialClusterOf(manifest),
       'initial-cluster-token': manifest.token,
       'initial-cluster-state': state,
     },
@@ -54,6 +52,12 @@ export function memberConfig(
   return Object.entries(sections)
     .map(([comment, keys]) => `# ${comment}\n${stringify(keys, { lineWidth: 0 })}`)
     .join('\n');
+}
+
+export function initialClusterOf({ members }: ClusterManifest): string {
+  return parseMembers(members)
+    .map((each) => `${each.name}=${urlOf(each, 'peer')}`)
+    .join(',');
 }
 
 /** Under systemd, a relative directory would be in /etc. */

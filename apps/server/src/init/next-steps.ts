@@ -1,11 +1,12 @@
 import { join } from 'node:path';
 import { shellWord } from '../certificates/certs-command.js';
 import { productVersion } from '../start/product-version.js';
-import { type HelmRelease } from './cluster-manifest.js';
+import { type HelmRelease, manifestFile } from './cluster-manifest.js';
 import { firstExpiry, type Setup } from './cluster-setup.js';
 import { resourceName } from './helm-files.js';
 import { type MemberAddress, parseMembers, urlOf } from './member-address.js';
 import { usesSystemd } from './member-files.js';
+import { type MemberFolders, type RemovedMember } from './member-list.js';
 
 export function afterCreate(setup: Setup): string {
   const { folder, manifest } = setup;
@@ -31,15 +32,60 @@ Members load them without a restart.`;
 }
 
 export function afterAdd(setup: Setup, member: MemberAddress): string {
-  const endpoints = parseMembers(setup.manifest.members).map((each) => urlOf(each, 'client'));
-  const connection = `--endpoints ${shellWord(endpoints.join(','))} --cacert ${shellWord(setup.folder.path('ca.crt'))} --user root`;
+  const connection = connectionFlags(setup);
   return `Wrote ${setup.folder.path(`members/${member.name}`)}. The cluster has not changed yet.
 Its keyring is a copy of ${setup.folder.path('master.keys')}. If you have rotated the master key, check that it is current.
 Copy the folder to its machine. Add the member as a learner, start it, and promote it once it has caught up:
 
   conclave ${connection} member add ${member.name} --learner --peer-urls ${shellWord(urlOf(member, 'peer'))}
 ${startLine(setup, member)}
-  conclave ${connection} member promote ${member.name}`;
+  conclave ${connection} member promote ${member.name}
+
+${copyAgain(setup)}`;
+}
+
+export function afterRemove(folders: MemberFolders, removed: readonly RemovedMember[]): string {
+  const done = removed.map(
+    ({ member, movedTo }) =>
+      `Removed ${member.name} from the member list${movedTo === undefined ? '' : `, and moved its folder to ${movedTo}`}.`,
+  );
+  const commands = removed.map(
+    ({ member }) => `  conclave ${connectionFlags(folders)} member remove ${member.name}`,
+  );
+  return `${done.join('\n')}
+The cluster has not changed. Remove each member that \`conclave member list\` still shows:
+
+${commands.join('\n')}
+
+${copyAgain(folders)}`;
+}
+
+export function afterSync(folders: MemberFolders): string {
+  return `Every member folder has the list of ${folders.folder.path(manifestFile)}.
+${copyAgain(folders)}`;
+}
+
+/** Names every machine, because this folder does not show which list a machine has. */
+function copyAgain({ folder, manifest }: MemberFolders): string {
+  const members = parseMembers(manifest.members);
+  const [what, lines] = usesSystemd(manifest)
+    ? [
+        'Copy these folders to their machines again, and install the list',
+        members.map(({ name, host }) => `sudo sh ${name}/install.sh   # on ${host}`),
+      ]
+    : [
+        'Copy these files to their machines again, or only initial-cluster if you have edited a file there',
+        members.map(({ name, host }) => `${folder.path(`members/${name}/conclave.yaml`)}   # to ${host}`),
+      ];
+  return `A restore needs the same member list on every machine. No restart is needed.
+${what}:
+
+${lines.map((line) => `  ${line}`).join('\n')}`;
+}
+
+function connectionFlags({ folder, manifest }: MemberFolders): string {
+  const endpoints = parseMembers(manifest.members).map((each) => urlOf(each, 'client'));
+  return `--endpoints ${shellWord(endpoints.join(','))} --cacert ${shellWord(folder.path('ca.crt'))} --user root`;
 }
 
 function memberSteps(setup: Setup): string {
