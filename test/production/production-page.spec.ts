@@ -15,9 +15,10 @@ const tools = {
   rsync: 'shift; for to; do :; done; for file; do [ "$file" = "$to" ] || cp -a "$file" "../${to%:}/"; done',
   systemctl: `case $1 in
     enable | start) touch /run/enabled /run/active ;;
-    stop) rm -f /run/active ;;
+    stop) rm -f /run/active /run/activating ;;
     disable) rm -f /run/enabled /run/active ;;
-    is-*) test -e /run/\${1#is-} ;;
+    is-enabled) test -e /run/enabled ;;
+    is-active) test ! -e /run/activating || echo activating; test -e /run/active ;;
     *) exit 1 ;;
   esac`,
 };
@@ -126,7 +127,7 @@ describe.skipIf(!(await canMakeNamespaces()))('the production page', () => {
 
   /** The revision of a write, which is what a lock acquired now would have as its fencing token. */
   async function write(key: string, name = 'a'): Promise<bigint> {
-    return BigInt(/"revision": ?"?(\d+)/.exec(await asRoot(`put ${key} written --json`, name))![1]!);
+    return BigInt(/"revision": ?"?(\d+)/.exec(await asRoot(`put ${key} written --output json`, name))![1]!);
   }
 
   /** The service has only its URL, and no cache from an earlier run. */
@@ -187,14 +188,14 @@ describe.skipIf(!(await canMakeNamespaces()))('the production page', () => {
     // A learner rejects writes.
     await run('conclave --endpoints d.example:2379 put key value');
     await run('conclave config keyring status --center https://d.example:2379');
-    await run(...commandsOf('Install the member list'));
-    await expectInstalledList(['a', 'b', 'c', 'd']);
     clients.write('stop\n');
     await clients.says('still held');
     expect(Number(/(\d+) rounds/.exec(clients.output)![1])).toBeGreaterThan(20);
   });
 
-  it('removes a member', async () => {
+  it('installs the member list after an addition and after a removal', async () => {
+    await run(...commandsOf('Install the member list'));
+    await expectInstalledList(['a', 'b', 'c', 'd']);
     const [remove, ...rest] = commandsOf('Remove a member');
     // The cluster rejects changes until the promoted member has been connected for a while.
     await vi.waitFor(() => run(remove!));
@@ -224,6 +225,8 @@ describe.skipIf(!(await canMakeNamespaces()))('the production page', () => {
     const [sync, copy, ...onMachine] = commandsOf('Restore');
     const start = onMachine.pop()!;
     await run(sync!, copy!);
+    // A member that restarted without quorum is not active yet.
+    await run('sudo mv /run/active /run/activating # on a.example');
     await expect(run(`${onMachine[0]} # on a.example`)).rejects.toThrow('stop all members');
     const outdated = String.raw`s|^initial-cluster:.*|initial-cluster:\n- a=https://a.example:2380|`;
     const damage = {
@@ -238,6 +241,9 @@ describe.skipIf(!(await canMakeNamespaces()))('the production page', () => {
         ),
       );
     await each((name) => ['sudo systemctl stop conclave', ...damage[name]]);
+    const early =
+      'snapshot restore restore.db --config-file /etc/conclave/conclave.yaml --data-dir /run/early';
+    expect(await run(`sudo conclave ${early} 2>&1 # on a.example`)).toMatch(/^warning: .* also had b, c,/m);
     await each((name) =>
       onMachine.map((line) => line.replace(' a/', ` ${name}/`).replace(/\S+\.tgz/, name === 'c' ? '$&' : '')),
     );
