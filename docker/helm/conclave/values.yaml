@@ -88,4 +88,12 @@ resources:
     memory: 1Gi
 nodeSelector: {}
 tolerations: []
+# In the format of a pod's `affinity`. The rule of spreadAcrossNodes is added to it.
+affinity: {}
+priorityClassName: ''
+# An existing service account. Its API token is not mounted.
+serviceAccountName: ''
+podLabels: {}
 podAnnotations: {}
+# Annotations of the Service that clients use.
+serviceAnnotations: {}

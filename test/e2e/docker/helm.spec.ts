@@ -99,6 +99,25 @@ describe.skipIf(!hasProgram('helm'))('the Helm chart', () => {
     );
   });
 
+  it('applies labels, annotations and scheduling settings, and still spreads the members', () => {
+    const required = 'requiredDuringSchedulingIgnoredDuringExecution';
+    const nodeAffinity = { [required]: { nodeSelectorTerms: [] } };
+    const names = { priorityClassName: 'critical', serviceAccountName: 'members' };
+    const chart = new RenderedChart({
+      ...names,
+      podLabels: { team: 'true' },
+      serviceAnnotations: { 'example.com/internal': 'true' },
+      affinity: { nodeAffinity, podAntiAffinity: { [required]: [{ topologyKey: 'rack' }] } },
+    });
+    const rules = [{ topologyKey: 'rack' }, { topologyKey: 'kubernetes.io/hostname' }];
+    expect(chart.statefulSet.spec.template).toMatchObject({
+      metadata: { labels: { team: 'true', 'app.kubernetes.io/name': 'conclave' } },
+      spec: { ...names, affinity: { nodeAffinity, podAntiAffinity: { [required]: rules } } },
+    });
+    expect(chart.statefulSet.spec).not.toHaveProperty('selector.matchLabels.team');
+    expect(chart.find('Service')).toHaveProperty('metadata.annotations', { 'example.com/internal': 'true' });
+  });
+
   it.each([
     ['store', 'cluster.local'],
     ['my-conclave', 'k8s.example'],
@@ -152,6 +171,7 @@ describe.skipIf(!hasProgram('helm'))('the Helm chart', () => {
     [{ backup: { intervall: '1h' } }, 'intervall'],
     [{ tls: { ...tls, clientCertOptional: true } }, 'not both'],
     [{ replicas: 0 }, 'replicas'],
+    [{ podLabels: { 'app.kubernetes.io/name': 'other' } }, 'podLabels cannot set'],
   ])('rejects the values %j', (values, message) => {
     expect(() => new RenderedChart(values)).toThrow(message);
   });

@@ -53,17 +53,28 @@ export async function createCluster(setup: Setup): Promise<void> {
   folder.create(manifestFile, formatManifest(manifest));
 }
 
-export async function renewCertificates(setup: Setup): Promise<void> {
+export async function renewCertificates(
+  setup: Setup,
+  clientHosts = setup.manifest.clientHosts,
+): Promise<void> {
   const { folder } = setup;
   const manifest = {
     ...setup.manifest,
     externalCa: setup.manifest.externalCa || setup.external !== undefined,
+    clientHosts,
   };
+  validateManifest(manifest);
+  const added = clientHosts.find((host) => !setup.manifest.clientHosts.includes(host));
+  if (added !== undefined && manifest.externalCa && setup.external === undefined)
+    throw new InitUsageError(
+      'this cluster uses certificates from your CA',
+      `pass ones that cover ${added} with --certs`,
+    );
   const writer = await openExistingCa(setup);
   await writer.renew('root/root', rootRequest);
-  for (const tls of tlsFolders(manifest)) await writeTls(setup, writer, tls, 'renew');
+  for (const tls of tlsFolders(manifest)) await writeTls({ ...setup, manifest }, writer, tls, 'renew');
   if (manifest.helm !== undefined) writeTlsSecrets(folder, manifest.helm);
-  if (manifest.externalCa !== setup.manifest.externalCa)
+  if (formatManifest(manifest) !== formatManifest(setup.manifest))
     folder.replace(manifestFile, formatManifest(manifest));
 }
 

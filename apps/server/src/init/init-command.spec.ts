@@ -107,6 +107,25 @@ describe('conclave init', () => {
       ).toBe(true);
   });
 
+  it('replaces the client hosts in a renewal, and keeps them for later members', async () => {
+    await init('a --client-hosts=old.example');
+    await init('renew --client-hosts=https://lb.example', 2);
+    expect(await init('renew --client-hosts=lb.example')).toContain('lb.example (before: old.example)');
+    await init('add b');
+    await init('renew');
+    for (const name of ['a', 'b']) {
+      const certificate = new X509Certificate(read(`members/${name}/tls/server.crt`));
+      expect(['lb.example', 'old.example'].filter((host) => certificate.checkHost(host))).toEqual([
+        'lb.example',
+      ]);
+    }
+  });
+
+  it("warns above Apple's limit for server certificates", async () => {
+    for (const line of ['a', 'add b', 'renew']) expect(await init(`${line} --days=825`)).toContain('macOS');
+    expect(await init('renew --days=824')).not.toContain('macOS');
+  });
+
   it('writes the same member list to every folder, keeps edits, and names the machines', async () => {
     await init('a --data-dir=data');
     writeFileSync(path('members/a/conclave.yaml'), '# mine\nlog-level: debug\n', { flag: 'a' });
@@ -175,6 +194,8 @@ describe('conclave init', () => {
     save('3', ca.certificate);
     await init(`a --certs=${certs}`);
     expect([read('ca.crt'), read('members/a/tls/ca.crt')]).toEqual([ca.certificate, read('ca/ca.crt')]);
+    expect(await init('renew --client-hosts=lb', 2)).toContain('cover lb with --certs');
+    expect(await init(`renew --client-hosts=lb --certs=${certs}`, 1)).toContain('a and lb');
     save('1', second.cert + second.key);
     await init(`renew --certs=${certs}`);
     expect(['key', 'key.1'].map((end) => read(`members/a/tls/server.${end}`))).toEqual([

@@ -35,6 +35,8 @@ interface CreateFlags extends FolderFlags, Pick<ClusterManifest, 'listen' | 'dat
 }
 
 const exitUsage = 2;
+/** Apple applies this limit to private CAs too. Certificates are backdated by an hour, which counts. */
+const appleDaysMax = 825;
 
 /** Runs `conclave init` with the words after it. Returns the exit code. */
 export async function runInitCommand(
@@ -69,13 +71,17 @@ function initCommand(environment: InitEnvironment): Command {
       const setup = setupOf(flags, environment, manifestOf(members, flags));
       await createCluster(setup);
       finish(setup, afterCreate(setup), environment);
+      warnOfValidity(setup, environment);
     });
   withFolderOptions(init.command('renew'))
     .description('renew the certificates of all members and of root')
-    .action(async (flags: FolderFlags) => {
+    .option('--client-hosts <list>', 'replace the further names that clients connect to; comma-separated')
+    .action(async (flags: FolderFlags & Pick<CreateFlags, 'clientHosts'>) => {
       const setup = setupOf(flags, environment);
-      await renewCertificates(setup);
-      finish(setup, afterRenew(setup), environment);
+      const clientHosts = flags.clientHosts === undefined ? undefined : split(flags.clientHosts);
+      await renewCertificates(setup, clientHosts);
+      finish(setup, afterRenew(setup, clientHosts), environment);
+      warnOfValidity(setup, environment);
     });
   addMemberListCommands(init, environment);
   addRootCommand(init, environment);
@@ -87,6 +93,14 @@ function finish({ folder }: MemberFolders, nextSteps: string, { stdout }: InitEn
   stdout.write(`${nextSteps}\n`);
 }
 
+function warnOfValidity({ manifest, external, validity }: Setup, { stderr }: InitEnvironment): void {
+  if (validity.days < appleDaysMax || manifest.externalCa || external !== undefined) return;
+  stderr.write(
+    `warning: macOS and iOS reject server certificates that are valid for more than ${appleDaysMax} days. ` +
+      'To open the console there, run `conclave init renew` with --days=824 or less.\n',
+  );
+}
+
 function addMemberListCommands(init: Command, environment: InitEnvironment): void {
   withFolderOptions(init.command('add'))
     .description(
@@ -96,6 +110,7 @@ function addMemberListCommands(init: Command, environment: InitEnvironment): voi
     .action(async (entry: string, flags: FolderFlags) => {
       const setup = setupOf(flags, environment);
       finish(setup, afterAdd(setup, await addMember(setup, entry)), environment);
+      warnOfValidity(setup, environment);
     });
   withDirOption(init.command('remove'))
     .description('remove members from the member list, and move their folders to removed/')
@@ -186,9 +201,12 @@ function integerUpTo(max: number): (text: string) => number {
   };
 }
 
+function split(list: string): string[] {
+  return list.split(/[\s,]+/).filter((item) => item !== '');
+}
+
 function manifestOf(members: readonly string[], flags: CreateFlags): ClusterManifest {
   const { helm: release, namespace, clusterDomain, dataDir, backupDir } = flags;
-  const split = (list: string): string[] => list.split(/[\s,]+/).filter((item) => item !== '');
   return {
     version: 1,
     token: `conclave-${randomBytes(6).toString('hex')}`,

@@ -16,7 +16,7 @@ Clients need only ${folder.path('ca.crt')}. Run \`conclave init renew\` before $
 ${manifest.helm === undefined ? memberSteps(setup) : helmSteps(setup, manifest.helm)}`;
 }
 
-export function afterRenew(setup: Setup): string {
+export function afterRenew(setup: Setup, clientHosts: readonly string[] | undefined): string {
   const { folder, manifest, external } = setup;
   const renewed =
     manifest.externalCa && external === undefined
@@ -26,7 +26,12 @@ export function afterRenew(setup: Setup): string {
     ? `Copy each folder in ${folder.path('members')} to its machine, and run there: sudo sh NAME/install.sh`
     : `Copy ${folder.path('members/NAME/tls')} into each member's folder.`;
   const apply = `Apply them: kubectl apply -f ${shellWord(folder.path('helm/tls-secrets.yaml'))}`;
-  return `${renewed} The next expiry is on ${firstExpiry(setup)}.
+  const listed = (hosts: readonly string[]): string => hosts.join(', ') || 'none';
+  const hosts =
+    clientHosts === undefined
+      ? ''
+      : `\nClient hosts: ${listed(clientHosts)} (before: ${listed(manifest.clientHosts)}).`;
+  return `${renewed} The next expiry is on ${firstExpiry(setup)}.${hosts}
 ${manifest.helm === undefined ? copy : apply}
 Members load them without a restart.`;
 }

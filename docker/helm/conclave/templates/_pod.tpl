@@ -1,11 +1,33 @@
+{{/* The rule of spreadAcrossNodes is added to the operator's, so that these cannot put two members on one node. */}}
+{{- define "conclave.affinity" -}}
+{{- $affinity := deepCopy (.Values.affinity | default dict) -}}
+{{- if .Values.spreadAcrossNodes -}}
+{{- $key := "requiredDuringSchedulingIgnoredDuringExecution" -}}
+{{- $rule := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (include "conclave.selector" . | fromYaml)) -}}
+{{- $anti := $affinity.podAntiAffinity | default dict -}}
+{{- $_ := set $affinity "podAntiAffinity" (set $anti $key (append (get $anti $key | default list) $rule)) -}}
+{{- end -}}
+{{- toYaml $affinity -}}
+{{- end }}
+
 {{- define "conclave.pod" -}}
 metadata:
   labels: {{- include "conclave.selector" . | nindent 4 }}
+    {{- range $key, $value := .Values.podLabels }}
+    {{- if hasKey (include "conclave.selector" $ | fromYaml) $key }}{{ fail (printf "podLabels cannot set %s, which selects the members" $key) }}{{ end }}
+    {{ quote $key }}: {{ quote $value }}
+    {{- end }}
   annotations: {{- toYaml .Values.podAnnotations | nindent 4 }}
 spec:
   # A Service named "conclave" would set CONCLAVE_PORT, which the server reads as --port.
   enableServiceLinks: false
   automountServiceAccountToken: false
+  {{- with .Values.serviceAccountName }}
+  serviceAccountName: {{ quote . }}
+  {{- end }}
+  {{- with .Values.priorityClassName }}
+  priorityClassName: {{ quote . }}
+  {{- end }}
   # A member needs up to 30 s to transfer leadership and flush. An idle pod ignores SIGTERM.
   terminationGracePeriodSeconds: {{ ternary 1 40 .Values.maintenance }}
   securityContext: {{- include "conclave.override" (list (include "conclave.podSecurityDefaults" .) .Values.podSecurityContext) | nindent 4 }}
@@ -17,13 +39,10 @@ spec:
   {{- end }}
   nodeSelector: {{- toYaml .Values.nodeSelector | nindent 4 }}
   tolerations: {{- toYaml .Values.tolerations | nindent 4 }}
+  {{- if or .Values.affinity .Values.spreadAcrossNodes }}
+  affinity: {{- include "conclave.affinity" . | nindent 4 }}
+  {{- end }}
   {{- if .Values.spreadAcrossNodes }}
-  affinity:
-    podAntiAffinity:
-      requiredDuringSchedulingIgnoredDuringExecution:
-        - topologyKey: kubernetes.io/hostname
-          labelSelector:
-            matchLabels: {{- include "conclave.selector" . | nindent 14 }}
   topologySpreadConstraints:
     - topologyKey: topology.kubernetes.io/zone
       maxSkew: 1

@@ -4,6 +4,9 @@ kind: Service
 metadata:
   name: {{ include "conclave.name" . }}
   labels: {{- include "conclave.labels" . | nindent 4 }}
+  {{- with .Values.serviceAnnotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
 spec:
   ipFamilyPolicy: PreferDualStack
   selector: {{- include "conclave.selector" . | nindent 4 }}
