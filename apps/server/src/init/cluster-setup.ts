@@ -1,21 +1,18 @@
 import { randomBytes } from 'node:crypto';
 import { type CertificateRequest, type Validity } from '../certificates/certificate-authority.js';
 import { CertificateWriter, readCertificates } from './certificate-writer.js';
-import { type ClusterFolder } from './cluster-folder.js';
 import { type ClusterManifest, formatManifest, manifestFile, validateManifest } from './cluster-manifest.js';
 import { type ExternalCertificates } from './external-certificates.js';
 import { createHelmFiles, helmHosts, writeTlsSecrets } from './helm-files.js';
 import { InitError, InitUsageError } from './init-error.js';
 import { type MemberAddress, parseMembers } from './member-address.js';
 import { memberConfig, systemdFiles } from './member-files.js';
+import { type MemberFolders, syncMemberList } from './member-list.js';
 
 /** The inputs of one run. Its files are written when the caller commits the folder. */
-export interface Setup {
-  readonly folder: ClusterFolder;
-  readonly manifest: ClusterManifest;
+export interface Setup extends MemberFolders {
   readonly validity: Validity;
   readonly external: ExternalCertificates | undefined;
-  readonly templates: string;
 }
 
 /** A folder with a server and a peer certificate: that of a member, or of all pods of a Helm release. */
@@ -56,17 +53,28 @@ export async function createCluster(setup: Setup): Promise<void> {
   folder.create(manifestFile, formatManifest(manifest));
 }
 
-export async function renewCertificates(setup: Setup): Promise<void> {
+export async function renewCertificates(
+  setup: Setup,
+  clientHosts = setup.manifest.clientHosts,
+): Promise<void> {
   const { folder } = setup;
   const manifest = {
     ...setup.manifest,
     externalCa: setup.manifest.externalCa || setup.external !== undefined,
+    clientHosts,
   };
+  validateManifest(manifest);
+  const added = clientHosts.find((host) => !setup.manifest.clientHosts.includes(host));
+  if (added !== undefined && manifest.externalCa && setup.external === undefined)
+    throw new InitUsageError(
+      'this cluster uses certificates from your CA',
+      `pass ones that cover ${added} with --certs`,
+    );
   const writer = await openExistingCa(setup);
   await writer.renew('root/root', rootRequest);
-  for (const tls of tlsFolders(manifest)) await writeTls(setup, writer, tls, 'renew');
+  for (const tls of tlsFolders(manifest)) await writeTls({ ...setup, manifest }, writer, tls, 'renew');
   if (manifest.helm !== undefined) writeTlsSecrets(folder, manifest.helm);
-  if (manifest.externalCa !== setup.manifest.externalCa)
+  if (formatManifest(manifest) !== formatManifest(setup.manifest))
     folder.replace(manifestFile, formatManifest(manifest));
 }
 
@@ -90,6 +98,7 @@ export async function addMember(setup: Setup, entry: string): Promise<MemberAddr
   const member = parseMembers(manifest.members).at(-1)!;
   await writeTls(setup, await openExistingCa(setup), tlsFolders(manifest).at(-1)!, 'create');
   createMemberFiles({ ...setup, manifest }, member, 'existing');
+  syncMemberList({ ...setup, manifest });
   setup.folder.replace(manifestFile, formatManifest(manifest));
   return member;
 }
@@ -110,7 +119,7 @@ async function openExistingCa({ folder, manifest, validity }: Setup): Promise<Ce
     if (!folder.has(path))
       throw new InitError(
         `${folder.path(path)} does not exist`,
-        `restore it, or delete a removed member from ${manifestFile}`,
+        'restore it, or run `conclave init remove` for a former member',
       );
     writer.checkTrustedBy(`${path}/ca.crt`);
   }
