@@ -60,7 +60,7 @@ export const clusterEn = {
   chartNow: 'now',
   'problem_no-leader': 'No leader: writes and locks are unavailable',
   'remedy_no-leader':
-    'Start the stopped members and check the network between them. If a majority is lost permanently, rebuild from a survivor with `--force-new-cluster`, as the troubleshooting guide describes.',
+    'Start the stopped members and check the network between them. If a majority is lost permanently, rebuild from a survivor with `--recover-member`, as the troubleshooting guide describes.',
   problem_corrupt: 'CORRUPT alarm for {{member}}: writes are rejected',
   remedy_corrupt:
     'Compare the members with `conclave endpoint hashkv --cluster`, replace those with incorrect data, then run `conclave alarm disarm`.',
@@ -142,7 +142,7 @@ export const clusterZh: Readonly<Record<keyof typeof clusterEn, string>> = {
   chartNow: '现在',
   'problem_no-leader': '没有主节点，写入和锁不可用',
   'remedy_no-leader':
-    '请启动已停止的节点，并检查节点间的网络。若多数节点已无法恢复，请按故障排查文档，用 `--force-new-cluster` 从存活节点重建集群。',
+    '请启动已停止的节点，并检查节点间的网络。若多数节点已无法恢复，请按故障排查文档，用 `--recover-member` 从存活节点重建集群。',
   problem_corrupt: '{{member}} 触发 CORRUPT 告警，写入已被拒绝',
   remedy_corrupt:
     '请用 `conclave endpoint hashkv --cluster` 对比各节点，替换数据有误的节点，再执行 `conclave alarm disarm`。',

@@ -134,8 +134,9 @@ describe('conclave init', () => {
     for (const name of ['a', 'b', 'c'])
       expect(configOf(name)).toMatchObject({
         'initial-cluster': 'a=https://a:2380,b=https://b:2380,c=https://c:2380',
-        'initial-cluster-state': 'existing',
+        'initial-cluster-state': name === 'a' ? 'new' : 'existing',
       });
+    expect(configOf('a')).toMatchObject({ 'initial-founders': 'a' });
     expect(read('members/a/conclave.yaml')).toContain('# mine\nlog-level: debug\n');
   });
 
@@ -151,7 +152,10 @@ describe('conclave init', () => {
     );
     expect([readdirSync(path('members')), readdirSync(path('removed'))]).toEqual([['a'], ['b', 'b.1']]);
     expect(read('removed/b/tls/peer.key')).toBe(key);
-    expect(configOf('a')).toMatchObject({ 'initial-cluster': 'a=https://a:2380' });
+    expect(configOf('a')).toMatchObject({
+      'initial-cluster': 'a=https://a:2380',
+      'initial-cluster-state': 'existing',
+    });
     expect(JSON.parse(read('cluster.json'))).toMatchObject({ members: ['a'] });
     expect(await init('remove a', 2)).toContain('at least one member');
     expect(await init('remove b', 2)).toContain('no member named "b"');
@@ -165,7 +169,7 @@ describe('conclave init', () => {
     writeFileSync(path('members/a/conclave.yaml'), config.replace(',b=https://b:2380', ''));
     writeFileSync(path('members/a/install.sh'), 'outdated');
     await init('sync');
-    expect(read('members/a/conclave.yaml')).toBe(config.replace('state: new', 'state: existing'));
+    expect(read('members/a/conclave.yaml')).toBe(`${config}initial-founders: a\n`);
     expect(read('members/a/install.sh')).toBe(script);
     expect(configOf('b')).toMatchObject({ 'initial-cluster-state': 'new' });
   });

@@ -103,9 +103,7 @@ function warnOfValidity({ manifest, external, validity }: Setup, { stderr }: Ini
 
 function addMemberListCommands(init: Command, environment: InitEnvironment): void {
   withFolderOptions(init.command('add'))
-    .description(
-      'write the folder of a new member, which joins the running cluster as a learner, and update the member list',
-    )
+    .description('write the folder of a new member, which joins as a learner, and update the member list')
     .argument('<member>', memberSyntax)
     .action(async (entry: string, flags: FolderFlags) => {
       const setup = setupOf(flags, environment);

@@ -1,4 +1,4 @@
-import { isMap, parseDocument } from 'yaml';
+import { type Document, isMap, parseDocument } from 'yaml';
 import { type ClusterFolder } from './cluster-folder.js';
 import { type ClusterManifest, formatManifest, manifestFile } from './cluster-manifest.js';
 import { InitError, InitUsageError } from './init-error.js';
@@ -35,12 +35,35 @@ export function syncMemberList({ folder, manifest, templates }: MemberFolders): 
     if (config.errors.length > 0 || !isMap(config.contents))
       throw new InitError(`${folder.path(file)} is not a valid YAML object`, 'correct the file');
     if (config.get('initial-cluster') !== list) {
+      keepFounders(config, list);
       config.set('initial-cluster', config.createNode(list));
-      // With `new` and an empty disk, the member would found another cluster on the changed list.
-      config.set('initial-cluster-state', 'existing');
       folder.replace(file, config.toString({ lineWidth: 0 }));
     }
     if (script !== undefined) folder.replace(`members/${name}/install.sh`, script);
+  }
+}
+
+/**
+ * A member with the state `new` and an empty disk must never found another cluster on a changed list. It keeps its
+ * founders, because the cluster may not have started yet. Once one of them has left, it can only join.
+ */
+function keepFounders(config: Document, list: string): void {
+  const settings = config.toJS() as Readonly<Record<string, string | readonly string[] | null | undefined>>;
+  if (settings['initial-cluster-state'] === 'existing') return;
+  const itemsOf = (key: string): string[] =>
+    String(settings[key] ?? '')
+      .split(',')
+      .filter(Boolean);
+  const nameOf = (entry: string): string => entry.split('=')[0]!;
+  const names = itemsOf('initial-founders');
+  const founders = itemsOf('initial-cluster').filter(
+    (entry) => names.length === 0 || names.includes(nameOf(entry)),
+  );
+  if (founders.length > 0 && founders.every((entry) => list.split(',').includes(entry))) {
+    config.set('initial-founders', founders.map(nameOf).join());
+  } else {
+    config.delete('initial-founders');
+    config.set('initial-cluster-state', 'existing');
   }
 }
 

@@ -25,7 +25,10 @@ export function findMistakes(
   checkCertificates(check);
   checkHttpsUrls(check);
   checkLogs(check);
-  if (!disk.holdsMember(options.dataDir)) checkInitialCluster(check);
+  if (!disk.holdsMember(options.dataDir)) {
+    checkInitialCluster(check);
+    checkFounders(check);
+  }
   return check.mistakes;
 }
 
@@ -152,4 +155,19 @@ function checkInitialCluster(check: Check): void {
     const problem = `the URLs of "${name}" (${own.join(',')}) must match --initial-advertise-peer-urls (${advertised})`;
     check.refuse('initialCluster', given, problem);
   }
+}
+
+function checkFounders(check: Check): void {
+  const { initialFounders, initialMembers, initialClusterState, name } = check.options;
+  if (initialFounders.length === 0 || initialClusterState === 'existing') return;
+  const given = initialFounders.join();
+  const unknown = initialFounders.find((founder) => !initialMembers.has(founder));
+  if (unknown !== undefined)
+    check.refuse('initialFounders', given, `"${unknown}" is not in --initial-cluster`);
+  if (!initialFounders.includes(name))
+    check.refuse(
+      'initialFounders',
+      given,
+      `must include "${name}"; to join, set --initial-cluster-state=existing`,
+    );
 }

@@ -69,6 +69,25 @@ describe('the membership of a founding member', () => {
     );
   });
 
+  it('ignores the listed members that are not founders', async () => {
+    const grown = { initialCluster: `${initialCluster},d=http://10.0.0.4:2380`, initialFounders: 'a,b,c' };
+    for (let start = 0; start < 2; start++) {
+      const { identity, foundingMembers } = await resolveMembership(options('a', grown), logger, nobody);
+      expect([identity.clusterId, foundingMembers]).toEqual([founding.clusterId, founding.members]);
+    }
+    expect(lines).toEqual([]);
+    const { id } = founding.members.find(({ name }) => name === 'b')!;
+    const known = {
+      clusterId: founding.clusterId,
+      members: [member({ ID: id, name: 'b', clientURLs: ['x'] })],
+    };
+    const onlyLast: AskMembers = (url, ms) =>
+      url.includes('10.0.0.4') ? Promise.resolve(known) : nobody(url, ms);
+    await expect(resolveMembership(options('b', grown), logger, onlyLast)).rejects.toThrow('member remove');
+    expect(() => options('b', { initialFounders: 'a' })).toThrow('must include "b"');
+    expect(() => options('b', { initialFounders: 'b,d' })).toThrow('"d" is not in --initial-cluster');
+  });
+
   it('is refused after a loss of its data, after its removal, and for flags of another cluster', async () => {
     const { clusterId, members } = founding;
     const rows = members.map(({ id, name, peerUrls }) =>

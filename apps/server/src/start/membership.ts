@@ -4,6 +4,7 @@ import { type ClientTlsOptions, nodeRuntime } from '@conclave/grpc';
 import { type FoundingMember } from '../engine/engine-options.js';
 import { type Logger } from '../engine/platform/logger.js';
 import { deriveFoundingIdentity, type FoundingIdentity } from '../options/identity.js';
+import { type InitialCluster } from '../options/initial-cluster.js';
 import { type ServerOptions } from '../options/server-options.js';
 import { askMembers, type ClusterView } from '../peer/member-list.js';
 import { defaultLimits } from '../peer/peer-dependencies.js';
@@ -68,7 +69,8 @@ function membershipOf(options: ServerOptions, stored: StoredIdentity, logger: Lo
  * start founds or joins a cluster.
  */
 function tellOfOverruledCluster(options: ServerOptions, stored: StoredIdentity, logger: Logger): void {
-  const { initialCluster, initialMembers, dataDir } = options;
+  const { initialCluster, initialClusterState, dataDir } = options;
+  const initialMembers = initialFoundersOf(options);
   if (initialCluster === '') return;
   const founders = stored.foundingMembers ?? [];
   const isSame =
@@ -79,8 +81,8 @@ function tellOfOverruledCluster(options: ServerOptions, stored: StoredIdentity, 
     'local-member-id': stored.memberId.toString(16),
     'cluster-id': stored.clusterId.toString(16),
   };
-  // A member that joined later may keep the flags of its first start, so this is not worth a warning.
-  logger[founders.length === 0 ? 'info' : 'warn'](
+  // A member that joined later may keep the flags of its first start, and `init` keeps the list current for restores.
+  logger[founders.length === 0 || initialClusterState === 'existing' ? 'info' : 'warn'](
     `--initial-cluster is ignored because ${dataDir} belongs to an existing cluster; \`conclave member list\` ` +
       'shows its members. To bootstrap or join another cluster, use another --data-dir.',
     { ...ids, given: initialCluster },
@@ -101,14 +103,19 @@ function foundersOf(options: ServerOptions, stored: StoredIdentity): readonly Fo
   return [{ id: stored.memberId, name: options.name, peerUrls }];
 }
 
+function initialFoundersOf({ initialMembers, initialFounders }: ServerOptions): InitialCluster {
+  if (initialFounders.length === 0) return initialMembers;
+  return new Map([...initialMembers].filter(([name]) => initialFounders.includes(name)));
+}
+
 async function foundCluster(options: ServerOptions, ask: AskMembers): Promise<StartingMembership> {
   const token = options.initialClusterToken;
-  const founding = deriveFoundingIdentity(options.initialMembers, options.name, token);
+  const founding = deriveFoundingIdentity(initialFoundersOf(options), options.name, token);
   const { clusterId, memberId, members } = founding;
   const others = members.filter(({ id }) => id !== memberId);
-  await Promise.all(
-    others.flatMap(({ peerUrls }) => peerUrls.map((url) => refuseKnownMember(options, founding, url, ask))),
-  );
+  // Members that joined later also know whether this one has run before.
+  const listed = [...options.initialMembers].flatMap(([name, urls]) => (name === options.name ? [] : urls));
+  await Promise.all(listed.map((url) => refuseKnownMember(options, founding, url, ask)));
   return {
     identity: { clusterId, memberId, clusterToken: token },
     foundingMembers: members,

@@ -1,4 +1,4 @@
-import { choice, duration, type Flag, text, toggle, urlList, wholeNumber } from '../flag.js';
+import { choice, duration, type Flag, text, textList, toggle, urlList, wholeNumber } from '../flag.js';
 
 const bumpAmount = wholeNumber('bump-revision', 1, { min: 1, max: 1e15 }, '');
 
@@ -38,6 +38,11 @@ export const clusteringFlags = {
     'new',
     ['new', 'existing'],
     'Whether this member bootstraps a new cluster or joins an existing one.',
+  ),
+  initialFounders: textList(
+    'initial-founders',
+    '',
+    'Names in --initial-cluster that bootstrap a new cluster, if the others join later. A restore uses the whole list.',
   ),
   initialClusterToken: text(
     'initial-cluster-token',
