@@ -1,8 +1,8 @@
 import { type Approvals } from '@conclave/center-api';
 import { type AuditEntry, type Commit, entryOf } from '../model/model.js';
-import { Secret, visibleDifferences } from '../model/values.js';
+import { changedSecrets } from '../model/published.js';
 import { type Request } from '../world/api.js';
-import { envs } from '../world/cast.js';
+import { appOf, envs, namespaces } from '../world/cast.js';
 import { Checker } from './checker.js';
 import { UsedOverrides } from './overrides.js';
 
@@ -60,10 +60,10 @@ export class EmergenciesAreBounded extends Checker {
       for (const layer of earlier.layers(env, name))
         if (this.undone.has(`${env}/${layer}/${earlier.document(env, layer)?.release}`))
           this.report('undone-release', `${entry.by.name} alone returned to an undone release of ${layer}`);
-      const [old, next] = [before, after].map((state) => state.document(env, name)!.values);
-      if (visibleDifferences(old, next).some((each) => each.after instanceof Secret))
-        this.report('older-secret', `${entry.by.name} alone brought back a secret of ${name}`);
     }
+    for (const name of namespaces.filter((each) => appOf(each) === appOf(released[0].name)))
+      if (changedSecrets(before, after, entry.env!, name).length > 0)
+        this.report('older-secret', `${entry.by.name} alone changed a secret of ${name}`);
   }
 
   private checkReview({ subject = '', by }: AuditEntry): void {

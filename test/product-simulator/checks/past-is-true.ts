@@ -5,6 +5,7 @@ import {
   type Timeline,
 } from '@conclave/center-api';
 import { type Commit, entryOf, type PastCommit } from '../model/model.js';
+import { changedSecrets, type Gray } from '../model/published.js';
 import { differences, Secret, valuePathOf, visibleDifferences } from '../model/values.js';
 import { appRoute, type Exchange, ns, type Request } from '../world/api.js';
 import { appOf, common, hasRoleIn, nameOf, namespaces } from '../world/cast.js';
@@ -17,14 +18,21 @@ export class PastIsTrue extends Checker {
   private hasGaps = false;
   /** The number of releases when the last request began. */
   private known = 0;
+  private requestedAt = 0;
+  /** By the key of a gray row. The rows of one start share the object. */
+  private readonly graySince = new Map<string, { readonly at: number }>();
 
   onRequest({ route, body }: Request): void {
     this.known = this.model.history.length;
+    this.requestedAt = this.world.time.now;
     if (route === `POST ${ns}/secrets/purge` || route === `POST ${ns}/keys/retire`) this.hasGaps = true;
     if (body !== undefined && 'isPublic' in body) this.hasGaps = true;
   }
 
   override onCommit(commit: Commit): void {
+    const since = { at: this.world.time.now };
+    for (const key of commit.after.grays.keys())
+      if (!commit.before.grays.has(key)) this.graySince.set(key, since);
     const { restoredTo, by } = entryOf(commit, 'rolled-back') ?? {};
     if (restoredTo !== undefined && commit.released.some(({ name }) => !hasRoleIn(by!.name, name)))
       this.report('foreign-base-restored', `a restore by ${by!.name} released another team's namespace`);
@@ -32,7 +40,10 @@ export class PastIsTrue extends Checker {
 
   onExchange({ user, route, params = {}, body, result }: Exchange): void {
     if (result === undefined) return;
-    if (route === 'POST /restores') this.checkRestore(body as CreateRestore, result as RestoreOutcome);
+    if (route === 'POST /restores') {
+      this.checkRestore(body as CreateRestore, result as RestoreOutcome);
+      this.checkGrays(body as CreateRestore);
+    }
     if (route === `GET ${appRoute}/timeline` && !this.hasGaps)
       this.checkTimeline(user, params['env'], result as Timeline);
     if (route !== `GET ${ns}/past`) return;
@@ -49,7 +60,8 @@ export class PastIsTrue extends Checker {
     const earlier = this.model.stateAt(env, at);
     for (const name of namespaces.filter((each) => appOf(each) === app)) {
       const listed = outcome.notRestored.filter(
-        (each) => each.reason !== 'rollout' && earlier.layers(env, name).includes(nameOf(each)),
+        (each) =>
+          !['rollout', 'trial'].includes(each.reason) && earlier.layers(env, name).includes(nameOf(each)),
       );
       for (const { path } of visibleDifferences(earlier.effective(env, name), after.effective(env, name))) {
         if (!listed.some((each) => each.path === undefined || overlap(each.path, valuePathOf(path))))
@@ -58,12 +70,34 @@ export class PastIsTrue extends Checker {
             `${name} ${path} differs from the restored time, and is not listed`,
           );
       }
-      const [old, next] = [before, after].map((state) => state.document(env, name)!.values);
-      const changed = visibleDifferences(old, next).find(
-        (each) => each.before instanceof Secret || each.after instanceof Secret,
-      );
-      if (changed !== undefined && secrets.length === 0)
-        this.report('secret-not-kept', `a restore changed ${name} ${changed.path}, which was not selected`);
+      for (const { path, after: value } of changedSecrets(before, after, env, name)) {
+        const isSelected = secrets.some(
+          ({ namespace, path: selected }) =>
+            after.layers(env, name).includes(nameOf({ app, namespace })) && selected === valuePathOf(path),
+        );
+        if (!isSelected)
+          this.report(
+            value === undefined ? 'secret-dropped' : 'secret-not-kept',
+            `a restore changed the effective value of ${name} ${path}, which was not selected`,
+          );
+      }
+    }
+  }
+
+  /** The app's own rollouts and trials since the restored time must be over when the response arrives. */
+  private checkGrays({ env, app, at, dryRun }: CreateRestore): void {
+    const grays = [...this.model.published.grays].filter(([, { location }]) =>
+      location.startsWith(`${env}/`),
+    );
+    const isOwn = ({ location }: Gray): boolean => location.startsWith(`${env}/${app}/`);
+    for (const [key, gray] of dryRun === true ? [] : grays) {
+      const since = this.graySince.get(key)!;
+      const isShared = grays.some(([other, each]) => this.graySince.get(other) === since && !isOwn(each));
+      if (isOwn(gray) && !isShared && since.at > at && since.at < this.requestedAt)
+        this.report(
+          gray.rollout === undefined ? 'trial-continues' : 'rollout-continues',
+          `after a restore, instances still run a later draft of ${gray.location}`,
+        );
     }
   }
 

@@ -1,5 +1,5 @@
 import { type Document } from './documents.js';
-import { type Values } from './values.js';
+import { type Difference, Secret, type Values, visibleDifferences } from './values.js';
 
 /** A document that a trial or a rollout gives to some instances. */
 export interface Gray extends Document {
@@ -57,6 +57,18 @@ export class Published {
   with(documents: Iterable<readonly [string, Document]>): Published {
     return new Published(new Map([...this.current, ...documents]), this.grays);
   }
+}
+
+/** The secrets that a namespace's readers gain, lose or get with another value, whichever document has them. */
+export function changedSecrets(
+  before: Published,
+  after: Published,
+  env: string,
+  name: string,
+): readonly Difference[] {
+  return visibleDifferences(before.effective(env, name), after.effective(env, name)).filter(
+    (each) => each.before instanceof Secret || each.after instanceof Secret,
+  );
 }
 
 /** Objects are merged. Any other value replaces an object as a whole, and the reverse. Null removes a value. */
