@@ -13,7 +13,7 @@ import { Injectable } from '@nestjs/common';
 import { type Principal } from '../../platform/access/principal.js';
 import { DeclaredSecrets } from '../../fleet/declared/declared-secrets.js';
 import { canRead, couldView } from '../../platform/audit-log/audit-readers.js';
-import { ReleaseDigests, type ReleaseId } from '../history/release-digests.js';
+import { ReleaseDigests, type ReleaseId } from '../../pipeline/changes/release-digests.js';
 import { CenterIndex } from '../index/center-index.js';
 import { NewestAudit } from '../index/newest-audit.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';

@@ -1,24 +1,15 @@
-import { op } from '@conclave/client';
-import {
-  currentKey,
-  decodeCurrent,
-  encodeSegment,
-  formatRef,
-  type NamespaceId,
-  parseKey,
-} from '@conclave/config-model';
+import { encodeSegment, formatRef, type NamespaceId, parseKey } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type AppId } from '../../fleet/declared/declared-builds.js';
+import { type ReleaseChain } from '../../pipeline/changes/release-chain.js';
+import { ReleaseChains } from '../../pipeline/changes/release-chains.js';
 import { ReleasedLayers } from '../../pipeline/changes/released-layers.js';
 import { distinctRefs } from '../../platform/namespace/dependents.js';
 import { type RoleHolder } from '../../platform/namespace/sharing.js';
-import { releasesPrefix } from '../../platform/namespace/stored-namespace.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { PublicNamespaces } from '../../platform/store/public-namespaces.js';
 import { Tombstones } from '../../platform/store/tombstones.js';
 import { ConfigHistory } from './config-history.js';
-import { ReleaseChain } from './release-chain.js';
-import { ReleaseDigests } from './release-digests.js';
 
 /** Parallel reads share a write to the socket. The limit bounds the memory for large documents. */
 const parallelChains = 3;
@@ -28,7 +19,7 @@ const parallelChains = 3;
 export class ConfigHistories {
   constructor(
     private readonly client: StoreClient,
-    private readonly digests: ReleaseDigests,
+    private readonly chains: ReleaseChains,
     private readonly publics: PublicNamespaces,
     private readonly tombstones: Tombstones,
   ) {}
@@ -63,25 +54,10 @@ export class ConfigHistories {
 
   private async addChains(chains: Map<string, ReleaseChain>, ids: readonly NamespaceId[]): Promise<void> {
     for (let from = 0; from < ids.length; from += parallelChains) {
-      const batch = await Promise.all(ids.slice(from, from + parallelChains).map((id) => this.chain(id)));
+      const batch = await Promise.all(
+        ids.slice(from, from + parallelChains).map((id) => this.chains.read(id)),
+      );
       for (const chain of batch) chains.set(formatRef(chain.id), chain);
     }
-  }
-
-  private async chain(id: NamespaceId): Promise<ReleaseChain> {
-    const { results } = await this.client.kv
-      .txn()
-      .do(op.get(currentKey(id)), op.range(releasesPrefix(id), { prefix: true, keysOnly: true }))
-      .commit();
-    const [[current] = [], listed = []] = results.map((result) =>
-      result.kind === 'range' ? result.entries : [],
-    );
-    // A release whose row has a lease was never current.
-    const rows = listed.filter(({ lease }) => lease === 0n);
-    const stored = (await this.digests.heads(rows)).flatMap((head, at) =>
-      head === undefined ? [] : [{ id, head, revision: rows[at]!.createRevision }],
-    );
-    const number = current === undefined ? 0n : decodeCurrent(current.text).release;
-    return new ReleaseChain(id, { number, revision: current?.modRevision ?? 0n }, stored);
   }
 }

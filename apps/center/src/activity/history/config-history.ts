@@ -1,10 +1,10 @@
 import { CenterError } from '@conclave/center-api';
 import { formatRef, type NamespaceId, type NamespaceRef, refText } from '@conclave/config-model';
 import { type Layers } from '../../pipeline/changes/effective-values.js';
-import { goneLayer, type ReleasedLayers, withPublicPast } from '../../pipeline/changes/released-layers.js';
+import { type ReleasedLayers, withPublicPast } from '../../pipeline/changes/released-layers.js';
 import { includesRef } from '../../platform/namespace/dependents.js';
 import { append } from '../../platform/namespace/link-graph.js';
-import { type Moment, type PastRelease, type ReleaseChain } from './release-chain.js';
+import { type Moment, type PastRelease, type ReleaseChain } from '../../pipeline/changes/release-chain.js';
 
 /** The namespaces of a history that were released together. */
 export interface ReleaseGroup {
@@ -85,10 +85,7 @@ export class ConfigHistory {
   at(moment: Moment): Layers {
     return withPublicPast(async (ref) => {
       const chain = this.chains.get(formatRef(ref));
-      const release = chain?.at(moment);
-      if (chain === undefined || release === undefined) return undefined;
-      if (release === 'unknown') return goneLayer(chain.id, 'yaml');
-      return this.layers.numbered(ref, release.head.number);
+      return chain && this.layers.inChain(chain, chain.at(moment));
     });
   }
 

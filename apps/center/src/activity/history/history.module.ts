@@ -7,12 +7,11 @@ import { ConfigHistories } from './config-histories.js';
 import { HistoryController } from './history.controller.js';
 import { HistoryService } from './history.service.js';
 import { PastConfigService } from './past-config.service.js';
-import { ReleaseDigests } from './release-digests.js';
 
 @Module({
   imports: [ChangesModule, DeclaredModule, ProtectionModule, StoreModule],
   controllers: [HistoryController],
-  providers: [ConfigHistories, HistoryService, PastConfigService, ReleaseDigests],
-  exports: [ConfigHistories, ReleaseDigests],
+  providers: [ConfigHistories, HistoryService, PastConfigService],
+  exports: [ChangesModule, ConfigHistories],
 })
 export class HistoryModule {}

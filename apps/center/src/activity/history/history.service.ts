@@ -7,7 +7,7 @@ import { isUnapproved, Protections } from '../../pipeline/protection/protections
 import { type Principal } from '../../platform/access/principal.js';
 import { readNamespace, readRelease, releasesPrefix } from '../../platform/namespace/stored-namespace.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
-import { authorOf, ReleaseDigests, type ReleaseHead } from './release-digests.js';
+import { authorOf, ReleaseDigests, type ReleaseHead } from '../../pipeline/changes/release-digests.js';
 import { readRestores } from './restores.js';
 
 const pageDefault = 20;

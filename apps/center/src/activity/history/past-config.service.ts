@@ -10,7 +10,7 @@ import { StoreClient } from '../../platform/runtime/runtime.js';
 import { ConfigHistories } from './config-histories.js';
 import { type ConfigHistory, historyTooShort } from './config-history.js';
 import { type PastQuery } from './history.dto.js';
-import { type Moment } from './release-chain.js';
+import { type Moment } from '../../pipeline/changes/release-chain.js';
 
 /** The values that a namespace had earlier, with those that it inherited then. */
 @Injectable()

@@ -31,7 +31,7 @@ import {
   wholeDocument,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
-import { ReleaseDigests } from '../../activity/history/release-digests.js';
+import { ReleaseDigests } from '../../pipeline/changes/release-digests.js';
 import { Catalogue } from '../../catalogue/catalogue.js';
 import { DeclaredSecrets } from '../../fleet/declared/declared-secrets.js';
 import { maskedDraft, withInheritedSecrets, withSecretPaths } from '../../fleet/declared/masked-documents.js';

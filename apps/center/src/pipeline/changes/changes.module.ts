@@ -3,6 +3,12 @@ import { DeclaredModule } from '../../fleet/declared/declared.module.js';
 import { StoreModule } from '../../platform/store/store.module.js';
 import { KeysModule } from '../keys/keys.module.js';
 import { Changes } from './changes.js';
+import { ReleaseChains } from './release-chains.js';
+import { ReleaseDigests } from './release-digests.js';
 
-@Module({ imports: [DeclaredModule, KeysModule, StoreModule], providers: [Changes], exports: [Changes] })
+@Module({
+  imports: [DeclaredModule, KeysModule, StoreModule],
+  providers: [Changes, ReleaseChains, ReleaseDigests],
+  exports: [Changes, ReleaseChains, ReleaseDigests],
+})
 export class ChangesModule {}

@@ -112,6 +112,15 @@ describe('the effective change', () => {
     expect(await shown()).toMatchObject({ changes: [], isPartial: true });
   });
 
+  it('does not take an older release of the base for one that was purged', async () => {
+    await world.release(shared);
+    await released(billing, 'other: 1\n');
+    await released(shared, 'later: 1\n');
+    await world.client.kv.delete(releaseKey(shared, 2n));
+    const { effective } = await world.center.history.release(root, billing, 2n);
+    expect(effective?.[0]).toMatchObject({ isPartial: true });
+  });
+
   it('says when it leaves out the values of a base that the user cannot view', async () => {
     await world.center.catalogue.changeNamespace(root, shared, { isPublic: false });
     await world.save(billing, 'other: 1\n');

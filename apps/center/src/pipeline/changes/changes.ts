@@ -26,6 +26,7 @@ import {
   type Version,
 } from './effective-values.js';
 import { Masking } from './masking.js';
+import { ReleaseChains } from './release-chains.js';
 import { ReleasedLayers, withPublicPast } from './released-layers.js';
 
 /** A widely shared namespace must not make a release slow, or its response huge. */
@@ -58,6 +59,7 @@ export class Changes {
     private readonly tombstones: Tombstones,
     private readonly declared: DeclaredSecrets,
     private readonly secrets: DocumentSecrets,
+    private readonly chains: ReleaseChains,
   ) {}
 
   newMasking(): Masking {
@@ -120,7 +122,7 @@ export class Changes {
     const env = released[0]?.env ?? '';
     const publics = await this.publics.read();
     const layers = new ReleasedLayers(this.client, env, caller, publics);
-    const after = layers.with(known?.after ?? [], revision);
+    const after = layers.with(known?.after ?? [], layers.atRevision(this.chains, revision));
     // A namespace that was released since then may have had the link, although it has none now.
     const mayHaveLinked = ({ app }: NamespaceId): boolean =>
       released.some((id) => id.app === app || publics.has(formatRef(id)));
@@ -136,7 +138,7 @@ export class Changes {
     const linked = candidates.filter((_, at) => released.some((id) => includesRef(bases[at], id)));
     return {
       ids: distinctRefs([...released, ...linked]),
-      before: layers.with(known?.before ?? [], revision - 1n),
+      before: layers.with(known?.before ?? [], layers.atRevision(this.chains, revision - 1n)),
       after,
     };
   }

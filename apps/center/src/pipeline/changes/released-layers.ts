@@ -2,24 +2,25 @@ import { type Revision } from '@conclave/client';
 import {
   currentKey,
   decodeCurrent,
-  decodeRelease,
   formatRef,
   type NamespaceId,
   type NamespaceRef,
-  releaseKey,
   type ReleaseRow,
 } from '@conclave/config-model';
 import { includesRef } from '../../platform/namespace/dependents.js';
 import { canViewReleased, type RoleHolder } from '../../platform/namespace/sharing.js';
-import { readRelease, releasesPrefix } from '../../platform/namespace/stored-namespace.js';
+import { readRelease } from '../../platform/namespace/stored-namespace.js';
 import { type StoreClient } from '../../platform/runtime/runtime.js';
 import { type PublicRefs } from '../../platform/store/public-namespaces.js';
 import { type Layer, type Layers, type Version } from './effective-values.js';
 import { publicContent, type PublicPast, readPublicPast } from './public-past.js';
+import { type ReleaseChain } from './release-chain.js';
+import { type ReleaseChains } from './release-chains.js';
 
 interface NumberedLayer extends Layer {
   /** Set for the current release. */
   readonly release?: bigint;
+  readonly revision?: Revision;
 }
 
 /** The releases of one environment, now or at an earlier revision. It lives for one request. */
@@ -34,19 +35,34 @@ export class ReleasedLayers {
     private readonly publics: PublicRefs,
   ) {}
 
-  /** @param revision default: now. */
-  at(revision?: Revision): Layers {
-    return ({ app, namespace }) => {
-      const key = `${formatRef({ app, namespace })}@${revision}`;
-      const layer = this.known.get(key) ?? this.read({ env: this.env, app, namespace }, revision);
-      this.known.set(key, layer);
-      return layer;
-    };
+  /** The current releases. */
+  at(): Layers {
+    return ({ app, namespace }) =>
+      this.once(formatRef({ app, namespace }), () => this.read({ env: this.env, app, namespace }));
   }
 
-  /** The environment with these documents. @param revision that of all others; default: now. */
-  with(documents: readonly (Version & { readonly id: NamespaceId })[], revision?: Revision): Layers {
-    const others = this.at(revision);
+  /** The releases that were current at a revision. */
+  atRevision(chains: ReleaseChains, revision: Revision): Layers {
+    return (ref) =>
+      this.once(`${formatRef(ref)}@${revision}`, async () => {
+        const current: NumberedLayer | undefined = await this.at()(ref);
+        if (current === undefined || (current.revision ?? 0n) <= revision) return current;
+        const chain = await chains.read(current.id);
+        const release = chain.at({ revision });
+        // The row of a large release is created before it becomes current.
+        const isStaged = typeof release === 'object' && release.head.number === current.release;
+        return isStaged ? this.numbered(ref, release.head.basedOn) : this.inChain(chain, release);
+      });
+  }
+
+  /** The document for a result of {@link ReleaseChain.at}. */
+  async inChain({ id }: ReleaseChain, release: ReturnType<ReleaseChain['at']>): Promise<Layer | undefined> {
+    if (release === 'unknown') return goneLayer(id, (await this.at()(id))?.format ?? 'yaml');
+    return release && this.numbered(id, release.head.number);
+  }
+
+  /** The environment with these documents in place of those of `others`. */
+  with(documents: readonly (Version & { readonly id: NamespaceId })[], others: Layers = this.at()): Layers {
     return async (ref) => {
       const proposed = documents.find(({ id }) => includesRef([id], ref));
       if (proposed === undefined) return others(ref);
@@ -56,10 +72,9 @@ export class ReleasedLayers {
 
   /** One release, current or earlier. Undefined for release 0, and for a namespace without releases. */
   numbered({ app, namespace }: NamespaceRef, number: bigint): Promise<Layer | undefined> {
-    const key = `${formatRef({ app, namespace })}#${number}`;
-    const layer = this.known.get(key) ?? this.readNumbered({ env: this.env, app, namespace }, number);
-    this.known.set(key, layer);
-    return layer;
+    return this.once(`${formatRef({ app, namespace })}#${number}`, () =>
+      this.readNumbered({ env: this.env, app, namespace }, number),
+    );
   }
 
   /** Undefined unless the namespace is public. */
@@ -69,6 +84,12 @@ export class ReleasedLayers {
     const past = this.pasts.get(formatRef(id)) ?? readPublicPast(this.client, id, current);
     this.pasts.set(formatRef(id), past);
     return past;
+  }
+
+  private once(key: string, read: () => Promise<Layer | undefined>): Promise<Layer | undefined> {
+    const layer = this.known.get(key) ?? read();
+    this.known.set(key, layer);
+    return layer;
   }
 
   private async readNumbered(id: NamespaceId, number: bigint): Promise<Layer | undefined> {
@@ -87,42 +108,18 @@ export class ReleasedLayers {
     return content === undefined ? layer : { ...layer, content, wasPublic: true };
   }
 
-  private async read(id: NamespaceId, revision: Revision | undefined): Promise<Layer | undefined> {
+  private async read(id: NamespaceId): Promise<NumberedLayer | undefined> {
     const entry = await this.client.kv.get(currentKey(id));
     if (entry === null) return undefined;
     const row = decodeCurrent(entry.text);
-    if (revision !== undefined && entry.modRevision > revision) {
-      const release = await this.releaseAt(id, revision, row.release);
-      if (release === undefined && entry.createRevision <= revision) return goneLayer(id, row.format);
-      return release && this.earlier(id, release, row.release);
-    }
     const content = row.content ?? (await readRelease(this.client, id, row.release))?.content ?? '';
     return {
       ...row,
       content,
       id,
+      revision: entry.modRevision,
       isVisible: canViewReleased(this.caller, id, this.publics.has(formatRef(id))),
     };
-  }
-
-  /**
-   * Undefined before the first release, and when that release is no longer retained. A purge of cleartext rewrites
-   * rows, so only their creation shows their order.
-   */
-  private async releaseAt(
-    id: NamespaceId,
-    maxCreateRevision: Revision,
-    current: bigint,
-  ): Promise<ReleaseRow | undefined> {
-    const { kv } = this.client;
-    const { entries } = await kv.range(releasesPrefix(id), {
-      rangeEnd: releaseKey(id, current),
-      keysOnly: true,
-      maxCreateRevision,
-    });
-    const last = entries.findLast(({ lease }) => lease === 0n);
-    const entry = last && (await kv.get(last.key));
-    return entry ? decodeRelease(entry.text) : undefined;
   }
 }
 
@@ -134,6 +131,6 @@ export function withPublicPast(layers: Layers): Layers {
   };
 }
 
-export function goneLayer(id: NamespaceId, format: Layer['format']): Layer {
+function goneLayer(id: NamespaceId, format: Layer['format']): Layer {
   return { id, format, content: '', extends: [], isVisible: false, isGone: true };
 }

@@ -1,7 +1,7 @@
 import { type CreateRestore } from '@conclave/center-api';
 import { type Revision } from '@conclave/client';
 import { formatRef, type NamespaceId, type NamespaceRef, refText } from '@conclave/config-model';
-import { type ReleaseHead } from '../../activity/history/release-digests.js';
+import { type ReleaseHead } from '../../pipeline/changes/release-digests.js';
 import { isUnapproved, type ProtectionRow } from '../../pipeline/protection/protections.js';
 import { type Principal } from '../../platform/access/principal.js';
 import { type RestorePlan } from './restore-planner.js';

@@ -4,7 +4,7 @@ import { byteLength, formatRef, plainPath } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { ConfigHistories } from '../../activity/history/config-histories.js';
 import { type ConfigHistory, historyTooShort } from '../../activity/history/config-history.js';
-import { type Moment } from '../../activity/history/release-chain.js';
+import { type Moment } from '../../pipeline/changes/release-chain.js';
 import { type AppId } from '../../fleet/declared/declared-builds.js';
 import { DeclaredSecrets } from '../../fleet/declared/declared-secrets.js';
 import { Masking } from '../../pipeline/changes/masking.js';

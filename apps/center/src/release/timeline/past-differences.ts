@@ -3,7 +3,7 @@ import { formatRef, type NamespaceId } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { LRUCache } from 'lru-cache';
 import { type ConfigHistory, type ReleaseGroup } from '../../activity/history/config-history.js';
-import { type Moment } from '../../activity/history/release-chain.js';
+import { type Moment } from '../../pipeline/changes/release-chain.js';
 import {
   certainLeaves,
   type EffectiveDifference,

@@ -3,8 +3,8 @@ import { type EffectiveChange, type TimelineRelease } from '@conclave/center-api
 import { formatRef, type NamespaceId } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type ConfigHistory, type ReleaseGroup } from '../../activity/history/config-history.js';
-import { type PastRelease } from '../../activity/history/release-chain.js';
-import { authorOf, type ReleaseHead } from '../../activity/history/release-digests.js';
+import { type PastRelease } from '../../pipeline/changes/release-chain.js';
+import { authorOf, type ReleaseHead } from '../../pipeline/changes/release-digests.js';
 import { DeclaredSecrets } from '../../fleet/declared/declared-secrets.js';
 import { visibleLeaves } from '../../pipeline/changes/changes.js';
 import { Masking } from '../../pipeline/changes/masking.js';

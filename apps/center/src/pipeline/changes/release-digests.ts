@@ -16,7 +16,7 @@ import {
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { LRUCache } from 'lru-cache';
-import { previewedChanges } from '../../pipeline/publishing/release-changes.js';
+import { previewedChanges } from '../publishing/release-changes.js';
 import { changedValues } from '../../platform/namespace/changed-values.js';
 import { settingChanges } from '../../platform/namespace/inheritance.js';
 import { readRelease } from '../../platform/namespace/stored-namespace.js';

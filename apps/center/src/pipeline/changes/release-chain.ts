@@ -41,11 +41,14 @@ export class ReleaseChain {
     return this.releases.findLast((_, index) => this.hasGapAfter(index - 1))?.head.createdAt;
   }
 
-  /** Undefined before the first release. `unknown`: a release that is no longer retained may have been current. */
-  at({ revision, at }: Moment): PastRelease | 'unknown' | undefined {
+  /**
+   * Undefined before the first release. `unknown`: a release that is no longer retained may have been current.
+   * Without a time, the moment is exactly that revision.
+   */
+  at({ revision, at }: Pick<Moment, 'revision'> & Partial<Moment>): PastRelease | 'unknown' | undefined {
     const index = this.releases.findLastIndex((release) => release.revision <= revision);
     const found = this.releases[index];
-    const isExact = found?.revision === revision && found.head.createdAt === at;
+    const isExact = found?.revision === revision && found.head.createdAt === (at ?? found.head.createdAt);
     return this.hasGapAfter(index) && !isExact ? 'unknown' : found;
   }
 
