@@ -38,12 +38,19 @@ export interface NotRestored {
   /** Absent when it concerns the whole namespace, or keys that you cannot view. */
   readonly path?: string;
   /**
-   * `secret`: an own secret that you did not select. `hidden`: the base was not public, or is no longer shared. `cannot-remove`: the format
-   * cannot hide an inherited key. `new-namespace`: it had no release then. `other-app`: instances read another app's
-   * namespace directly. `rollout`: the namespace needs no release, so its active rollout continues.
+   * `secret`: a secret that you did not select; without a path, the whole namespace stays to keep one. `hidden`: the base was not public, or is no
+   * longer shared. `cannot-remove`: the format cannot hide an inherited key. `new-namespace`: it had no release then. `other-app`: instances read
+   * another app's namespace directly. `rollout`, `trial`: it continues, because it began earlier or includes another app's namespace.
    */
   readonly reason:
-    'secret' | 'inherited-secret' | 'hidden' | 'cannot-remove' | 'new-namespace' | 'other-app' | 'rollout';
+    | 'secret'
+    | 'inherited-secret'
+    | 'hidden'
+    | 'cannot-remove'
+    | 'new-namespace'
+    | 'other-app'
+    | 'rollout'
+    | 'trial';
 }
 
 /** What a restore does besides changing values, and what it leaves as it is. */
@@ -51,11 +58,13 @@ export interface RestoreNotes {
   /** The old values of other apps' bases that become values of the app's own documents. */
   readonly overrides: readonly AppPath[];
   readonly notRestored: readonly NotRestored[];
-  /** The active rollouts that this release aborts. */
+  /** The active rollouts that this restore aborts. */
   readonly abortedRollouts?: readonly string[];
+  /** The trials that this restore cancels, with their namespaces in this app. */
+  readonly cancelledTrials?: readonly { readonly id: string; readonly namespaces: readonly string[] }[];
 }
 
-/** `documents` is empty when there is nothing to restore. */
+/** `documents` is empty when no namespace needs a release. Rollouts and trials can end nevertheless. */
 export interface RestoreOutcome extends ReleaseOutcome, RestoreNotes {
   readonly at: number;
   /** Identifies the current releases on which the plan is based. */

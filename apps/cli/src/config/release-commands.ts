@@ -7,7 +7,7 @@ import {
   type ReleasedDocument,
   type ReleaseOutcome,
 } from '@conclave/center-api';
-import { refText } from '@conclave/config-model';
+import { type NamespaceRef, refText } from '@conclave/config-model';
 import { type Command } from 'commander';
 import { exitCodes, UsageError } from '../exit-codes.js';
 import { changedSettingLines, changeLines, counted, effectiveLines } from './changes.js';
@@ -161,18 +161,25 @@ function onReason<T>(
   };
 }
 
-/** Waits for the instances, prints the JSON result, and returns the exit code. */
+/**
+ * Waits for the instances, prints the JSON result, and returns the exit code.
+ *
+ * @param reverted further namespaces, whose instances must return to the current release.
+ */
 export async function conclude(
   session: ConfigSession,
   outcome: ReleaseOutcome,
   target: WaitTarget | undefined,
   rollsBack: boolean,
+  reverted: readonly NamespaceRef[] = [],
 ): Promise<number> {
   const result: { progress?: readonly Progress[]; rollback?: ReleaseOutcome } = {};
   try {
     if (isBlocked(outcome)) return exitCodes.blocked;
-    if (target === undefined || outcome.revision === undefined) return exitCodes.done;
-    result.progress = await waitForInstances(session, outcome, target);
+    const released = outcome.revision === undefined ? [] : outcome.documents;
+    const documents = [...released, ...reverted.map((ref) => ({ ...ref, release: '0' }))];
+    if (target === undefined || documents.length === 0) return exitCodes.done;
+    result.progress = await waitForInstances(session, { env: outcome.env, documents }, target);
     session.showLines(result.progress.flatMap(progressLines));
     if (result.progress.every((each) => hasApplied(each, target.fraction))) return exitCodes.done;
     if (!rollsBack) return exitCodes.notApplied;

@@ -1,4 +1,4 @@
-import { type CenterClient, CenterError, type Progress, type ReleaseOutcome } from '@conclave/center-api';
+import { type CenterClient, CenterError, type NumberedRelease, type Progress } from '@conclave/center-api';
 import { refText } from '@conclave/config-model';
 import { type Terminal } from '../terminal.js';
 
@@ -9,6 +9,12 @@ const listedMax = 10;
 interface WaitContext {
   readonly center: Pick<CenterClient, 'progress'>;
   readonly terminal: Pick<Terminal, 'now' | 'wait' | 'tell'>;
+}
+
+/** The releases that instances should run. Release 0 means whichever is current. */
+export interface Awaited {
+  readonly env: string;
+  readonly documents: readonly NumberedRelease[];
 }
 
 export interface WaitTarget {
@@ -25,7 +31,7 @@ export interface WaitTarget {
  */
 export async function waitForInstances(
   { center, terminal }: WaitContext,
-  outcome: ReleaseOutcome,
+  outcome: Awaited,
   { fraction, timeoutMs }: WaitTarget,
 ): Promise<readonly Progress[]> {
   const deadline = terminal.now() + timeoutMs;
@@ -48,7 +54,7 @@ export async function waitForInstances(
 /** Undefined while the center is unreachable, or still reports the progress of an earlier release. */
 async function readProgress(
   center: WaitContext['center'],
-  { env, documents }: ReleaseOutcome,
+  { env, documents }: Awaited,
 ): Promise<readonly Progress[] | undefined> {
   try {
     const progress = await Promise.all(documents.map((document) => center.progress({ ...document, env })));

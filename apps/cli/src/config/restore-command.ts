@@ -6,12 +6,13 @@ import {
   type RestoreNotes,
   type RestoreOutcome,
 } from '@conclave/center-api';
-import { refText } from '@conclave/config-model';
-import { UsageError } from '../exit-codes.js';
-import { pathName } from './changes.js';
+import { type NamespaceRef, refText } from '@conclave/config-model';
+import { exitCodes, UsageError } from '../exit-codes.js';
+import { counted, pathName } from './changes.js';
 import { tooOldFor } from './older-center.js';
 import { affectedAppLines, preflightOptions, reportPreflight } from './preflight-flags.js';
 import { conclude, documentLine, documentLines, type PublishOptions, targetOf } from './release-commands.js';
+import { type WaitTarget } from './release-progress.js';
 import { type ConfigSession } from './session.js';
 import { exactTime, resolveTime } from './times.js';
 import { commandLine, shellWord } from './words.js';
@@ -31,6 +32,7 @@ const reasons: Readonly<Record<NotRestored['reason'], string>> = {
   'new-namespace': 'it had no release at that time',
   'other-app': 'it belongs to another app, and instances read it directly',
   rollout: 'its active rollout continues; to end it, run `conclave config rollout abort`',
+  trial: 'its trial continues; to end it, cancel it in the console',
 };
 
 /** `conclave config restore`: prints the preview, and releases exactly that. Returns the exit code. */
@@ -40,11 +42,11 @@ export async function restore(session: ConfigSession, app: string, options: Rest
   const request = requestOf(session, app, options);
   const preview = await center.incidents.restore({ ...request, dryRun: true }).catch(tooOldFor('restores'));
   session.showLines(previewLines(app, preview));
-  if (options.dryRun === true || preview.documents.length === 0) {
+  if (options.dryRun === true || !hasEffect(preview)) {
     reportPreflight(terminal, preview, request.preflight);
     if (preview.documents.length > 0 && request.emergency === undefined)
       reportEmergencyPath(session, preview);
-    return conclude(session, preview, undefined, false);
+    return finish(session, app, preview, options.dryRun === true ? undefined : target);
   }
   const outcome = await center.incidents
     .restore({ ...request, seen: preview.state })
@@ -59,7 +61,44 @@ export async function restore(session: ConfigSession, app: string, options: Rest
     });
   reportPreflight(terminal, outcome, request.preflight);
   session.showLines(resultLines(app, outcome));
-  return conclude(session, outcome, target, false);
+  return finish(session, app, outcome, target);
+}
+
+function hasEffect({ documents, abortedRollouts = [], cancelledTrials = [] }: RestoreOutcome): boolean {
+  return documents.length + abortedRollouts.length + cancelledTrials.length > 0;
+}
+
+/** An instance that runs a rollout or trial counts as up to date, so progress alone would hide that it was not restored. */
+async function finish(
+  session: ConfigSession,
+  app: string,
+  outcome: RestoreOutcome,
+  target: WaitTarget | undefined,
+): Promise<number> {
+  const reverted = target === undefined ? [] : await revertedNamespaces(session, app, outcome);
+  const code = await conclude(session, outcome, target, false, reverted);
+  const continuing = outcome.notRestored.filter(({ reason }) => reason === 'rollout' || reason === 'trial');
+  if (code !== exitCodes.done || target?.fraction !== 1 || continuing.length === 0) return code;
+  session.terminal.tell(
+    `some instances may not have the restored values, because a rollout or trial of ${continuing.map(refText).join(', ')} continues`,
+  );
+  return exitCodes.notApplied;
+}
+
+/** The app's namespaces that had a rollout or trial, and got no release. */
+async function revertedNamespaces(
+  { center, env }: ConfigSession,
+  app: string,
+  { documents, abortedRollouts = [], cancelledTrials = [] }: RestoreOutcome,
+): Promise<readonly NamespaceRef[]> {
+  const rollouts = abortedRollouts.length === 0 ? [] : await center.rollouts.list(env);
+  const rolledOut = rollouts.flatMap(({ id, documents: refs }) => (abortedRollouts.includes(id) ? refs : []));
+  const names = new Set([
+    ...rolledOut.flatMap((ref) => (ref.app === app ? ref.namespace : [])),
+    ...cancelledTrials.flatMap(({ namespaces }) => namespaces),
+  ]);
+  for (const { namespace } of documents) names.delete(namespace);
+  return [...names].map((namespace) => ({ app, namespace }));
 }
 
 function requestOf(session: ConfigSession, app: string, options: RestoreOptions): CreateRestore {
@@ -90,19 +129,19 @@ export function secretText({ namespace, path }: AppPath): string {
 }
 
 function previewLines(app: string, preview: RestoreOutcome): readonly string[] {
-  const { env, documents, preflight } = preview;
+  const { env, preflight } = preview;
   return [
-    ...(documents.length === 0 ? [`unchanged  ${app} in '${env}': nothing to restore`] : []),
+    ...(hasEffect(preview) ? [] : [`unchanged  ${app} in '${env}': nothing to restore`]),
     ...documentLines(preview, 'would restore', Infinity),
     ...affectedAppLines(preflight),
     ...exceptionLines(app, preview),
   ];
 }
 
-/** Where the result differs from the earlier state, and the rollouts that end. */
+/** Where the result differs from the earlier state, and the rollouts and trials that end. */
 export function exceptionLines(
   app: string,
-  { overrides, notRestored, abortedRollouts = [] }: RestoreNotes,
+  { overrides, notRestored, abortedRollouts = [], cancelledTrials = [] }: RestoreNotes,
 ): readonly string[] {
   return [
     ...overrides.map(
@@ -116,16 +155,21 @@ export function exceptionLines(
       return `not restored  ${refText(name)} ${pathName(path)}: ${text}${reason === 'secret' ? hint : ''}`;
     }),
     ...abortedRollouts.map((id) => `aborts  rollout ${id}; its changes return to the draft`),
+    ...cancelledTrials.map(({ namespaces }) =>
+      ['cancels  a trial', ...namespaces.map((namespace) => refText({ app, namespace }))].join('  '),
+    ),
   ];
 }
 
 function resultLines(
   app: string,
-  { env, documents, overrides, emergency }: RestoreOutcome,
+  { env, documents, overrides, emergency, abortedRollouts = [], cancelledTrials = [] }: RestoreOutcome,
 ): readonly string[] {
   const command = (...words: readonly string[]): string => commandLine(['config', ...words, '--env', env]);
   return [
     ...documents.map((document) => documentLine(env, document, 'restored')),
+    ...abortedRollouts.map((id) => `aborted  rollout ${id}`),
+    ...(cancelledTrials.length === 0 ? [] : [`cancelled  ${counted(cancelledTrials.length, 'trial')}`]),
     ...(overrides.length === 0
       ? []
       : [`to see the overrides later, run: ${command('override', 'list', app)}`]),

@@ -17,7 +17,7 @@ import { WriteButton } from '../parts/write-button.js';
 import { blockingGroups, PreflightPanel, releaseOptions } from '../preflight/preflight-panel.js';
 import { useTexts } from '../texts/texts.js';
 import { localSecond } from '../texts/time.js';
-import { RestorePreview } from './restore-preview.js';
+import { endsRolloutOrTrial, RestorePreview } from './restore-preview.js';
 
 /** A preview runs preflight on instances, so it waits until the user stops typing. */
 const typingMs = 400;
@@ -119,8 +119,12 @@ function Confirmation({ request, preview, isTyping, onRestored, onClose }: Confi
   const isBlocked = emergencyPath?.isAvailable === true && blockingGroups(preview).length > 0;
   const path = isBlocked ? { isAvailable: false, obstacle: say('emergencyBlocked') } : emergencyPath;
   const emergency = path?.isAvailable === true ? reason.trim() : '';
-  const needsApproval = useNeedsApproval(request);
-  const isReady = preview.isSuccess && !preview.isFetching && !isTyping && documents.length > 0;
+  const needsApproval = useNeedsApproval(request) && (preview.data === undefined || documents.length > 0);
+  const isReady =
+    preview.isSuccess &&
+    !preview.isFetching &&
+    !isTyping &&
+    (documents.length > 0 || endsRolloutOrTrial(preview.data));
   return (
     <>
       {documents.length > 0 && (

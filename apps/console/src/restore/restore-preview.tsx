@@ -12,17 +12,22 @@ interface Props {
 
 const idOf = ({ namespace, path }: AppPath): string => `${namespace}/${path}`;
 
+export function endsRolloutOrTrial({ abortedRollouts = [], cancelledTrials = [] }: RestoreNotes): boolean {
+  return abortedRollouts.length + cancelledTrials.length > 0;
+}
+
 /** What a restore changes, and what it leaves as it is. */
 export function RestorePreview(props: Props): ReactElement {
   const { say } = useTexts();
   const { documents, notRestored } = props.plan;
   const kept = notRestored.filter(({ reason, path }) => reason !== 'secret' || path === undefined);
+  const nothing = notRestored.length === 0 ? 'restoreNothing' : 'restoreNothingElse';
   return (
     <>
       {documents.length > 0 ? (
         <OutcomeChanges {...props.plan} />
       ) : (
-        <p role="status">{say(notRestored.length === 0 ? 'restoreNothing' : 'restoreNothingElse')}</p>
+        <p role="status">{say(endsRolloutOrTrial(props.plan) ? 'restoreOnlyEnds' : nothing)}</p>
       )}
       <Secrets {...props} />
       <RestoreNoteList {...props.plan} notRestored={kept} />
@@ -36,6 +41,7 @@ export function RestoreNoteList({
   overrides,
   notRestored,
   abortedRollouts = [],
+  cancelledTrials = [],
 }: RestoreNotes & { readonly env: string }): ReactElement {
   const { say } = useTexts();
   return (
@@ -61,6 +67,11 @@ export function RestoreNoteList({
           <Link className="link" to="/$env/-/rollouts/$id" params={{ env, id }}>
             {say('rolloutShow')}
           </Link>
+        </p>
+      ))}
+      {cancelledTrials.map(({ id, namespaces }) => (
+        <p key={id} className="notice">
+          {say('restoreCancels', { names: namespaces.join(say('listSeparator')) })}
         </p>
       ))}
     </>

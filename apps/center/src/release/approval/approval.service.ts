@@ -185,7 +185,7 @@ export class ApprovalService {
     if (restore === undefined || !principal.may('viewer', { env, app: restore.app, namespace: '*' }))
       return {};
     const plan = await this.planner.plan(env, restore);
-    return { restoreNotes: await this.limits.of(principal, { env, app: restore.app }, plan) };
+    return { restoreNotes: (await this.limits.of(principal, { env, app: restore.app }, plan)).notes };
   }
 
   /** A rollback or restore encrypts the cleartext that its release has where the current one has a secret. */

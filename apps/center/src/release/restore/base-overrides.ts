@@ -27,7 +27,7 @@ export interface Overridden {
   readonly remaining: readonly Pick<NotRestored, 'path' | 'reason'>[];
 }
 
-type Values = ReadonlyMap<
+export type Values = ReadonlyMap<
   string,
   { readonly path: string; readonly value: ConfigValue; readonly origin: Origin }
 >;
@@ -35,15 +35,14 @@ type Values = ReadonlyMap<
 /**
  * Adds values to a document until it yields the earlier effective values over today's bases.
  *
- * @param earlier the document's bases at the earlier time.
+ * @param wanted the effective values of the earlier time.
  */
 export async function overrideBases(
   document: Layer,
   bases: readonly Layer[],
-  earlier: readonly Layer[],
+  wanted: Values,
   obstacleOf: (deviation: Deviation) => Promise<Obstacle | undefined>,
 ): Promise<Overridden> {
-  const wanted = effectiveValues([...earlier, document]);
   const deviationsOf = (layer: Layer): readonly Deviation[] =>
     deviations(effectiveValues([...bases, layer]), wanted);
   const initial = deviationsOf(document);
@@ -97,7 +96,7 @@ export function effectiveValues(layers: readonly Layer[]): Values {
   );
 }
 
-function deviations(actual: Values, wanted: Values): readonly Deviation[] {
+export function deviations(actual: Values, wanted: Values): readonly Deviation[] {
   return [...new Set([...wanted.keys(), ...actual.keys()])].flatMap((name) => {
     const [from, to] = [actual.get(name), wanted.get(name)];
     if (from !== undefined && to !== undefined && sameValue(from.value, to.value)) return [];

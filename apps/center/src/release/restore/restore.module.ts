@@ -9,7 +9,9 @@ import { StoreModule } from '../../platform/store/store.module.js';
 import { PipelineModule } from '../direct/pipeline.module.js';
 import { ReleaseModule } from '../direct/release.module.js';
 import { RolloutModule } from '../rollout/rollout.module.js';
+import { TrialModule } from '../trial/trial.module.js';
 import { EmergencyService } from './emergency.service.js';
+import { GrayEndings } from './gray-endings.js';
 import { OverrideService } from './override.service.js';
 import { RestoreLimits } from './restore-limits.js';
 import { RestorePlanner } from './restore-planner.js';
@@ -28,9 +30,10 @@ import { RestoreService } from './restore.service.js';
     ReleaseModule,
     RolloutModule,
     StoreModule,
+    TrialModule,
   ],
   controllers: [RestoreController],
-  providers: [EmergencyService, OverrideService, RestoreLimits, RestorePlanner, RestoreService],
+  providers: [EmergencyService, GrayEndings, OverrideService, RestoreLimits, RestorePlanner, RestoreService],
   exports: [EmergencyService, RestoreLimits, RestorePlanner],
 })
 export class RestoreModule {}

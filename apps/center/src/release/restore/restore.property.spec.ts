@@ -56,7 +56,7 @@ async function heldValues(world: IncidentWorld): Promise<Map<string, unknown>> {
   return held;
 }
 
-it('gives instances the values of the restored time, except for the listed paths', async () => {
+it('gives instances the values of the restored time, except for the listed paths, and changes no secret', async () => {
   const reasons = new Set<string>();
   const property = fc.asyncProperty(story, async ({ isFlat, first, steps }) => {
     const world = await IncidentWorld.open();
@@ -71,8 +71,12 @@ it('gives instances the values of the restored time, except for the listed paths
         });
         if (step.restores === null) continue;
         const earlier = past[step.restores % past.length]!;
+        const before = past.at(-1)!.values;
         const { notRestored, overrides } = await world.restore(earlier.at);
         past.push({ at: world.now, values: await heldValues(world) });
+        const secretsIn = (values: Map<string, unknown>) =>
+          Object.fromEntries([...values].filter(([key]) => key.endsWith('secret')));
+        expect(secretsIn(past.at(-1)!.values)).toEqual(secretsIn(before));
         // `main` inherits the secrets that `base` keeps.
         const listed = notRestored.flatMap(({ namespace, path = '', reason }) =>
           [namespace, ...(reason === 'secret' ? ['main'] : [])].map((each) => `${each} ${plainPath(path)}`),

@@ -22,6 +22,7 @@ import { outcomeOf } from '../direct/outcome.js';
 import { ReleasedDocuments } from '../direct/released-documents.js';
 import { emergencyObstacle } from './emergency-rules.js';
 import { emergencyWrites } from './emergency.service.js';
+import { GrayEndings, type LaterGrays } from './gray-endings.js';
 import { RestoreLimits } from './restore-limits.js';
 import { type RestorePlan, RestorePlanner } from './restore-planner.js';
 
@@ -30,7 +31,7 @@ const skewMs = 60_000;
 
 type Emergency = Omit<EmergencyRestore, 'releases'>;
 
-/** Brings an app's effective values back to an earlier time, as one release. Drafts are not changed. */
+/** Brings an app's effective values back to an earlier time, as one release, and ends its later rollouts and trials. */
 @Injectable()
 export class RestoreService {
   constructor(
@@ -41,6 +42,7 @@ export class RestoreService {
     private readonly protections: Protections,
     private readonly planner: RestorePlanner,
     private readonly limits: RestoreLimits,
+    private readonly endings: GrayEndings,
     private readonly secrets: DocumentSecrets,
     private readonly pipeline: ReleasePipeline,
     private readonly described: ReleasedDocuments,
@@ -59,12 +61,18 @@ export class RestoreService {
       const message = `${new Date(at).toISOString()} is in the future; nothing was changed; check the time and its zone`;
       throw new CenterError({ code: 'invalid', field: 'at', message });
     }
-    return this.writer.retry('these namespaces', () =>
+    const { outcome, later } = await this.writer.retry('these namespaces', () =>
       this.attempt(principal, create).catch(replanOnConflict),
     );
+    // This follows the release, because a restore that is denied or awaits approval must change nothing.
+    if (create.dryRun !== true) await this.endings.end(principal, env, later, outcome.revision !== undefined);
+    return outcome;
   }
 
-  private async attempt(caller: Principal, create: CreateRestore): Promise<RestoreOutcome> {
+  private async attempt(
+    caller: Principal,
+    create: CreateRestore,
+  ): Promise<{ readonly outcome: RestoreOutcome; readonly later: LaterGrays }> {
     const { env, app, at } = create;
     const plan = await this.planner.plan(env, targetOf(create));
     if ((create.seen ?? plan.state) !== plan.state) {
@@ -74,25 +82,16 @@ export class RestoreService {
     const { emergency, ...path } = await this.emergencyOf(caller, create, plan);
     const changed = await this.encrypted(plan);
     const { documents: shown, instances, effective } = await this.described.describe(env, changed);
-    const about = {
-      at,
-      state: plan.state,
-      ...(await this.limits.of(caller, { env, app }, plan)),
-    };
+    const { notes, later } = await this.limits.of(caller, { env, app }, plan);
+    const about = { at, state: plan.state, ...notes };
     const { request: preflight, response: checked } = requestPreflight(create);
     const documents = changed.map(({ document }) => document);
     const restore = { target: targetOf(create), basis: basisOf(plan), emergency: emergency?.id };
     const proposal = { kind: 'restore', caller, env, documents, preflight, restore } as const;
     if (create.dryRun === true || documents.length === 0) {
       if (documents.length > 0) await this.pipeline.validate(proposal);
-      return {
-        env,
-        documents: shown,
-        ...(await effective(caller)),
-        ...about,
-        ...path,
-        ...checked,
-      };
+      const outcome = { env, documents: shown, ...(await effective(caller)), ...about, ...path, ...checked };
+      return { outcome, later };
     }
     const comment = create.comment || (create.emergency ?? '');
     const released = await this.pipeline.release(proposal, {
@@ -100,13 +99,14 @@ export class RestoreService {
       instances,
       also: emergency && recordOf({ ...emergency, notRestored: about.notRestored }),
     });
-    return {
+    const outcome = {
       ...outcomeOf(env, shown, released),
       ...(await effective(caller, released)),
       ...about,
       ...(emergency && { emergency: emergency.id }),
       ...checked,
     };
+    return { outcome, later };
   }
 
   /** An unprotected environment needs no emergency path, so a reason is only a comment there. */

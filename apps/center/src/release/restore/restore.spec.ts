@@ -8,6 +8,7 @@ import { idOf, root } from '../../testing/teams.js';
 import { userWith } from '../../testing/test-center.js';
 import { ApprovalService } from '../approval/approval.service.js';
 import { RolloutService } from '../rollout/rollout.service.js';
+import { TrialService } from '../trial/trial.service.js';
 import { EmergencyService } from './emergency.service.js';
 import { OverrideService } from './override.service.js';
 
@@ -151,13 +152,42 @@ describe('a restore to a time', () => {
       );
     }
     expect(await world.restore(good, { dryRun: true })).toMatchObject({
-      abortedRollouts: [ids[0]],
+      abortedRollouts: ids,
       notRestored: [
         { namespace: 'base', reason: 'new-namespace' },
-        { namespace: 'base', reason: 'rollout' },
         { namespace: 'pub', reason: 'other-app' },
       ],
     });
+  });
+
+  it('ends the later rollouts and trials of the app without a release, and lists the others', async () => {
+    const rollouts = world.center.app.get(RolloutService);
+    const trials = world.center.app.get(TrialService);
+    const edited = async (name: string) => {
+      world.now += 1_000;
+      await world.center.drafts.edit(root, idOf(name), { set: { a: world.now } });
+      return { env, documents: [idOf(name)], plan: { steps: ['1'] } };
+    };
+    const at = await world.publish('shop/base', 'a: 1\n');
+    await world.instance('shop', 'shop/main', { instanceId: 'pod' });
+    const foreign = await rollouts.start(root, await edited('platform/pub'));
+    const own = await rollouts.start(root, await edited('shop/base'));
+    const trial = await trials.start(root, { ...(await edited('shop/main')), app: 'shop', instance: 'pod' });
+    const earlier = await world.restore(world.now);
+    expect(earlier.notRestored.map(({ reason }) => reason)).toEqual(['rollout', 'rollout', 'trial']);
+    await world.protect();
+    await expect(world.restore(at, {}, editor)).rejects.toMatchObject({ code: 'forbidden' });
+    await world.restore(at, { dryRun: true });
+    expect(await trials.list(root, env)).toHaveLength(1);
+    expect(await world.restore(at)).toMatchObject({
+      documents: [],
+      abortedRollouts: [own.id],
+      cancelledTrials: [{ id: trial.id, namespaces: ['main'] }],
+      notRestored: [{ namespace: 'pub', reason: 'rollout' }],
+    });
+    expect(await trials.list(root, env)).toEqual([]);
+    expect((await rollouts.get(root, own)).state).toBe('aborted');
+    expect((await rollouts.get(root, foreign)).state).not.toBe('aborted');
   });
 
   it('needs a role for the whole app', async () => {
@@ -192,6 +222,68 @@ describe('a restore to a time', () => {
       { restoredTo: at, approval: { id, by: 'lead', requestedBy: 'editor' } },
       { isInherited: true },
     ]);
+  });
+});
+
+describe('the effective secrets of a restore', () => {
+  const onOwnBase = { extends: ['shop/base'] };
+  const password = (value: string) => ({ secrets: { 'db.password': value } });
+  const listed = [{ ...inMain, path: 'db.password', reason: 'secret' }];
+  const selected = { secrets: [{ namespace: 'main', path: 'db.password' }] };
+
+  async function held(): Promise<object> {
+    const environment = { CONCLAVE_SECRET_KEY: await world.keyOf('shop') };
+    const { client, views } = await world.instance('shop', 'main', { environment, report: false });
+    await client.close();
+    return Object.fromEntries(views.at(-1)!.values);
+  }
+
+  it('keeps the link to a base into which a secret has moved', async () => {
+    const at = await world.publish('shop/main', 'retries: 1\n', { ...onBase, ...password('one') });
+    await world.publish('shop/base', 'extra: 1\n', password('one'));
+    await world.publish('shop/main', 'retries: 0\n', onOwnBase);
+    await world.restore(at);
+    expect(await held()).toEqual({ retries: 1, pool: 20, 'db.password': 'one' });
+    expect(await content(), 'neither the secret nor the earlier base is copied').not.toMatch(/enc:|pool/);
+    expect((await world.restore(at)).documents).toEqual([]);
+  });
+
+  it('does not revive a secret through an earlier link, in an emergency either, unless it is selected', async () => {
+    await world.publish('platform/pub', 'pool: 20\n', password('new'));
+    await world.publish('shop/base', 'pool: 5\n', password('leaked'));
+    const at = await world.publish('shop/main', 'retries: 1\n', onOwnBase);
+    await world.publish('shop/main', 'retries: 0\n', onBase);
+    await world.protect(true);
+    expect((await world.restore(at, { emergency: 'down' })).notRestored).toEqual(listed);
+    expect(await held()).toEqual({ retries: 1, pool: 5, 'db.password': 'new' });
+    await world.protect(false, false);
+    expect((await world.restore(at, selected)).notRestored).toEqual([]);
+    expect(await held()).toEqual({ retries: 1, pool: 5, 'db.password': 'leaked' });
+  });
+
+  it.each([
+    ['dropping the link', '', []],
+    ['null', 'db:\n  password: null\n', ['shop/base']],
+  ])('does not bring back a secret that was removed by %s', async (_, text, bases) => {
+    await world.publish('shop/base', 'db:\n  host: a\n', password('leaked'));
+    const at = await world.publish('shop/main', 'retries: 1\n', onOwnBase);
+    await world.publish('shop/main', text, { extends: bases });
+    expect((await world.restore(at)).notRestored).toEqual(listed);
+    expect(await held()).toEqual({ retries: 1, 'db.host': 'a' });
+  });
+
+  it('leaves a base unchanged if its earlier value would replace the secret of a newer namespace', async () => {
+    await world.center.catalogue.createNamespace(root, 'shop', { name: 'new' });
+    const at = await world.publish('shop/base', 'db: none\n');
+    await world.publish('platform/pub', 'pool: 20\n', password('one'));
+    await world.publish('shop/base', 'other: 1\n');
+    await world.publish('shop/new', '', { extends: ['platform/pub', 'shop/base'] });
+    expect((await world.restore(at)).notRestored).toContainEqual({
+      app: 'shop',
+      namespace: 'base',
+      reason: 'secret',
+    });
+    expect(await world.content(idOf('shop/base'))).toBe('other: 1\n');
   });
 });
 

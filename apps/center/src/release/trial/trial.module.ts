@@ -12,5 +12,6 @@ import { TrialService } from './trial.service.js';
   imports: [InstanceModule, PipelineModule, StoreModule],
   controllers: [TrialController],
   providers: [TrialEndings, TrialLeases, TrialService, TrialStarts],
+  exports: [TrialService],
 })
 export class TrialModule {}
