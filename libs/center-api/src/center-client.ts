@@ -306,10 +306,10 @@ export class CenterClient {
   appTokens(): Promise<readonly AppToken[]> {
     return this.get('/tokens');
   }
-  createAppToken({ app, env, rights }: CreateAppToken): Promise<NewAppToken> {
+  createAppToken({ app, env, rights, namespaces }: CreateAppToken): Promise<NewAppToken> {
     // Proposed rights also say what they are used for.
     const keys = rights.map(({ key, isPrefix, access }) => ({ key, isPrefix, access }));
-    return this.send('POST', '/tokens', { app, env, rights: keys });
+    return this.send('POST', '/tokens', { app, env, rights: keys, namespaces });
   }
   /** Grants an older token its app scope. */
   upgradeAppToken(name: string): Promise<TokenUpgrade> {

@@ -51,6 +51,8 @@ export interface CreateAppToken {
   readonly env: string;
   /** In addition to those that every token has. Only root can request any. */
   readonly rights: readonly KeyRight[];
+  /** Other apps' namespaces that the token reads directly, as `app/namespace`. Each must be shared with the app. */
+  readonly namespaces?: readonly string[];
 }
 
 /** How clients reach the store, for a connection URL. */

@@ -65,6 +65,48 @@ describe('the token of an app', () => {
     expect(await root.securing()).toMatchObject({ isEnabled: true, hasAdministrator: true });
   });
 
+  it('reads the shared namespaces that its request names, and is not created with others', async () => {
+    const create = (...namespaces: string[]) =>
+      root.createAppToken({ app: 'shop', env, rights: [], namespaces });
+    await expect(create('base/main', 'bank/main', 'bank/none')).rejects.toThrow(
+      'may not read bank/main, bank/none;',
+    );
+    const created = await create('shop/main', 'base/main');
+    const reader = clientOf(created);
+    expect(await firstValueFrom(reader.config.document$('base/main'))).toMatchObject({
+      tree: { name: 'base' },
+    });
+    await reader.close();
+    await root.deleteAppToken(created.name);
+  });
+
+  it('affects a private namespace with its report only if it can read it', async () => {
+    const name = { env, app: 'bank', namespace: 'extra' };
+    await root.createNamespace('bank', { name: 'extra' });
+    await root.saveDraft(name, { content: 'a: 1\n', seen: '0' });
+    await root.release({ env, documents: [{ app: 'bank', namespace: 'extra' }] });
+    const key = instanceKey({ env, app: 'shop', instance: 'forged' });
+    const rejected = { release: 1n, sha256: '0'.repeat(64), state: 'rejected', error: 'invalid' } as const;
+    const namespaces = new Map([['bank/extra', rejected]]);
+    await shop.kv.put(
+      key,
+      encodeInstance({ sdk: '0.1.0', address: undefined, labels: {}, startedAt: 1, namespaces }),
+    );
+    const counted = async () => {
+      const { pending, rejected } = await root.progress(name);
+      return pending + rejected;
+    };
+    const remove = () => root.lifecycle.delete({ kind: 'namespace', app: 'bank', namespace: 'extra' });
+    const right = { key: '/conclave/config/prod/bank/', isPrefix: true, access: 'read' } as const;
+    const extended = await root.createAppToken({ app: 'shop', env, rights: [right] });
+    await expect.poll(counted).toBe(1);
+    expect(await codeOf(remove())).toBe('conflict');
+    await root.deleteAppToken(extended.name);
+    expect(await counted()).toBe(0);
+    expect(await codeOf(remove())).toBe('ok');
+    await shop.kv.delete(key);
+  });
+
   it('opens the configuration of its app and its own keys, and nothing else', async () => {
     expect(await firstValueFrom(shop.config.document$('main'))).toMatchObject({ tree: { name: 'shop' } });
     const outcomes = {

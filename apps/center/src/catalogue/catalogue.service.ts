@@ -88,7 +88,7 @@ export class CatalogueService {
   ): Promise<NamespaceSummary> {
     principal.check('admin', [wholeApp(ref.app)]);
     const changed = await this.writer.changeNamespace(ref, change, principal.actor);
-    if (change.isPublic === true) await this.readership.widened(ref);
+    if (change.isPublic === true) await this.readership.widened({ ref });
     return changed;
   }
 }

@@ -1,4 +1,5 @@
-import { type KeyRight } from '@conclave/center-api';
+import { CenterError, type CreateAppToken, type KeyRight, type NewAppToken } from '@conclave/center-api';
+import { encodeSegment } from '@conclave/config-model';
 import { requireEnv } from '../config/known-names.js';
 import { type ConfigSession } from '../config/session.js';
 import { UsageError } from '../exit-codes.js';
@@ -43,7 +44,7 @@ export async function createToken(
     ...(isDelegated ? [] : used),
     ...grant.map((key): KeyRight => ({ key, isPrefix: true, access: 'readwrite' })),
   ];
-  const created = await center.createAppToken({ app, env, rights });
+  const created = await createReading(session, { app, env, rights }, flags.namespaces);
   for (const right of rights) terminal.tell(`granted ${permissionText(right)}`);
   if (isDelegated && used.length > 0) {
     for (const right of used)
@@ -56,6 +57,28 @@ export async function createToken(
   const variable = url === undefined ? 'CONCLAVE_TOKEN' : 'CONCLAVE_URL';
   terminal.tell(`created ${created.name}; set ${variable} to this secret, which is shown only once`);
   session.show({ ...created, url }, () => [url ?? created.token]);
+}
+
+/** Creates a token that can read the namespaces of its URL. */
+async function createReading(
+  { center, terminal }: ConfigSession,
+  token: CreateAppToken,
+  names: readonly string[] = [],
+): Promise<NewAppToken> {
+  const own = [token.app, encodeSegment(token.app, 'app')];
+  const namespaces = names.filter((name) => name.includes('/') && !own.includes(name.split('/')[0]!));
+  if (namespaces.length === 0) return center.createAppToken(token);
+  return center.createAppToken({ ...token, namespaces }).catch((error: unknown) => {
+    const isUnknownField =
+      error instanceof CenterError &&
+      error.field === 'namespaces' &&
+      error.message.includes('should not exist');
+    if (!isUnknownField) throw error;
+    terminal.tell(
+      `warning: the config center is too old to grant ${namespaces.join(', ')}; unless the app extends them, ask root for the permission`,
+    );
+    return center.createAppToken(token);
+  });
 }
 
 function permissionText({ access, key, isPrefix }: KeyRight): string {

@@ -5,6 +5,7 @@ import {
   decodeSegment,
   decodeTombstone,
   encodeTombstone,
+  isWithin,
   objectPlace,
   objectScope,
   purgedKey,
@@ -20,12 +21,13 @@ import { audited } from '../../platform/audit-log/audit-entry.js';
 import { checkNotDeleted, deletedError, notDeleted, objectText } from '../../platform/namespace/deleted.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { LiveRows } from '../../platform/store/live-rows.js';
+import { Readership } from '../../platform/store/readership.js';
 import { StoreWriter, type Write } from '../../platform/store/store-writer.js';
 import { Tombstones } from '../../platform/store/tombstones.js';
 import { configRoot, instanceRoot, keysIn, rangesOf, releaseRoot } from './object-keys.js';
 import { PurgeSteps } from './purge-steps.js';
 import { checkNoRollout } from './rollout-check.js';
-import { linksOf, readsOfReport, UsageNames, usagesOf, usageText } from './usages.js';
+import { linksOf, readsOfReport, UsageNames, usagesOf, usageText, withoutDenied } from './usages.js';
 
 export const dayMs = 86_400_000;
 const namedMax = 10;
@@ -42,6 +44,7 @@ export class DeletionService {
     private readonly writer: StoreWriter,
     private readonly steps: PurgeSteps,
     private readonly protections: Protections,
+    private readonly readership: Readership,
   ) {}
 
   async list(principal: Principal): Promise<readonly DeletedObject[]> {
@@ -87,7 +90,11 @@ export class DeletionService {
     await this.writer.retry(objectText(object), async () => {
       const stored = await this.client.kv.get(key);
       await checkNotDeleted(this.client, [parent]);
-      if (stored === null) throw notRestorable(object);
+      if (stored === null) {
+        // An earlier request may have failed after its commit.
+        await this.reconcile(object);
+        throw notRestorable(object);
+      }
       const row = decodeTombstone(stored.text);
       if (row.isPurging) throw deletedError(object, row);
       const isWritten = await this.commit(
@@ -97,6 +104,12 @@ export class DeletionService {
       );
       return isWritten ? true : undefined;
     });
+    await this.reconcile(object);
+  }
+
+  /** A deleted app gets no new data keys. */
+  private async reconcile(object: CatalogueObject): Promise<void> {
+    if (object.kind === 'app') await this.readership.widened({ restoredApp: object.app });
   }
 
   /**
@@ -150,10 +163,10 @@ export class DeletionService {
     const config = await this.rows.view('config', await this.lastRelease());
     checkNoRollout(object, config);
     const links = linksOf(config, await this.tombstones.read());
-    const usages = usagesOf(object, [
-      ...links,
-      ...entries.flatMap(({ key, text }) => readsOfReport(key, text)),
-    ]);
+    const reads = entries
+      .flatMap(({ key, text }) => readsOfReport(key, text))
+      .filter(({ place }) => isWithin(object, place));
+    const usages = usagesOf(object, [...links, ...(await withoutDenied(this.readership, reads))]);
     if (usages.length > 0) throw await inUse(object, usages, names);
     const noNewLinks = compare.modRevision(configRoot, { prefix: true }).lessThan(config.revision + 1n);
     return { unusedAt: revision, noNewLinks };

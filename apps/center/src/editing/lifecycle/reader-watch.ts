@@ -2,11 +2,12 @@ import { op, type Revision, type RevisionBatch } from '@conclave/client';
 import { Injectable } from '@nestjs/common';
 import { BehaviorSubject, concatMap, filter, firstValueFrom, type Subscription } from 'rxjs';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
+import { Readership } from '../../platform/store/readership.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { Tombstones } from '../../platform/store/tombstones.js';
 import { dayMs } from './deletion.service.js';
 import { PurgeSteps } from './purge-steps.js';
-import { readsOfReport } from './usages.js';
+import { readsOfReport, withoutDenied } from './usages.js';
 
 /** This prefix has no slash, so that it covers the reports and the checkpoint. */
 const watched = '/conclave/instances';
@@ -32,6 +33,7 @@ export class ReaderWatch {
     private readonly tombstones: Tombstones,
     private readonly steps: PurgeSteps,
     private readonly clock: CenterClock,
+    private readonly readership: Readership,
   ) {}
 
   /**
@@ -74,7 +76,8 @@ export class ReaderWatch {
     const reads = changes.flatMap((change) =>
       change.type === 'put' ? readsOfReport(change.key, new TextDecoder().decode(change.value)) : [],
     );
-    for (const { usage, place } of reads) {
+    const ofDeleted = reads.filter(({ place }) => deletions.around(place).length > 0);
+    for (const { usage, place } of await withoutDenied(this.readership, ofDeleted)) {
       for (const { object, row } of deletions.around(place)) {
         if (row.suspended === undefined) await this.steps.suspend(object, usage, revision);
       }

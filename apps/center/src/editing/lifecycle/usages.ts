@@ -19,6 +19,7 @@ import { hasReceived } from '../../fleet/instance/taken-releases.js';
 import { type Principal } from '../../platform/access/principal.js';
 import { type StoreClient } from '../../platform/runtime/runtime.js';
 import { type LiveRow } from '../../platform/store/live-rows.js';
+import { type Readership } from '../../platform/store/readership.js';
 import { type Deletions } from '../../platform/store/tombstones.js';
 
 /** A use, with the place that is used. */
@@ -49,6 +50,23 @@ export function readsOfReport(key: string, text: string): readonly PlacedUsage[]
     return parsed?.kind === 'instance' ? readsOf(parsed.id, decodeInstance(text)) : [];
   });
   return reads ?? [];
+}
+
+/** Leaves out the reports of apps that cannot read the namespace. */
+export async function withoutDenied(
+  readership: Readership,
+  all: readonly PlacedUsage[],
+): Promise<readonly PlacedUsage[]> {
+  const denied = new Map<string, boolean>();
+  const kept: PlacedUsage[] = [];
+  for (const each of all) {
+    const { env, app, uses, instance } = each.usage;
+    const key = JSON.stringify([env, app, uses]);
+    if (instance !== undefined && uses !== undefined && !denied.has(key))
+      denied.set(key, (await readership.denied({ env, ...parseRef(uses) }, [app])).size > 0);
+    if (instance === undefined || denied.get(key) !== true) kept.push(each);
+  }
+  return kept;
 }
 
 /** The links of all current and gray releases, except those that will be purged. */

@@ -25,6 +25,24 @@ afterEach(() => world.close());
 const keyring = (): KeyringService => world.center.app.get(KeyringService);
 const dataKeyIds = async (id = billing) => (await world.dataKeys.list(root, id)).keys.map((key) => key.id);
 
+it.each(['extends', 'reads'])('a restored app gets the new keys of a namespace that it %s', async (use) => {
+  const [deletions, app] = [world.center.app.get(DeletionService), { kind: 'app', app: 'pay' } as const];
+  const appKey = await world.keyOf('pay');
+  const name = use === 'extends' ? pay.namespace : 'shop/shared';
+  await world.save(shared, 'a: 1\n');
+  await world.release(shared);
+  if (use === 'extends') await world.save(pay, '', ['shop/shared']).then(() => world.release(pay));
+  const { client } = await world.instance('pay', name, { appKey });
+  await world.set(shared, 'p', 'first');
+  await world.release(shared);
+  await Promise.all([client.close(), world.conclave.advance('20s')]);
+  await deletions.delete(root, app);
+  await world.set(shared, 'p', 'second');
+  await world.release(shared);
+  await deletions.restore(root, app);
+  expect((await world.instance('pay', name, { appKey })).value('p')).toBe('second');
+});
+
 it.each(['rollback', 'trial'])('a key rotation during the checks of a %s is not a conflict', async (kind) => {
   const pod = await world.instance('shop', 'billing', {
     instanceId: 'pod',

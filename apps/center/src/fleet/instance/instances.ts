@@ -193,10 +193,10 @@ export class Instances {
     const isReleased = inForce.get(name)?.current !== undefined;
     // Before the first release, nothing shows whether another app's token has the permission.
     const isWaiting = (app: string): boolean => app === id.app || (allowed.has(app) && !isReleased);
-    return {
-      readers: users.filter((each) => isWaiting(each.id.app) || hasReceived(each.row, name)),
-      allowed,
-    };
+    const readers = users.filter((each) => isWaiting(each.id.app) || hasReceived(each.row, name));
+    const others = readers.flatMap((each) => (allowed.has(each.id.app) ? [] : each.id.app));
+    const denied = await this.readership.denied(id, others);
+    return { readers: readers.filter((each) => !denied.has(each.id.app)), allowed };
   }
 
   private async inForce(env: string): Promise<InForceByName> {

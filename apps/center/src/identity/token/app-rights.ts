@@ -55,10 +55,12 @@ export class AppRightsFinder {
 
   /**
    * The rights that every token of an app has. Its own namespaces are one prefix, so that new ones are included.
+   *
+   * @param named namespaces that the token reads directly. Only shared ones are granted.
    */
-  async always({ env, app }: AppPlace): Promise<readonly KeyRight[]> {
+  async always({ env, app }: AppPlace, named: readonly NamespaceRef[] = []): Promise<readonly KeyRight[]> {
     const own = `${encodeSegment(env, 'env')}/${encodeSegment(app, 'app')}/`;
-    const { read, bases } = await this.foreign({ env, app });
+    const { read, bases } = await this.foreign({ env, app }, named);
     return [
       ...[`/conclave/config/${own}`, `/conclave/releases/${own}`].map(readsPrefix),
       { key: instancesPrefix(env, app), isPrefix: true, access: 'readwrite' },
@@ -77,8 +79,13 @@ export class AppRightsFinder {
   }
 
   /** Records which permissions a new token has only because of `extends`, so that they can be revoked later. */
-  async recordBases(token: string, place: AppPlace, requested: readonly KeyRight[]): Promise<void> {
-    const { read, bases } = await this.foreign(place);
+  async recordBases(
+    token: string,
+    place: AppPlace,
+    requested: readonly KeyRight[],
+    named: readonly NamespaceRef[],
+  ): Promise<void> {
+    const { read, bases } = await this.foreign(place, named);
     for (const base of bases.filter((each) => !includesRef(read, each))) {
       const prefixes = foreignRights(place, [base])
         .map(({ key }) => key)
@@ -91,7 +98,10 @@ export class AppRightsFinder {
    * The namespaces that the app's instances read, and the bases of those and of its own namespaces. An instance writes
    * its own report, so a report grants only public namespaces.
    */
-  private async foreign({ env, app }: AppPlace): Promise<Record<'read' | 'bases', readonly NamespaceRef[]>> {
+  private async foreign(
+    { env, app }: AppPlace,
+    named: readonly NamespaceRef[] = [],
+  ): Promise<Record<'read' | 'bases', readonly NamespaceRef[]>> {
     const { kv } = this.client;
     const documents = await this.rows.read('config');
     const graph = new LinkGraph([...ofKind(documents, 'current'), ...ofKind(documents, 'gray')], env);
@@ -100,9 +110,10 @@ export class AppRightsFinder {
       .filter(({ key }) => key.id.env === env && key.id.app === app)
       .flatMap(({ row }) => [...row.namespaces.keys()]);
     const read: NamespaceRef[] = [];
-    for (const ref of [...new Set(reported)].map(parseRef)) if (await isPublic(kv, ref)) read.push(ref);
+    for (const ref of [...new Set([...reported, ...named.map(formatRef)])].map(parseRef))
+      if (await isPublic(kv, ref)) read.push(ref);
     const bases = await graph.withBasesWhere(
-      [...linked, ...read],
+      [...linked, ...read, ...named],
       async (ref) => includesRef(linked, ref) || isSharedWith(kv, { ...ref, env }, app),
     );
     return { read, bases };

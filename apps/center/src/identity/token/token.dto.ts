@@ -1,5 +1,5 @@
 import { type CreateAppToken, type KeyRight } from '@conclave/center-api';
-import { ApiProperty } from '@nestjs/swagger';
+import { ApiProperty, ApiPropertyOptional } from '@nestjs/swagger';
 import { Type } from 'class-transformer';
 import {
   ArrayMaxSize,
@@ -7,6 +7,7 @@ import {
   IsBoolean,
   IsIn,
   IsNotEmpty,
+  IsOptional,
   IsString,
   MaxLength,
   ValidateNested,
@@ -15,6 +16,7 @@ import {
 const textMax = 1_024;
 /** More permissions than any app has use for. */
 const rightsMax = 1_000;
+const namespacesMax = 100;
 const accesses = ['read', 'write', 'readwrite'] as const;
 
 export class KeyRightDto implements KeyRight {
@@ -49,6 +51,18 @@ export class CreateAppTokenDto implements CreateAppToken {
   @ValidateNested({ each: true })
   @Type(() => KeyRightDto)
   readonly rights!: readonly KeyRightDto[];
+
+  @ApiPropertyOptional({
+    type: [String],
+    example: ['platform/common'],
+    description: "Other apps' namespaces that the token reads directly. Each must be shared with the app.",
+  })
+  @IsOptional()
+  @IsArray()
+  @ArrayMaxSize(namespacesMax)
+  @IsString({ each: true })
+  @MaxLength(textMax, { each: true })
+  readonly namespaces?: readonly string[];
 }
 
 export class UpgradeAppTokenDto {

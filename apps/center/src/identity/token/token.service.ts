@@ -7,17 +7,19 @@ import {
   type NewAppToken,
   type TokenUpgrade,
 } from '@conclave/center-api';
-import { encodeSegment, refText } from '@conclave/config-model';
+import { namespacePrefix, type NamespaceRef, parseRef, refText } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { type Principal } from '../../platform/access/principal.js';
 import { StoreClients } from '../../platform/member/store-clients.js';
 import { StoreUsers } from '../../platform/member/store-users.js';
+import { tokenPrefix } from '../../platform/member/token-access.js';
 import { checkNotDeleted } from '../../platform/namespace/deleted.js';
 import { CenterRandom } from '../../platform/runtime/random.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
+import { Readership } from '../../platform/store/readership.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { checkAppAdmin, isAppAdmin } from '../users/delegation.js';
-import { type AppPlace, AppRightsFinder, appScopeRight } from './app-rights.js';
+import { type AppPlace, AppRightsFinder, appScopeRight, readsPrefix } from './app-rights.js';
 import { StoreAddresses } from './store-addresses.js';
 import { placeOf } from './token-names.js';
 import { includesRight, withCededKeys } from './used-rights.js';
@@ -42,6 +44,7 @@ export class TokenService {
     private readonly client: StoreClient,
     private readonly random: CenterRandom,
     private readonly addresses: StoreAddresses,
+    private readonly readership: Readership,
   ) {}
 
   async list(principal: Principal): Promise<readonly AppToken[]> {
@@ -71,18 +74,22 @@ export class TokenService {
     return this.rights.find(place, granted.flat());
   }
 
-  async create(principal: Principal, { app, env, rights }: CreateAppToken): Promise<NewAppToken> {
+  async create(principal: Principal, { app, env, rights, namespaces }: CreateAppToken): Promise<NewAppToken> {
     checkAppAdmin(principal, { env, app });
     await checkNotDeleted(this.client, [{ env, app }]);
-    const place = `${encodeSegment(app, 'app')}@${encodeSegment(env, 'env')}`;
+    const named = (namespaces ?? []).map(parseRef).filter((ref) => ref.app !== app);
     const suffix = Array.from(
       this.random.bytes(suffixLetters),
       (byte) => letters[byte % letters.length],
     ).join('');
-    const name = `${place}/${suffix}`;
+    const name = tokenPrefix({ env, app }) + suffix;
     const password = this.random.bytes(passwordBytes).toString('base64url');
-    const all = withCededKeys([...(await this.rights.always({ app, env })), ...rights]);
+    const all = withCededKeys([...(await this.rights.always({ app, env }, named)), ...rights]);
     if (!principal.isAdministrator) await this.checkDelegated(principal, { app, env, rights });
+    // With authentication disabled, the store lets every client read everything.
+    if (principal.user !== undefined) checkReadable({ app, env }, named, all);
+    for (const ref of (await this.readership.graph(env)).withBases(named).values())
+      await this.readership.widened({ ref, reader: { env, app } });
     const store = await this.addresses.read();
     await this.users.addRole(name);
     try {
@@ -91,7 +98,7 @@ export class TokenService {
       await this.users.grantRole(name, name);
       // Users cannot be part of a transaction, so a concurrent delete undoes the token.
       await checkNotDeleted(this.client, [{ env, app }]);
-      await this.rights.recordBases(name, { app, env }, rights);
+      await this.rights.recordBases(name, { app, env }, rights, named);
       await this.writer.record(principal.actor, { action: 'token-created', env, app, subject: name });
     } catch (error) {
       await this.remove(name).catch(() => undefined);
@@ -163,6 +170,22 @@ export class TokenService {
     if ((await this.users.users()).includes(name)) await this.users.deleteUser(name);
     await this.users.deleteRole(name);
   }
+}
+
+/** A private and a missing namespace get the same error, so that it does not reveal other teams' names. */
+function checkReadable(
+  { env, app }: AppPlace,
+  named: readonly NamespaceRef[],
+  rights: readonly KeyRight[],
+): void {
+  const denied = named.filter(
+    (ref) => !rights.some((right) => includesRight(right, readsPrefix(namespacePrefix({ ...ref, env })))),
+  );
+  if (denied.length === 0) return;
+  const message =
+    `'${app}' may not read ${denied.map(refText).join(', ')}; no token was created; ` +
+    'check each name, and ask its owner to make it public';
+  throw new CenterError({ code: 'forbidden', field: 'namespaces', message });
 }
 
 function coversAppScope(rights: readonly KeyRight[], place: AppPlace): boolean {

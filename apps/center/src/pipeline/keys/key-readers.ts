@@ -6,7 +6,6 @@ import {
   formatRef,
   type InstanceRow,
   type NamespaceId,
-  type NamespaceRef,
   namespacePrefix,
 } from '@conclave/config-model';
 import { Injectable, type OnModuleInit } from '@nestjs/common';
@@ -15,7 +14,7 @@ import { readAccess } from '../../platform/namespace/sharing.js';
 import { readNamespace } from '../../platform/namespace/stored-namespace.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { LiveRows, ofKind } from '../../platform/store/live-rows.js';
-import { Readership } from '../../platform/store/readership.js';
+import { Readership, type Widening } from '../../platform/store/readership.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { Tombstones } from '../../platform/store/tombstones.js';
 import { ReadSet } from '../publishing/read-set.js';
@@ -51,14 +50,21 @@ export class KeyReaders implements OnModuleInit {
   ) {}
 
   onModuleInit(): void {
-    this.readership.onWidened((ref) => this.reconcile(ref));
+    this.readership.onWidened((widening) => this.reconcile(widening));
   }
 
   /** Without the master key, the next release through a center that has it distributes the keys. */
-  private async reconcile(ref: NamespaceRef): Promise<void> {
+  private async reconcile(widening: Widening): Promise<void> {
     const current = ofKind(await this.rows.read('config'), 'current');
+    const deletions = await this.tombstones.read();
+    const reader = 'ref' in widening ? widening.reader : undefined;
+    const isAffected = (id: NamespaceId): boolean =>
+      'ref' in widening
+        ? formatRef(id) === formatRef(widening.ref) && id.env === (reader ?? id).env
+        : id.app !== widening.restoredApp && !deletions.hides(id);
+    const future = { linked: [], direct: reader === undefined ? [] : [reader.app] };
     try {
-      for (const { key } of current) if (formatRef(key.id) === formatRef(ref)) await this.distribute(key.id);
+      for (const { key } of current) if (isAffected(key.id)) await this.distribute(key.id, future);
     } catch (error) {
       if (!isSecretsDisabled(error)) throw error;
     }
@@ -111,9 +117,15 @@ export class KeyReaders implements OnModuleInit {
   ): Promise<StoredKeys | undefined> {
     const { env } = stored.owner;
     const stays = (app: string): boolean => !apps.includes(app);
+    const deletions = await this.tombstones.read();
+    // Nothing else shows what a deleted app has read directly, and it needs the new keys if it is restored.
+    const mayReturn = (app: string): boolean => kept !== undefined && deletions.hides({ app });
     const next = await this.keys.change(stored, {
       addsKey: true,
-      row: { readers: stored.readers.filter(stays), directReaders: stored.directReaders.filter(stays) },
+      row: {
+        readers: stored.readers.filter(stays),
+        directReaders: stored.directReaders.filter((app) => stays(app) || mayReturn(app)),
+      },
       conditions: apps.map((app) =>
         compare.modRevision(configPrefix({ env, app }), { prefix: true }).lessThan(seen + 1n),
       ),

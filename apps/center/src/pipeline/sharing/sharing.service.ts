@@ -94,7 +94,7 @@ export class SharingService {
         link.dependents.map((id) => ({ id, extends: [base] })),
         principal.actor,
       );
-      await this.readership.widened(base);
+      await this.readership.widened({ ref: base });
     }
     return shownLink(principal, link, new Set(), decision);
   }

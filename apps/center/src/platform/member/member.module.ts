@@ -4,6 +4,7 @@ import { Accounts, MemberAccounts } from './accounts.js';
 import { RemoteAccounts } from './remote-accounts.js';
 import { StoreClients } from './store-clients.js';
 import { StoreUsers } from './store-users.js';
+import { TokenAccess } from './token-access.js';
 
 @Module({
   providers: [
@@ -17,7 +18,8 @@ import { StoreUsers } from './store-users.js';
     },
     StoreClients,
     StoreUsers,
+    TokenAccess,
   ],
-  exports: [Accounts, StoreClients, StoreUsers],
+  exports: [Accounts, StoreClients, StoreUsers, TokenAccess],
 })
 export class MemberModule {}

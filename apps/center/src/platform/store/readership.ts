@@ -1,5 +1,6 @@
-import { formatRef, type NamespaceId, type NamespaceRef } from '@conclave/config-model';
+import { type AppId, formatRef, type NamespaceId, type NamespaceRef } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
+import { TokenAccess } from '../member/token-access.js';
 import { LinkGraph } from '../namespace/link-graph.js';
 import { readAccess } from '../namespace/sharing.js';
 import { StoreClient } from '../runtime/runtime.js';
@@ -7,8 +8,12 @@ import { LastResults } from './last-results.js';
 import { LiveRows, ofKind } from './live-rows.js';
 import { PublicNamespaces } from './public-namespaces.js';
 
+/** A namespace that more apps may read, or that `reader` is going to read directly; or an app that may read again. */
+export type Widening =
+  { readonly ref: NamespaceRef; readonly reader?: AppId } | { readonly restoredApp: string };
+
 /** Gives the readers of a namespace what they need to read it. It must be idempotent. */
-export type Reconciler = (ref: NamespaceRef) => Promise<void>;
+export type Reconciler = (widening: Widening) => Promise<void>;
 
 /** Applies `readAccess` to the rows in memory. It does not authorize. */
 @Injectable()
@@ -20,15 +25,16 @@ export class Readership {
     private readonly client: StoreClient,
     private readonly rows: LiveRows,
     private readonly publics: PublicNamespaces,
+    private readonly tokens: TokenAccess,
   ) {}
 
   onWidened(reconciler: Reconciler): void {
     this.reconcilers.push(reconciler);
   }
 
-  /** Call it after a write that lets more apps read the namespace. If it fails, repeating the request completes it. */
-  async widened(ref: NamespaceRef): Promise<void> {
-    for (const reconcile of this.reconcilers) await reconcile(ref);
+  /** Call it after a write that lets apps read more. If it fails, repeating the request completes it. */
+  async widened(widening: Widening): Promise<void> {
+    for (const reconcile of this.reconcilers) await reconcile(widening);
   }
 
   async graph(env: string): Promise<LinkGraph> {
@@ -49,5 +55,19 @@ export class Readership {
     const access = await Promise.all(others.map((app) => readAccess(this.client.kv, graph, id, app)));
     for (const [at, app] of others.entries()) if (access[at] === undefined) readers.delete(app);
     return readers;
+  }
+
+  /**
+   * Those of the apps whose report of having received the namespace is false: they may not read it, and the store
+   * denies it to their tokens. Instances write their own reports, so such a report must block nothing.
+   */
+  async denied(id: NamespaceId, apps: readonly string[]): Promise<ReadonlySet<string>> {
+    const allowed = await this.among(id, apps);
+    return new Set(
+      await this.tokens.denied(
+        id,
+        [...new Set(apps)].filter((app) => !allowed.has(app)),
+      ),
+    );
   }
 }
