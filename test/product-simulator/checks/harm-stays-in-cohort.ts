@@ -4,7 +4,7 @@ import { type Request } from '../world/api.js';
 import { brokenRules } from '../world/builds.js';
 import { ownNamespaces, restartOnlyPath } from '../world/cast.js';
 import { type Instance, type InstanceEvent } from '../world/instance.js';
-import { Checker, settleMs } from './checker.js';
+import { Checker } from './checker.js';
 import { editOf } from './edits.js';
 import { RolloutRecord } from './rollout-record.js';
 
@@ -26,7 +26,6 @@ export class HarmStaysInCohort extends Checker {
   private readonly instances = new Map<string, Instance>();
   /** By instance ID and namespace. */
   private readonly changedAt = new Map<string, { values: Values; at: number }>();
-  private readonly crashedAt = new Map<string, number>();
   private aborted: readonly AbortedValue[] = [];
   private request: { includeAborted?: boolean; preflight?: { acknowledge?: string[] } } = {};
 
@@ -41,7 +40,6 @@ export class HarmStaysInCohort extends Checker {
   onInstance(instance: Instance, event: InstanceEvent): void {
     const { id } = instance.options;
     this.instances.set(id, instance);
-    if (event.kind === 'crash') this.crashedAt.set(id, this.world.time.now);
     for (const [name, { values }] of event.kind === 'values' ? instance.running : []) {
       const known = this.changedAt.get(id + name);
       if (known === undefined || !areSame(known.values, values))
@@ -93,9 +91,8 @@ export class HarmStaysInCohort extends Checker {
     for (const added of cohort.filter((each) => !record.cohort.includes(each))) {
       const instance = this.instances.get(added);
       record.joinedAt.set(added, this.world.time.now);
-      // The center may select an instance that has just failed, or the report of its crashed predecessor.
-      const hasCrashed = this.world.time.now < (this.crashedAt.get(added) ?? -Infinity) + settleMs;
-      if (hasCrashed || instance?.isResponsive !== true || !instance.isHealthy || instance.isRejecting)
+      // The center may select an instance that has just failed.
+      if (instance?.isResponsive !== true || !instance.isHealthy || instance.isRejecting)
         record.troubledApps.add(added.split('-')[0]);
       if (harm === undefined || record.isDecided || instance === undefined) continue;
       const message = `${added} got the value after ${harm.instance} suffered from it (${harm.kind})`;

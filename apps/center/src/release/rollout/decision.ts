@@ -9,7 +9,8 @@ import {
   reasonOf,
 } from './assessment.js';
 import { additions, isEligible, nameOf, vacancies, withoutRestartOnly } from './cohort.js';
-import { type RolloutProgress, type StoredReason } from './rollout-row.js';
+import { type Selections, selectionsOf, withSuccessors } from './predecessors.js';
+import { type RolloutProgress, type RolloutRow, type StoredReason } from './rollout-row.js';
 
 /** A deployment stops each canary once, but not its replacement. A liveness probe's kills stop those too. */
 const stoppedReplacementsMax = 2;
@@ -20,6 +21,7 @@ const returnAfterMs = 5_000;
 /** What a driver remembers between decisions. It is lost with the driver, whose successor begins with a hold. */
 export interface DriverMemory {
   readonly fleet: FleetMemory;
+  readonly selections: Selections;
   readonly bakedMs: number;
   /** True when the cohort was healthy at the last decision. Only time between two such decisions is bake time. */
   readonly wasHealthy: boolean;
@@ -40,9 +42,13 @@ export type Decision =
 type Plan = Required<RolloutPlan>;
 
 /** @param isTakeover true when the rollout may have had another driver, or none for a while. */
-export function initialMemory({ bakedMs }: RolloutProgress, isTakeover: boolean): DriverMemory {
+export function initialMemory(
+  { progress: { bakedMs, cohort }, startedAt }: RolloutRow,
+  isTakeover: boolean,
+): DriverMemory {
   return {
     fleet: { absentMs: new Map(), outsiders: new Set(), crashAgesMs: [] },
+    selections: selectionsOf(isTakeover ? [] : cohort, startedAt),
     bakedMs,
     wasHealthy: false,
     stalledMs: 0,
@@ -58,9 +64,10 @@ export function decide(
   observation: Observation,
 ): Decision {
   const { elapsedMs, isLive } = observation;
-  const assessment = assess(stored.cohort, before.fleet, observation);
-  const { progress, bakedMs } = afterReturns(stored, before, assessment.canaries, isLive);
-  const memory = { ...before, bakedMs, fleet: assessment.fleet, hold: undefined };
+  const { cohort, selections } = withSuccessors(stored.cohort, before.selections, observation.readers);
+  const assessment = assess(cohort, before.fleet, observation);
+  const { progress, bakedMs } = afterReturns({ ...stored, cohort }, before, assessment.canaries, isLive);
+  const memory = { ...before, bakedMs, selections, fleet: assessment.fleet, hold: undefined };
   // No outage explains a rejection, so it does not wait for a hold.
   const rejected = assessment.canaries.find(({ state }) => state === 'rejected');
   if (rejected !== undefined) return { kind: 'abort', reason: reasonOf('rejected', rejected) };
@@ -226,7 +233,8 @@ function advanced(
     progress.cohort.length === 0 || (isReplacing && vacancies(step, progress.cohort, readers) > 0);
   if (!isShort && added.length === 0 && lagging === undefined)
     return baking(plan, progress, memory, observation);
-  const stalled = { ...memory, stalledMs: memory.stalledMs + elapsedMs, wasHealthy: false };
+  const selections = new Map([...memory.selections, ...selectionsOf(added, observation.now)]);
+  const stalled = { ...memory, selections, stalledMs: memory.stalledMs + elapsedMs, wasHealthy: false };
   if (stalled.stalledMs < plan.deadlineMs || (isReplacing && added.length > 0))
     return { kind: 'continue', progress, memory: stalled };
   if (lagging !== undefined) return { kind: 'abort', reason: reasonOf('not-applied', lagging) };

@@ -61,7 +61,7 @@ export class DrivenRollout {
   ) {
     this.readers = new Readers(row);
     this.decidedAt = context.clock.wall();
-    this.memory = initialMemory(row.progress, Math.abs(this.decidedAt - row.startedAt) > gapMaxMs);
+    this.memory = initialMemory(row, Math.abs(this.decidedAt - row.startedAt) > gapMaxMs);
   }
 
   /** Makes one decision and writes it. Calls must not overlap. */

@@ -85,6 +85,21 @@ describe('a staged rollout', () => {
     expect(await after('50s', rollout)).toMatchObject({ state: 'aborted', step: 0, reason: { code } });
   });
 
+  it('continues with the successor when it has selected the report of a crashed process', async () => {
+    world = await RolloutWorld.open(3);
+    world.instances.get('pod-1')!.clock.suspend();
+    await world.conclave.advance('1s');
+    // This process reports nothing until it is resumed.
+    const starting = world.startInstance('pod-1');
+    const { clock } = world.instances.get('pod-1')!;
+    clock.suspend();
+    await starting;
+    const rollout = await world.rollOut(staged);
+    expect(rollout.canaries).toMatchObject([{ instance: 'pod-1' }]);
+    clock.resume();
+    expect(await after('120s', rollout)).toMatchObject({ state: 'promoted' });
+  });
+
   it('replaces a canary that stops with a new instance, and aborts at the third without a survivor', async () => {
     world = await RolloutWorld.open(5);
     const rollout = await world.rollOut(staged);
