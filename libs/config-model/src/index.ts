@@ -270,6 +270,7 @@ export {
   type VariableChoice,
   variableOptionsOf,
 } from './output/variable-policy.js';
+export { secretVariablesIn, secretVariablesMark } from './output/secret-variables.js';
 export { mergeNamespaces } from './output/merge-namespaces.js';
 export { type ParseCache, setParseCache } from './formats/parse-cache.js';
 export { certificatesIn } from './connection/certificates.js';

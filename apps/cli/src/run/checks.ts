@@ -3,7 +3,7 @@ import { type Launch, type Outcome } from '../supervision/messages.js';
 import { Supervisor } from '../supervision/supervisor.js';
 import { describeOutcome, hasSucceeded } from './child.js';
 import { type ConfigFile } from './config-file.js';
-import { type Rendering } from './rendering.js';
+import { environmentWith, type Rendering } from './rendering.js';
 import { type RunPlan } from './run-plan.js';
 
 const keptOutputMax = 64 * 1024;
@@ -36,7 +36,7 @@ export class Checks {
     if (plan.check === undefined) return [];
     const path = file?.writeCandidate(candidate.content ?? '');
     try {
-      const environment = { ...plan.environment, ...candidate.variables, CONCLAVE_CONFIG_FILE: path };
+      const environment = { ...environmentWith(plan, candidate), CONCLAVE_CONFIG_FILE: path };
       const { failure, output } = await this.run(plan.check, environment, plan.checkTimeoutMs, signal);
       if (failure === undefined) return [];
       // The candidate's name is random, and preflight recognizes a known violation by its text.
@@ -49,7 +49,7 @@ export class Checks {
 
   /** The output is discarded, because it may contain secrets. */
   async health(script: string, current: Rendering): Promise<{ healthy: boolean; reason: string }> {
-    const environment = { ...this.plan.environment, ...current.variables };
+    const environment = environmentWith(this.plan, current);
     const { failure } = await this.run(script, environment, healthTimeoutMs, this.closing.signal);
     return { healthy: failure === undefined, reason: `--health ${failure ?? 'passed'}` };
   }

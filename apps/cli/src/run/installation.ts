@@ -2,7 +2,7 @@ import { type Outcome } from '../supervision/messages.js';
 import { Supervisor } from '../supervision/supervisor.js';
 import { Child, describeOutcome, hasSucceeded } from './child.js';
 import { type ConfigFile } from './config-file.js';
-import { type Rendering, sameVariables } from './rendering.js';
+import { environmentWith, type Rendering, sameVariables } from './rendering.js';
 import { type RunPlan } from './run-plan.js';
 
 /** What it takes to give a configuration to the command. `unavailable` means a restart that is not allowed. */
@@ -79,7 +79,7 @@ export class Installation {
   /** Returns false if the user has requested an exit meanwhile. */
   private async launch(next: Rendering): Promise<boolean> {
     const { command, graceMs } = this.plan;
-    const environment = { ...this.plan.environment, ...this.plan.credentials };
+    const environment = { ...environmentWith(this.plan, next), ...this.plan.credentials };
     const supervisor = await Supervisor.start();
     const previous = this.child;
     this.changes++;
@@ -88,7 +88,7 @@ export class Installation {
       this.writeFile(next);
       await previous?.stop();
       if (this.stopping.aborted) return false;
-      const launch = { command, graceMs, environment: { ...environment, ...next.variables } };
+      const launch = { command, graceMs, environment };
       this.child = new Child(supervisor, launch);
       void this.child.outcome.then(this.onExit);
       return true;

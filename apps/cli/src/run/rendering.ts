@@ -6,6 +6,7 @@ import {
   renderOutput,
   renderVariables,
   rolloutOfRule,
+  secretVariablesMark,
   variableName,
   variableNaming,
   type VariableOptions,
@@ -48,6 +49,18 @@ export function render(plan: RunPlan, views: readonly DocumentView[]): Rendering
     content: plan.file && contentOf(plan, views, tree),
     secrets: views.flatMap(secretsOf),
     label: views.map((view, at) => `${plan.namespaces[at]} ${releaseName(view)}`).join(', '),
+  };
+}
+
+/** The environment of the command and its checks. */
+export function environmentWith(
+  { environment }: RunPlan,
+  { variables, secrets }: Rendering,
+): RunPlan['environment'] {
+  return {
+    ...environment,
+    ...variables,
+    ...secretVariablesMark(environment, Object.entries(variables), secrets),
   };
 }
 

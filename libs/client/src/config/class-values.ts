@@ -21,7 +21,11 @@ import {
   overriddenPaths,
   withEnvironment,
 } from './environment-layer.js';
-import { redactViolations } from './redaction.js';
+import { placeholder, redactViolations, type Secret, stringsIn } from './redaction.js';
+import { derivesFrom, maskedEnvironment, maskedIfDerived, variableSecrets } from './variable-secrets.js';
+
+/** A shorter secret occurs in unrelated messages by coincidence. */
+const distinctiveLength = 8;
 
 /** Sources for values that the documents do not contain. */
 export type ValueFallbacks = Pick<ConfigSettings, 'environment' | 'moduleValue'>;
@@ -51,11 +55,49 @@ export function evaluateClass<C extends object>(
   if (!('violations' in judged)) return judged;
   const without = environment && evaluateWith(definition, view, { ...surroundings, environment });
   if (without !== undefined && !('violations' in without)) return without;
-  const violations = redactViolations(judged.violations, definition, view, (masked) => {
-    const result = evaluateWith(definition, masked, surroundings);
-    return 'violations' in result ? result.violations : [];
+  return { violations: withoutSecrets(judged.violations, definition, view, surroundings) };
+}
+
+/** A decrypted variable reaches a class through its option `env`, or through the application's own configuration. */
+function withoutSecrets<C extends object>(
+  violations: readonly string[],
+  definition: ConfigClassDefinition<C>,
+  view: DocumentView,
+  { environment, moduleValue }: ValueFallbacks,
+): readonly string[] {
+  const secrets = [...variableSecrets(environment), ...variableSecrets(process.env)];
+  const masked: ValueFallbacks = {
+    environment: maskedEnvironment(environment, secrets),
+    moduleValue: (path, namespace) => maskedIfDerived(moduleValue(path, namespace), secrets),
+  };
+  const properties = secrets.length === 0 ? [] : Object.entries(definition.properties ?? {});
+  const indirect = properties.flatMap(([property, { env, path = property }]): readonly Secret[] => {
+    const variable = secrets.find(({ text }) => env !== undefined && text === environment[env]);
+    const own = ownStrings(() => moduleValue(path, view.namespace)).filter((text) =>
+      derivesFrom(text, secrets),
+    );
+    return [...stringsIn(variable?.text), ...own].map((text) => ({ path, text }));
   });
-  return { violations };
+  const violationsOf = (maskedView: DocumentView): readonly string[] => {
+    const result = evaluateWith(definition, maskedView, masked);
+    return 'violations' in result ? result.violations : [];
+  };
+  return redactViolations(violations, definition, view, violationsOf, indirect).map((message) =>
+    // A validator can also read a variable by itself.
+    secrets.reduce(
+      (all, { text }) => (text.length < distinctiveLength ? all : all.replaceAll(text, placeholder)),
+      message,
+    ),
+  );
+}
+
+/** A failure to read a value is already one of the violations. */
+function ownStrings(read: () => ConfigValue | undefined): readonly string[] {
+  try {
+    return stringsIn(read());
+  } catch {
+    return [];
+  }
 }
 
 /**

@@ -1,11 +1,12 @@
 import { type DocumentView } from './document-view.js';
 import { type Secret, stringsIn } from './redaction.js';
+import { variableSecrets } from './variable-secrets.js';
 
 /** Bounds the memory, and the chance that a harmless message resembles a secret. */
 const versionsMax = 8;
 
 /**
- * The decrypted values that the application has received. It can quote one long after a release has replaced it,
+ * The decrypted values that the application has received, also through its variables. It can quote one long after a release has replaced it,
  * for example from a connection pool that was created at startup.
  *
  * Invariant: each path keeps its first version and the most recent ones. Candidates have their own history, so
@@ -15,9 +16,10 @@ export class KnownSecrets {
   private readonly histories = new Map<string, { readonly path: string; readonly versions: string[][] }>();
 
   get all(): readonly Secret[] {
-    return [...this.histories.values()].flatMap(({ path, versions }) =>
+    const received = [...this.histories.values()].flatMap(({ path, versions }) =>
       versions.flat().map((text) => ({ path, text })),
     );
+    return [...received, ...variableSecrets(process.env)];
   }
 
   remember(views: Iterable<DocumentView>, role: 'applied' | 'candidate'): void {

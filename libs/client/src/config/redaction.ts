@@ -9,7 +9,7 @@ export interface Secret {
   readonly text: string;
 }
 
-const placeholder = '[secret]';
+export const placeholder = '[secret]';
 /** A message that shares this many consecutive characters with a secret is assumed to quote it. */
 const fragmentLength = 4;
 
@@ -20,23 +20,27 @@ const fragmentLength = 4;
  * So a violation keeps its text in two cases only. Either the class reports the same text when it is given
  * placeholders instead of the secrets, or the violation starts with a path that holds no secret.
  *
- * @param violationsOf evaluates the same class against another view.
+ * @param violationsOf evaluates the same class against another view, with placeholders for `indirect`.
+ * @param indirect the secrets that the class gets from outside the view, such as a variable, by the path that reads them.
  */
 export function redactViolations(
   violations: readonly string[],
   { properties }: Pick<ConfigClassDefinition<object>, 'properties'>,
   view: DocumentView,
   violationsOf: (view: DocumentView) => readonly string[],
+  indirect: readonly Secret[],
 ): readonly string[] {
   const encrypted = [...view.origins].filter(([, { secret }]) => secret === true).map(([path]) => path);
-  if (encrypted.length === 0) return violations;
+  if (encrypted.length + indirect.length === 0) return violations;
   const paths = pathsByName(properties, view);
-  const readByClass = encrypted.filter((secret) =>
-    [...paths.values()].some((path) => overlaps(path, secret)),
-  );
+  const inView = encrypted.filter((secret) => [...paths.values()].some((path) => overlaps(path, secret)));
+  const readByClass = [...new Set([...inView, ...indirect.map(({ path }) => path)])];
   if (readByClass.length === 0) return violations;
-  const secrets = readByClass.flatMap((path) => stringsIn(view.values.get(path)));
-  const independent = new Set(violationsOf(maskedView(view, readByClass)));
+  const secrets = [
+    ...inView.flatMap((path) => stringsIn(view.values.get(path))),
+    ...indirect.map(({ text }) => text),
+  ];
+  const independent = new Set(violationsOf(maskedView(view, inView)));
   const redacted = violations.map((message) => {
     if (independent.has(message)) return message;
     const masked = secrets.reduce((text, secret) => text.replaceAll(secret, placeholder), message);
@@ -48,6 +52,32 @@ export function redactViolations(
     return secrets.some((secret) => quotes(message, secret))
       ? withheld(`${path}: is invalid`, readByClass)
       : message;
+  });
+  return [...new Set(redacted)];
+}
+
+/**
+ * Like {@link redactViolations}, for a schema of environment variables. A violation keeps its text if it is the same
+ * with placeholders, or if it names only variables without a secret.
+ *
+ * @param masked the violations with placeholders instead of the secrets.
+ */
+export function redactVariableViolations(
+  violations: readonly string[],
+  masked: readonly string[],
+  variables: readonly string[],
+  secrets: readonly Secret[],
+): readonly string[] {
+  const secretNames = secrets.map(({ path }) => path);
+  const redacted = violations.map((message) => {
+    const replaced = secrets.reduce((all, { text }) => all.replaceAll(text, placeholder), message);
+    const independent = [message, replaced].find((text) => masked.includes(text));
+    if (independent !== undefined) return independent;
+    const named = message.split(/\W+/).filter((word) => variables.includes(word));
+    const affected = secretNames.filter((name) => named.includes(name));
+    if (affected.length > 0) return withheld(`${affected[0]}: is invalid`, affected);
+    if (named.length === 0) return withheld('the configuration is invalid', secretNames);
+    return redactText(message, secrets, (paths) => withheld(`${named[0]}: is invalid`, paths));
   });
   return [...new Set(redacted)];
 }
@@ -137,7 +167,7 @@ function maskedView(view: DocumentView, paths: readonly string[]): DocumentView 
   return { ...view, values, tree: view.format === 'text' ? {} : mergeTrees({}, unflatten(values)) };
 }
 
-function maskedValue(value: ConfigValue): ConfigValue {
+export function maskedValue(value: ConfigValue): ConfigValue {
   if (typeof value === 'string') return placeholder;
   if (Array.isArray(value)) return value.map(maskedValue);
   if (!isTree(value)) return value;

@@ -1,4 +1,4 @@
-import { type ConnectionUrl } from '@conclave/config-model';
+import { type ConnectionUrl, likelySecrets } from '@conclave/config-model';
 import { resolve } from 'node:path';
 import { ConfigInvalidError, InvalidArgumentError } from '../base/errors.js';
 import { type ConclaveClient, createClient } from '../client.js';
@@ -10,7 +10,7 @@ import { connectionUrlOf } from '../url-options.js';
 import { filesIn, firstDocuments, processVariables, startTimeout, warn } from './application.js';
 import { type ConnectionOptions, declaredClasses, defaultConnection } from './declared-classes.js';
 import { hasVariables, valuesIn } from './preload-plan.js';
-import { importExports, loadSchema } from './schema.js';
+import { importExports, loadSchema, redactedViolations } from './schema.js';
 
 const secrets = new KnownSecrets();
 
@@ -57,7 +57,13 @@ export async function* checkBuild(
 export async function* checkEnvironment(schema: string | undefined): AsyncGenerator<CheckResult> {
   if (schema === undefined) throw new InvalidArgumentError('--from-env needs --schema or CONCLAVE_SCHEMA');
   const check = await loadSchema(schema, process.cwd());
-  yield { subject: schema, violations: await check({ ...valuesIn(filesIn('.')('.env')), ...process.env }) };
+  const variables = { ...valuesIn(filesIn('.')('.env')), ...process.env };
+  // An earlier `conclave run` does not list its secret variables.
+  const suspected = likelySecrets(
+    new Map(Object.entries(variables).map(([name, value]) => [name, value ?? ''])),
+    [],
+  );
+  yield { subject: schema, violations: await redactedViolations(check, variables, suspected) };
 }
 
 /** It also sets the variables, because modules read them while they load. */
@@ -72,7 +78,7 @@ async function* checkVariables(url: ConnectionUrl, schema: string | undefined): 
     secrets.remember(documents.values(), 'candidate');
     const violations = await variables.validate(documents);
     await variables.apply(documents);
-    yield { subject, violations: redacted(violations) };
+    yield { subject, violations };
   } finally {
     await client.close({ drain: 0 });
   }

@@ -3,6 +3,8 @@ import { createRequire } from 'node:module';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { InvalidArgumentError } from '../base/errors.js';
+import { redactVariableViolations } from '../config/redaction.js';
+import { maskedEnvironment, variableSecrets } from '../config/variable-secrets.js';
 import { type Environment } from './marks.js';
 
 /** Returns the violations. */
@@ -29,6 +31,19 @@ interface Schema {
 }
 
 const usualNames = ['validate', 'validationSchema', 'schema', 'default'];
+
+/** The violations without the secrets of the variables. @param suspected further variables to treat as secret. */
+export async function redactedViolations(
+  check: SchemaCheck,
+  variables: Environment,
+  suspected: readonly string[] = [],
+): Promise<readonly string[]> {
+  const violations = await check(variables);
+  const secrets = variableSecrets(variables, suspected);
+  if (violations.length === 0 || secrets.length === 0) return violations;
+  const masked = await check(maskedEnvironment(variables, secrets));
+  return redactVariableViolations(violations, masked, Object.keys(variables), secrets);
+}
 
 /** Imports a module of the application, whether it is CommonJS or an ES module. @throws InvalidArgumentError (rejects). */
 export async function importExports(path: string): Promise<Exports> {

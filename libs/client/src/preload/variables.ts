@@ -1,10 +1,17 @@
-import { mergeNamespaces, plainPath, renderVariables, variableNaming } from '@conclave/config-model';
+import {
+  mergeNamespaces,
+  plainPath,
+  renderVariables,
+  secretVariablesMark,
+  variableNaming,
+} from '@conclave/config-model';
 import { InvalidArgumentError } from '../base/errors.js';
 import { shownName } from '../config/config-options.js';
 import { type DocumentView } from '../config/document-view.js';
+import { stringsIn } from '../config/redaction.js';
 import { type Environment, setMarked } from './marks.js';
 import { type PreloadPlan } from './preload-plan.js';
-import { type SchemaCheck } from './schema.js';
+import { redactedViolations, type SchemaCheck } from './schema.js';
 
 /** By the names that the SDK shows, which omit the own app. */
 export type Documents = ReadonlyMap<string, DocumentView>;
@@ -45,14 +52,15 @@ export class Variables {
     return this.views.get(name);
   }
 
-  /** Returns the violations. @throws for a release that gives no variables, or an unusable schema (rejects). */
+  /** Returns the violations, without secrets. @throws for a release that gives no variables, or an unusable schema (rejects). */
   async validate(documents: Documents): Promise<readonly string[]> {
     const variables = this.render(documents);
     const check = await this.schemaWith(variables);
     const others = Object.entries(this.context.environment).filter(([name]) => !this.applied.has(name));
-    return (
-      (await check?.({ ...this.plan.fileValues, ...Object.fromEntries([...others, ...variables]) })) ?? []
-    );
+    const all = { ...this.plan.fileValues, ...Object.fromEntries([...others, ...variables]) };
+    return check === undefined
+      ? []
+      : redactedViolations(check, { ...all, ...this.secretMark(documents, variables) });
   }
 
   /** Sets the variables. @throws as {@link validate} does (rejects). */
@@ -60,6 +68,7 @@ export class Variables {
     const variables = this.render(documents);
     await this.schemaWith(variables);
     setMarked(this.context.environment, variables, this.context.root);
+    Object.assign(this.context.environment, this.secretMark(documents, variables));
     this.applied = variables;
     this.views = this.viewsOf(documents);
     for (const [name, view] of this.views) {
@@ -124,6 +133,13 @@ export class Variables {
         `no value for ${unset.join(', ')}; add the key, or set a default in the environment`,
       );
     return new Map([...variables].filter(([name]) => !this.preset.has(name)));
+  }
+
+  private secretMark(documents: Documents, variables: ReadonlyMap<string, string>): Environment {
+    const secrets = [...this.viewsOf(documents).values()].flatMap(({ origins, values }) =>
+      [...origins].flatMap(([path, { secret }]) => (secret === true ? stringsIn(values.get(path)) : [])),
+    );
+    return secretVariablesMark(this.context.environment, variables, secrets);
   }
 
   private viewsOf(documents: Documents): ReadonlyMap<string, DocumentView> {
