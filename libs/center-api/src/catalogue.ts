@@ -87,6 +87,8 @@ export interface ChangeNamespace {
 export interface CenterInfo {
   readonly version: string;
   readonly clusterId: string;
+  /** True when this center has the master key, or can generate it. Absent in earlier versions. */
+  readonly canEncrypt?: boolean;
   /** The maximum number of namespaces in one release, and of bytes in one document. */
   readonly limits: {
     readonly documents: number;

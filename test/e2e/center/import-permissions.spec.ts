@@ -135,10 +135,17 @@ describe('a .env file', () => {
     file: string,
     secrets: readonly string[] = [],
     isReadOnly = false,
+    cleartext = false,
   ) {
     const options = { ...name(namespace), secrets, isSingleFile: true };
     const { documents } = await readSource(as(user), [singleFile('.env', new Blob([file]))], options);
-    return planImport(as(user), documents, { env, create: true, compareReleases: isReadOnly, isReadOnly });
+    return planImport(as(user), documents, {
+      env,
+      create: true,
+      compareReleases: isReadOnly,
+      isReadOnly,
+      cleartext,
+    });
   }
   const importEnv = async (...given: Parameters<typeof planEnv>) =>
     (await writeImport(as(given[0]), await planEnv(...given))).documents[0];
@@ -151,7 +158,12 @@ describe('a .env file', () => {
     async (format) => {
       await as('ann').createNamespace('shop', { name: format, format });
       const first = await importEnv('editor', format, text, ['DB_PASSWORD']);
-      expect(first).toMatchObject({ outcome: 'new', format, cleartextSecrets: ['API_TOKEN'] });
+      expect(first).toMatchObject({
+        outcome: 'new',
+        format,
+        encrypt: ['DB_PASSWORD', 'API_TOKEN'],
+        cleartextSecrets: [],
+      });
       expect(JSON.stringify(await as('root').namespace(name(format)))).not.toContain('hunter');
       await release(format);
       expect(await as('root').secrets.reveal(name(format), { path: 'DB_PASSWORD' })).toEqual({
@@ -165,15 +177,16 @@ describe('a .env file', () => {
         outcome: 'changed',
       });
       const { notices } = (await importEnv('editor', format, 'ZIP=007'))!;
-      expect(notices).toContain('keeps the secrets that the file omits: DB_PASSWORD');
-      expect(notices).toContain('removes the keys that the file omits: DEBUG, API_TOKEN');
+      expect(notices).toContain('keeps the secrets that the file omits: DB_PASSWORD, API_TOKEN');
+      expect(notices).toContain('removes the keys that the file omits: DEBUG');
       const kept = await as('root').secrets.reveal(name(format), { path: 'DB_PASSWORD', from: 'draft' });
       expect(kept).toEqual({ value: 'hunter3' });
     },
   );
 
   it('is compared with the release, whatever the draft has', async () => {
-    await importEnv('ann', 'drift', text, ['DB_PASSWORD']);
+    const imported = await importEnv('ann', 'drift', text, ['DB_PASSWORD'], false, true);
+    expect(imported?.cleartextSecrets).toEqual(['API_TOKEN']);
     expect(await drift('ann', 'drift', text)).toEqual({ state: 'none' });
     await release('drift');
     const changed = text.replace('hunter2', 'hunter3').replace('007', '7');
@@ -196,7 +209,7 @@ describe('a .env file', () => {
     const check = (user: User, ...flags: readonly string[]) =>
       fixture.import(file, '--app', 'shop', '--user', `${user}:${password}`, '--fail-on-drift', ...flags);
     const unreleased = await check('ann', '--secret', 'DB_PASSWORD', '--output', 'json');
-    expect(unreleased.text).toMatch(/'API_TOKEN' would be stored in cleartext[^]*"state": "none"/);
+    expect(unreleased.text).toMatch(/look like secrets: API_TOKEN[^]*"state": "none"/);
     expect(unreleased.text).not.toContain('hunter');
     await importEnv('ann', 'env', text, ['DB_PASSWORD']);
     await release('env');

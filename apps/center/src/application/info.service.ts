@@ -4,6 +4,7 @@ import { documentBytesMax, editPathsMax, mostDepth } from '@conclave/config-mode
 import { Inject, Injectable } from '@nestjs/common';
 import { type Principal } from '../platform/access/principal.js';
 import { basesMax } from '../platform/namespace/inheritance.js';
+import { MasterKeyring } from '../pipeline/keys/master-keyring.js';
 import { documentsPerRelease } from '../pipeline/publishing/publisher.js';
 import { type CenterOptions, centerOptionsToken } from '../platform/runtime/center-options.js';
 import { StoreClient } from '../platform/runtime/runtime.js';
@@ -13,6 +14,7 @@ import { StoreClient } from '../platform/runtime/runtime.js';
 export class InfoService {
   constructor(
     private readonly client: StoreClient,
+    private readonly keyring: MasterKeyring,
     @Inject(centerOptionsToken) private readonly options: CenterOptions,
   ) {}
 
@@ -22,6 +24,7 @@ export class InfoService {
     return {
       version: this.options.version,
       clusterId: clusterId.toString(16),
+      canEncrypt: await this.keyring.isUsable(),
       limits: {
         documents: documentsPerRelease,
         documentBytes: documentBytesMax,

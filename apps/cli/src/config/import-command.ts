@@ -16,7 +16,6 @@ import { type Command, Option } from 'commander';
 import { exitCodes, UsageError } from '../exit-codes.js';
 import { tableLines } from '../table.js';
 import { counted } from './changes.js';
-import { cleartextFlag } from './cleartext.js';
 import { cleartextLine } from './declared-command.js';
 import { driftCounts, driftNotices, exitCodeOfDrift, releaseStates } from './import-drift.js';
 import { openSource } from './import-source.js';
@@ -48,7 +47,10 @@ export function importArguments(command: Command): void {
       ).implies({ dryRun: true }),
     )
     .option('--create', 'create missing environments, apps and namespaces')
-    .option(...cleartextFlag)
+    .option(
+      '--cleartext',
+      'do not encrypt plain values that replace secrets, or new values that look like secrets',
+    )
     .option('--keep-going', 'import the valid documents of a folder even if others are rejected')
     .option('--app <app>', 'app of a single file, or of the files at the top of a folder')
     .option('--namespace <name>', 'namespace of a .env file (default: env, or billing for billing.env)')

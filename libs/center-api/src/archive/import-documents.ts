@@ -19,7 +19,7 @@ export interface ImportOptions {
   readonly dryRun?: boolean;
   /** Creates missing environments, apps and namespaces. */
   readonly create?: boolean;
-  /** Stores plain values as they are. By default, one that replaces a secret is encrypted. */
+  /** Stores plain values as they are. By default, one that replaces a secret, or is new and looks like one, is encrypted. */
   readonly cleartext?: boolean;
   /** Called after each document with the number of finished ones. */
   readonly onDone?: (done: number) => void;

@@ -28,7 +28,7 @@ export interface PlanOptions {
   readonly env: string;
   /** Allows missing environments, apps and namespaces to be created. */
   readonly create?: boolean | undefined;
-  /** Stores plain values as they are. By default, one that replaces a secret is encrypted. */
+  /** Stores plain values as they are. By default, one that replaces a secret, or is new and looks like one, is encrypted. */
   readonly cleartext?: boolean | undefined;
   /** Also compares each document with its current release. */
   readonly compareReleases?: boolean | undefined;
@@ -86,6 +86,7 @@ interface Planning {
   readonly grants: readonly Grant[];
   readonly create: boolean;
   readonly cleartext: boolean;
+  readonly canEncrypt: () => Promise<boolean>;
   readonly compareReleases: boolean;
   readonly isReadOnly: boolean;
 }
@@ -110,12 +111,14 @@ export async function planImport(
   options: PlanOptions,
 ): Promise<ImportPlan> {
   const [names, { grants }] = await Promise.all([ExistingNames.read(center), center.session()]);
+  let info: ReturnType<CenterClient['info']> | undefined;
   const planning = {
     center,
     names,
     grants,
     create: options.create ?? false,
     cleartext: options.cleartext ?? false,
+    canEncrypt: async () => (await (info ??= center.info())).canEncrypt === true,
     compareReleases: options.compareReleases ?? false,
     isReadOnly: options.isReadOnly ?? false,
   };
@@ -206,11 +209,7 @@ async function planDraft(planning: Planning, document: Located, target: Target):
     return { ...document, ...seen, notices, outcome: 'same' };
   const file = converted(document);
   if (file.format === 'text' && !matches(file)) checkText(file, document, summary, state);
-  const {
-    notices: secretNotices,
-    encrypts,
-    ...text
-  } = withSecrets(file, document, state, planning.cleartext);
+  const { notices: secretNotices, encrypts, ...text } = await withSecrets(file, document, state, planning);
   const { format, content } = text;
   const variables = await compareVariables(document, target);
   const keptNotices = [...notices, ...pathsNotice(keptSecretsNotice, text.keptSecrets ?? [])];

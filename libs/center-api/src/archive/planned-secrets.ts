@@ -13,6 +13,8 @@ import { withOmittedSecrets } from './omitted-secrets.js';
 export interface PlannedSecrets extends DocumentText {
   readonly keptSecrets?: readonly string[];
   readonly cleartext?: true;
+  /** Present when it has more paths than the user chose. */
+  readonly encrypt?: readonly string[];
   readonly cleartextSecrets: readonly string[];
   /** True when the config center will encrypt some values of the text. */
   readonly encrypts: boolean;
@@ -21,13 +23,17 @@ export interface PlannedSecrets extends DocumentText {
 
 export const keptSecretsNotice = 'keeps the secrets that the file omits';
 
-/** The text to save, with the secrets that the file omits, and notices about each secret that it affects. */
-export function withSecrets(
+/**
+ * The text to save, with the secrets that the file omits, and notices about each secret that it affects.
+ *
+ * A recognized secret is encrypted only if its key is new. Instances that read it as cleartext may have no app key.
+ */
+export async function withSecrets(
   file: DocumentText,
   { encrypt = [], cleartextSecrets = [] }: ArchivedDocument,
   state: NamespaceState | undefined,
-  cleartext: boolean,
-): PlannedSecrets {
+  { cleartext, canEncrypt }: { readonly cleartext: boolean; readonly canEncrypt: () => Promise<boolean> },
+): Promise<PlannedSecrets> {
   const current = state?.current ?? undefined;
   const before = state?.draft?.problem === undefined ? (state?.draft ?? current) : current;
   const { content, kept, removed } = withOmittedSecrets(file, before);
@@ -40,18 +46,29 @@ export function withSecrets(
   const encrypted = new Set([...chosen, ...(cleartext ? [] : replaced)].map(plainPath));
   const declared =
     state?.secretPaths === undefined ? [] : secretPathsOf(state).cleartextIn(valuesOf(text) ?? []);
+  const exposed = [...cleartextSecrets, ...declared].filter((path) => !encrypted.has(plainPath(path)));
+  const isNew = newKeys(before, current);
+  const wanted = cleartext
+    ? []
+    : [...new Map(exposed.map((path) => [plainPath(path), path])).values()].filter(isNew);
+  const recognized = wanted.length > 0 && (await canEncrypt()) ? wanted : [];
+  for (const path of recognized) encrypted.add(plainPath(path));
   return {
     ...text,
+    ...(recognized.length === 0 ? {} : { encrypt: [...encrypt, ...recognized] }),
     ...(kept.length === 0 ? {} : { keptSecrets: kept }),
     ...(cleartext ? { cleartext } : {}),
-    cleartextSecrets: [...new Set([...cleartextSecrets, ...declared.map(plainPath)])].filter(
-      (path) => !encrypted.has(path),
-    ),
+    cleartextSecrets: [...new Set(exposed.map(plainPath))].filter((path) => !encrypted.has(path)),
     encrypts: encrypted.size > 0,
     notices: [
       ...pathsNotice(keptSecretsNotice, kept),
       ...pathsNotice('removes list items with their secrets', removed),
       ...pathsNotice('encrypts', chosen),
+      ...pathsNotice('encrypts new values that look like secrets', recognized.map(plainPath)),
+      ...pathsNotice(
+        'the config center has no usable keyring, or is too old, so it does not encrypt',
+        recognized === wanted ? [] : wanted.map(plainPath),
+      ),
       ...pathsNotice(
         cleartext ? 'replaces secrets with cleartext' : 'encrypts the values that replace secrets',
         replaced,
@@ -62,6 +79,14 @@ export function withSecrets(
       ),
     ],
   };
+}
+
+/** A list is one value, so an item of an existing list is not new. */
+function newKeys(...documents: readonly (DocumentText | undefined)[]): (path: string) => boolean {
+  const values = documents.flatMap((document) => [...((document && valuesOf(document)) ?? [])]);
+  const known = new Set(values.flatMap(([path, value]) => (value === '' ? [] : plainPath(path))));
+  const lists = values.flatMap(([path, value]) => (Array.isArray(value) ? `${plainPath(path)}.` : []));
+  return (path) => !known.has(plainPath(path)) && !lists.some((list) => plainPath(path).startsWith(list));
 }
 
 export function pathsNotice(what: string, paths: readonly string[]): readonly string[] {

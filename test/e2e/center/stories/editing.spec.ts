@@ -166,7 +166,7 @@ describe.skipIf(browserPath === undefined)('editing in the console', () => {
       await ui.page.getByRole('textbox', { name: 'Variables to encrypt' }).fill('SMTP_PASSWORD');
       await ui.page.keyboard.press('Enter');
       await ui.text('encrypts: SMTP_PASSWORD').waitFor();
-      await ui.text('are not encrypted: API_TOKEN').waitFor();
+      await ui.text('look like secrets: API_TOKEN').waitFor();
       await draftOneDocument();
       expect(await drafted('mail/env')).toMatch(/SMTP_PASSWORD.*secret/);
     });

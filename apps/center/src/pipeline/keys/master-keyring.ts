@@ -51,6 +51,19 @@ export class MasterKeyring {
     return { keys, active: this.find(keys, row.active), row, isUnchanged };
   }
 
+  /** True when {@link open} would succeed. It creates nothing. */
+  async isUsable(): Promise<boolean> {
+    const row = (await this.stored())?.row;
+    try {
+      if (row === undefined && (await this.mayGenerate())) return true;
+      const keys = await this.keys(row);
+      return row === undefined || keys.some(({ id }) => id === row.active);
+    } catch (error) {
+      if (!isSecretsDisabled(error)) throw error;
+      return false;
+    }
+  }
+
   /** @throws CenterError `no-master-key` (rejects). */
   async keys(row: MasterRow | undefined): Promise<readonly NamedKey[]> {
     const keys = this.file === undefined ? undefined : await readKeyringFile(this.file);
