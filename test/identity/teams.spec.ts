@@ -76,6 +76,9 @@ for (const kind of ['conclave', 'etcd'] as const)
         [{ project: 'example/shop' }, 'numeric ID'],
         [{ user: 'root' }, 'pipeline:shop'],
         [{ minutes: 361 }, '360'],
+        [{ workflow: 'release.yml' }, '.github/workflows/release.yml'],
+        [{ workflow: '' }, 'one workflow file'],
+        [{ allowsUnprotected: true }, 'without a ref'],
       ])('cannot have a rule with %j', async (fields, reason) => {
         await expect(stage.root.signIn.createRule({ ...stage.ci.rule('bad'), ...fields })).rejects.toThrow(
           reason,
@@ -85,7 +88,7 @@ for (const kind of ['conclave', 'etcd'] as const)
       it('of GitLab must match ref type and environment, and its session ends with the rule', async () => {
         const { root, ci } = stage;
         const rule = { ...ci.rule('lab', 'gitlab'), environment: 'production' };
-        const job = { ...jobs.gitlab, environment: 'production' };
+        const job = { ...jobs.gitlab, environment: 'production', ref_protected: 'true' };
         await root.signIn.createRule(rule);
         for (const other of [
           jobs.gitlab,

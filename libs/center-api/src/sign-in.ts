@@ -29,7 +29,7 @@ export interface Provider extends Required<Omit<ConfigureProvider, 'clientSecret
 export const ciProviders = ['github', 'gitlab'] as const;
 export type CiProvider = (typeof ciProviders)[number];
 
-/** A rule needs `ref` or `environment`. If it has both, both must match. */
+/** A rule needs `ref` or `environment`. A job must match all conditions. */
 export interface CreatePipelineRule {
   readonly name: string;
   readonly provider: CiProvider;
@@ -43,6 +43,13 @@ export interface CreatePipelineRule {
   readonly ref?: string;
   /** A deployment environment of the CI provider. */
   readonly environment?: string;
+  /** The path of the file in this repository that defines the run, such as `.github/workflows/release.yml`. */
+  readonly workflow?: string;
+  /**
+   * Only for a rule without `ref`. True also accepts GitHub's `pull_request_target` jobs, and GitLab jobs whose ref
+   * and environment are both unprotected. Default false.
+   */
+  readonly allowsUnprotected?: boolean;
   /** A name that begins with `pipeline:`. The user is created if necessary. Default: `pipeline:` and the rule's name. */
   readonly user?: string;
   /** The length of a session, at most 360. Default 60. */
@@ -54,6 +61,15 @@ export interface PipelineRule extends CreatePipelineRule {
   readonly issuer: string;
   readonly user: string;
   readonly minutes: number;
+}
+
+export interface CreatedPipelineRule extends PipelineRule {
+  readonly warnings?: readonly string[];
+}
+
+/** True for a rule of an earlier release that accepts unprotected jobs, although root never chose that. */
+export function needsReview({ ref, allowsUnprotected }: PipelineRule): boolean {
+  return ref === undefined && allowsUnprotected === undefined;
 }
 
 /** Tells approvals that two names are the same person. A link grants nothing. */
@@ -151,7 +167,7 @@ export class SignInClient {
   async removeProvider(): Promise<void> {
     await this.http.send('DELETE', '/sign-in/provider', {});
   }
-  createRule(rule: CreatePipelineRule): Promise<PipelineRule> {
+  createRule(rule: CreatePipelineRule): Promise<CreatedPipelineRule> {
     return this.http.send('POST', '/sign-in/rules', rule);
   }
   /** Ends the rule's sessions. Its user remains. */

@@ -7,10 +7,12 @@ export function isUnknownRoute(error: unknown): boolean {
   );
 }
 
-/** A rejection handler for a request whose route, or whose `field`, older centers do not have. */
-export function tooOldFor(feature: string, field?: string): (error: unknown) => never {
+/** A rejection handler for a request whose route, or one of whose `fields`, older centers do not have. */
+export function tooOldFor(feature: string, ...fields: readonly string[]): (error: unknown) => never {
   return (error) => {
-    const isUnknownField = field !== undefined && error instanceof CenterError && error.field === field;
+    // A current center names the same field when it rejects the value.
+    const isUnknownField =
+ error instanceof CenterError && fields.some((field) => error.message.startsWith(`property ${field} should not exist`));
     if (!isUnknownRoute(error) && !isUnknownField) throw error;
     const message = `the config center is too old for ${feature}; nothing was changed; upgrade it`;
     throw new Error(message, { cause: error });

@@ -1,4 +1,4 @@
-import { type CiProvider, ciProviders, type PipelineRule } from '@conclave/center-api';
+import { type CiProvider, ciProviders, needsReview, type PipelineRule } from '@conclave/center-api';
 import { type ReactElement, useState } from 'react';
 import { basePath } from '../base-path.js';
 import { center } from '../center.js';
@@ -6,6 +6,7 @@ import { TextField } from '../parts/text-field.js';
 import { WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
 import { FormDialog } from '../users/form-dialog.js';
+import { Checkbox } from './checkbox.js';
 import { useFields } from './use-fields.js';
 
 const providerNames: Readonly<Record<CiProvider, string>> = { github: 'GitHub Actions', gitlab: 'GitLab CI' };
@@ -15,6 +16,7 @@ const newRule = {
   project: '',
   ref: '',
   environment: '',
+  workflow: '',
   audience: location.origin + basePath,
   issuer: '',
   user: '',
@@ -65,6 +67,7 @@ function RuleFacts({ rule }: { readonly rule: PipelineRule }): ReactElement {
     [`ruleProject_${rule.provider}`, rule.project],
     ['ruleRef', rule.ref],
     ['ruleEnvironment', rule.environment],
+    ['ruleWorkflow', rule.workflow],
     ['ruleAudience', rule.audience],
     ['ssoIssuer', rule.issuer],
     ['ruleMinutes', rule.minutes],
@@ -77,7 +80,9 @@ function RuleFacts({ rule }: { readonly rule: PipelineRule }): ReactElement {
         {terms.map(
           ([name, value]) => value && <span key={name}>{`${say(name)}${say('colon')}${value}`}</span>,
         )}
+        {rule.allowsUnprotected === true && <span>{say(`ruleUnprotected_${rule.provider}`)}</span>}
       </div>
+      {needsReview(rule) && <p className="notice">{say(`ruleReview_${rule.provider}`)}</p>}
     </div>
   );
 }
@@ -86,7 +91,12 @@ function AddRule({ onClose }: { readonly onClose: () => void }): ReactElement {
   const { say } = useTexts();
   const [provider, setProvider] = useState<CiProvider>('github');
   const [{ name, project, audience, minutes, ...optional }, field] = useFields(newRule);
-  const given = Object.fromEntries(Object.entries(optional).filter(([, value]) => value !== ''));
+  const [wantsUnprotected, setWantsUnprotected] = useState(false);
+  const hasOnlyEnvironment = optional.ref === '' && optional.environment !== '';
+  const given = {
+    ...Object.fromEntries(Object.entries(optional).filter(([, value]) => value !== '')),
+    ...(hasOnlyEnvironment && wantsUnprotected && { allowsUnprotected: true }),
+  };
   const create = (): Promise<unknown> =>
     center().signIn.createRule({ name, provider, project, audience, minutes: Number(minutes), ...given });
   return (
@@ -99,20 +109,7 @@ function AddRule({ onClose }: { readonly onClose: () => void }): ReactElement {
     >
       <div className="field-pair">
         <TextField label={say('ruleName')} required {...field('name')} />
-        <label className="text-field">
-          <span className="small dim">{say('ruleProvider')}</span>
-          <select
-            className="field"
-            value={provider}
-            onChange={({ target }) => setProvider(target.value as CiProvider)}
-          >
-            {ciProviders.map((each) => (
-              <option key={each} value={each}>
-                {providerNames[each]}
-              </option>
-            ))}
-          </select>
-        </label>
+        <ProviderChoice provider={provider} set={setProvider} />
       </div>
       <TextField
         label={say(`ruleProject_${provider}`)}
@@ -125,6 +122,13 @@ function AddRule({ onClose }: { readonly onClose: () => void }): ReactElement {
         <TextField label={say('ruleEnvironment')} {...field('environment')} />
         <p className="small dim">{say('ruleRefHint')}</p>
       </div>
+      {hasOnlyEnvironment && (
+        <Checkbox label={say(`ruleUnprotected_${provider}`)} isChecked={wantsUnprotected} set={setWantsUnprotected} />
+      )}
+      <TextField label={say('ruleWorkflow')} hint={say(`ruleWorkflowHint_${provider}`)} {...field('workflow')} />
+      {(optional.workflow !== '' || (hasOnlyEnvironment && !wantsUnprotected)) && (
+        <p className="notice">{say('olderCentersIgnore')}</p>
+      )}
       <TextField label={say('ruleAudience')} hint={say('ruleAudienceHint')} required {...field('audience')} />
       <TextField label={say('ssoIssuer')} hint={say('ruleIssuerHint')} type="url" {...field('issuer')} />
       <div className="field-pair">
@@ -139,5 +143,27 @@ function AddRule({ onClose }: { readonly onClose: () => void }): ReactElement {
         />
       </div>
     </FormDialog>
+  );
+}
+
+function ProviderChoice({
+  provider,
+  set,
+}: {
+  readonly provider: CiProvider;
+  readonly set: (provider: CiProvider) => void;
+}): ReactElement {
+  const { say } = useTexts();
+  return (
+    <label className="text-field">
+      <span className="small dim">{say('ruleProvider')}</span>
+      <select className="field" value={provider} onChange={({ target }) => set(target.value as CiProvider)}>
+        {ciProviders.map((each) => (
+          <option key={each} value={each}>
+            {providerNames[each]}
+          </option>
+        ))}
+      </select>
+    </label>
   );
 }

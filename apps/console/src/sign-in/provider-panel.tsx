@@ -6,6 +6,7 @@ import { TextField } from '../parts/text-field.js';
 import { WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
 import { FormDialog } from '../users/form-dialog.js';
+import { Checkbox } from './checkbox.js';
 import { redirectUri } from './code-flow.js';
 import { useFields } from './use-fields.js';
 
@@ -102,14 +103,7 @@ function ConfigureProvider({ provider, onClose }: Props & { readonly onClose: ()
       <TextField label={say('ssoIssuer')} type="url" required {...field('issuer')} />
       {provider && values.issuer !== issuer && <p className="notice">{say('ssoIssuerChanged')}</p>}
       <TextField label={say('ssoClientId')} required {...field('clientId')} />
-      {canKeep && (
-        <div>
-          <label className="row">
-            <input type="checkbox" checked={wantsStored} onChange={() => setWantsStored(!wantsStored)} />
-            {say('ssoSecretKeep')}
-          </label>
-        </div>
-      )}
+      {canKeep && <Checkbox label={say('ssoSecretKeep')} isChecked={wantsStored} set={setWantsStored} />}
       {!keepsSecret && (
         <TextField
           label={say('ssoSecret')}

@@ -8,7 +8,7 @@ import { Accounts } from '../../platform/member/accounts.js';
 import { CenterClock } from '../../platform/runtime/runtime.js';
 import { textOf } from '../provider/claims.js';
 import { Issuers } from '../provider/issuers.js';
-import { jobOf, matches } from './ci-claims.js';
+import { jobOf, matches, rejectionOf } from './ci-claims.js';
 
 const clockToleranceSeconds = 30;
 const addRule = 'root can add one: conclave config pipeline add';
@@ -83,16 +83,23 @@ function chosenRule(
   wanted: string | undefined,
 ): Stored<'rules'> {
   const audiences = [claims.aud ?? []].flat();
-  const found = rules.filter(
+  const matching = rules.filter(
     ({ row }) =>
       (wanted ?? row.name) === row.name &&
       audiences.some((audience) => withoutSlash(String(audience)) === withoutSlash(row.audience)) &&
       matches(row, jobOf(row, claims)),
   );
+  const reasons = matching.map(({ row }) => rejectionOf(row, jobOf(row, claims)));
+  const found = matching.filter((_, at) => reasons[at] === undefined);
   const [first] = found;
+  if (first === undefined && matching.length > 0)
+    throw rejected(
+      `${reasons[0]}; run the job from a protected branch, or ask root to add the rule again with --allow-unprotected`,
+    );
   if (first === undefined) {
-    const { project, ref, environment } = jobOf(rules[0]!.row, claims);
-    const terms = Object.entries({ name: wanted, audience: audiences.join(' '), project, ref, environment })
+    const { project, ref, environment, workflow } = jobOf(rules[0]!.row, claims);
+    const audience = audiences.join(' ');
+    const terms = Object.entries({ name: wanted, audience, project, ref, environment, workflow })
       .filter(([, value]) => textOf(value) !== undefined)
       .map(([name, value]) => `${name} '${textOf(value)}'`);
     throw rejected(`no pipeline rule matches ${terms.join(', ')}; ${addRule}`);

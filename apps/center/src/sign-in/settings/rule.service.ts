@@ -1,4 +1,4 @@
-import { CenterError, type CreatePipelineRule, type PipelineRule } from '@conclave/center-api';
+import { CenterError, type CreatedPipelineRule, type CreatePipelineRule, type PipelineRule } from '@conclave/center-api';
 import { compare, op } from '@conclave/client';
 import { Injectable } from '@nestjs/common';
 import { identityKey, IdentityRows, putRow } from '../../platform/access/identity-rows.js';
@@ -11,6 +11,7 @@ import { defaultIssuers } from '../pipelines/ci-claims.js';
 import { ruleOf } from '../pipelines/rule-input.js';
 import { Issuers } from '../provider/issuers.js';
 import { checkLoggedInRoot } from './check-root.js';
+import { olderCentersWarning } from './older-centers.js';
 
 /** Manages the rules by which pipelines log in. */
 @Injectable()
@@ -27,14 +28,15 @@ export class RuleService {
     return (await this.rows.list('rules')).map(({ row }) => row);
   }
 
-  async create(principal: Principal, input: CreatePipelineRule): Promise<PipelineRule> {
+  async create(principal: Principal, input: CreatePipelineRule): Promise<CreatedPipelineRule> {
     checkLoggedInRoot(principal);
     const rule = ruleOf(input);
-    const { name, provider, issuer, project, ref, environment, user } = rule;
+    const { name, provider, issuer, project, ref, environment, workflow, allowsUnprotected, user } = rule;
     if ((await this.rows.get('rules', name)) !== undefined) throw alreadyExists(name);
     if (issuer !== defaultIssuers[provider]) await this.issuers.checked(issuer);
     await this.users.addUser(user, undefined).catch(tolerate('UserAlreadyExist'));
-    const detail = [user, issuer, project, ref, environment].filter(Boolean).join(' ');
+    const exception = allowsUnprotected === true && 'allow-unprotected';
+    const detail = [user, issuer, project, ref, environment, workflow, exception].filter(Boolean).join(' ');
     const revision = await this.writer.commit(
       [compare.missing(identityKey('rules', name))],
       [
@@ -43,7 +45,12 @@ export class RuleService {
       ],
     );
     if (revision === undefined) throw alreadyExists(name);
-    return rule;
+    const ignored = [
+      ...(workflow === undefined ? [] : ['jobs of other workflows']),
+      ...(allowsUnprotected === false ? ['unprotected jobs'] : []),
+    ];
+    if (ignored.length === 0) return rule;
+    return { ...rule, warnings: [olderCentersWarning(ignored.join(' and '))] };
   }
 
   async delete(principal: Principal, name: string): Promise<void> {

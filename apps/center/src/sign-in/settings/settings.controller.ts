@@ -1,6 +1,6 @@
 import {
   type AccountLink,
-  type PipelineRule,
+  type CreatedPipelineRule,
   type Provider,
   type SignInSettings,
 } from '@conclave/center-api';
@@ -47,7 +47,7 @@ export class SignInSettingsController {
   }
 
   @Post('rules')
-  createRule(@Caller() principal: Principal, @Body() rule: CreateRuleDto): Promise<PipelineRule> {
+  createRule(@Caller() principal: Principal, @Body() rule: CreateRuleDto): Promise<CreatedPipelineRule> {
     return this.rules.create(principal, rule);
   }
 

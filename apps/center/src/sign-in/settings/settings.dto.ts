@@ -9,6 +9,7 @@ import { ApiProperty, ApiPropertyOptional } from '@nestjs/swagger';
 import {
   ArrayMaxSize,
   IsArray,
+  IsBoolean,
   IsIn,
   IsInt,
   IsNotEmpty,
@@ -109,6 +110,20 @@ export class CreateRuleDto implements CreatePipelineRule {
   @IsString()
   @MaxLength(textMax)
   readonly environment?: string;
+
+  @ApiPropertyOptional({ example: '.github/workflows/release.yml' })
+  @IsOptional()
+  @IsString()
+  @MaxLength(textMax)
+  readonly workflow?: string;
+
+  @ApiPropertyOptional({
+    default: false,
+    description: 'Without a ref: also accept pull_request_target and unprotected GitLab jobs.',
+  })
+  @IsOptional()
+  @IsBoolean()
+  readonly allowsUnprotected?: boolean;
 
   @ApiPropertyOptional({ example: 'pipeline:shop' })
   @IsOptional()

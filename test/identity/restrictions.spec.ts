@@ -1,0 +1,67 @@
+import { type CreatePipelineRule, needsReview } from '@conclave/center-api';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { Workstation } from '../e2e/cli/workstation.js';
+import { password, SignInStage } from './sign-in-stage.js';
+import { type Claims } from './signing-key.js';
+import { jobs } from './token-issuer.js';
+
+const stage = new SignInStage();
+beforeAll(() => stage.start('conclave'));
+afterAll(() => stage.end());
+
+const runAsRoot = (line: string) =>
+  new Workstation({ CONCLAVE_CENTER_URL: stage.url, CONCLAVE_USER: `root:${password}` }).run(line);
+
+describe('a pipeline rule', () => {
+  const environment = 'production';
+  const target = { ...jobs.github, event_name: 'pull_request_target' };
+  const logIn = async (rule: string, claims: Claims) => {
+    const idToken = stage.ci.token({ environment, ...claims });
+    return (await stage.with().sessions.logInPipeline({ idToken, rule })).session.user;
+  };
+  const add = (name: string, provider: keyof typeof jobs, fields: Partial<CreatePipelineRule> = {}) =>
+    stage.root.signIn.createRule({ ...stage.ci.rule(name, provider), ref: undefined, environment, ...fields });
+
+  it('without a ref rejects pull_request_target, unless root allows it', async () => {
+    expect((await add('hub', 'github')).warnings).toEqual([expect.stringContaining('earlier releases')]);
+    expect(await logIn('hub', jobs.github)).toBe('pipeline:hub');
+    await expect(logIn('hub', target)).rejects.toThrow(/pull_request_target.*--allow-unprotected/);
+    expect(await add('open', 'github', { allowsUnprotected: true })).not.toHaveProperty('warnings');
+    expect(await logIn('open', target)).toBe('pipeline:open');
+  });
+
+  it('without a ref needs a protected ref or environment on GitLab', async () => {
+    await add('lab', 'gitlab');
+    for (const claims of [{}, { ref_protected: 'false', environment_protected: 'false' }])
+      await expect(logIn('lab', { ...jobs.gitlab, ...claims })).rejects.toThrow('neither its ref nor');
+    for (const claims of [{ ref_protected: 'true' }, { environment_protected: 'true' }])
+      expect(await logIn('lab', { ...jobs.gitlab, ...claims })).toBe('pipeline:lab');
+  });
+
+  it.each([
+    ['github', 'workflow_ref', '.github/workflows/release.yml'],
+    ['gitlab', 'ci_config_ref_uri', '.gitlab-ci.yml'],
+  ] as const)('of %s can name a workflow of its own project', async (provider, claim, workflow) => {
+    const prefix = provider === 'github' ? 'example/shop/' : `${new URL(stage.ci.url).host}/example/shop//`;
+    const logInFrom = (file?: string) =>
+      logIn(provider, { ...jobs[provider], [claim]: file && `${file}@refs/heads/main` });
+    await add(provider, provider, { ref: 'refs/heads/main', workflow });
+    expect(await logInFrom(prefix + workflow)).toBe(`pipeline:${provider}`);
+    const others = [`${prefix}other.yml`, prefix.replace('shop', 'fork') + workflow, undefined];
+    for (const file of [...others, `${prefix}${workflow}@refs/other.yml`])
+      await expect(logInFrom(file)).rejects.toThrow('no pipeline rule matches');
+  });
+
+  it('of an earlier release keeps working, and is listed with commands that replace it', async () => {
+    const row = `{"version":1,"name":"old","provider":"github","issuer":"${stage.ci.url}","audience":"conclave","project":"4242","environment":"production","user":"pipeline:old","minutes":60}`;
+    await stage.root.users.create({ name: 'pipeline:old' });
+    await stage.store.kv.put('/conclave/identity/rules/old', row);
+    expect(await logIn('old', target)).toBe('pipeline:old');
+    const warnings = [...(await runAsRoot('config pipeline list')).matchAll(/^warning: .*run: (.*)$/gm)];
+    expect(warnings).toHaveLength(1);
+    for (const command of warnings[0][1].split(' && ')) await runAsRoot(command.replace('conclave ', ''));
+    await expect(logIn('old', target)).rejects.toThrow('pull_request_target');
+    expect(await logIn('old', jobs.github)).toBe('pipeline:old');
+    expect((await stage.root.signIn.settings()).rules.filter(needsReview)).toEqual([]);
+  });
+});
