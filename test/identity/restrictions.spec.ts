@@ -65,3 +65,20 @@ describe('a pipeline rule', () => {
     expect((await stage.root.signIn.settings()).rules.filter(needsReview)).toEqual([]);
   });
 });
+
+describe('an unverified address', () => {
+  const claims = (email: string, isVerified: boolean) => ({ preferred_username: email, email, email_verified: isVerified });
+
+  it('leaves its name to its owner', async () => {
+    const other = await (await stage.signIn('other', claims('ann@example.com', false))).session();
+    expect([other.user, other.profile?.email]).toEqual(['person:other', undefined]);
+    const owner = await (await stage.signIn('owner', claims('ann@example.com', true))).session();
+    expect(owner.user).toBe('person:ann@example.com');
+  });
+
+  it('does not rename an existing person', async () => {
+    await stage.signIn('bob', claims('bob@example.com', true));
+    const later = await (await stage.signIn('bob', claims('bob@example.com', false))).session();
+    expect(later.user).toBe('person:bob@example.com');
+  });
+});

@@ -93,7 +93,7 @@ export class TestProvider {
       cookies: { keys: ['fixture-cookie-key'] },
       claims: {
         profile: ['name', 'preferred_username'],
-        email: ['email'],
+        email: ['email', 'email_verified'],
         groups: ['groups', 'hasgroups', 'realm_access'],
       },
       features: { devInteractions: { enabled: false } },

@@ -24,6 +24,8 @@ it.each([
   [{ preferred_username: 'Zoë B' }, 'person:zoe-b'],
   [{ preferred_username: '运维', email: 'ops@example.com' }, 'person:ops@example.com'],
   [{ sub: 'directory|17' }, 'person:directory-17'],
+  [{ preferred_username: 'ann', email: 'a@example.com', email_verified: false }, 'person:ann'],
+  [{ sub: '1', email: 'a@example.com', name: 'b＠example.com', email_verified: 'false' }, 'person:1'],
 ])('names %j %s', (claims, name) => {
   expect(preferredNameOf(claims)).toBe(name);
 });

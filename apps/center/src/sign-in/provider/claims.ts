@@ -6,7 +6,8 @@ const groupsMax = 2_000;
 const groupLengthMax = 255;
 
 /** It has only characters that are safe in a shell, and that cannot imitate the letters of another script. */
-export function preferredNameOf(claims: Claims): string {
+export function preferredNameOf(idToken: Claims, userInfo: Claims = {}): string {
+  const claims = { ...userInfo, ...idToken };
   const names = ['preferred_username', 'email', 'name', 'sub'].map((claim) =>
     (textOf(claims[claim]) ?? '')
       .normalize('NFKD')
@@ -15,12 +16,24 @@ export function preferredNameOf(claims: Claims): string {
       .replace(/[^\w.@+-]+/g, '-')
       .slice(0, 80),
   );
-  return `person:${names.find((name) => /[a-z0-9]/.test(name)) ?? 'user'}`;
+  // Providers copy the address into the other claims, and its holder can often edit those.
+  const usable = isUnverified(idToken, userInfo) ? names.filter((name) => !name.includes('@')) : names;
+  return `person:${usable.find((name) => /[a-z0-9]/.test(name)) ?? 'user'}`;
+}
+
+/** Some providers send booleans as strings. Others omit the claim, which is not a denial. */
+function isUnverified(...sources: readonly Claims[]): boolean {
+  return sources.some((claims) => claims['email_verified'] === false || claims['email_verified'] === 'false');
 }
 
 export function profileOf(idToken: Claims, userInfo: Claims, groupsClaim: string): Profile {
   const { name, email } = { ...userInfo, ...idToken };
-  return { displayName: textOf(name), email: textOf(email), ...groupsOf([idToken, userInfo], groupsClaim) };
+  return {
+    displayName: textOf(name),
+    // Admins identify a person by the address when they grant roles.
+    email: isUnverified(idToken, userInfo) ? undefined : textOf(email),
+    ...groupsOf([idToken, userInfo], groupsClaim),
+  };
 }
 
 /** A claim as one short line. Some providers send IDs as numbers. */

@@ -62,7 +62,7 @@ export class CodeFlow {
       return {
         issuer: provider.issuer,
         subject: claims.sub,
-        preferredName: preferredNameOf({ ...userInfo, ...claims }),
+        preferredName: preferredNameOf(claims, userInfo),
         profile: profileOf(claims, userInfo, provider.groupsClaim),
       };
     } catch (error) {
