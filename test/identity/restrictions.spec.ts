@@ -1,5 +1,5 @@
 import { type CreatePipelineRule, needsReview } from '@conclave/center-api';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { Workstation } from '../e2e/cli/workstation.js';
 import { password, SignInStage } from './sign-in-stage.js';
 import { type Claims } from './signing-key.js';
@@ -80,5 +80,53 @@ describe('an unverified address', () => {
     await stage.signIn('bob', claims('bob@example.com', true));
     const later = await (await stage.signIn('bob', claims('bob@example.com', false))).session();
     expect(later.user).toBe('person:bob@example.com');
+  });
+});
+
+describe('the provider', () => {
+  const configure = (changes: object = {}) => stage.root.signIn.configureProvider({ ...stage.provider.settings, ...changes });
+  const member = { email: 'cat@Example.com', email_verified: true, groups: ['a,b'] };
+  afterEach(() => configure({ allowedDomains: [], allowedGroups: [] }));
+
+  it('admits only the allowed domains and groups, and creates no user for others', async () => {
+    const output = await runAsRoot('config sso set --allow-domain EXAMPLE.com --allow-group a,b --allow-group c');
+    expect(output).toMatch(/domains +example.com\ngroups +a,b, c\n/);
+    expect(output).toContain('warning: config centers of earlier releases ignore');
+    // An older client omits the lists.
+    expect(await configure()).not.toHaveProperty('warnings');
+    for (const [claims, reason] of [
+      [{ email: 'cat@sub.example.com' }, 'sub.example.com is not allowed'],
+      [{ email_verified: undefined }, 'did not confirm'],
+      [{ groups: ['a'] }, 'no allowed group'],
+      [{ groups: undefined }, 'missing-claim'],
+    ] as const)
+      await expect(stage.signIn('denied', { ...member, ...claims })).rejects.toThrow(reason);
+    expect(await stage.storedText()).not.toContain('person:denied');
+    expect((await (await stage.signIn('cat', member)).session()).user).toBe('person:cat');
+    await runAsRoot('config sso set --allow-all-domains --allow-all-groups');
+    await stage.signIn('denied');
+  });
+
+  it('ends sessions when its restriction is narrowed, and not when it is widened', async () => {
+    await configure({ allowedGroups: ['a,b'] });
+    const client = await stage.signIn('cat', member);
+    const cli = stage.with(await stage.confirmCli(client));
+    await configure({ allowedGroups: ['a,b', 'c'] });
+    expect((await cli.session()).user).toBe('person:cat');
+    await configure({ allowedGroups: ['c'] });
+    for (const each of [client, cli]) expect((await each.session()).user).toBeUndefined();
+  });
+
+  it.each([
+    [{ allowedDomains: ['*.example.com'] }, 'allowedDomains'],
+    [{ allowedDomains: [''] }, 'allowedDomains'],
+    [{ allowedGroups: [''] }, 'allowedGroups'],
+    [{ allowedGroups: ['a'], groupsClaim: '' }, 'groupsClaim'],
+  ])('cannot have the restriction %j', async (changes, field) => {
+    await expect(configure(changes)).rejects.toMatchObject({ code: 'invalid', field });
+  });
+
+  it('warns about a new client ID, and names the former one', async () => {
+    expect(await runAsRoot('config sso set --client-id second')).toMatch(/warning: .*no longer blocked.*'conclave'/);
   });
 });

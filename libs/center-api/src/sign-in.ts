@@ -5,7 +5,24 @@ export const signInPath = '/console/-/sign-in';
 /** The console page on which a user types the code of `conclave login`. */
 export const cliLoginPath = '/console/-/cli';
 
-export interface ConfigureProvider {
+/** Who can sign in. A person must match both lists, and an empty list matches everyone. */
+export interface SignInRestriction {
+  /** Domains of verified email addresses, such as `example.com`. Subdomains are not included. */
+  readonly allowedDomains: readonly string[];
+  /** Values of the groups claim, such as `ops`. */
+  readonly allowedGroups: readonly string[];
+}
+
+/** True if `next` can exclude a person whom `before` allowed. Such a change ends the sessions of all people. */
+export function isNarrower(next: SignInRestriction, before: Partial<SignInRestriction> = {}): boolean {
+  return (['allowedDomains', 'allowedGroups'] as const).some((list) => {
+    const [now, earlier = []] = [next[list], before[list]];
+    return now.length > 0 && (earlier.length === 0 || earlier.some((name) => !now.includes(name)));
+  });
+}
+
+/** An omitted list of the restriction is kept. */
+export interface ConfigureProvider extends Partial<SignInRestriction> {
   /** The `iss` of its ID tokens. It must use HTTPS, except on a loopback address. */
   readonly issuer: string;
   readonly clientId: string;
@@ -21,9 +38,15 @@ export interface ConfigureProvider {
   readonly scopes?: readonly string[];
 }
 
-/** The OpenID Connect provider for the console. */
-export interface Provider extends Required<Omit<ConfigureProvider, 'clientSecret'>> {
+/** The OpenID Connect provider for the console. The restriction's lists are absent while both are empty. */
+export interface Provider
+  extends Required<Omit<ConfigureProvider, 'clientSecret' | keyof SignInRestriction>>, Partial<SignInRestriction> {
   readonly hasClientSecret: boolean;
+}
+
+export interface ConfiguredProvider extends Provider {
+  /** Consequences of the change that root should check. */
+  readonly warnings?: readonly string[];
 }
 
 export const ciProviders = ['github', 'gitlab'] as const;
@@ -159,8 +182,8 @@ export class SignInClient {
   settings(): Promise<SignInSettings> {
     return this.http.get('/sign-in');
   }
-  /** It first reads the provider's discovery document. Another issuer ends the sessions of all people. */
-  configureProvider(provider: ConfigureProvider): Promise<Provider> {
+  /** It first reads the provider's discovery document. Another issuer or a narrower restriction ends the sessions of all people. */
+  configureProvider(provider: ConfigureProvider): Promise<ConfiguredProvider> {
     return this.http.send('PUT', '/sign-in/provider', provider);
   }
   /** Ends the sessions of all people. They and their roles remain. */

@@ -1,11 +1,15 @@
-import { type ConfigureProvider, type Provider, signInPath } from '@conclave/center-api';
+import { type ConfigureProvider, type Provider, signInPath, type SignInRestriction } from '@conclave/center-api';
 import { type Command, Option } from 'commander';
 import { UsageError } from '../exit-codes.js';
 import { type MakeCommand } from './config-command.js';
 import { tooOldFor } from './older-center.js';
 import { type ConfigSession } from './session.js';
 
-interface SetFlags extends Partial<Omit<ConfigureProvider, 'clientSecret'>> {
+interface SetFlags extends Partial<Omit<ConfigureProvider, 'clientSecret' | keyof SignInRestriction>> {
+  readonly allowDomain?: readonly string[];
+  readonly allowGroup?: readonly string[];
+  readonly allowAllDomains?: boolean;
+  readonly allowAllGroups?: boolean;
   readonly clientSecretStdin?: boolean;
   readonly publicClient?: boolean;
 }
@@ -29,8 +33,17 @@ export function addSsoCommands(config: Command, make: MakeCommand): void {
       '--scopes <list>',
       'comma-separated scopes (default: profile, email and groups, if supported)',
       (text) => text.split(/[\s,]+/).filter(Boolean),
-    );
+    )
+    .option('--allow-domain <domain>', 'restrict sign-in to verified email addresses of this domain; repeatable; replaces the list', collect)
+    .option('--allow-group <group>', 'restrict sign-in to members of this group; repeatable; replaces the list', collect)
+    .addOption(new Option('--allow-all-domains', 'remove the restriction to domains').conflicts('allowDomain'))
+    .addOption(new Option('--allow-all-groups', 'remove the restriction to groups').conflicts('allowGroup'));
   make('remove', 'disable single sign-on and end the sessions of all people', remove, group);
+}
+
+/** A group's name can contain commas, so values are not split. */
+function collect(value: string, earlier: readonly string[] = []): readonly string[] {
+  return [...earlier, value];
 }
 
 async function show(session: ConfigSession): Promise<void> {
@@ -48,7 +61,13 @@ async function set(session: ConfigSession, flags: SetFlags): Promise<void> {
     throw new UsageError('a new provider needs --issuer, --client-id and --contact; nothing was changed');
   const clientSecret = await clientSecretOf(session, flags);
   const settings = { issuer, clientId, clientSecret, contact, label, groupsClaim, scopes };
-  await showProvider(session, await signIn.configureProvider(settings));
+  const allowedDomains = flags.allowAllDomains ? [] : flags.allowDomain;
+  const allowedGroups = flags.allowAllGroups ? [] : flags.allowGroup;
+  const configured = await signIn
+    .configureProvider({ ...settings, allowedDomains, allowedGroups })
+    .catch(tooOldFor('sign-in restrictions', 'allowedDomains', 'allowedGroups'));
+  await showProvider(session, configured);
+  for (const warning of configured.warnings ?? []) session.terminal.tell(`warning: ${warning}`);
 }
 
 async function clientSecretOf({ terminal }: ConfigSession, flags: SetFlags): Promise<string | undefined> {
@@ -84,6 +103,8 @@ async function showProvider(session: ConfigSession, provider: Provider): Promise
     `contact        ${provider.contact}`,
     `groups claim   ${provider.groupsClaim || 'none'}`,
     `scopes         ${provider.scopes.join(' ')}`,
+    `domains        ${provider.allowedDomains?.join(', ') || 'all'}`,
+    `groups         ${provider.allowedGroups?.join(', ') || 'all'}`,
     'register these redirect URIs at the provider, and one for any other address of the console:',
     ...redirectUris.map((uri) => `  ${uri}`),
   ]);

@@ -8,6 +8,7 @@ import { useTexts } from '../texts/texts.js';
 import { FormDialog } from '../users/form-dialog.js';
 import { Checkbox } from './checkbox.js';
 import { redirectUri } from './code-flow.js';
+import { RestrictionFields, useRestriction } from './restriction-fields.js';
 import { useFields } from './use-fields.js';
 
 interface Props {
@@ -62,6 +63,8 @@ function ProviderFacts({ provider }: { readonly provider: Provider }): ReactElem
     ['ssoSecret', say(provider.hasClientSecret ? 'ssoSecretStored' : 'ssoSecretNone')],
     ['ssoGroupsClaim', provider.groupsClaim || '–'],
     ['ssoScopes', provider.scopes.join(' ')],
+    ['ssoDomains', provider.allowedDomains?.join(say('comma')) || say('ssoAllowAll')],
+    ['ssoGroups', provider.allowedGroups?.join(say('comma')) || say('ssoAllowAll')],
     ['ssoContact', provider.contact],
   ] as const;
   return (
@@ -82,6 +85,7 @@ function ConfigureProvider({ provider, onClose }: Props & { readonly onClose: ()
   const stored = { issuer, clientId, contact, label, groupsClaim, scopes: provider?.scopes.join(' ') ?? '' };
   const [{ clientSecret, scopes, ...values }, field] = useFields({ ...stored, clientSecret: '' });
   const [wantsStored, setWantsStored] = useState(true);
+  const restriction = useRestriction(provider);
   // The center sends a secret only to the issuer and client for which it was entered.
   const canKeep =
     provider?.hasClientSecret === true && values.issuer === issuer && values.clientId === clientId;
@@ -89,6 +93,7 @@ function ConfigureProvider({ provider, onClose }: Props & { readonly onClose: ()
   const save = (): Promise<unknown> =>
     center().signIn.configureProvider({
       ...values,
+      ...restriction.changes,
       ...(!keepsSecret && { clientSecret }),
       ...(scopes !== '' && { scopes: scopes.split(/[\s,]+/).filter(Boolean) }),
     });
@@ -103,6 +108,7 @@ function ConfigureProvider({ provider, onClose }: Props & { readonly onClose: ()
       <TextField label={say('ssoIssuer')} type="url" required {...field('issuer')} />
       {provider && values.issuer !== issuer && <p className="notice">{say('ssoIssuerChanged')}</p>}
       <TextField label={say('ssoClientId')} required {...field('clientId')} />
+      {provider && values.issuer === issuer && values.clientId !== clientId && <p className="notice">{say('ssoClientIdChanged')}</p>}
       {canKeep && <Checkbox label={say('ssoSecretKeep')} isChecked={wantsStored} set={setWantsStored} />}
       {!keepsSecret && (
         <TextField
@@ -117,6 +123,7 @@ function ConfigureProvider({ provider, onClose }: Props & { readonly onClose: ()
       <TextField label={say('ssoLabel')} hint={say('ssoLabelHint')} {...field('label')} />
       <TextField label={say('ssoGroupsClaim')} hint={say('ssoGroupsHint')} {...field('groupsClaim')} />
       <TextField label={say('ssoScopes')} hint={say('ssoScopesHint')} {...field('scopes')} />
+      <RestrictionFields form={restriction} />
     </FormDialog>
   );
 }

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { jobOf, siteOf } from '../pipelines/ci-claims.js';
 import { ruleOf } from '../pipelines/rule-input.js';
-import { preferredNameOf, profileOf } from './claims.js';
+import { preferredNameOf, profileOf, verifiedDomainOf } from './claims.js';
 import { checkProviderUrl } from './issuers.js';
 
 const rule = { name: 'a', provider: 'github', audience: 'a', project: '1', environment: 'a' } as const;
@@ -28,6 +28,20 @@ it.each([
   [{ sub: '1', email: 'a@example.com', name: 'b＠example.com', email_verified: 'false' }, 'person:1'],
 ])('names %j %s', (claims, name) => {
   expect(preferredNameOf(claims)).toBe(name);
+});
+
+const verified = { email: 'a@example.com', email_verified: true };
+
+it.each([
+  [{ email: 'a@other.example' }, verified, 'example.com'],
+  [{ email: 'a@example.com' }, { email_verified: true }, undefined],
+  [{ email: 'a@example.com', xms_edov: true }, {}, 'example.com'],
+  [verified, { email_verified: false }, undefined],
+  [{ ...verified, email: 'a@example.com@other.example' }, {}, undefined],
+  [{ ...verified, iss: 'https://accounts.google.com' }, {}, undefined],
+  [{ ...verified, iss: 'https://accounts.google.com', hd: 'example.com' }, {}, 'example.com'],
+])('finds the verified domain in %j and %j', (idToken, userInfo, domain) => {
+  expect(verifiedDomainOf(idToken, userInfo)).toBe(domain);
 });
 
 it.each([

@@ -36,6 +36,18 @@ export function profileOf(idToken: Claims, userInfo: Claims, groupsClaim: string
   };
 }
 
+/** The address's domain, if the token or response that has the address also confirms it. */
+export function verifiedDomainOf(idToken: Claims, userInfo: Claims): string | undefined {
+  // A private Google account can have a company's address, also after its holder has left. It lacks this claim.
+  const isPrivate = idToken['iss'] === 'https://accounts.google.com' && idToken['hd'] === undefined;
+  if (isPrivate || isUnverified(idToken, userInfo)) return undefined;
+  // Entra ID has its own claim for this.
+  const email = [idToken, userInfo].find((claims) =>
+    [claims['email_verified'], claims['xms_edov']].some((value) => value === true || value === 'true') && claims['email'] !== undefined,
+  )?.['email'];
+  return typeof email === 'string' ? /^[^@]+@([\w.-]+)$/.exec(email)?.[1]?.toLowerCase() : undefined;
+}
+
 /** A claim as one short line. Some providers send IDs as numbers. */
 export function textOf(value: unknown): string | undefined {
   if (typeof value !== 'string' && !Number.isSafeInteger(value)) return undefined;

@@ -6,10 +6,14 @@ import { type Identity } from '../../identity/users/people.js';
 import { SettingsCipher } from '../../pipeline/keys/settings-cipher.js';
 import { type IdentityRow } from '../../platform/access/identity-rows.js';
 import { CenterClock } from '../../platform/runtime/runtime.js';
-import { preferredNameOf, profileOf, textOf } from './claims.js';
+import { preferredNameOf, profileOf, textOf, verifiedDomainOf } from './claims.js';
 import { checkProviderUrl, Issuers } from './issuers.js';
 
 type ProviderRow = IdentityRow<'provider'>;
+
+export interface ProviderIdentity extends Identity {
+  readonly verifiedDomain: string | undefined;
+}
 
 /**
  * OpenID Connect's code flow with PKCE. State, nonce and verifier are derived from a secret that the browser keeps.
@@ -40,7 +44,7 @@ export class CodeFlow {
   }
 
   /** @throws CenterError (rejects) `login-needed` or `unavailable`. */
-  async identify(provider: ProviderRow, finish: FinishSignIn): Promise<Identity> {
+  async identify(provider: ProviderRow, finish: FinishSignIn): Promise<ProviderIdentity> {
     return this.redeem(provider, finish, await this.clientSecret(provider));
   }
 
@@ -48,7 +52,7 @@ export class CodeFlow {
     provider: ProviderRow,
     { url, secret }: FinishSignIn,
     clientSecret: string | undefined,
-  ): Promise<Identity> {
+  ): Promise<ProviderIdentity> {
     const checks = checksOf(provider, pageOf(url), secret);
     const configuration = await this.configuration(provider, clientSecret);
     try {
@@ -64,6 +68,7 @@ export class CodeFlow {
         subject: claims.sub,
         preferredName: preferredNameOf(claims, userInfo),
         profile: profileOf(claims, userInfo, provider.groupsClaim),
+        verifiedDomain: verifiedDomainOf(claims, userInfo),
       };
     } catch (error) {
       throw signInFailure(error as Error);

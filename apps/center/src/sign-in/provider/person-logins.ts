@@ -9,6 +9,7 @@ import { Accounts } from '../../platform/member/accounts.js';
 import { CenterRandom } from '../../platform/runtime/random.js';
 import { CenterClock } from '../../platform/runtime/runtime.js';
 import { CodeFlow } from './code-flow.js';
+import { checkAllowed } from './restriction.js';
 
 /** Signs people in to the console through the provider. */
 @Injectable()
@@ -34,6 +35,9 @@ export class PersonLogins {
     const identity = await this.flow.identify(provider, finish);
     const issuer = await this.rows.get('issuer');
     if (issuer?.row.issuer !== identity.issuer) throw notConfigured();
+    // A restriction that is narrowed after this read also rewrites the issuer's row, which ends the session.
+    const restriction = await this.rows.get('restriction');
+    if (restriction !== undefined) checkAllowed(restriction.row, identity, provider.contact);
     const person = await this.people.admit(identity, provider.contact);
     const { authRevision } = await this.accounts.describe(person.name, true);
     const createdAt = this.clock.wall();

@@ -1,4 +1,4 @@
-import { CenterError, type ConfigureProvider, type Provider } from '@conclave/center-api';
+import { CenterError, type ConfiguredProvider, type ConfigureProvider, isNarrower, type Provider, type SignInRestriction } from '@conclave/center-api';
 import { op } from '@conclave/client';
 import { Injectable } from '@nestjs/common';
 import { invalid } from '../../identity/users/user-input.js';
@@ -15,7 +15,9 @@ import { audited } from '../../platform/audit-log/audit-entry.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { secretPlace } from '../provider/code-flow.js';
 import { Issuers } from '../provider/issuers.js';
+import { restrictionOf } from '../provider/restriction.js';
 import { checkLoggedInRoot } from './check-root.js';
+import { olderCentersWarning } from './older-centers.js';
 
 type ProviderRow = IdentityRow<'provider'>;
 
@@ -32,10 +34,10 @@ export class ProviderService {
   async read(principal: Principal): Promise<Provider | undefined> {
     principal.checkAdministrator();
     const stored = await this.rows.get('provider');
-    return stored && viewOf(stored.row);
+    return stored && viewOf(stored.row, (await this.rows.get('restriction'))?.row);
   }
 
-  async configure(principal: Principal, input: ConfigureProvider): Promise<Provider> {
+  async configure(principal: Principal, input: ConfigureProvider): Promise<ConfiguredProvider> {
     checkLoggedInRoot(principal);
     const settings = await this.completed(input);
     const { issuer, clientId } = settings;
@@ -46,15 +48,22 @@ export class ProviderService {
       const kept =
         before?.issuer === issuer && before.clientId === clientId ? before.clientSecret : undefined;
       const row = { ...settings, clientSecret: (given ?? kept) || undefined };
+      // Every write of this row also writes the provider's, so one comparison covers both.
+      const earlier = (await this.rows.get('restriction'))?.row;
+      const restriction = restrictionOf(input, row.groupsClaim, earlier);
+      const isNarrowed = restriction !== undefined && isNarrower(restriction, earlier);
       const written = await this.writer.commit(
         [isUnchanged({ key: identityKey('provider'), revision })],
         [
           putRow('provider', '', row),
-          ...(before?.issuer === issuer ? [] : [putRow('issuer', '', { issuer })]),
+          restriction === undefined ? op.delete(identityKey('restriction')) : putRow('restriction', '', restriction),
+          ...(before?.issuer === issuer && !isNarrowed ? [] : [putRow('issuer', '', { issuer })]),
           audited(principal.actor, { action: 'sso-configured', subject: issuer }),
         ],
       );
-      return written === undefined ? undefined : viewOf(row);
+      if (written === undefined) return undefined;
+      const warnings = warningsOf(row, before, isNarrowed);
+      return { ...viewOf(row, restriction), ...(warnings.length > 0 && { warnings }) };
     });
   }
 
@@ -70,7 +79,7 @@ export class ProviderService {
       const audit = audited(principal.actor, { action: 'sso-removed', subject: stored.row.issuer });
       return this.writer.commit(
         [isUnchanged(stored)],
-        [op.delete(stored.key), op.delete(identityKey('issuer')), audit],
+        [op.delete(stored.key), op.delete(identityKey('issuer')), op.delete(identityKey('restriction')), audit],
       );
     });
   }
@@ -97,6 +106,20 @@ export class ProviderService {
   }
 }
 
-function viewOf({ clientSecret, ...settings }: ProviderRow): Provider {
-  return { ...settings, hasClientSecret: clientSecret !== undefined };
+function viewOf({ clientSecret, ...settings }: ProviderRow, restriction: SignInRestriction | undefined): Provider {
+  return { ...settings, ...restriction, hasClientSecret: clientSecret !== undefined };
+}
+
+function warningsOf(row: ProviderRow, before: ProviderRow | undefined, isNarrowed: boolean): readonly string[] {
+  const warnings: string[] = [];
+  if (before?.issuer === row.issuer && before.clientId !== row.clientId)
+    warnings.push(
+      'the client ID has changed, and some providers, such as Microsoft Entra ID, give each client other subjects; ' +
+        'people then sign in as new users without their direct roles, and removed people are no longer blocked; ' +
+        `to avoid that, set the client ID '${before.clientId}' and its secret again`,
+    );
+  if (isNarrowed && before !== undefined)
+    warnings.push('the restriction is narrower, so the sessions of all people have ended; they can sign in again if it allows them');
+  if (isNarrowed) warnings.push(olderCentersWarning("all of the provider's accounts"));
+  return warnings;
 }

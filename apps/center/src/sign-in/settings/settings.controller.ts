@@ -1,7 +1,7 @@
 import {
   type AccountLink,
+  type ConfiguredProvider,
   type CreatedPipelineRule,
-  type Provider,
   type SignInSettings,
 } from '@conclave/center-api';
 import { Body, Controller, Delete, Get, HttpCode, Param, Post, Put } from '@nestjs/common';
@@ -36,7 +36,7 @@ export class SignInSettingsController {
   configureProvider(
     @Caller() principal: Principal,
     @Body() provider: ConfigureProviderDto,
-  ): Promise<Provider> {
+  ): Promise<ConfiguredProvider> {
     return this.provider.configure(principal, provider);
   }
 

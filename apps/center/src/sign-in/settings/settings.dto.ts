@@ -68,6 +68,22 @@ export class ConfigureProviderDto implements ConfigureProvider {
   @ArrayMaxSize(50)
   @Matches(/^[!-~]{1,200}$/, { each: true, message: 'each scope must be one word' })
   readonly scopes?: readonly string[];
+
+  @ApiPropertyOptional({ type: [String], description: 'The verified email domains that can sign in. Empty for all. Default: unchanged.' })
+  @IsOptional()
+  @IsArray()
+  @ArrayMaxSize(100)
+  @IsString({ each: true })
+  @MaxLength(255, { each: true })
+  readonly allowedDomains?: readonly string[];
+
+  @ApiPropertyOptional({ type: [String], description: 'The groups that can sign in. Empty for all. Default: unchanged.' })
+  @IsOptional()
+  @IsArray()
+  @ArrayMaxSize(100)
+  @IsString({ each: true })
+  @MaxLength(255, { each: true })
+  readonly allowedGroups?: readonly string[];
 }
 
 export class CreateRuleDto implements CreatePipelineRule {
