@@ -126,6 +126,15 @@ describe('the provider', () => {
     await expect(configure(changes)).rejects.toMatchObject({ code: 'invalid', field });
   });
 
+  it('can require either method of client authentication, and rejects only one request', async () => {
+    for (const method of ['basic', 'post'] as const) {
+      Object.assign(stage.provider, { registeredMethod: method, wrongMethods: 0 });
+      for (const account of ['first', 'second']) await stage.signIn(account);
+      expect(stage.provider.wrongMethods).toBe(1);
+    }
+    stage.provider.registeredMethod = undefined;
+  });
+
   it('warns about a new client ID, and names the former one', async () => {
     expect(await runAsRoot('config sso set --client-id second')).toMatch(/warning: .*no longer blocked.*'conclave'/);
   });

@@ -17,6 +17,10 @@ export class TestProvider {
   editIdToken: ((claims: Claims) => string) | undefined;
   /** While set, every connection is reset. */
   isDown = false;
+  /** While set, the client must authenticate in this way. `oidc-provider` itself accepts both. */
+  registeredMethod: 'basic' | 'post' | undefined;
+  /** The number of token requests that used the other method. */
+  wrongMethods = 0;
   key!: SigningKey;
   private provider!: Provider;
   private server!: LocalServer;
@@ -72,6 +76,12 @@ export class TestProvider {
     // Without the provider's own session, one browser can sign in as several people.
     request.headers.cookie = request.headers.cookie?.replace(/(?:^|; )_session[^;]*/g, '');
     const { pathname, searchParams } = new URL(request.url ?? '/', this.server.url);
+    const method = request.headers.authorization === undefined ? 'post' : 'basic';
+    if (pathname === '/token' && method !== (this.registeredMethod ?? method)) {
+      this.wrongMethods += 1;
+      const challenge = method === 'basic' ? { 'www-authenticate': 'Basic realm="test"' } : {};
+      return response.writeHead(401, { 'content-type': 'application/json', ...challenge }).end('{"error":"invalid_client"}');
+    }
     if (!pathname.startsWith('/interaction/')) return provider.callback()(request, response);
     if (searchParams.has('cancel'))
       return provider.interactionFinished(request, response, { error: 'access_denied' });

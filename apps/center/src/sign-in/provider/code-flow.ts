@@ -10,6 +10,8 @@ import { preferredNameOf, profileOf, textOf, verifiedDomainOf } from './claims.j
 import { checkProviderUrl, Issuers } from './issuers.js';
 
 type ProviderRow = IdentityRow<'provider'>;
+type AuthMethod = (secret?: string) => oidc.ClientAuth;
+type Tokens = Awaited<ReturnType<typeof oidc.authorizationCodeGrant>>;
 
 export interface ProviderIdentity extends Identity {
   readonly verifiedDomain: string | undefined;
@@ -21,6 +23,9 @@ export interface ProviderIdentity extends Identity {
  */
 @Injectable()
 export class CodeFlow {
+  /** The method that the provider accepted last. It is tried first, so that it logs few failures. */
+  private acceptedMethod: AuthMethod | undefined;
+
   constructor(
     private readonly issuers: Issuers,
     private readonly cipher: SettingsCipher,
@@ -31,7 +36,7 @@ export class CodeFlow {
   async authorizationUrl(provider: ProviderRow, redirectUri: string, secret: string): Promise<string> {
     const page = pageOf(redirectUri);
     const { expectedState, expectedNonce, pkceCodeVerifier } = checksOf(provider, page, secret);
-    const configuration = await this.configuration(provider);
+    const configuration = this.configuration(provider, await this.issuers.metadata(provider.issuer));
     checkProviderUrl(configuration.serverMetadata().authorization_endpoint ?? '');
     return oidc.buildAuthorizationUrl(configuration, {
       redirect_uri: page,
@@ -54,9 +59,12 @@ export class CodeFlow {
     clientSecret: string | undefined,
   ): Promise<ProviderIdentity> {
     const checks = checksOf(provider, pageOf(url), secret);
-    const configuration = await this.configuration(provider, clientSecret);
+    const metadata = await this.issuers.metadata(provider.issuer);
+    const configuration = this.configuration(provider, metadata);
     try {
-      const tokens = await oidc.authorizationCodeGrant(configuration, new URL(url), checks);
+      const tokens = await this.withClientAuth(authMethodsOf(metadata, clientSecret), (method) =>
+        oidc.authorizationCodeGrant(this.configuration(provider, metadata, method(clientSecret)), new URL(url), checks),
+      );
       const claims = tokens.claims()!;
       // Continuing after a failure here would silently drop the groups that only UserInfo has.
       const userInfo =
@@ -75,15 +83,32 @@ export class CodeFlow {
     }
   }
 
+  /** A client is registered for one method, which discovery does not reveal. A rejected client does not use up the code. */
+  private async withClientAuth(
+    methods: readonly AuthMethod[],
+    request: (method: AuthMethod) => Promise<Tokens>,
+  ): Promise<Tokens> {
+    const method = methods.find((each) => each === this.acceptedMethod) ?? methods[0]!;
+    try {
+      const tokens = await request(method);
+      this.acceptedMethod = method;
+      return tokens;
+    } catch (error) {
+      const others = methods.filter((each) => each !== method);
+      if (others.length === 0 || !isClientRejected(error)) throw error;
+      return this.withClientAuth(others, request);
+    }
+  }
+
   /** A new one for each sign-in, so that it has the provider's current keys. */
-  private async configuration(
+  private configuration(
     { issuer, clientId }: ProviderRow,
-    secret?: string,
-  ): Promise<oidc.Configuration> {
-    const metadata = await this.issuers.metadata(issuer);
+    metadata: oidc.ServerMetadata,
+    auth: oidc.ClientAuth = oidc.None(),
+  ): oidc.Configuration {
     // The library reads the system's clock, and this offset makes it follow the center's.
     const client = { [oidc.clockSkew]: Math.round((this.clock.wall() - Date.now()) / 1_000) };
-    const configuration = new oidc.Configuration(metadata, clientId, client, clientAuthOf(metadata, secret));
+    const configuration = new oidc.Configuration(metadata, clientId, client, auth);
     configuration[oidc.customFetch] = (url, init) => this.issuers.fetch(url, init as RequestInit);
     // `Issuers` accepts HTTP only for loopback addresses.
     if (issuer.startsWith('http:')) oidc.allowInsecureRequests(configuration);
@@ -111,10 +136,16 @@ export function secretPlace({
 }
 
 /** Providers disagree on how Basic credentials are encoded, so the request body is preferred. */
-function clientAuthOf(metadata: oidc.ServerMetadata, secret: string | undefined): oidc.ClientAuth {
-  if (secret === undefined) return oidc.None();
-  const acceptsBody = metadata.token_endpoint_auth_methods_supported?.includes('client_secret_post') === true;
-  return acceptsBody ? oidc.ClientSecretPost(secret) : oidc.ClientSecretBasic(secret);
+function authMethodsOf(metadata: oidc.ServerMetadata, secret: string | undefined): readonly AuthMethod[] {
+  if (secret === undefined) return [oidc.None];
+  const supported = metadata.token_endpoint_auth_methods_supported ?? [];
+  if (!supported.includes('client_secret_post')) return [oidc.ClientSecretBasic];
+  return [oidc.ClientSecretPost, ...(supported.includes('client_secret_basic') ? [oidc.ClientSecretBasic] : [])];
+}
+
+function isClientRejected(error: unknown): boolean {
+  if (error instanceof oidc.WWWAuthenticateChallengeError) return true;
+  return error instanceof oidc.ResponseBodyError && (error.status === 401 || error.error === 'invalid_client');
 }
 
 function pageOf(text: string): string {
