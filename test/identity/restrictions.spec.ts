@@ -1,9 +1,9 @@
 import { type CreatePipelineRule, needsReview } from '@conclave/center-api';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { Workstation } from '../e2e/cli/workstation.js';
 import { password, SignInStage } from './sign-in-stage.js';
 import { type Claims } from './signing-key.js';
-import { jobs } from './token-issuer.js';
+import { jobs, TokenIssuer } from './token-issuer.js';
 
 const stage = new SignInStage();
 beforeAll(() => stage.start('conclave'));
@@ -64,6 +64,17 @@ describe('a pipeline rule', () => {
     expect(await logIn('old', jobs.github)).toBe('pipeline:old');
     expect((await stage.root.signIn.settings()).rules.filter(needsReview)).toEqual([]);
   });
+});
+
+it("retries a job's login while the CI provider responds with 503", async () => {
+  // The center has no cached keys of a new issuer.
+  const ci = await TokenIssuer.start();
+  onTestFinished(() => ci.close());
+  await stage.root.signIn.createRule(ci.rule('retried'));
+  ci.failingOnce.add('/job').add('/keys');
+  const output = await new Workstation(ci.githubVariables).run(`login ${stage.url} --ci --audience conclave`);
+  expect(output).toMatch(/retrying in 1 s: GitHub Actions.*\nretrying in 1 s: .*cannot reach the provider/);
+  expect(output).toContain('logged in as pipeline:retried');
 });
 
 describe('an unverified address', () => {

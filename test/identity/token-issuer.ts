@@ -34,6 +34,8 @@ let sharedKey: SigningKey | undefined;
  */
 export class TokenIssuer {
   key = (sharedKey ??= new SigningKey());
+  /** The next request for each of these paths gets a 503. */
+  readonly failingOnce = new Set<string>();
   private server: LocalServer | undefined;
 
   constructor(private readonly now: () => number = Date.now) {}
@@ -41,6 +43,7 @@ export class TokenIssuer {
   static async start(now?: () => number): Promise<TokenIssuer> {
     const issuer = new TokenIssuer(now);
     issuer.server = await listenLocally(async ({ url = '/', headers: { authorization = '' } }, response) => {
+      if (issuer.failingOnce.delete(url.split('?')[0])) return void response.writeHead(503).end();
       const result = await issuer.fetch(issuer.url + url, { headers: { authorization } });
       response.writeHead(result.status, { 'content-type': 'application/json' }).end(await result.text());
     });

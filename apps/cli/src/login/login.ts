@@ -13,6 +13,7 @@ import { addressVariable, selectedContext } from '../connection/context.js';
 import { UsageError } from '../exit-codes.js';
 import { parseList } from '../operator/arguments.js';
 import { type Terminal } from '../terminal.js';
+import { withCiRetries } from './ci-retry.js';
 import { logInWithCode } from './code-login.js';
 import { isLocal, parseUrls, type SettingFlags, withSettings } from './context-settings.js';
 import { withOtherMembers } from './discovery.js';
@@ -123,13 +124,14 @@ async function authenticate(
 ): Promise<PipelineSession | undefined> {
   const connection = await connectTo(terminal, context);
   const { client } = connection;
+  const retried = <T>(attempt: () => Promise<T>): Promise<T> => (ci ? withCiRetries(terminal, attempt) : attempt());
   try {
-    if (!(await client.session()).needsLogin) return undefined;
+    if (!(await retried(() => client.session())).needsLogin) return undefined;
     if (context.centers.some((url) => url.startsWith('http://') && !isLocal(url)))
       terminal.tell('warning: with http://, the session crosses the network unencrypted; use https://');
     if (!ci) return await logInWithCode(terminal, connection);
-    const idToken = await readIdToken(terminal.environment, audience ?? context.centers[0]!);
-    return await client.sessions.logInPipeline({ idToken, rule });
+    const idToken = await retried(() => readIdToken(terminal.environment, audience ?? context.centers[0]!));
+    return await retried(() => client.sessions.logInPipeline({ idToken, rule }));
   } catch (error) {
     // The usual next steps for these errors name flags that this command does not have.
     if (error instanceof CenterError && error.code === 'login-needed')
