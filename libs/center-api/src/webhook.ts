@@ -19,6 +19,35 @@ export const webhookKinds = ['generic', 'slack', 'teams', 'dingtalk', 'feishu', 
 
 export type WebhookKind = (typeof webhookKinds)[number];
 
+export type ChatKind = Exclude<WebhookKind, 'generic'>;
+
+/** Three services have private deployments and regional hosts, so only the path identifies them. */
+const chatUrls: readonly (readonly [ChatKind, RegExp])[] = [
+  ['feishu', /^[^?]*\/open-apis\/bot\/v2\/hook\/./],
+  ['dingtalk', /^[^?]*\/robot\/send\?(?:.*&)?access_token=/],
+  ['wecom', /^[^?]*\/cgi-bin\/webhook\/send\?(?:.*&)?key=/],
+  ['slack', /^hooks\.slack(?:-gov)?\.com\/services\//],
+  ['teams', /^[^/]+\.webhook\.office\.com\//],
+];
+const workflowUrl = /^[^/]+\.(?:api\.powerplatform|logic\.azure)\.com\/[^?]*\/triggers\/manual\//;
+
+/**
+ * The chat service that a URL belongs to. It is not certain for a Teams workflow, because flows that expect other
+ * messages have the same URLs.
+ */
+export function chatServiceOf(url: string): { readonly kind: ChatKind; readonly isCertain: boolean } | undefined {
+  let text: string;
+  try {
+    const { hostname, pathname, search } = new URL(url);
+    text = hostname + pathname + search;
+  } catch {
+    return undefined;
+  }
+  const kind = chatUrls.find(([, pattern]) => pattern.test(text))?.[0];
+  if (kind !== undefined) return { kind, isCertain: true };
+  return workflowUrl.test(text) ? { kind: 'teams', isCertain: false } : undefined;
+}
+
 /** True for the services whose bots issue a signing secret. */
 export function acceptsSigningSecret(kind: WebhookKind): boolean {
   return kind === 'dingtalk' || kind === 'feishu';
@@ -35,7 +64,7 @@ export interface CreateWebhook extends Partial<WebhookFilter> {
   readonly name: string;
   /** The receiver's `http` or `https` URL. */
   readonly url: string;
-  /** Default: `generic`. The other kinds need the master keyring. */
+  /** Default: the chat service that the URL certainly belongs to, or `generic`. Chat kinds need the master keyring. */
   readonly kind?: WebhookKind;
   /** The secret of a DingTalk or Feishu bot that requires signatures. */
   readonly signingSecret?: string;
@@ -87,10 +116,12 @@ export interface WebhookDelivery {
 
 export interface Webhook extends WebhookFilter {
   readonly name: string;
-  /** Only the origin, if the credentials are encrypted. */
+  /** Only the origin, if `kind` or `suggestedKind` is set. */
   readonly url: string;
   /** Set if the credentials are encrypted. A webhook without it is `generic`. */
   readonly kind?: WebhookKind;
+  /** Set if the webhook is `generic`, although its URL looks like that of this chat service. */
+  readonly suggestedKind?: ChatKind;
   readonly hasAuthorization?: boolean;
   /** Milliseconds since the Unix epoch. */
   readonly createdAt: number;

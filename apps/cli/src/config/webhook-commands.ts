@@ -1,5 +1,6 @@
 import {
   attemptResult,
+  chatServiceOf,
   type Webhook,
   type WebhookAttempt,
   type WebhookEvent,
@@ -14,7 +15,7 @@ import { type ConfigSession } from './session.js';
 import { type CredentialFlags, readWebhookCredentials } from './webhook-credentials.js';
 
 interface AddFlags extends CredentialFlags {
-  readonly kind: WebhookKind;
+  readonly kind?: WebhookKind;
   readonly envs?: readonly string[];
   readonly apps?: readonly string[];
   readonly events?: readonly WebhookEvent[];
@@ -27,7 +28,7 @@ export function addWebhookCommands(config: Command, make: MakeCommand): void {
   make('add', 'create a webhook; a generic one prints its signing secret once', add, group)
     .argument('<name>', 'webhook name')
     .argument('<url>', "the receiver's http or https URL; - reads it from the first line of stdin")
-    .addOption(new Option('--kind <kind>', 'message format').choices(webhookKinds).default('generic'))
+    .addOption(new Option('--kind <kind>', "message format (default: the URL's chat service, or generic)").choices(webhookKinds))
     .option('--signing-secret-stdin', "read a DingTalk or Feishu bot's signing secret from a line of stdin")
     .option('--authorization-stdin', "read the Authorization header's value from the last line of stdin")
     .option('--envs <names>', 'comma-separated environments (default: all)', collect)
@@ -56,8 +57,9 @@ async function add(
   { kind, envs, apps, events, ...flags }: AddFlags,
 ): Promise<void> {
   const credentials = await readWebhookCredentials(session.terminal, url, flags);
-  // Centers of earlier releases reject the field.
-  const format = kind === 'generic' ? {} : { kind };
+  const service = chatServiceOf(credentials.url);
+  // Centers of earlier releases reject the field, so it is omitted where it equals the default.
+  const format = kind === 'generic' && service?.isCertain !== true ? {} : { kind };
   const created = await session.center.webhooks.create({
     name,
     ...format,
@@ -67,12 +69,19 @@ async function add(
     events,
   });
   session.show(created, () =>
-    kind === 'generic'
+    created.secret !== ''
       ? [
           `webhook ${name} created; store its signing secret now, because it is not shown again:`,
           created.secret,
         ]
-      : [`webhook ${name} created; send a test message: conclave config webhook test ${name}`],
+      : [`webhook ${name} created for ${created.kind}; send a test message: conclave config webhook test ${name}`],
+  );
+  if (kind === undefined && created.secret !== '' && service !== undefined) warnAboutKind(session, name, service.kind);
+}
+
+function warnAboutKind({ terminal }: ConfigSession, name: string, suggested: WebhookKind): void {
+  terminal.tell(
+    `warning: webhook ${name} sends generic messages, which ${suggested} cannot show; if its URL is a chat's, delete it and add it again with --kind ${suggested}`,
   );
 }
 
@@ -84,6 +93,8 @@ async function list(session: ConfigSession): Promise<void> {
       ? ['no webhooks; create one: conclave config webhook add NAME URL']
       : tableLines(header, webhooks.map(rowOf)),
   );
+  for (const { name, suggestedKind } of webhooks)
+    if (suggestedKind !== undefined) warnAboutKind(session, name, suggestedKind);
   for (const { name } of webhooks.filter(({ delivery }) => delivery.isStopped === true))
     session.terminal.tell(
       `warning: webhook ${name} received HTTP 410, so its events are dropped until a test succeeds; fix the receiver and run: conclave config webhook test ${name}`,
@@ -98,7 +109,8 @@ function rowOf(webhook: Webhook): readonly string[] {
   return [name, state, String(delivered), String(dropped), attempt, ...filters, receiverOf(webhook)];
 }
 
-function receiverOf({ url, kind, hasAuthorization = false }: Webhook): string {
+function receiverOf({ url, kind, suggestedKind, hasAuthorization = false }: Webhook): string {
+  if (suggestedKind !== undefined) return `${url}/... (generic)`;
   return kind === undefined ? url : `${url}/... (${kind}${hasAuthorization ? ', authorization' : ''})`;
 }
 

@@ -1,5 +1,6 @@
 import {
   acceptsSigningSecret,
+  chatServiceOf,
   type CreatedWebhook,
   type WebhookEvent,
   webhookEvents,
@@ -47,7 +48,9 @@ export function AddWebhook({
 }: Closable & { readonly onCreated: (webhook: CreatedWebhook) => void }): ReactElement {
   const { say } = useTexts();
   const [form, setForm] = useState(emptyForm);
-  const [kind, setKind] = useState<WebhookKind>('generic');
+  const [chosenKind, setKind] = useState<WebhookKind>();
+  const service = chatServiceOf(form.url);
+  const kind = chosenKind ?? service?.kind ?? 'generic';
   const [events, setEvents] = useState<readonly WebhookEvent[]>(webhookEvents);
   const shown = fields.filter(({ field }) => field !== 'signingSecret' || acceptsSigningSecret(kind));
   const create = async (): Promise<void> => {
@@ -55,7 +58,7 @@ export function AddWebhook({
       name: form.name.trim(),
       url: form.url.trim(),
       // Centers of earlier releases reject these fields, so defaults are omitted.
-      kind: kind === 'generic' ? undefined : kind,
+      kind: kind === 'generic' && service?.isCertain !== true ? undefined : kind,
       signingSecret: (acceptsSigningSecret(kind) && form.signingSecret) || undefined,
       authorization: form.authorization || undefined,
       envs: namesOf(form.envs),

@@ -94,7 +94,7 @@ function WebhookTable({ remove }: Actions): ReactElement {
 
 function WebhookRow({ webhook, remove }: Actions & { readonly webhook: Webhook }): ReactElement {
   const { say } = useTexts();
-  const { name, url, kind, hasAuthorization = false, envs, apps, events, delivery } = webhook;
+  const { name, url, kind, suggestedKind, hasAuthorization = false, envs, apps, events, delivery } = webhook;
   const test = useMutation({ mutationFn: () => center().webhooks.test(name) });
   const filters = [
     ['webhookEnvs', envs],
@@ -105,11 +105,14 @@ function WebhookRow({ webhook, remove }: Actions & { readonly webhook: Webhook }
     <tr>
       <td>
         <strong>{name}</strong>
-        <div className="small dim mono">{kind === undefined ? url : `${url}/…`}</div>
+        <div className="small dim mono">{(kind ?? suggestedKind) === undefined ? url : `${url}/…`}</div>
         <div className="small dim">
           {say(`webhookKind_${kind ?? 'generic'}`)}
           {hasAuthorization && ` · ${say('webhookAuthorization')}`}
         </div>
+        {suggestedKind !== undefined && (
+          <div className="small">{say('webhookWrongKind', { name: say(`webhookKind_${suggestedKind}`) })}</div>
+        )}
       </td>
       <td className="small">
         {filters.map(([label, names]) => (

@@ -101,6 +101,28 @@ it('cannot use credentials under another name, or after their key was deleted', 
   expect(await sendTest()).toMatchObject({ delivered: true });
 });
 
+it('recognizes a chat URL, and rejects the kind of another service', async () => {
+  const url = new URL('/open-apis/bot/v2/hook/hunter1', receiver.url).href;
+  await expect(create({ url, kind: 'slack' })).rejects.toMatchObject({ field: 'kind' });
+  expect(await create({ url, signingSecret: 'hunter2' })).toMatchObject({ kind: 'feishu', secret: '' });
+  respond('{"code":0}');
+  expect(await sendTest()).toMatchObject({ delivered: true });
+  expect(receiver.messages[0].body).toContain('"msg_type":"text"');
+  expect(await world.stored('/conclave/')).not.toContain('hunter');
+});
+
+it('keeps the body of a stored webhook with a chat URL, hides its token and reports a rejection', async () => {
+  const { origin } = new URL(receiver.url);
+  const row = `{"version":1,"name":"chat","envs":[],"apps":[],"events":[],"createdAt":1,"url":"${origin}/robot/send?access_token=hunter1","secret":"whsec_AAAA"}`;
+  await world.client.kv.put('/conclave/webhooks/chat', row);
+  expect(await service().list(root)).toMatchObject([{ url: origin, suggestedKind: 'dingtalk' }]);
+  respond('{"errcode":300001}');
+  expect(await sendTest()).toMatchObject({ delivered: false, serviceCode: 300_001 });
+  respond('a relay');
+  expect(await sendTest()).toMatchObject({ delivered: true });
+  expect(receiver.messages[0].payload.type).toBe('webhook.test');
+});
+
 it('rejects unusable credentials', async () => {
   for (const authorization of ['', 'Bearer a\r\nb', 'Bearer 密'])
     await expect(create({ authorization })).rejects.toMatchObject({ field: 'authorization' });

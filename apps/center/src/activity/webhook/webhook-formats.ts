@@ -1,5 +1,5 @@
 import { createHmac } from 'node:crypto';
-import { type WebhookAttempt, type WebhookKind, type WebhookPayload } from '@conclave/center-api';
+import { type ChatKind, chatServiceOf, type WebhookAttempt, type WebhookKind, type WebhookPayload } from '@conclave/center-api';
 import { chatLines } from './chat-text.js';
 import { signatureHeaders } from './signature.js';
 import { type Credentials } from './webhook-rows.js';
@@ -18,7 +18,7 @@ export interface WebhookRequest {
   readonly headers?: Readonly<Record<string, string>>;
   readonly body: string;
   /** Finds an error in the body of a 2xx response. Without it, the body is not read. */
-  readonly rejectionIn?: (body: string) => Rejection | undefined;
+  readonly rejectionIn?: ((body: string) => Rejection | undefined) | undefined;
 }
 
 type Format = (credentials: Credentials, message: Message, now: number) => WebhookRequest;
@@ -47,16 +47,15 @@ const teams: Format = ({ url }, { payload }) => {
   const $schema = 'http://adaptivecards.io/schemas/adaptive-card.json';
   const content = { $schema, type: 'AdaptiveCard', version: '1.2', body };
   const attachments = [{ contentType: 'application/vnd.microsoft.card.adaptive', contentUrl: null, content }];
-  return { url, body: JSON.stringify({ type: 'message', attachments }), rejectionIn: connectorRejection };
+  return { url, body: JSON.stringify({ type: 'message', attachments }) };
 };
 
 const wecom: Format = ({ url }, { payload }) => ({
   url,
   body: JSON.stringify({ msgtype: 'text', text: { content: textOf(payload) } }),
-  rejectionIn: (body) => codeRejection(body, 'errcode'),
 });
 
-/** Its text messages and responses have the same fields as WeCom's. */
+/** Its text messages have the same fields as WeCom's. */
 const dingtalk: Format = (credentials, message, now) => {
   const { secret } = credentials;
   const url = new URL(credentials.url);
@@ -75,11 +74,32 @@ const feishu: Format = ({ url, secret }, { payload }, now) => {
   return {
     url,
     body: JSON.stringify({ ...signature, msg_type: 'text', content: { text: textOf(payload) } }),
-    rejectionIn: (body) => codeRejection(body, 'code', 'StatusCode'),
   };
 };
 
 const formats: Readonly<Record<WebhookKind, Format>> = { generic, slack, teams, dingtalk, feishu, wecom };
+
+/** Slack reports every error with an HTTP status. */
+const rejections: Readonly<Record<ChatKind, WebhookRequest['rejectionIn']>> = {
+  slack: undefined,
+  teams: connectorRejection,
+  dingtalk: (body) => codeRejection(body, 'errcode'),
+  feishu: (body) => codeRejection(body, 'code', 'StatusCode'),
+  wecom: (body) => codeRejection(body, 'errcode'),
+};
+
+/** A webhook keeps its body at another service's URL, but that service's error code is still a failure. */
+function rejectionFinderOf(kind: WebhookKind, url: string): WebhookRequest['rejectionIn'] {
+  const own = kind === 'generic' ? undefined : rejections[kind];
+  const service = chatServiceOf(url);
+  const other = service?.isCertain === true && service.kind !== kind ? rejections[service.kind] : undefined;
+  if (other === undefined) return own;
+  return (body) => {
+    const rejection = other(body);
+    // The receiver may be a relay, which responds in its own way.
+    return rejection?.serviceCode === undefined ? own?.(body) : rejection;
+  };
+}
 
 /** @param now the time of this attempt, in milliseconds since the Unix epoch. */
 export function requestOf(
@@ -96,7 +116,7 @@ export function requestOf(
     ...request.headers,
     ...(authorization === undefined ? {} : { authorization }),
   };
-  return { ...request, headers };
+  return { ...request, headers, rejectionIn: rejectionFinderOf(kind, credentials.url) };
 }
 
 function textOf(payload: WebhookPayload): string {

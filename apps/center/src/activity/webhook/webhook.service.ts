@@ -1,6 +1,7 @@
 import {
   acceptsSigningSecret,
   CenterError,
+  chatServiceOf,
   type CreatedWebhook,
   type CreateWebhook,
   type Webhook,
@@ -64,7 +65,7 @@ export class WebhookService {
 
   async create(principal: Principal, webhook: CreateWebhook): Promise<CreatedWebhook> {
     principal.checkAdministrator();
-    const kind = webhook.kind ?? 'generic';
+    const kind = kindOf(webhook);
     const credentials = this.credentialsOf(kind, webhook);
     const row = await this.newRow(kind, await this.settingsOf(webhook), credentials);
     const { name, url } = webhook;
@@ -169,6 +170,15 @@ export class WebhookService {
   }
 }
 
+/** `generic` is accepted for any URL, because a relay can have a chat service's path. */
+function kindOf({ url, kind }: CreateWebhook): WebhookKind {
+  const service = chatServiceOf(url);
+  if (service?.isCertain !== true) return kind ?? 'generic';
+  if (kind === 'generic') return kind;
+  if ((kind ?? service.kind) === service.kind) return service.kind;
+  throw invalid('kind', `this URL belongs to ${service.kind}, which rejects ${kind} messages; correct or omit the kind`);
+}
+
 /** An empty value is rejected, because it usually comes from an unset variable. */
 function checkedCredential(
   webhook: CreateWebhook,
@@ -183,8 +193,14 @@ function viewOf(row: WebhookRow, delivery: WebhookDelivery): Webhook {
   const { name, envs, apps, events, createdAt } = row;
   const receiver = isEncrypted(row)
     ? { url: row.origin, kind: row.kind, hasAuthorization: row.hasAuthorization }
-    : { url: row.url };
+    : plainReceiverOf(row.url);
   return { name, ...receiver, envs, apps, events, createdAt, delivery };
+}
+
+/** A chat service's URL contains its token. */
+function plainReceiverOf(url: string): Pick<Webhook, 'url' | 'suggestedKind'> {
+  const service = chatServiceOf(url);
+  return service === undefined ? { url } : { url: new URL(url).origin, suggestedKind: service.kind };
 }
 
 function deliveryOf({ recoveredFrom }: WebhookRow, stored: Entry | undefined): WebhookDelivery {
