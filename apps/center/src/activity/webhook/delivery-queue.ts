@@ -5,6 +5,7 @@ import { type Term } from '../../platform/jobs/job.js';
 import { type CenterClock, type DefectLog, type StoreClient } from '../../platform/runtime/runtime.js';
 import { type StoreWriter } from '../../platform/store/store-writer.js';
 import { type AuditFeed, type FeedPage } from './audit-feed.js';
+import { type ChatPacer, intervalMsOf } from './chat-pacer.js';
 import { filtered, messageOf } from './payload.js';
 import { goneStatus, retryDelayMs } from './retry-policy.js';
 import {
@@ -22,6 +23,7 @@ export interface DeliveryContext {
   readonly writer: StoreWriter;
   readonly clock: CenterClock;
   readonly sender: WebhookSender;
+  readonly pacer: ChatPacer;
   readonly feed: AuditFeed;
   readonly changes: Changes;
   readonly log: DefectLog;
@@ -100,11 +102,12 @@ export class DeliveryQueue {
     return isForeign ? { ...stored, cursor: { revision: entry.modRevision } } : stored;
   }
 
-  /** What remains of a `Retry-After` that an earlier driver received. A successful test cancels it. */
+  /** What remains of an earlier driver's pacing, or of a `Retry-After` that it received. A successful test cancels it. */
   private requestedWaitMs({ lastAttempt, retry }: Progress): number {
-    if (retry === undefined || lastAttempt === undefined || lastAttempt.at === this.row.recoveredFrom)
-      return 0;
-    return Math.min(retry.at - this.context.clock.wall(), lastAttempt.retryAfterMs ?? 0);
+    if (lastAttempt === undefined || lastAttempt.at === this.row.recoveredFrom) return 0;
+    const now = this.context.clock.wall();
+    const pauseMs = intervalMsOf(this.row) - Math.max(now - lastAttempt.at, 0);
+    return Math.max(pauseMs, Math.min((retry?.at ?? now) - now, lastAttempt.retryAfterMs ?? 0));
   }
 
   /** The 410 response that applies to all later events, until a test succeeds. */
@@ -132,11 +135,14 @@ export class DeliveryQueue {
 
   /** Sends the page's first entry, and keeps it there if it is to be sent again. */
   private async deliver(progress: Progress, payload: WebhookPayload, page: FeedPage): Promise<number> {
-    const { sender, clock, term } = this.context;
+    const { sender, pacer, clock, term } = this.context;
+    const gone = this.goneAttempt(progress);
+    const pauseMs = gone === undefined ? await pacer.claim(this.row) : 0;
+    if (pauseMs > 0) return pauseMs;
     const [{ revision, key }, ...rest] = page.entries;
     const signal = AbortSignal.any([this.stopped.signal, term.signal]);
     const lastAttempt =
-      this.goneAttempt(progress) ?? (await sender.send(this.row, messageOf(this.row, key, payload), signal));
+      gone ?? (await sender.send(this.row, messageOf(this.row, key, payload), signal));
     if (signal.aborted) return 0;
     if (!lastAttempt.delivered) this.logFailure(lastAttempt);
     const failures = (progress.retry?.failures ?? 0) + 1;

@@ -70,6 +70,7 @@ it('retries an error in a 200, and accepts no oversized or incomplete response',
   expect(await sendTest()).toMatchObject({ delivered: false, error: 'ECONNRESET' });
   respond('{"errcode":0}');
   await sendTest();
+  await world.conclave.advance('3300ms');
   await delivery().toMatchObject({ state: 'ok', delivered: 1, dropped: 0 });
   expect(await world.stored('/conclave/webhooks/')).toContain('"version":2');
 });
