@@ -28,10 +28,10 @@ describe('the server', () => {
       'apps/server/src/supervisor/center-supervisor.ts',
     ]);
     expect(filesWith(/from 'node:(tls|https|http2)'/)).toEqual([
-      // Only outgoing requests to webhook receivers.
-      'apps/center/src/activity/webhook/webhook-sender.ts',
       // Only for the list of public root certificates. It opens no connection.
       'apps/center/src/identity/token/find-ca.ts',
+      // Only outgoing requests to webhook receivers, sign-in providers and their proxy.
+      'apps/center/src/platform/outgoing/outgoing-requests.ts',
       'apps/server/src/health-check/health-check.ts',
       // Only the verified requests of `conclave init root` to the local member.
       'apps/server/src/init/root-user.ts',

@@ -81,8 +81,8 @@ export interface WebhookAttempt {
   /** The HTTP status, if the receiver responded. */
   readonly status?: number;
   /**
-   * `timeout`, `blocked-address`, `no-master-key`, `unreadable-credentials`, `unexpected-response`, or a system
-   * error code such as `ECONNREFUSED`.
+   * `timeout`, `blocked-address`, `no-master-key`, `unreadable-credentials`, `unexpected-response`, a system
+   * error code such as `ECONNREFUSED`, or a failure of the proxy such as `proxy-http-407` or `proxy-ECONNREFUSED`.
    */
   readonly error?: string;
   /** The error code that a chat service returned in a 2xx response. */

@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { type ClientOptions, createClient } from '@conclave/client';
+import { proxyBypassProblem, type ProxySettings, proxyUrlProblem } from '../platform/outgoing/proxy-settings.js';
 import { connectLogin } from './standalone-login.js';
 
 /** The options as text from the command line. */
@@ -23,6 +24,10 @@ export interface CenterCommandOptions {
   readonly database?: string;
   /** The master keyring file. Without one, secret operations are disabled. */
   readonly keyring?: string;
+  /** A URL. Default: CONCLAVE_CENTER_PROXY. */
+  readonly proxy?: string;
+  /** Comma-separated hosts. Default: CONCLAVE_CENTER_PROXY_BYPASS. */
+  readonly proxyBypass?: string;
 }
 
 /** Exit codes of the process. */
@@ -36,8 +41,13 @@ export async function runCenter(options: CenterCommandOptions, environment = pro
   const tell = (line: string): void => void process.stderr.write(`${line}\n`);
   const [, host = '', port = ''] = /^(.+):(\d{1,5})$/.exec(options.listen) ?? [];
   const numbers = [options.releases, options.auditDays].map(Number);
-  if (host === '' || !numbers.every((number) => Number.isInteger(number) && number > 0)) {
-    tell('--listen must be host:port, and --releases and --audit-days must be positive integers');
+  const proxy = proxyOf(options, environment);
+  const problem =
+    host === '' || !numbers.every((number) => Number.isInteger(number) && number > 0)
+      ? '--listen must be host:port, and --releases and --audit-days must be positive integers'
+      : proxy && proxyProblem(proxy);
+  if (problem !== undefined) {
+    tell(problem);
     process.exitCode = exitUsage;
     return;
   }
@@ -56,6 +66,7 @@ export async function runCenter(options: CenterCommandOptions, environment = pro
       version: options.version,
       history: { releases, auditDays },
       index,
+      proxy,
       ...(options.keyring === undefined ? {} : { keyring: { file: options.keyring } }),
       certificates: { caFiles: options.cacert === undefined ? [] : [options.cacert] },
       onDefect: (error) => tell(error instanceof Error ? (error.stack ?? error.message) : String(error)),
@@ -83,6 +94,17 @@ export function exposureWarning(host: string, hasLogin: boolean): string | undef
     `warning: the config center listens on ${host} without a login, so every client that reaches it can ` +
     'read and change all configuration; add --login, or listen on 127.0.0.1'
   );
+}
+
+function proxyOf(options: CenterCommandOptions, environment: NodeJS.ProcessEnv): ProxySettings | undefined {
+  const url = options.proxy ?? environment['CONCLAVE_CENTER_PROXY'];
+  const hosts = options.proxyBypass ?? environment['CONCLAVE_CENTER_PROXY_BYPASS'] ?? '';
+  return url ? { url, bypass: hosts.split(/[\s,]+/).filter(Boolean) } : undefined;
+}
+
+function proxyProblem({ url, bypass }: ProxySettings): string | undefined {
+  const [ofUrl, ofBypass] = [proxyUrlProblem(url), proxyBypassProblem(bypass)];
+  return ofUrl === undefined ? ofBypass && `--proxy-bypass: ${ofBypass}` : `--proxy: ${ofUrl}`;
 }
 
 function temporaryIndex(): string {

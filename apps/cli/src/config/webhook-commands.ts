@@ -122,6 +122,7 @@ function adviceOn({ error, serviceCode }: WebhookAttempt): string {
   if (serviceCode !== undefined)
     return "the chat service rejected it; check the URL, and the bot's signing secret, keywords, allowed addresses and rate limit";
   if (error === 'unexpected-response') return "check that the URL belongs to the webhook's chat service";
+  if (error?.startsWith('proxy-')) return "check the config center's proxy setting, and that the proxy allows this host and port";
   if (error === 'no-master-key') return "check this center's keyring: conclave config keyring status";
   if (error === 'unreadable-credentials') return 'delete the webhook and add it again';
   return 'the receiver must respond with 2xx, without a redirect';

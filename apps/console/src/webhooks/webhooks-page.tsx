@@ -152,7 +152,8 @@ function Advice({
   readonly attempt: WebhookAttempt;
 }): ReactElement | null {
   const { say } = useTexts();
-  const cause = serviceCode === undefined ? explainedErrors.find((each) => each === error) : 'rejected';
+  const explained = error?.startsWith('proxy-') ? 'proxy' : explainedErrors.find((each) => each === error);
+  const cause = serviceCode === undefined ? explained : 'rejected';
   return cause === undefined ? null : <div className="dim">{say(`webhookAdvice_${cause}`)}</div>;
 }
 

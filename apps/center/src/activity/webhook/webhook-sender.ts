@@ -1,31 +1,29 @@
 import { Buffer } from 'node:buffer';
-import { lookup } from 'node:dns';
-import { type IncomingMessage, request as httpRequest } from 'node:http';
-import { request as httpsRequest } from 'node:https';
-import { type LookupFunction } from 'node:net';
+import { type IncomingMessage } from 'node:http';
 import { type WebhookAttempt } from '@conclave/center-api';
 import { Injectable } from '@nestjs/common';
+import { blockedAddress, OutgoingRequests } from '../../platform/outgoing/outgoing-requests.js';
 import { CenterClock } from '../../platform/runtime/runtime.js';
 import { after } from '../../platform/runtime/timing.js';
 import { CredentialCipher } from './credential-cipher.js';
 import { parseRetryAfter } from './retry-policy.js';
 import { type Message, requestOf, unexpectedResponse, type WebhookRequest } from './webhook-formats.js';
 import { isEncrypted, type WebhookRow } from './webhook-rows.js';
-import { isBlockedAddress, urlProblem } from './webhook-url.js';
+import { urlProblem } from './webhook-url.js';
 
 type Result = Omit<WebhookAttempt, 'at'>;
 
 /** From the start of the request to the response headers, or to the end of a body that is read. */
 const timeoutMs = 10_000;
 const responseBytesMax = 16_384;
-const blockedAddress = 'blocked-address';
 
-/** The only code that connects to receivers. */
+/** The only code that sends to receivers. */
 @Injectable()
 export class WebhookSender {
   constructor(
     private readonly clock: CenterClock,
     private readonly cipher: CredentialCipher,
+    private readonly outgoing: OutgoingRequests,
   ) {}
 
   /** Makes one attempt. */
@@ -40,32 +38,21 @@ export class WebhookSender {
   }
 
   /** The network I/O, which simulations replace. It follows no redirect, so credentials reach no other host. */
-  post({ url, headers, body, rejectionIn }: WebhookRequest, signal?: AbortSignal): Promise<Result> {
-    const target = new URL(url);
-    const open = target.protocol === 'https:' ? httpsRequest : httpRequest;
-    const request = open(target, { method: 'POST', headers, agent: false, lookup: checkedLookup, signal });
-    return new Promise((resolve) => {
-      const finish = (result: Result): void => {
-        resolve(result);
-        timer.unsubscribe();
-        request.destroy();
-      };
-      const timer = after(this.clock, timeoutMs).subscribe(() =>
-        finish({ delivered: false, error: 'timeout' }),
-      );
-      const onReset = (): void => finish({ delivered: false, error: 'ECONNRESET' });
-      request.on('response', (response) => {
-        // The connection can close before a complete body has been consumed.
-        request.off('close', onReset);
-        resultOf(response, rejectionIn, this.clock.wall()).then(finish, onReset);
-      });
+  async post({ url, headers, body, rejectionIn }: WebhookRequest, stop?: AbortSignal): Promise<Result> {
+    const end = new AbortController();
+    const timer = after(this.clock, timeoutMs).subscribe(() => end.abort());
+    const signal = stop === undefined ? end.signal : AbortSignal.any([stop, end.signal]);
+    try {
+      const response = await this.outgoing.send(new URL(url), { method: 'POST', headers, body, signal });
+      return await resultOf(response, rejectionIn, this.clock.wall());
+    } catch (error) {
       // Only the code is kept, because a message can quote the receiver's certificate.
-      request.on('error', ({ code = 'EPROTO' }: NodeJS.ErrnoException) =>
-        finish({ delivered: false, error: code }),
-      );
-      request.on('close', onReset);
-      request.end(body);
-    });
+      const { code = 'EPROTO' } = error as NodeJS.ErrnoException;
+      return { delivered: false, error: end.signal.aborted ? 'timeout' : code };
+    } finally {
+      timer.unsubscribe();
+      end.abort();
+    }
   }
 }
 
@@ -87,13 +74,3 @@ async function resultOf(
   const rejection = rejectionIn(body.toString());
   return rejection === undefined ? { delivered: true, status } : { ...failure, ...rejection };
 }
-
-/** Checks the addresses that the connection uses, so a later DNS change cannot bypass the URL check. */
-const checkedLookup: LookupFunction = (hostname, options, callback) => {
-  lookup(hostname, options, (error, found, family) => {
-    if (error !== null) return callback(error, found, family);
-    const addresses = typeof found === 'string' ? [found] : found.map(({ address }) => address);
-    const denial = Object.assign(new Error(blockedAddress), { code: blockedAddress });
-    callback(addresses.some(isBlockedAddress) ? denial : null, found, family);
-  });
-};

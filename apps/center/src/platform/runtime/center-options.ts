@@ -1,4 +1,5 @@
 import { getConfigToken } from '@nestjs/config';
+import { type ProxySettings } from '../outgoing/proxy-settings.js';
 
 /** The settings of a config center. Services inject them with `@Inject(centerOptionsToken)`. */
 export interface CenterOptions {
@@ -17,6 +18,8 @@ export interface CenterOptions {
   readonly certificates?: { readonly certFile?: string; readonly caFiles: readonly string[] } | undefined;
   /** The file with the master keys. A single member generates its default one with the first secret. */
   readonly keyring?: { readonly file: string; readonly isDefault?: boolean };
+  /** Undefined: requests are sent directly, whatever the environment's variables say. */
+  readonly proxy?: ProxySettings | undefined;
 }
 
 export const centerOptionsNamespace = 'center';

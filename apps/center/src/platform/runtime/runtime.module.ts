@@ -1,6 +1,7 @@
 import { type DynamicModule, Module } from '@nestjs/common';
 import { ConfigModule, registerAs } from '@nestjs/config';
 import { Jobs } from '../jobs/jobs.js';
+import { OutgoingRequests } from '../outgoing/outgoing-requests.js';
 import { StoreWriter } from '../store/store-writer.js';
 import { type CenterOptions, centerOptionsNamespace } from './center-options.js';
 import { CenterRandom } from './random.js';
@@ -17,13 +18,15 @@ import {
 @Module({})
 export class RuntimeModule {
   static forRoot(runtime: CenterRuntime, options: CenterOptions): DynamicModule {
+    const outgoing = new OutgoingRequests(options.proxy);
     const providers = [
       { provide: StoreClient, useValue: runtime.client },
       { provide: CenterClock, useValue: runtime.clock },
       { provide: CenterRandom, useValue: runtime.random },
       { provide: DefectLog, useValue: runtime.defects },
       { provide: Member, useValue: runtime.member },
-      { provide: ProviderNetwork, useValue: runtime.providers ?? { fetch } },
+      { provide: OutgoingRequests, useValue: outgoing },
+      { provide: ProviderNetwork, useValue: runtime.providers ?? outgoing },
       {
         provide: StoreWriter,
         useValue: new StoreWriter(runtime.client, () => runtime.clock.wall(), runtime.random),

@@ -55,6 +55,6 @@ export interface CenterRuntime {
   readonly random: CenterRandom;
   readonly defects: DefectLog;
   readonly member: Member;
-  /** Default: the global `fetch`. */
+  /** Default: `OutgoingRequests`. */
   readonly providers?: ProviderNetwork | undefined;
 }

@@ -116,7 +116,9 @@ function unreachable(url: string, cause: unknown): CenterError {
   const { code, message: text } = (error.cause ?? error) as NodeJS.ErrnoException;
   const remedy = /CERT|SIGNATURE/.test(code ?? '')
     ? "for a private CA, set NODE_EXTRA_CA_CERTS in the config center's environment"
-    : 'check that it is running and reachable from there, and retry';
+    : /^proxy-/.test(code ?? '')
+      ? "check the config center's proxy setting, and that the proxy allows this host"
+      : 'check that it is running and reachable from there, and retry';
   const message = `the config center cannot reach the provider at ${new URL(url).origin} (${code ?? text}); ${remedy}`;
   return new CenterError({ code: 'unavailable', message }, { cause });
 }
