@@ -30,6 +30,8 @@ export interface Flag<T> {
   readonly aliases: readonly string[];
   /** The reason why this flag has no effect here. It is only accepted so that existing command lines work. */
   readonly withoutEffect: string | undefined;
+  /** True if the value can contain a password, so that an error must not quote it. */
+  readonly isSecret?: boolean;
   parse(text: string): T;
 }
 

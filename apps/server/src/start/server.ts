@@ -261,7 +261,7 @@ class RunningServer implements Server {
     const isInMemory = this.parts.openHome !== undefined;
     const directory = isInMemory ? undefined : join(dataDir, 'center');
     const own = directory === undefined ? undefined : join(directory, 'index.sqlite');
-    const { tls, peerTls } = this.options;
+    const { tls, peerTls, centerProxy, centerProxyBypass } = this.options;
     const caFiles = [tls, peerTls].flatMap((side) => side?.trustedCaFile || []);
     const center = new CenterSupervisor({
       version: productVersion,
@@ -269,6 +269,7 @@ class RunningServer implements Server {
       directory,
       publicHosts: this.options.hostWhitelist,
       keyring: this.options.centerKeyring,
+      proxy: centerProxy === '' ? undefined : { url: centerProxy, bypass: centerProxyBypass },
       certificates: tls && { certFile: tls.certFile, caFiles },
       index: centerDatabase === '' ? own : centerDatabase,
       administratorLink: this.options.requireAuth ? administratorLinkOf(dataDir) : undefined,

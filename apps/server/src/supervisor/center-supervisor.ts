@@ -27,6 +27,7 @@ export interface CenterSupervisorOptions {
   readonly certificates?: RunningCenter['certificates'];
   /** The master keyring file; empty or undefined for the one in `directory`. */
   readonly keyring?: string;
+  readonly proxy?: RunningCenter['proxy'];
   readonly logger: {
     info(message: string, fields?: object): void;
     warn(message: string, fields?: object): void;
@@ -165,6 +166,7 @@ export class CenterSupervisor {
       history,
       index,
       keyring,
+      proxy: this.options.proxy,
       publicHosts,
       certificates,
       ...link,

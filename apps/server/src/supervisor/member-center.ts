@@ -6,7 +6,7 @@ import { nodeRuntime } from '@conclave/grpc';
 import { openCenterSockets } from './center-folder.js';
 import { placeVariable, type RunningCenter, type CenterReport } from './running-center.js';
 
-const { folder, publicHosts, version, history, index, keyring, certificates, administratorLink } = JSON.parse(
+const { folder, publicHosts, version, history, index, keyring, proxy, certificates, administratorLink } = JSON.parse(
   process.env[placeVariable] ?? '',
 ) as RunningCenter;
 
@@ -56,6 +56,7 @@ const center = await serveCenter({
   index,
   memberFolder: folder,
   keyring,
+  proxy,
   certificates,
   onDefect,
 });

@@ -1,4 +1,4 @@
-import { type CenterSample, type KeptHistory } from '@conclave/center/member';
+import { type CenterSample, type KeptHistory, type ProxySettings } from '@conclave/center/member';
 import { type JobStatus } from '@conclave/center-api';
 
 /** The environment variable with these parameters, as JSON. */
@@ -17,6 +17,7 @@ export interface RunningCenter {
   /** The database for search and audit. */
   readonly index: string;
   readonly keyring: { readonly file: string; readonly isDefault: boolean };
+  readonly proxy?: ProxySettings | undefined;
   /** The file with the link for the first administrator. Undefined when the member also serves a store without users. */
   readonly administratorLink?: string;
 }

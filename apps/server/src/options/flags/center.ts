@@ -1,4 +1,15 @@
-import { choice, text, wholeNumber } from '../flag.js';
+import { proxyBypassProblem, proxyUrlProblem } from '@conclave/center/member';
+import { choice, type Flag, InvalidFlagValue, text, textList, wholeNumber } from '../flag.js';
+
+function checked<T>(flag: Flag<T>, problemOf: (value: T) => string | undefined): Flag<T> {
+  const parse = (given: string): T => {
+    const value = flag.parse(given);
+    const problem = given === '' ? undefined : problemOf(value);
+    if (problem !== undefined) throw new InvalidFlagValue(problem);
+    return value;
+  };
+  return { ...flag, parse };
+}
 
 /** Options for the config center that a member runs. */
 export const centerFlags = {
@@ -31,5 +42,17 @@ export const centerFlags = {
     '',
     'File with the master keys for secrets, the same on every member. Only a single member generates it. Snapshots do not contain it, so back it up separately.',
     { defaultNote: '<data-dir>/center/master.keys' },
+  ),
+  centerProxy: checked(
+    {
+      ...text('center-proxy', '', 'HTTP proxy for sign-in and webhooks, as `http://[name:password@]host:port` or `https://…`.'),
+      expects: 'a URL',
+      isSecret: true,
+    },
+    proxyUrlProblem,
+  ),
+  centerProxyBypass: checked(
+    textList('center-proxy-bypass', '', 'Hosts that the config center reaches without its proxy. A name includes its subdomains.'),
+    proxyBypassProblem,
   ),
 } as const;
