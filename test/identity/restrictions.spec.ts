@@ -20,7 +20,12 @@ describe('a pipeline rule', () => {
     return (await stage.with().sessions.logInPipeline({ idToken, rule })).session.user;
   };
   const add = (name: string, provider: keyof typeof jobs, fields: Partial<CreatePipelineRule> = {}) =>
-    stage.root.signIn.createRule({ ...stage.ci.rule(name, provider), ref: undefined, environment, ...fields });
+    stage.root.signIn.createRule({
+      ...stage.ci.rule(name, provider),
+      ref: undefined,
+      environment,
+      ...fields,
+    });
 
   it('without a ref rejects pull_request_target, unless root allows it', async () => {
     expect((await add('hub', 'github')).warnings).toEqual([expect.stringContaining('earlier releases')]);
@@ -54,7 +59,7 @@ describe('a pipeline rule', () => {
 
   it('of an earlier release keeps working, and is listed with commands that replace it', async () => {
     const row = `{"version":1,"name":"old","provider":"github","issuer":"${stage.ci.url}","audience":"conclave","project":"4242","environment":"production","user":"pipeline:old","minutes":60}`;
-    await stage.root.users.create({ name: 'pipeline:old' });
+    await add('old', 'github');
     await stage.store.kv.put('/conclave/identity/rules/old', row);
     expect(await logIn('old', target)).toBe('pipeline:old');
     const warnings = [...(await runAsRoot('config pipeline list')).matchAll(/^warning: .*run: (.*)$/gm)];
@@ -78,7 +83,11 @@ it("retries a job's login while the CI provider responds with 503", async () => 
 });
 
 describe('an unverified address', () => {
-  const claims = (email: string, isVerified: boolean) => ({ preferred_username: email, email, email_verified: isVerified });
+  const claims = (email: string, isVerified: boolean) => ({
+    preferred_username: email,
+    email,
+    email_verified: isVerified,
+  });
 
   it('leaves its name to its owner', async () => {
     const other = await (await stage.signIn('other', claims('ann@example.com', false))).session();
@@ -95,12 +104,15 @@ describe('an unverified address', () => {
 });
 
 describe('the provider', () => {
-  const configure = (changes: object = {}) => stage.root.signIn.configureProvider({ ...stage.provider.settings, ...changes });
+  const configure = (changes: object = {}) =>
+    stage.root.signIn.configureProvider({ ...stage.provider.settings, ...changes });
   const member = { email: 'cat@Example.com', email_verified: true, groups: ['a,b'] };
   afterEach(() => configure({ allowedDomains: [], allowedGroups: [] }));
 
   it('admits only the allowed domains and groups, and creates no user for others', async () => {
-    const output = await runAsRoot('config sso set --allow-domain EXAMPLE.com --allow-group a,b --allow-group c');
+    const output = await runAsRoot(
+      'config sso set --allow-domain EXAMPLE.com --allow-group a,b --allow-group c',
+    );
     expect(output).toMatch(/domains +example.com\ngroups +a,b, c\n/);
     expect(output).toContain('warning: config centers of earlier releases ignore');
     // An older client omits the lists.
@@ -147,6 +159,8 @@ describe('the provider', () => {
   });
 
   it('warns about a new client ID, and names the former one', async () => {
-    expect(await runAsRoot('config sso set --client-id second')).toMatch(/warning: .*no longer blocked.*'conclave'/);
+    expect(await runAsRoot('config sso set --client-id second')).toMatch(
+      /warning: .*no longer blocked.*'conclave'/,
+    );
   });
 });

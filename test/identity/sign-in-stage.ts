@@ -28,8 +28,9 @@ export class SignInStage {
     return this.as('root');
   }
 
-  async start(kind: MemberKind): Promise<void> {
-    await this.startStore(kind);
+  /** @param flags for the process that runs the center. */
+  async start(kind: MemberKind, flags: readonly string[] = []): Promise<void> {
+    await this.startStore(kind, flags);
     [this.provider, this.ci] = await Promise.all([TestProvider.start([this.url]), TokenIssuer.start()]);
     const { root } = this;
     for (const name of ['dev', 'prod']) await root.createEnv({ name });
@@ -92,8 +93,10 @@ export class SignInStage {
     this.ci.close();
   }
 
-  private async startStore(kind: MemberKind): Promise<void> {
-    this.member = await MemberProcess.create(kind, { flags: ['--bcrypt-cost=4'] });
+  private async startStore(kind: MemberKind, flags: readonly string[]): Promise<void> {
+    this.member = await MemberProcess.create(kind, {
+      flags: ['--bcrypt-cost=4', ...(kind === 'conclave' ? flags : [])],
+    });
     await this.member.start();
     const { address, directory } = this.member;
     this.store = createClient({
@@ -118,6 +121,7 @@ export class SignInStage {
       '--login',
       `--user=root:${password}`,
       `--keyring=${keyring}`,
+      ...flags,
     ]);
   }
 }

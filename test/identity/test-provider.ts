@@ -80,7 +80,9 @@ export class TestProvider {
     if (pathname === '/token' && method !== (this.registeredMethod ?? method)) {
       this.wrongMethods += 1;
       const challenge = method === 'basic' ? { 'www-authenticate': 'Basic realm="test"' } : {};
-      return response.writeHead(401, { 'content-type': 'application/json', ...challenge }).end('{"error":"invalid_client"}');
+      return response
+        .writeHead(401, { 'content-type': 'application/json', ...challenge })
+        .end('{"error":"invalid_client"}');
     }
     if (!pathname.startsWith('/interaction/')) return provider.callback()(request, response);
     if (searchParams.has('cancel'))

@@ -67,7 +67,9 @@ describe.skipIf(browserPath === undefined)('signing in and delegation in the con
       'Client secret': clientSecret,
       Contact: contact,
     });
-    await submit(configure, { 'Provider name': 'Test provider' });
+    await submit(configure, { 'Allowed groups': 'ops\nteam, a' });
+    expect((await ui.fixture.root.signIn.settings()).provider?.allowedGroups).toEqual(['ops', 'team, a']);
+    await submit(configure, { 'Provider name': 'Test provider', 'Allowed groups': '' });
     expect((await ui.fixture.root.signIn.settings()).provider).toMatchObject({
       label: 'Test provider',
       hasClientSecret: true,

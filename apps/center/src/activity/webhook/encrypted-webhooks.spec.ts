@@ -2,16 +2,19 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { type CreateWebhook } from '@conclave/center-api';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { KeyringService } from '../../editing/secret/keyring.service.js';
+import { CenterClock } from '../../platform/runtime/runtime.js';
 import { billing, root, SecretWorld } from '../../testing/secret-world.js';
+import { type TestCenter } from '../../testing/test-center.js';
 import { WebhookReceiver } from '../../testing/webhook-receiver.js';
 import { signatureHeaders } from './signature.js';
 import { WebhookService } from './webhook.service.js';
 
 let world: SecretWorld;
 let receiver: WebhookReceiver;
-beforeEach(
-  async () => void ([world, receiver] = await Promise.all([SecretWorld.open(), WebhookReceiver.start()])),
-);
+beforeEach(async () => {
+  [world, receiver] = await Promise.all([SecretWorld.open(), WebhookReceiver.start()]);
+  followSimulatedClock(world.center);
+});
 afterEach(async () => {
   receiver.close();
   await world.close();
@@ -30,12 +33,20 @@ const delivery = () =>
     { interval: 5, timeout: 20_000 },
   );
 
+function followSimulatedClock({ app }: TestCenter): void {
+  const { clock } = world.conclave;
+  Object.assign(app.get(CenterClock), {
+    wall: () => Math.floor(clock.wall()),
+    setTimer: clock.setTimer.bind(clock),
+  });
+}
+
 function respond(body: string): void {
   receiver.response = (response) => void response.end(body);
 }
 
-async function release(): Promise<void> {
-  await world.save(billing, 'max: 1\n');
+async function release(max = 1): Promise<void> {
+  await world.save(billing, `max: ${max}\n`);
   await world.release(billing);
 }
 
@@ -100,6 +111,43 @@ it('cannot use credentials under another name, or after their key was deleted', 
   await service().delete(root, 'chat');
   await create({ kind: 'slack' });
   expect(await sendTest()).toMatchObject({ delivered: true });
+});
+
+it('paces the webhooks of one bot together, also across a failover', async () => {
+  const bots = { chat: 'a', twin: 'a', other: 'b' };
+  for (const [name, bot] of Object.entries(bots))
+    await create({ name, kind: 'teams', url: `${receiver.url}?${bot}` });
+  await world.conclave.settle();
+  const delivered = () =>
+    expect.poll(
+      async () => {
+        await world.conclave.settle();
+        const [chat, other, twin] = (await service().list(root)).map((each) => each.delivery.delivered);
+        return { a: chat + twin, b: other };
+      },
+      { interval: 5, timeout: 20_000 },
+    );
+  const lastToOther = async () => (await service().list(root))[1].delivery.lastAttempt!.at;
+  const expectSpacing = async (counts: { a: number; b: number }) => {
+    const before = await lastToOther();
+    await world.conclave.advance('13200ms');
+    await delivered().toEqual(counts);
+    expect((await lastToOther()) - before).toBeGreaterThanOrEqual(12_000);
+  };
+  for (const max of [1, 2]) await release(max);
+  await delivered().toEqual({ a: 1, b: 1 });
+  await expectSpacing({ a: 2, b: 2 });
+
+  for (const name of ['chat', 'twin']) await service().delete(root, name);
+  const next = await world.openCenter(world.keyring);
+  followSimulatedClock(next);
+  const before = (await service().list(root))[0].delivery.lastAttempt!.at;
+  await world.center.close();
+  world.center = next;
+  await release(3);
+  await world.conclave.advance('13200ms');
+  await delivery().toMatchObject({ delivered: 3 });
+  expect((await service().list(root))[0].delivery.lastAttempt!.at - before).toBeGreaterThanOrEqual(12_000);
 });
 
 it('recognizes a chat URL, and rejects the kind of another service', async () => {
