@@ -13,4 +13,8 @@ export { readLink, writeLink } from './identity/users/link-file.js';
 export { type MemberKeyring, memberKeyringsPath, readFingerprints } from './pipeline/keys/member-keyring.js';
 export { type KeptHistory } from './pipeline/publishing/kept-history.js';
 export { clientAddressHeader, clientEncryptedHeader } from './platform/member/client-address.js';
-export { proxyBypassProblem, type ProxySettings, proxyUrlProblem } from './platform/outgoing/proxy-settings.js';
+export {
+  proxyBypassProblem,
+  type ProxySettings,
+  proxyUrlProblem,
+} from './platform/outgoing/proxy-settings.js';

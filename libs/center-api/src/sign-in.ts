@@ -40,7 +40,9 @@ export interface ConfigureProvider extends Partial<SignInRestriction> {
 
 /** The OpenID Connect provider for the console. The restriction's lists are absent while both are empty. */
 export interface Provider
-  extends Required<Omit<ConfigureProvider, 'clientSecret' | keyof SignInRestriction>>, Partial<SignInRestriction> {
+  extends
+    Required<Omit<ConfigureProvider, 'clientSecret' | keyof SignInRestriction>>,
+    Partial<SignInRestriction> {
   readonly hasClientSecret: boolean;
 }
 

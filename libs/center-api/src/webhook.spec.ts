@@ -7,7 +7,11 @@ it.each([
   ['https://qyapi.weixin.qq.com/cgi-bin/webhook/send?debug=1&key=a', 'wecom', true],
   ['https://hooks.slack.com/services/a', 'slack', true],
   ['https://example.webhook.office.com/webhookb2/a', 'teams', true],
-  ['https://a.environment.api.powerplatform.com:443/workflows/a/triggers/manual/paths/invoke', 'teams', false],
+  [
+    'https://a.environment.api.powerplatform.com:443/workflows/a/triggers/manual/paths/invoke',
+    'teams',
+    false,
+  ],
 ])('recognizes %s as %s', (url, kind, isCertain) => {
   expect(chatServiceOf(url)).toEqual({ kind, isCertain });
 });

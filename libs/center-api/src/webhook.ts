@@ -35,7 +35,9 @@ const workflowUrl = /^[^/]+\.(?:api\.powerplatform|logic\.azure)\.com\/[^?]*\/tr
  * The chat service that a URL belongs to. It is not certain for a Teams workflow, because flows that expect other
  * messages have the same URLs.
  */
-export function chatServiceOf(url: string): { readonly kind: ChatKind; readonly isCertain: boolean } | undefined {
+export function chatServiceOf(
+  url: string,
+): { readonly kind: ChatKind; readonly isCertain: boolean } | undefined {
   let text: string;
   try {
     const { hostname, pathname, search } = new URL(url);

@@ -2,7 +2,11 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { type ClientOptions, createClient } from '@conclave/client';
-import { proxyBypassProblem, type ProxySettings, proxyUrlProblem } from '../platform/outgoing/proxy-settings.js';
+import {
+  proxyBypassProblem,
+  type ProxySettings,
+  proxyUrlProblem,
+} from '../platform/outgoing/proxy-settings.js';
 import { connectLogin } from './standalone-login.js';
 
 /** The options as text from the command line. */

@@ -12,7 +12,8 @@ export function tooOldFor(feature: string, ...fields: readonly string[]): (error
   return (error) => {
     // A current center names the same field when it rejects the value.
     const isUnknownField =
- error instanceof CenterError && fields.some((field) => error.message.startsWith(`property ${field} should not exist`));
+      error instanceof CenterError &&
+      fields.some((field) => error.message.startsWith(`property ${field} should not exist`));
     if (!isUnknownRoute(error) && !isUnknownField) throw error;
     const message = `the config center is too old for ${feature}; nothing was changed; upgrade it`;
     throw new Error(message, { cause: error });

@@ -48,7 +48,9 @@ async function list(session: ConfigSession): Promise<void> {
   session.show(rules, () => (rules.length === 0 ? ['no pipeline rules'] : ruleLines(rules)));
   for (const rule of rules.filter(needsReview)) {
     const jobs = rule.provider === 'github' ? 'pull_request_target jobs' : 'jobs of unprotected branches';
-    const commands = [['config', 'pipeline', 'remove', rule.name], addWords(rule)].map((words) => commandLine(words));
+    const commands = [['config', 'pipeline', 'remove', rule.name], addWords(rule)].map((words) =>
+      commandLine(words),
+    );
     session.terminal.tell(
       `warning: rule ${rule.name} is from an earlier release and accepts ${jobs}; to reject them, run: ${commands.join(' && ')}`,
     );
@@ -58,7 +60,13 @@ async function list(session: ConfigSession): Promise<void> {
 function addWords(rule: PipelineRule): readonly string[] {
   const { name, provider, project, environment = '', audience, issuer, user, minutes } = rule;
   const flags = Object.entries({ provider, project, environment, audience, issuer, as: user, minutes });
-  return ['config', 'pipeline', 'add', name, ...flags.flatMap(([flag, value]) => [`--${flag}`, String(value)])];
+  return [
+    'config',
+    'pipeline',
+    'add',
+    name,
+    ...flags.flatMap(([flag, value]) => [`--${flag}`, String(value)]),
+  ];
 }
 
 async function add(session: ConfigSession, name: string, flags: AddFlags): Promise<void> {

@@ -1,4 +1,9 @@
-import { type ConfigureProvider, type Provider, signInPath, type SignInRestriction } from '@conclave/center-api';
+import {
+  type ConfigureProvider,
+  type Provider,
+  signInPath,
+  type SignInRestriction,
+} from '@conclave/center-api';
 import { type Command, Option } from 'commander';
 import { UsageError } from '../exit-codes.js';
 import { type MakeCommand } from './config-command.js';
@@ -34,9 +39,19 @@ export function addSsoCommands(config: Command, make: MakeCommand): void {
       'comma-separated scopes (default: profile, email and groups, if supported)',
       (text) => text.split(/[\s,]+/).filter(Boolean),
     )
-    .option('--allow-domain <domain>', 'restrict sign-in to verified email addresses of this domain; repeatable; replaces the list', collect)
-    .option('--allow-group <group>', 'restrict sign-in to members of this group; repeatable; replaces the list', collect)
-    .addOption(new Option('--allow-all-domains', 'remove the restriction to domains').conflicts('allowDomain'))
+    .option(
+      '--allow-domain <domain>',
+      'restrict sign-in to verified email addresses of this domain; repeatable; replaces the list',
+      collect,
+    )
+    .option(
+      '--allow-group <group>',
+      'restrict sign-in to members of this group; repeatable; replaces the list',
+      collect,
+    )
+    .addOption(
+      new Option('--allow-all-domains', 'remove the restriction to domains').conflicts('allowDomain'),
+    )
     .addOption(new Option('--allow-all-groups', 'remove the restriction to groups').conflicts('allowGroup'));
   make('remove', 'disable single sign-on and end the sessions of all people', remove, group);
 }

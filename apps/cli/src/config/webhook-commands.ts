@@ -28,7 +28,11 @@ export function addWebhookCommands(config: Command, make: MakeCommand): void {
   make('add', 'create a webhook; a generic one prints its signing secret once', add, group)
     .argument('<name>', 'webhook name')
     .argument('<url>', "the receiver's http or https URL; - reads it from the first line of stdin")
-    .addOption(new Option('--kind <kind>', "message format (default: the URL's chat service, or generic)").choices(webhookKinds))
+    .addOption(
+      new Option('--kind <kind>', "message format (default: the URL's chat service, or generic)").choices(
+        webhookKinds,
+      ),
+    )
     .option('--signing-secret-stdin', "read a DingTalk or Feishu bot's signing secret from a line of stdin")
     .option('--authorization-stdin', "read the Authorization header's value from the last line of stdin")
     .option('--envs <names>', 'comma-separated environments (default: all)', collect)
@@ -74,9 +78,12 @@ async function add(
           `webhook ${name} created; store its signing secret now, because it is not shown again:`,
           created.secret,
         ]
-      : [`webhook ${name} created for ${created.kind}; send a test message: conclave config webhook test ${name}`],
+      : [
+          `webhook ${name} created for ${created.kind}; send a test message: conclave config webhook test ${name}`,
+        ],
   );
-  if (kind === undefined && created.secret !== '' && service !== undefined) warnAboutKind(session, name, service.kind);
+  if (kind === undefined && created.secret !== '' && service !== undefined)
+    warnAboutKind(session, name, service.kind);
 }
 
 function warnAboutKind({ terminal }: ConfigSession, name: string, suggested: WebhookKind): void {
@@ -122,7 +129,8 @@ function adviceOn({ error, serviceCode }: WebhookAttempt): string {
   if (serviceCode !== undefined)
     return "the chat service rejected it; check the URL, and the bot's signing secret, keywords, allowed addresses and rate limit";
   if (error === 'unexpected-response') return "check that the URL belongs to the webhook's chat service";
-  if (error?.startsWith('proxy-')) return "check the config center's proxy setting, and that the proxy allows this host and port";
+  if (error?.startsWith('proxy-'))
+    return "check the config center's proxy setting, and that the proxy allows this host and port";
   if (error === 'no-master-key') return "check this center's keyring: conclave config keyring status";
   if (error === 'unreadable-credentials') return 'delete the webhook and add it again';
   return 'the receiver must respond with 2xx, without a redirect';

@@ -10,7 +10,12 @@ it.each([
 ])('gives up on HTTP %i with %s after %i ms', async (status, body, expectedMs) => {
   let waitedMs = 0;
   const terminal = { tell: () => undefined, wait: (ms: number) => Promise.resolve(void (waitedMs += ms)) };
-  const { sessions } = new CenterClient({ url: '', fetch: () => Promise.resolve(new Response(body, { status })) });
-  await expect(withCiRetries(terminal, () => sessions.logInPipeline({ idToken: '' }))).rejects.toHaveProperty('code');
+  const { sessions } = new CenterClient({
+    url: '',
+    fetch: () => Promise.resolve(new Response(body, { status })),
+  });
+  await expect(withCiRetries(terminal, () => sessions.logInPipeline({ idToken: '' }))).rejects.toHaveProperty(
+    'code',
+  );
   expect(waitedMs).toBe(expectedMs);
 });

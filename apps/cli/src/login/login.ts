@@ -124,7 +124,8 @@ async function authenticate(
 ): Promise<PipelineSession | undefined> {
   const connection = await connectTo(terminal, context);
   const { client } = connection;
-  const retried = <T>(attempt: () => Promise<T>): Promise<T> => (ci ? withCiRetries(terminal, attempt) : attempt());
+  const retried = <T>(attempt: () => Promise<T>): Promise<T> =>
+    ci ? withCiRetries(terminal, attempt) : attempt();
   try {
     if (!(await retried(() => client.session())).needsLogin) return undefined;
     if (context.centers.some((url) => url.startsWith('http://') && !isLocal(url)))

@@ -123,9 +123,17 @@ function AddRule({ onClose }: { readonly onClose: () => void }): ReactElement {
         <p className="small dim">{say('ruleRefHint')}</p>
       </div>
       {hasOnlyEnvironment && (
-        <Checkbox label={say(`ruleUnprotected_${provider}`)} isChecked={wantsUnprotected} set={setWantsUnprotected} />
+        <Checkbox
+          label={say(`ruleUnprotected_${provider}`)}
+          isChecked={wantsUnprotected}
+          set={setWantsUnprotected}
+        />
       )}
-      <TextField label={say('ruleWorkflow')} hint={say(`ruleWorkflowHint_${provider}`)} {...field('workflow')} />
+      <TextField
+        label={say('ruleWorkflow')}
+        hint={say(`ruleWorkflowHint_${provider}`)}
+        {...field('workflow')}
+      />
       {(optional.workflow !== '' || (hasOnlyEnvironment && !wantsUnprotected)) && (
         <p className="notice">{say('olderCentersIgnore')}</p>
       )}

@@ -108,7 +108,9 @@ function ConfigureProvider({ provider, onClose }: Props & { readonly onClose: ()
       <TextField label={say('ssoIssuer')} type="url" required {...field('issuer')} />
       {provider && values.issuer !== issuer && <p className="notice">{say('ssoIssuerChanged')}</p>}
       <TextField label={say('ssoClientId')} required {...field('clientId')} />
-      {provider && values.issuer === issuer && values.clientId !== clientId && <p className="notice">{say('ssoClientIdChanged')}</p>}
+      {provider && values.issuer === issuer && values.clientId !== clientId && (
+        <p className="notice">{say('ssoClientIdChanged')}</p>
+      )}
       {canKeep && <Checkbox label={say('ssoSecretKeep')} isChecked={wantsStored} set={setWantsStored} />}
       {!keepsSecret && (
         <TextField

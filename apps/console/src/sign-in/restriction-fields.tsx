@@ -31,7 +31,10 @@ export function useRestriction(stored: Partial<SignInRestriction> = {}): Restric
 }
 
 function linesOf(text: string): readonly string[] {
-  return text.split('\n').map((line) => line.trim()).filter(Boolean);
+  return text
+    .split('\n')
+    .map((line) => line.trim())
+    .filter(Boolean);
 }
 
 export function RestrictionFields({ form }: { readonly form: RestrictionForm }): ReactElement {
@@ -42,7 +45,9 @@ export function RestrictionFields({ form }: { readonly form: RestrictionForm }):
       <div className="field-pair">
         {lists.map((list) => (
           <div key={list} className="text-field">
-            <label className="small dim" htmlFor={id + list}>{say(labels[list])}</label>
+            <label className="small dim" htmlFor={id + list}>
+              {say(labels[list])}
+            </label>
             <textarea
               id={id + list}
               className="field name-lines"
@@ -54,7 +59,9 @@ export function RestrictionFields({ form }: { readonly form: RestrictionForm }):
             />
           </div>
         ))}
-        <p id={id} className="small dim">{say('ssoRestrictionHint')}</p>
+        <p id={id} className="small dim">
+          {say('ssoRestrictionHint')}
+        </p>
       </div>
       {form.isNarrowed && <p className="notice">{`${say('ssoNarrowed')} ${say('olderCentersIgnore')}`}</p>}
     </>

@@ -67,11 +67,13 @@ export const signInEn = {
   ssoIssuerChanged:
     'Another issuer ends the sessions of all people. They then sign in as new users, without their direct roles. Group roles apply to the new issuer’s groups of the same name.',
   ssoClientId: 'Client ID',
-  ssoClientIdChanged: 'Some providers, such as Microsoft Entra ID, identify people differently for each client. People then sign in as new users without their direct roles, and removed people are no longer blocked.',
+  ssoClientIdChanged:
+    'Some providers, such as Microsoft Entra ID, identify people differently for each client. People then sign in as new users without their direct roles, and removed people are no longer blocked.',
   ssoDomains: 'Allowed domains',
   ssoGroups: 'Allowed groups',
   ssoAllowAll: 'All',
-  ssoRestrictionHint: 'One per line, or empty for all. A person must match both lists. A domain needs a verified email address.',
+  ssoRestrictionHint:
+    'One per line, or empty for all. A person must match both lists. A domain needs a verified email address.',
   ssoNarrowed: 'Saving ends the sessions of all people.',
   ssoSecret: 'Client secret',
   ssoSecretHint: 'Leave it empty for a public client.',
@@ -107,9 +109,12 @@ export const signInEn = {
   ruleWorkflowHint_gitlab: 'Optional, such as .gitlab-ci.yml.',
   ruleUnprotected_github: 'Also accept pull_request_target jobs',
   ruleUnprotected_gitlab: 'Also accept jobs with no protected ref or environment',
-  ruleReview_github: 'This rule is from an earlier release and accepts pull_request_target jobs. To reject them, remove it and add it again.',
-  ruleReview_gitlab: 'This rule is from an earlier release and accepts jobs of unprotected branches. To reject them, remove it and add it again.',
-  olderCentersIgnore: 'Config centers of earlier releases ignore these restrictions. If one still runs, upgrade it.',
+  ruleReview_github:
+    'This rule is from an earlier release and accepts pull_request_target jobs. To reject them, remove it and add it again.',
+  ruleReview_gitlab:
+    'This rule is from an earlier release and accepts jobs of unprotected branches. To reject them, remove it and add it again.',
+  olderCentersIgnore:
+    'Config centers of earlier releases ignore these restrictions. If one still runs, upgrade it.',
   ruleAudience: 'Audience',
   ruleAudienceHint: 'The job must request its token for exactly this audience.',
   ruleIssuerHint: 'Leave it empty for github.com or gitlab.com.',
@@ -194,7 +199,8 @@ export const signInZh: Readonly<Record<keyof typeof signInEn, string>> = {
   ssoIssuerChanged:
     '更换签发方会使所有人员的会话失效。他们再次登录时将成为新用户，不保留直接授予的角色。用户组的角色将适用于新签发方的同名用户组。',
   ssoClientId: '客户端 ID',
-  ssoClientIdChanged: '部分身份提供方（如 Microsoft Entra ID）会为每个客户端分配不同的用户标识。届时人员将以新用户身份登录，不保留直接授予的角色，已移除的人员也不再被阻止登录。',
+  ssoClientIdChanged:
+    '部分身份提供方（如 Microsoft Entra ID）会为每个客户端分配不同的用户标识。届时人员将以新用户身份登录，不保留直接授予的角色，已移除的人员也不再被阻止登录。',
   ssoDomains: '允许的域名',
   ssoGroups: '允许的用户组',
   ssoAllowAll: '全部',

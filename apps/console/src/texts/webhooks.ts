@@ -15,7 +15,8 @@ export const webhooksEn = {
   webhookKind_dingtalk: 'DingTalk',
   webhookKind_feishu: 'Feishu',
   webhookKind_wecom: 'WeCom',
-  webhookWrongKind: '{{name}} cannot show generic messages. If this URL is a chat’s, remove the webhook and add it again with that kind.',
+  webhookWrongKind:
+    '{{name}} cannot show generic messages. If this URL is a chat’s, remove the webhook and add it again with that kind.',
   webhookBotSecret: 'Bot signing secret',
   webhookBotSecretHint: 'Only if the bot requires signatures',
   webhookAuthorization: 'Authorization header',
@@ -44,7 +45,8 @@ export const webhooksEn = {
   webhookStopped: 'Stopped',
   webhookStoppedText: 'The receiver responded with 410. Events are dropped until a test succeeds.',
   webhookStoppedNotice: 'Webhook {{name}} drops events until a test succeeds: {{result}}',
-  webhookAdvice_proxy: 'Check the config center’s proxy setting, and that the proxy allows this host and port.',
+  webhookAdvice_proxy:
+    'Check the config center’s proxy setting, and that the proxy allows this host and port.',
   webhookAdvice_rejected: 'Check the URL, and the security settings and rate limit of the bot.',
   'webhookAdvice_no-master-key': 'Copy the master keyring to every config center.',
   'webhookAdvice_unreadable-credentials': 'Remove the webhook and add it again.',
@@ -73,7 +75,8 @@ export const webhooksZh: Readonly<Record<keyof typeof webhooksEn, string>> = {
   webhookKind_dingtalk: '钉钉',
   webhookKind_feishu: '飞书',
   webhookKind_wecom: '企业微信',
-  webhookWrongKind: '{{name}} 无法显示通用消息。如果此 URL 属于群聊，请删除此 Webhook，并选择对应类型重新添加。',
+  webhookWrongKind:
+    '{{name}} 无法显示通用消息。如果此 URL 属于群聊，请删除此 Webhook，并选择对应类型重新添加。',
   webhookBotSecret: '机器人签名密钥',
   webhookBotSecretHint: '仅在机器人开启加签或签名校验时填写',
   webhookAuthorization: 'Authorization 请求头',

@@ -111,7 +111,9 @@ function WebhookRow({ webhook, remove }: Actions & { readonly webhook: Webhook }
           {hasAuthorization && ` · ${say('webhookAuthorization')}`}
         </div>
         {suggestedKind !== undefined && (
-          <div className="small">{say('webhookWrongKind', { name: say(`webhookKind_${suggestedKind}`) })}</div>
+          <div className="small">
+            {say('webhookWrongKind', { name: say(`webhookKind_${suggestedKind}`) })}
+          </div>
         )}
       </td>
       <td className="small">

@@ -43,7 +43,13 @@ export function mistakeAbout(
   given: string | undefined,
   problem: string,
 ): Mistake {
-  return { subject, given: flag.isSecret === true ? undefined : given, problem, expects: flag.expects, byDefault: defaultOf(flag) };
+  return {
+    subject,
+    given: flag.isSecret === true ? undefined : given,
+    problem,
+    expects: flag.expects,
+    byDefault: defaultOf(flag),
+  };
 }
 
 /**

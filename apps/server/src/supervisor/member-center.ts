@@ -6,9 +6,8 @@ import { nodeRuntime } from '@conclave/grpc';
 import { openCenterSockets } from './center-folder.js';
 import { placeVariable, type RunningCenter, type CenterReport } from './running-center.js';
 
-const { folder, publicHosts, version, history, index, keyring, proxy, certificates, administratorLink } = JSON.parse(
-  process.env[placeVariable] ?? '',
-) as RunningCenter;
+const { folder, publicHosts, version, history, index, keyring, proxy, certificates, administratorLink } =
+  JSON.parse(process.env[placeVariable] ?? '') as RunningCenter;
 
 // The member takes precedence over this process, because making a new index keeps a core busy for a while.
 try {

@@ -141,8 +141,7 @@ export class DeliveryQueue {
     if (pauseMs > 0) return pauseMs;
     const [{ revision, key }, ...rest] = page.entries;
     const signal = AbortSignal.any([this.stopped.signal, term.signal]);
-    const lastAttempt =
-      gone ?? (await sender.send(this.row, messageOf(this.row, key, payload), signal));
+    const lastAttempt = gone ?? (await sender.send(this.row, messageOf(this.row, key, payload), signal));
     if (signal.aborted) return 0;
     if (!lastAttempt.delivered) this.logFailure(lastAttempt);
     const failures = (progress.retry?.failures ?? 0) + 1;

@@ -1,5 +1,11 @@
 import { createHmac } from 'node:crypto';
-import { type ChatKind, chatServiceOf, type WebhookAttempt, type WebhookKind, type WebhookPayload } from '@conclave/center-api';
+import {
+  type ChatKind,
+  chatServiceOf,
+  type WebhookAttempt,
+  type WebhookKind,
+  type WebhookPayload,
+} from '@conclave/center-api';
 import { chatLines } from './chat-text.js';
 import { signatureHeaders } from './signature.js';
 import { type Credentials } from './webhook-rows.js';

@@ -24,7 +24,10 @@ export class CreateWebhookDto implements CreateWebhook {
   @MaxLength(urlMax)
   readonly url!: string;
 
-  @ApiPropertyOptional({ enum: webhookKinds, description: 'Default: the chat service of the URL, or generic.' })
+  @ApiPropertyOptional({
+    enum: webhookKinds,
+    description: 'Default: the chat service of the URL, or generic.',
+  })
   @IsOptional()
   @IsIn(webhookKinds)
   readonly kind?: WebhookKind;

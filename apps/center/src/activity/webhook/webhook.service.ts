@@ -176,7 +176,10 @@ function kindOf({ url, kind }: CreateWebhook): WebhookKind {
   if (service?.isCertain !== true) return kind ?? 'generic';
   if (kind === 'generic') return kind;
   if ((kind ?? service.kind) === service.kind) return service.kind;
-  throw invalid('kind', `this URL belongs to ${service.kind}, which rejects ${kind} messages; correct or omit the kind`);
+  throw invalid(
+    'kind',
+    `this URL belongs to ${service.kind}, which rejects ${kind} messages; correct or omit the kind`,
+  );
 }
 
 /** An empty value is rejected, because it usually comes from an unset variable. */

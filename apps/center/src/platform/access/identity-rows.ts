@@ -1,5 +1,11 @@
 import { createHash } from 'node:crypto';
-import { CenterError, type PipelineRule, type Profile, type Provider, type SignInRestriction } from '@conclave/center-api';
+import {
+  CenterError,
+  type PipelineRule,
+  type Profile,
+  type Provider,
+  type SignInRestriction,
+} from '@conclave/center-api';
 import { compare, type Comparison, type Entry, op, type Operation, type Revision } from '@conclave/client';
 import { Injectable } from '@nestjs/common';
 import { StoreClient } from '../runtime/runtime.js';
@@ -7,7 +13,9 @@ import { StoreClient } from '../runtime/runtime.js';
 /** The rows under `/conclave/identity/KIND/NAME`. A session ends when a row that it is bound to is written again. */
 interface Rows {
   /** One row without a name. `clientSecret` is encrypted. */
-  readonly provider: Omit<Provider, 'hasClientSecret' | keyof SignInRestriction> & { readonly clientSecret?: string | undefined };
+  readonly provider: Omit<Provider, 'hasClientSecret' | keyof SignInRestriction> & {
+    readonly clientSecret?: string | undefined;
+  };
   /** At most one row without a name. An older center would drop these fields when it edits the provider's row. */
   readonly restriction: SignInRestriction;
   /** One row without a name, to which sessions are bound, so that they survive other changes of the provider. */

@@ -32,8 +32,14 @@ function send(origin: string, settings: Partial<ProxySettings> = {}, signal = ne
 it('tunnels HTTP to the checked address, and gives its credentials only to the proxy', async () => {
   const { statusCode } = await send('http://hook.test', { url: proxy.url.replace('//', '//ann:p%40ss@') });
   expect(statusCode).toBe(204);
-  expect(proxy.requests).toEqual([{ target: `127.0.0.1:${port}`, authorization: `Basic ${btoa('ann:p@ss')}` }]);
-  expect(receiver.messages[0].headers).toEqual({ host: `hook.test:${port}`, connection: 'close', 'content-length': '2' });
+  expect(proxy.requests).toEqual([
+    { target: `127.0.0.1:${port}`, authorization: `Basic ${btoa('ann:p@ss')}` },
+  ]);
+  expect(receiver.messages[0].headers).toEqual({
+    host: `hook.test:${port}`,
+    connection: 'close',
+    'content-length': '2',
+  });
 });
 
 it('requests no tunnel to a blocked address, or for HTTP to an unchecked one', async () => {
@@ -44,7 +50,10 @@ it('requests no tunnel to a blocked address, or for HTTP to an unchecked one', a
 });
 
 it('leaves the name of an HTTPS host to the proxy, and sends nothing without TLS', async () => {
-  await expect(send('https://unknown.test')).rejects.toHaveProperty('code', expect.stringMatching(/SSL|EPROTO/));
+  await expect(send('https://unknown.test')).rejects.toHaveProperty(
+    'code',
+    expect.stringMatching(/SSL|EPROTO/),
+  );
   expect([proxy.requests, receiver.messages]).toEqual([[{ target: `unknown.test:${port}` }], []]);
 });
 
@@ -71,11 +80,15 @@ it('closes the connection to a silent proxy when the request is aborted', async 
 it('bypasses whole names and addresses', () => {
   const settings = { url: '', bypass: ['.Example.com', '10.0.0.1', '::1'] };
   const hosts = ['example.com', 'a.example.com', 'notexample.com', '10.0.0.1', '110.0.0.1', '[::1]'];
-  expect(hosts.filter((host) => isProxied(settings, new URL(`http://${host}`)))).toEqual(['notexample.com', '110.0.0.1']);
+  expect(hosts.filter((host) => isProxied(settings, new URL(`http://${host}`)))).toEqual([
+    'notexample.com',
+    '110.0.0.1',
+  ]);
 });
 
 it('rejects unusable settings without quoting a password', () => {
   for (const url of ['a:hunter@proxy:3128', 'socks5://proxy', 'http://proxy/a.pac', 'http://a:hunter%@proxy'])
     expect(proxyUrlProblem(url)).toMatch(/^(?!.*hunter)./);
-  for (const host of ['*', '10.0.0.0/8', 'example.com:443']) expect(proxyBypassProblem([host])).toContain(host);
+  for (const host of ['*', '10.0.0.0/8', 'example.com:443'])
+    expect(proxyBypassProblem([host])).toContain(host);
 });

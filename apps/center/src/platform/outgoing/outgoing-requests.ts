@@ -1,9 +1,13 @@
 import { Buffer } from 'node:buffer';
 import { lookup as systemLookup } from 'node:dns';
-import { type ClientRequest, type IncomingMessage, request as httpRequest, type RequestOptions } from 'node:http';
+import {
+  type ClientRequest,
+  type IncomingMessage,
+  request as httpRequest,
+  type RequestOptions,
+} from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { isIP, type LookupFunction, type Socket } from 'node:net';
-import { Readable } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
 import { isBlockedAddress } from './blocked-addresses.js';
 import { isProxied, proxyCredentialsOf, type ProxySettings } from './proxy-settings.js';
@@ -50,10 +54,13 @@ export class OutgoingRequests {
       signal: init.signal ?? request.signal,
     });
     const { statusCode: status = 0, headersDistinct } = response;
-    const headers = Object.entries(headersDistinct).map(([name, values = []]): [string, string] => [name, values.join(', ')]);
+    const headers = Object.entries(headersDistinct).map(([name, values = []]): [string, string] => [
+      name,
+      values.join(', '),
+    ]);
     const hasBody = ![204, 205, 304].includes(status);
     if (!hasBody) response.destroy();
-    return new Response(hasBody ? (Readable.toWeb(response) as ReadableStream) : null, { status, headers });
+    return new Response(hasBody ? response : null, { status, headers });
   }
 
   private proxyFor(url: URL): URL | undefined {
@@ -65,7 +72,11 @@ export class OutgoingRequests {
     if (proxy === undefined) return { agent: false, lookup: this.checkedLookup };
     const isHttps = url.protocol === 'https:';
     const defaultPort = isHttps ? 443 : 80;
-    const tunnel = await openTunnel(proxy, `${await this.tunnelHostOf(url, signal)}:${url.port || defaultPort}`, signal);
+    const tunnel = await openTunnel(
+      proxy,
+      `${await this.tunnelHostOf(url, signal)}:${url.port || defaultPort}`,
+      signal,
+    );
     const socket = isHttps ? connectTls({ socket: tunnel, ...tlsNamesOf(url) }) : tunnel;
     return { defaultPort, createConnection: () => socket };
   }
@@ -83,7 +94,10 @@ export class OutgoingRequests {
     return isIP(address) === 6 ? `[${address}]` : address;
   }
 
-  private resolve(host: string, signal: AbortSignal): Promise<{ error: NodeJS.ErrnoException | null; address: string }> {
+  private resolve(
+    host: string,
+    signal: AbortSignal,
+  ): Promise<{ error: NodeJS.ErrnoException | null; address: string }> {
     signal.throwIfAborted();
     return new Promise((resolve, reject) => {
       signal.addEventListener('abort', () => reject(signal.reason as Error), { once: true });
@@ -111,7 +125,9 @@ function openTunnel(proxy: URL, target: string, signal: AbortSignal): Promise<So
   const credentials = proxyCredentialsOf(proxy);
   const headers = {
     host: target,
-    ...(credentials !== undefined && { 'proxy-authorization': `Basic ${Buffer.from(credentials).toString('base64')}` }),
+    ...(credentials !== undefined && {
+      'proxy-authorization': `Basic ${Buffer.from(credentials).toString('base64')}`,
+    }),
   };
   // Node would otherwise check an HTTPS proxy's certificate against the `host` header.
   const { servername } = tlsNamesOf(proxy);
@@ -123,7 +139,9 @@ function openTunnel(proxy: URL, target: string, signal: AbortSignal): Promise<So
       socket.destroy();
       reject(failure(`proxy-http-${statusCode}`));
     });
-    rejectOnFailure(request, ({ code = 'EPROTO' }) => reject(signal.aborted ? (signal.reason as Error) : failure(`proxy-${code}`)));
+    rejectOnFailure(request, ({ code = 'EPROTO' }) =>
+      reject(signal.aborted ? (signal.reason as Error) : failure(`proxy-${code}`)),
+    );
     request.end();
   });
 }

@@ -28,11 +28,15 @@ export function proxyCredentialsOf({ username, password }: URL): string | undefi
 
 export function proxyBypassProblem(hosts: readonly string[]): string | undefined {
   const wrong = hosts.find((host) => bypassedHostOf(host) === undefined);
-  return wrong === undefined ? undefined : `'${wrong}' is not a host name or IP address; omit ports, wildcards and ranges`;
+  return wrong === undefined
+    ? undefined
+    : `'${wrong}' is not a host name or IP address; omit ports, wildcards and ranges`;
 }
 
 export function isProxied({ bypass }: ProxySettings, { hostname }: URL): boolean {
-  return !bypass.map(bypassedHostOf).some((host) => host !== undefined && `.${hostname}`.endsWith(`.${host}`));
+  return !bypass
+    .map(bypassedHostOf)
+    .some((host) => host !== undefined && `.${hostname}`.endsWith(`.${host}`));
 }
 
 /** In the form of `URL.hostname`. */

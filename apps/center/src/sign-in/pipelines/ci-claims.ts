@@ -76,7 +76,10 @@ function gitlabJob(site: string, claim: (name: string) => string): CiJob {
     // Before GitLab 18.2.2, a fork's merge request could have the fork's branch name and the target's project ID.
     ref: claim('pipeline_source') === 'merge_request_event' ? 'merge_request_event' : ref,
     environment: claim('environment'),
-    workflow: pathIn(claim('ci_config_ref_uri'), `${site.replace(/^\w+:\/\//, '')}/${claim('project_path')}//`),
+    workflow: pathIn(
+      claim('ci_config_ref_uri'),
+      `${site.replace(/^\w+:\/\//, '')}/${claim('project_path')}//`,
+    ),
     unprotectedReason: isProtected ? undefined : 'neither its ref nor its environment is protected',
     run: runOf(claim('user_id'), claim('user_login'), url),
   };

@@ -39,7 +39,10 @@ function conditionsOf(
   if (environment?.includes('*') === true)
     throw invalid('environment', 'name one environment, without wildcards');
   if (ref !== undefined && input.allowsUnprotected === true)
-    throw invalid('allowsUnprotected', 'only a rule without a ref can allow unprotected jobs; omit one of them');
+    throw invalid(
+      'allowsUnprotected',
+      'only a rule without a ref can allow unprotected jobs; omit one of them',
+    );
   const allowsUnprotected = ref === undefined ? input.allowsUnprotected === true : undefined;
   return { ref, environment, workflow: workflowOf(input), allowsUnprotected };
 }

@@ -42,8 +42,10 @@ export function verifiedDomainOf(idToken: Claims, userInfo: Claims): string | un
   const isPrivate = idToken['iss'] === 'https://accounts.google.com' && idToken['hd'] === undefined;
   if (isPrivate || isUnverified(idToken, userInfo)) return undefined;
   // Entra ID has its own claim for this.
-  const email = [idToken, userInfo].find((claims) =>
-    [claims['email_verified'], claims['xms_edov']].some((value) => value === true || value === 'true') && claims['email'] !== undefined,
+  const email = [idToken, userInfo].find(
+    (claims) =>
+      [claims['email_verified'], claims['xms_edov']].some((value) => value === true || value === 'true') &&
+      claims['email'] !== undefined,
   )?.['email'];
   return typeof email === 'string' ? /^[^@]+@([\w.-]+)$/.exec(email)?.[1]?.toLowerCase() : undefined;
 }

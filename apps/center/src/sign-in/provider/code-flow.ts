@@ -63,7 +63,11 @@ export class CodeFlow {
     const configuration = this.configuration(provider, metadata);
     try {
       const tokens = await this.withClientAuth(authMethodsOf(metadata, clientSecret), (method) =>
-        oidc.authorizationCodeGrant(this.configuration(provider, metadata, method(clientSecret)), new URL(url), checks),
+        oidc.authorizationCodeGrant(
+          this.configuration(provider, metadata, method(clientSecret)),
+          new URL(url),
+          checks,
+        ),
       );
       const claims = tokens.claims()!;
       // Continuing after a failure here would silently drop the groups that only UserInfo has.
@@ -140,12 +144,17 @@ function authMethodsOf(metadata: oidc.ServerMetadata, secret: string | undefined
   if (secret === undefined) return [oidc.None];
   const supported = metadata.token_endpoint_auth_methods_supported ?? [];
   if (!supported.includes('client_secret_post')) return [oidc.ClientSecretBasic];
-  return [oidc.ClientSecretPost, ...(supported.includes('client_secret_basic') ? [oidc.ClientSecretBasic] : [])];
+  return [
+    oidc.ClientSecretPost,
+    ...(supported.includes('client_secret_basic') ? [oidc.ClientSecretBasic] : []),
+  ];
 }
 
 function isClientRejected(error: unknown): boolean {
   if (error instanceof oidc.WWWAuthenticateChallengeError) return true;
-  return error instanceof oidc.ResponseBodyError && (error.status === 401 || error.error === 'invalid_client');
+  return (
+    error instanceof oidc.ResponseBodyError && (error.status === 401 || error.error === 'invalid_client')
+  );
 }
 
 function pageOf(text: string): string {

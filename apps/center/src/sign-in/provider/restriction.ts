@@ -12,12 +12,19 @@ export function restrictionOf(
   const allowedDomains = [...new Set(input.allowedDomains?.map(domainOf) ?? stored?.allowedDomains)];
   const allowedGroups = [...new Set(input.allowedGroups?.map(groupOf) ?? stored?.allowedGroups)];
   if (allowedGroups.length > 0 && groupsClaim === '')
-    throw invalid('groupsClaim', 'a restriction to groups needs a groups claim; set one, or allow all groups');
+    throw invalid(
+      'groupsClaim',
+      'a restriction to groups needs a groups claim; set one, or allow all groups',
+    );
   return allowedDomains.length + allowedGroups.length === 0 ? undefined : { allowedDomains, allowedGroups };
 }
 
 /** Any account at the provider can get this far, so the error does not list what is allowed. @throws CenterError `forbidden` */
-export function checkAllowed(restriction: SignInRestriction, identity: ProviderIdentity, contact: string): void {
+export function checkAllowed(
+  restriction: SignInRestriction,
+  identity: ProviderIdentity,
+  contact: string,
+): void {
   const reason = denialOf(restriction, identity);
   if (reason === undefined) return;
   const message = `sign-in is restricted, and ${reason}; use another account, or contact ${contact}`;
@@ -32,8 +39,11 @@ function denialOf(
     if (verifiedDomain === undefined) return 'the provider did not confirm your email address';
     if (!allowedDomains.includes(verifiedDomain)) return `the domain ${verifiedDomain} is not allowed`;
   }
-  if (allowedGroups.length === 0 || allowedGroups.some((name) => groups.includes(`group:${name}`))) return undefined;
-  return groupsProblem === undefined ? 'you are in no allowed group' : `the provider sent no usable groups (${groupsProblem})`;
+  if (allowedGroups.length === 0 || allowedGroups.some((name) => groups.includes(`group:${name}`)))
+    return undefined;
+  return groupsProblem === undefined
+    ? 'you are in no allowed group'
+    : `the provider sent no usable groups (${groupsProblem})`;
 }
 
 function domainOf(text: string): string {

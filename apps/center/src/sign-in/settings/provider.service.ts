@@ -1,4 +1,11 @@
-import { CenterError, type ConfiguredProvider, type ConfigureProvider, isNarrower, type Provider, type SignInRestriction } from '@conclave/center-api';
+import {
+  CenterError,
+  type ConfiguredProvider,
+  type ConfigureProvider,
+  isNarrower,
+  type Provider,
+  type SignInRestriction,
+} from '@conclave/center-api';
 import { op } from '@conclave/client';
 import { Injectable } from '@nestjs/common';
 import { invalid } from '../../identity/users/user-input.js';
@@ -56,7 +63,9 @@ export class ProviderService {
         [isUnchanged({ key: identityKey('provider'), revision })],
         [
           putRow('provider', '', row),
-          restriction === undefined ? op.delete(identityKey('restriction')) : putRow('restriction', '', restriction),
+          restriction === undefined
+            ? op.delete(identityKey('restriction'))
+            : putRow('restriction', '', restriction),
           ...(before?.issuer === issuer && !isNarrowed ? [] : [putRow('issuer', '', { issuer })]),
           audited(principal.actor, { action: 'sso-configured', subject: issuer }),
         ],
@@ -79,7 +88,12 @@ export class ProviderService {
       const audit = audited(principal.actor, { action: 'sso-removed', subject: stored.row.issuer });
       return this.writer.commit(
         [isUnchanged(stored)],
-        [op.delete(stored.key), op.delete(identityKey('issuer')), op.delete(identityKey('restriction')), audit],
+        [
+          op.delete(stored.key),
+          op.delete(identityKey('issuer')),
+          op.delete(identityKey('restriction')),
+          audit,
+        ],
       );
     });
   }
@@ -106,11 +120,18 @@ export class ProviderService {
   }
 }
 
-function viewOf({ clientSecret, ...settings }: ProviderRow, restriction: SignInRestriction | undefined): Provider {
+function viewOf(
+  { clientSecret, ...settings }: ProviderRow,
+  restriction: SignInRestriction | undefined,
+): Provider {
   return { ...settings, ...restriction, hasClientSecret: clientSecret !== undefined };
 }
 
-function warningsOf(row: ProviderRow, before: ProviderRow | undefined, isNarrowed: boolean): readonly string[] {
+function warningsOf(
+  row: ProviderRow,
+  before: ProviderRow | undefined,
+  isNarrowed: boolean,
+): readonly string[] {
   const warnings: string[] = [];
   if (before?.issuer === row.issuer && before.clientId !== row.clientId)
     warnings.push(
@@ -119,7 +140,9 @@ function warningsOf(row: ProviderRow, before: ProviderRow | undefined, isNarrowe
         `to avoid that, set the client ID '${before.clientId}' and its secret again`,
     );
   if (isNarrowed && before !== undefined)
-    warnings.push('the restriction is narrower, so the sessions of all people have ended; they can sign in again if it allows them');
+    warnings.push(
+      'the restriction is narrower, so the sessions of all people have ended; they can sign in again if it allows them',
+    );
   if (isNarrowed) warnings.push(olderCentersWarning("all of the provider's accounts"));
   return warnings;
 }

@@ -1,4 +1,9 @@
-import { CenterError, type CreatedPipelineRule, type CreatePipelineRule, type PipelineRule } from '@conclave/center-api';
+import {
+  CenterError,
+  type CreatedPipelineRule,
+  type CreatePipelineRule,
+  type PipelineRule,
+} from '@conclave/center-api';
 import { compare, op } from '@conclave/client';
 import { Injectable } from '@nestjs/common';
 import { identityKey, IdentityRows, putRow } from '../../platform/access/identity-rows.js';

@@ -69,7 +69,10 @@ export class ConfigureProviderDto implements ConfigureProvider {
   @Matches(/^[!-~]{1,200}$/, { each: true, message: 'each scope must be one word' })
   readonly scopes?: readonly string[];
 
-  @ApiPropertyOptional({ type: [String], description: 'The verified email domains that can sign in. Empty for all. Default: unchanged.' })
+  @ApiPropertyOptional({
+    type: [String],
+    description: 'The verified email domains that can sign in. Empty for all. Default: unchanged.',
+  })
   @IsOptional()
   @IsArray()
   @ArrayMaxSize(100)
@@ -77,7 +80,10 @@ export class ConfigureProviderDto implements ConfigureProvider {
   @MaxLength(255, { each: true })
   readonly allowedDomains?: readonly string[];
 
-  @ApiPropertyOptional({ type: [String], description: 'The groups that can sign in. Empty for all. Default: unchanged.' })
+  @ApiPropertyOptional({
+    type: [String],
+    description: 'The groups that can sign in. Empty for all. Default: unchanged.',
+  })
   @IsOptional()
   @IsArray()
   @ArrayMaxSize(100)

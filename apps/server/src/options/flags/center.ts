@@ -45,14 +45,22 @@ export const centerFlags = {
   ),
   centerProxy: checked(
     {
-      ...text('center-proxy', '', 'HTTP proxy for sign-in and webhooks, as `http://[name:password@]host:port` or `https://…`.'),
+      ...text(
+        'center-proxy',
+        '',
+        'HTTP proxy for sign-in and webhooks, as `http://[name:password@]host:port` or `https://…`.',
+      ),
       expects: 'a URL',
       isSecret: true,
     },
     proxyUrlProblem,
   ),
   centerProxyBypass: checked(
-    textList('center-proxy-bypass', '', 'Hosts that the config center reaches without its proxy. A name includes its subdomains.'),
+    textList(
+      'center-proxy-bypass',
+      '',
+      'Hosts that the config center reaches without its proxy. A name includes its subdomains.',
+    ),
     proxyBypassProblem,
   ),
 } as const;
