@@ -5,7 +5,7 @@ import { type Term } from '../../platform/jobs/job.js';
 import { type CenterClock, type DefectLog, type StoreClient } from '../../platform/runtime/runtime.js';
 import { type StoreWriter } from '../../platform/store/store-writer.js';
 import { type AuditFeed, type FeedPage } from './audit-feed.js';
-import { type ChatPacer, intervalMsOf } from './chat-pacer.js';
+import { type ChatPacer, withAttemptTime } from './chat-pacer.js';
 import { filtered, messageOf } from './payload.js';
 import { goneStatus, retryDelayMs } from './retry-policy.js';
 import {
@@ -102,12 +102,11 @@ export class DeliveryQueue {
     return isForeign ? { ...stored, cursor: { revision: entry.modRevision } } : stored;
   }
 
-  /** What remains of an earlier driver's pacing, or of a `Retry-After` that it received. A successful test cancels it. */
+  /** What remains of a `Retry-After` that an earlier driver received. A successful test cancels it. */
   private requestedWaitMs({ lastAttempt, retry }: Progress): number {
-    if (lastAttempt === undefined || lastAttempt.at === this.row.recoveredFrom) return 0;
-    const now = this.context.clock.wall();
-    const pauseMs = intervalMsOf(this.row) - Math.max(now - lastAttempt.at, 0);
-    return Math.max(pauseMs, Math.min((retry?.at ?? now) - now, lastAttempt.retryAfterMs ?? 0));
+    if (retry === undefined || lastAttempt === undefined || lastAttempt.at === this.row.recoveredFrom)
+      return 0;
+    return Math.min(retry.at - this.context.clock.wall(), lastAttempt.retryAfterMs ?? 0);
   }
 
   /** The 410 response that applies to all later events, until a test succeeds. */
@@ -137,24 +136,30 @@ export class DeliveryQueue {
   private async deliver(progress: Progress, payload: WebhookPayload, page: FeedPage): Promise<number> {
     const { sender, pacer, clock, term } = this.context;
     const gone = this.goneAttempt(progress);
-    const pauseMs = gone === undefined ? await pacer.claim(this.row) : 0;
+    const pauseMs = gone === undefined ? await pacer.claim(this.row, progress.attemptTimes) : 0;
     if (pauseMs > 0) return pauseMs;
     const [{ revision, key }, ...rest] = page.entries;
     const signal = AbortSignal.any([this.stopped.signal, term.signal]);
     const lastAttempt = gone ?? (await sender.send(this.row, messageOf(this.row, key, payload), signal));
     if (signal.aborted) return 0;
     if (!lastAttempt.delivered) this.logFailure(lastAttempt);
+    const attemptTimes = withAttemptTime(this.row, progress.attemptTimes, lastAttempt.at);
     const failures = (progress.retry?.failures ?? 0) + 1;
     const ageMs = clock.wall() - Date.parse(payload.timestamp);
     const isFinal = lastAttempt.delivered || lastAttempt.status === goneStatus;
     const delayMs = isFinal ? undefined : retryDelayMs(failures, ageMs, lastAttempt.retryAfterMs);
     if (delayMs !== undefined) {
-      await this.save({ ...progress, lastAttempt, retry: { failures, at: clock.wall() + delayMs } });
+      await this.save({
+        ...progress,
+        lastAttempt,
+        attemptTimes,
+        retry: { failures, at: clock.wall() + delayMs },
+      });
       return delayMs;
     }
     this.page = { ...page, entries: rest };
     const counter = lastAttempt.delivered ? 'delivered' : 'dropped';
-    const done = { cursor: { revision, key }, lastAttempt, retry: undefined };
+    const done = { cursor: { revision, key }, lastAttempt, attemptTimes, retry: undefined };
     await this.save({ ...progress, ...done, [counter]: progress[counter] + 1 });
     return 0;
   }

@@ -1,11 +1,13 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { type CreateWebhook } from '@conclave/center-api';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { auditKey } from '@conclave/config-model';
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { KeyringService } from '../../editing/secret/keyring.service.js';
 import { CenterClock } from '../../platform/runtime/runtime.js';
 import { billing, root, SecretWorld } from '../../testing/secret-world.js';
 import { type TestCenter } from '../../testing/test-center.js';
 import { WebhookReceiver } from '../../testing/webhook-receiver.js';
+import { ChatPacer } from './chat-pacer.js';
 import { signatureHeaders } from './signature.js';
 import { WebhookService } from './webhook.service.js';
 
@@ -23,6 +25,7 @@ afterEach(async () => {
 const service = () => world.center.app.get(WebhookService);
 const create = (options: Partial<CreateWebhook>) =>
   service().create(root, { name: 'chat', url: `${receiver.url}?key=hunter1`, ...options });
+const now = () => Math.floor(world.conclave.clock.wall());
 const sendTest = (name = 'chat') => service().test(root, name);
 const delivery = () =>
   expect.poll(
@@ -36,7 +39,7 @@ const delivery = () =>
 function followSimulatedClock({ app }: TestCenter): void {
   const { clock } = world.conclave;
   Object.assign(app.get(CenterClock), {
-    wall: () => Math.floor(clock.wall()),
+    wall: now,
     setTimer: clock.setTimer.bind(clock),
   });
 }
@@ -45,8 +48,8 @@ function respond(body: string): void {
   receiver.response = (response) => void response.end(body);
 }
 
-async function release(max = 1): Promise<void> {
-  await world.save(billing, `max: ${max}\n`);
+async function release(): Promise<void> {
+  await world.save(billing, 'max: 1\n');
   await world.release(billing);
 }
 
@@ -81,7 +84,6 @@ it('retries an error in a 200, and accepts no oversized or incomplete response',
   expect(await sendTest()).toMatchObject({ delivered: false, error: 'ECONNRESET' });
   respond('{"errcode":0}');
   await sendTest();
-  await world.conclave.advance('3300ms');
   await delivery().toMatchObject({ state: 'ok', delivered: 1, dropped: 0 });
   expect(await world.stored('/conclave/webhooks/')).toContain('"version":2');
 });
@@ -114,10 +116,9 @@ it('cannot use credentials under another name, or after their key was deleted', 
 });
 
 it('paces the webhooks of one bot together, also across a failover', async () => {
-  const bots = { chat: 'a', twin: 'a', other: 'b' };
-  for (const [name, bot] of Object.entries(bots))
-    await create({ name, kind: 'teams', url: `${receiver.url}?${bot}` });
-  await world.conclave.settle();
+  respond('{"errcode":0}');
+  for (const [name, bot] of Object.entries({ chat: 'a', twin: 'a', other: 'b' }))
+    await create({ name, kind: 'wecom', url: `${receiver.url}?${bot}` });
   const delivered = () =>
     expect.poll(
       async () => {
@@ -127,27 +128,35 @@ it('paces the webhooks of one bot together, also across a failover', async () =>
       },
       { interval: 5, timeout: 20_000 },
     );
-  const lastToOther = async () => (await service().list(root))[1].delivery.lastAttempt!.at;
-  const expectSpacing = async (counts: { a: number; b: number }) => {
-    const before = await lastToOther();
-    await world.conclave.advance('13200ms');
-    await delivered().toEqual(counts);
-    expect((await lastToOther()) - before).toBeGreaterThanOrEqual(12_000);
+  const request = (subject: string) => {
+    const row = { version: 1, at: now(), by: root.actor, action: 'approval-requested', env: 'prod', subject };
+    return world.client.kv.put(
+      auditKey(now(), subject),
+      JSON.stringify({ ...row, drafts: ['shop/billing'] }),
+    );
   };
-  for (const max of [1, 2]) await release(max);
-  await delivered().toEqual({ a: 1, b: 1 });
-  await expectSpacing({ a: 2, b: 2 });
+  const startedAt = now();
+  for (let count = 0; count < 18; count += 1) await request(`first-${count}`);
+  await delivered().toEqual({ a: 18, b: 18 });
 
-  for (const name of ['chat', 'twin']) await service().delete(root, name);
   const next = await world.openCenter(world.keyring);
   followSimulatedClock(next);
-  const before = (await service().list(root))[0].delivery.lastAttempt!.at;
+  const claims = vi.spyOn(ChatPacer.prototype, 'claim');
+  onTestFinished(() => claims.mockRestore());
   await world.center.close();
   world.center = next;
-  await release(3);
-  await world.conclave.advance('13200ms');
-  await delivery().toMatchObject({ delivered: 3 });
-  expect((await service().list(root))[0].delivery.lastAttempt!.at - before).toBeGreaterThanOrEqual(12_000);
+  await service().delete(root, 'twin');
+  await request('last');
+  // The clock must not pass the window before the new driver has decided to wait.
+  const decided = () =>
+    claims.mock.settledResults.filter((_, at) => claims.mock.calls[at][0].name === 'other');
+  await expect
+    .poll(() => world.conclave.advance('10ms').then(decided), { interval: 5, timeout: 20_000 })
+    .toMatchObject([{ type: 'fulfilled' }]);
+  await world.conclave.advance(`${startedAt + 62_500 - now()}ms`);
+  const other = async () => (await world.conclave.settle().then(() => service().list(root)))[1].delivery;
+  await expect.poll(other, { interval: 5, timeout: 20_000 }).toMatchObject({ delivered: 19 });
+  expect((await other()).lastAttempt?.at).toBeGreaterThanOrEqual(startedAt + 60_000);
 });
 
 it('recognizes a chat URL, and rejects the kind of another service', async () => {
