@@ -5,7 +5,24 @@ export const signInPath = '/console/-/sign-in';
 /** The console page on which a user types the code of `conclave login`. */
 export const cliLoginPath = '/console/-/cli';
 
-export interface ConfigureProvider {
+/** Who can sign in. A person must match both lists, and an empty list matches everyone. */
+export interface SignInRestriction {
+  /** Domains of verified email addresses, such as `example.com`. Subdomains are not included. */
+  readonly allowedDomains: readonly string[];
+  /** Values of the groups claim, such as `ops`. */
+  readonly allowedGroups: readonly string[];
+}
+
+/** True if `next` can exclude a person whom `before` allowed. Such a change ends the sessions of all people. */
+export function isNarrower(next: SignInRestriction, before: Partial<SignInRestriction> = {}): boolean {
+  return (['allowedDomains', 'allowedGroups'] as const).some((list) => {
+    const [now, earlier = []] = [next[list], before[list]];
+    return now.length > 0 && (earlier.length === 0 || earlier.some((name) => !now.includes(name)));
+  });
+}
+
+/** An omitted list of the restriction is kept. */
+export interface ConfigureProvider extends Partial<SignInRestriction> {
   /** The `iss` of its ID tokens. It must use HTTPS, except on a loopback address. */
   readonly issuer: string;
   readonly clientId: string;
@@ -21,15 +38,23 @@ export interface ConfigureProvider {
   readonly scopes?: readonly string[];
 }
 
-/** The OpenID Connect provider for the console. */
-export interface Provider extends Required<Omit<ConfigureProvider, 'clientSecret'>> {
+/** The OpenID Connect provider for the console. The restriction's lists are absent while both are empty. */
+export interface Provider
+  extends
+    Required<Omit<ConfigureProvider, 'clientSecret' | keyof SignInRestriction>>,
+    Partial<SignInRestriction> {
   readonly hasClientSecret: boolean;
+}
+
+export interface ConfiguredProvider extends Provider {
+  /** Consequences of the change that root should check. */
+  readonly warnings?: readonly string[];
 }
 
 export const ciProviders = ['github', 'gitlab'] as const;
 export type CiProvider = (typeof ciProviders)[number];
 
-/** A rule needs `ref` or `environment`. If it has both, both must match. */
+/** A rule needs `ref` or `environment`. A job must match all conditions. */
 export interface CreatePipelineRule {
   readonly name: string;
   readonly provider: CiProvider;
@@ -43,6 +68,13 @@ export interface CreatePipelineRule {
   readonly ref?: string;
   /** A deployment environment of the CI provider. */
   readonly environment?: string;
+  /** The path of the file in this repository that defines the run, such as `.github/workflows/release.yml`. */
+  readonly workflow?: string;
+  /**
+   * Only for a rule without `ref`. True also accepts GitHub's `pull_request_target` jobs, and GitLab jobs whose ref
+   * and environment are both unprotected. Default false.
+   */
+  readonly allowsUnprotected?: boolean;
   /** A name that begins with `pipeline:`. The user is created if necessary. Default: `pipeline:` and the rule's name. */
   readonly user?: string;
   /** The length of a session, at most 360. Default 60. */
@@ -54,6 +86,15 @@ export interface PipelineRule extends CreatePipelineRule {
   readonly issuer: string;
   readonly user: string;
   readonly minutes: number;
+}
+
+export interface CreatedPipelineRule extends PipelineRule {
+  readonly warnings?: readonly string[];
+}
+
+/** True for a rule of an earlier release that accepts unprotected jobs, although root never chose that. */
+export function needsReview({ ref, allowsUnprotected }: PipelineRule): boolean {
+  return ref === undefined && allowsUnprotected === undefined;
 }
 
 /** Tells approvals that two names are the same person. A link grants nothing. */
@@ -143,15 +184,15 @@ export class SignInClient {
   settings(): Promise<SignInSettings> {
     return this.http.get('/sign-in');
   }
-  /** It first reads the provider's discovery document. Another issuer ends the sessions of all people. */
-  configureProvider(provider: ConfigureProvider): Promise<Provider> {
+  /** It first reads the provider's discovery document. Another issuer or a narrower restriction ends the sessions of all people. */
+  configureProvider(provider: ConfigureProvider): Promise<ConfiguredProvider> {
     return this.http.send('PUT', '/sign-in/provider', provider);
   }
   /** Ends the sessions of all people. They and their roles remain. */
   async removeProvider(): Promise<void> {
     await this.http.send('DELETE', '/sign-in/provider', {});
   }
-  createRule(rule: CreatePipelineRule): Promise<PipelineRule> {
+  createRule(rule: CreatePipelineRule): Promise<CreatedPipelineRule> {
     return this.http.send('POST', '/sign-in/rules', rule);
   }
   /** Ends the rule's sessions. Its user remains. */

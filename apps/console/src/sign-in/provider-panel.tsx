@@ -6,7 +6,9 @@ import { TextField } from '../parts/text-field.js';
 import { WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
 import { FormDialog } from '../users/form-dialog.js';
+import { Checkbox } from './checkbox.js';
 import { redirectUri } from './code-flow.js';
+import { RestrictionFields, useRestriction } from './restriction-fields.js';
 import { useFields } from './use-fields.js';
 
 interface Props {
@@ -61,6 +63,8 @@ function ProviderFacts({ provider }: { readonly provider: Provider }): ReactElem
     ['ssoSecret', say(provider.hasClientSecret ? 'ssoSecretStored' : 'ssoSecretNone')],
     ['ssoGroupsClaim', provider.groupsClaim || '–'],
     ['ssoScopes', provider.scopes.join(' ')],
+    ['ssoDomains', provider.allowedDomains?.join(say('comma')) || say('ssoAllowAll')],
+    ['ssoGroups', provider.allowedGroups?.join(say('comma')) || say('ssoAllowAll')],
     ['ssoContact', provider.contact],
   ] as const;
   return (
@@ -81,6 +85,7 @@ function ConfigureProvider({ provider, onClose }: Props & { readonly onClose: ()
   const stored = { issuer, clientId, contact, label, groupsClaim, scopes: provider?.scopes.join(' ') ?? '' };
   const [{ clientSecret, scopes, ...values }, field] = useFields({ ...stored, clientSecret: '' });
   const [wantsStored, setWantsStored] = useState(true);
+  const restriction = useRestriction(provider);
   // The center sends a secret only to the issuer and client for which it was entered.
   const canKeep =
     provider?.hasClientSecret === true && values.issuer === issuer && values.clientId === clientId;
@@ -88,6 +93,7 @@ function ConfigureProvider({ provider, onClose }: Props & { readonly onClose: ()
   const save = (): Promise<unknown> =>
     center().signIn.configureProvider({
       ...values,
+      ...restriction.changes,
       ...(!keepsSecret && { clientSecret }),
       ...(scopes !== '' && { scopes: scopes.split(/[\s,]+/).filter(Boolean) }),
     });
@@ -102,14 +108,10 @@ function ConfigureProvider({ provider, onClose }: Props & { readonly onClose: ()
       <TextField label={say('ssoIssuer')} type="url" required {...field('issuer')} />
       {provider && values.issuer !== issuer && <p className="notice">{say('ssoIssuerChanged')}</p>}
       <TextField label={say('ssoClientId')} required {...field('clientId')} />
-      {canKeep && (
-        <div>
-          <label className="row">
-            <input type="checkbox" checked={wantsStored} onChange={() => setWantsStored(!wantsStored)} />
-            {say('ssoSecretKeep')}
-          </label>
-        </div>
+      {provider && values.issuer === issuer && values.clientId !== clientId && (
+        <p className="notice">{say('ssoClientIdChanged')}</p>
       )}
+      {canKeep && <Checkbox label={say('ssoSecretKeep')} isChecked={wantsStored} set={setWantsStored} />}
       {!keepsSecret && (
         <TextField
           label={say('ssoSecret')}
@@ -123,6 +125,7 @@ function ConfigureProvider({ provider, onClose }: Props & { readonly onClose: ()
       <TextField label={say('ssoLabel')} hint={say('ssoLabelHint')} {...field('label')} />
       <TextField label={say('ssoGroupsClaim')} hint={say('ssoGroupsHint')} {...field('groupsClaim')} />
       <TextField label={say('ssoScopes')} hint={say('ssoScopesHint')} {...field('scopes')} />
+      <RestrictionFields form={restriction} />
     </FormDialog>
   );
 }

@@ -67,6 +67,14 @@ export const signInEn = {
   ssoIssuerChanged:
     'Another issuer ends the sessions of all people. They then sign in as new users, without their direct roles. Group roles apply to the new issuer’s groups of the same name.',
   ssoClientId: 'Client ID',
+  ssoClientIdChanged:
+    'Some providers, such as Microsoft Entra ID, identify people differently for each client. People then sign in as new users without their direct roles, and removed people are no longer blocked.',
+  ssoDomains: 'Allowed domains',
+  ssoGroups: 'Allowed groups',
+  ssoAllowAll: 'All',
+  ssoRestrictionHint:
+    'One per line, or empty for all. A person must match both lists. A domain needs a verified email address.',
+  ssoNarrowed: 'Saving ends the sessions of all people.',
   ssoSecret: 'Client secret',
   ssoSecretHint: 'Leave it empty for a public client.',
   ssoSecretKeep: 'Keep the stored client secret',
@@ -96,6 +104,17 @@ export const signInEn = {
   ruleEnvironment: 'CI environment',
   ruleRefHint:
     'Enter a ref such as refs/heads/main or refs/tags/v*, a deployment environment, or both. If you enter both, both must match.',
+  ruleWorkflow: 'Workflow file',
+  ruleWorkflowHint_github: 'Optional, such as .github/workflows/release.yml.',
+  ruleWorkflowHint_gitlab: 'Optional, such as .gitlab-ci.yml.',
+  ruleUnprotected_github: 'Also accept pull_request_target jobs',
+  ruleUnprotected_gitlab: 'Also accept jobs with no protected ref or environment',
+  ruleReview_github:
+    'This rule is from an earlier release and accepts pull_request_target jobs. To reject them, remove it and add it again.',
+  ruleReview_gitlab:
+    'This rule is from an earlier release and accepts jobs of unprotected branches. To reject them, remove it and add it again.',
+  olderCentersIgnore:
+    'Config centers of earlier releases ignore these restrictions. If one still runs, upgrade it.',
   ruleAudience: 'Audience',
   ruleAudienceHint: 'The job must request its token for exactly this audience.',
   ruleIssuerHint: 'Leave it empty for github.com or gitlab.com.',
@@ -180,6 +199,13 @@ export const signInZh: Readonly<Record<keyof typeof signInEn, string>> = {
   ssoIssuerChanged:
     '更换签发方会使所有人员的会话失效。他们再次登录时将成为新用户，不保留直接授予的角色。用户组的角色将适用于新签发方的同名用户组。',
   ssoClientId: '客户端 ID',
+  ssoClientIdChanged:
+    '部分身份提供方（如 Microsoft Entra ID）会为每个客户端分配不同的用户标识。届时人员将以新用户身份登录，不保留直接授予的角色，已移除的人员也不再被阻止登录。',
+  ssoDomains: '允许的域名',
+  ssoGroups: '允许的用户组',
+  ssoAllowAll: '全部',
+  ssoRestrictionHint: '每行一个，留空表示全部。两个列表须同时满足。域名限制要求邮箱地址已验证。',
+  ssoNarrowed: '保存后，所有人员的会话都将失效。',
   ssoSecret: '客户端密钥',
   ssoSecretHint: '公共客户端请留空。',
   ssoSecretKeep: '保留已保存的客户端密钥',
@@ -206,6 +232,14 @@ export const signInZh: Readonly<Record<keyof typeof signInEn, string>> = {
   ruleRef: 'Git 引用',
   ruleEnvironment: 'CI 部署环境',
   ruleRefHint: '至少填写一项，都填写时须同时匹配。引用示例：refs/heads/main、refs/tags/v*。',
+  ruleWorkflow: '工作流文件',
+  ruleWorkflowHint_github: '可选，如 .github/workflows/release.yml。',
+  ruleWorkflowHint_gitlab: '可选，如 .gitlab-ci.yml。',
+  ruleUnprotected_github: '同时接受 pull_request_target 任务',
+  ruleUnprotected_gitlab: '同时接受引用和部署环境均未受保护的任务',
+  ruleReview_github: '此规则由旧版本创建，会接受 pull_request_target 任务。如需拒绝，请删除后重新添加。',
+  ruleReview_gitlab: '此规则由旧版本创建，会接受未受保护分支的任务。如需拒绝，请删除后重新添加。',
+  olderCentersIgnore: '旧版本的配置中心会忽略这些限制。如仍有旧版本在运行，请将其升级。',
   ruleAudience: '受众（aud）',
   ruleAudienceHint: '任务申请令牌时必须使用完全相同的受众。',
   ruleIssuerHint: '使用 github.com 或 gitlab.com 时请留空。',

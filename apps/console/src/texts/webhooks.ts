@@ -15,6 +15,8 @@ export const webhooksEn = {
   webhookKind_dingtalk: 'DingTalk',
   webhookKind_feishu: 'Feishu',
   webhookKind_wecom: 'WeCom',
+  webhookWrongKind:
+    '{{name}} cannot show generic messages. If this URL is a chat’s, remove the webhook and add it again with that kind.',
   webhookBotSecret: 'Bot signing secret',
   webhookBotSecretHint: 'Only if the bot requires signatures',
   webhookAuthorization: 'Authorization header',
@@ -43,6 +45,8 @@ export const webhooksEn = {
   webhookStopped: 'Stopped',
   webhookStoppedText: 'The receiver responded with 410. Events are dropped until a test succeeds.',
   webhookStoppedNotice: 'Webhook {{name}} drops events until a test succeeds: {{result}}',
+  webhookAdvice_proxy:
+    'Check the config center’s proxy setting, and that the proxy allows this host and port.',
   webhookAdvice_rejected: 'Check the URL, and the security settings and rate limit of the bot.',
   'webhookAdvice_no-master-key': 'Copy the master keyring to every config center.',
   'webhookAdvice_unreadable-credentials': 'Remove the webhook and add it again.',
@@ -71,6 +75,8 @@ export const webhooksZh: Readonly<Record<keyof typeof webhooksEn, string>> = {
   webhookKind_dingtalk: '钉钉',
   webhookKind_feishu: '飞书',
   webhookKind_wecom: '企业微信',
+  webhookWrongKind:
+    '{{name}} 无法显示通用消息。如果此 URL 属于群聊，请删除此 Webhook，并选择对应类型重新添加。',
   webhookBotSecret: '机器人签名密钥',
   webhookBotSecretHint: '仅在机器人开启加签或签名校验时填写',
   webhookAuthorization: 'Authorization 请求头',
@@ -99,6 +105,7 @@ export const webhooksZh: Readonly<Record<keyof typeof webhooksEn, string>> = {
   webhookStopped: '已停止',
   webhookStoppedText: '接收方返回了 410。在测试成功之前，所有事件都会被丢弃。',
   webhookStoppedNotice: 'Webhook {{name}} 在测试成功之前会丢弃所有事件：{{result}}',
+  webhookAdvice_proxy: '请检查配置中心的代理设置，并确认代理允许访问此主机和端口。',
   webhookAdvice_rejected: '请检查 URL，以及机器人的安全设置和频率限制。',
   'webhookAdvice_no-master-key': '请将主密钥文件复制到每个配置中心。',
   'webhookAdvice_unreadable-credentials': '请删除此 Webhook 后重新添加。',

@@ -9,6 +9,7 @@ import { ApiProperty, ApiPropertyOptional } from '@nestjs/swagger';
 import {
   ArrayMaxSize,
   IsArray,
+  IsBoolean,
   IsIn,
   IsInt,
   IsNotEmpty,
@@ -67,6 +68,28 @@ export class ConfigureProviderDto implements ConfigureProvider {
   @ArrayMaxSize(50)
   @Matches(/^[!-~]{1,200}$/, { each: true, message: 'each scope must be one word' })
   readonly scopes?: readonly string[];
+
+  @ApiPropertyOptional({
+    type: [String],
+    description: 'The verified email domains that can sign in. Empty for all. Default: unchanged.',
+  })
+  @IsOptional()
+  @IsArray()
+  @ArrayMaxSize(100)
+  @IsString({ each: true })
+  @MaxLength(255, { each: true })
+  readonly allowedDomains?: readonly string[];
+
+  @ApiPropertyOptional({
+    type: [String],
+    description: 'The groups that can sign in. Empty for all. Default: unchanged.',
+  })
+  @IsOptional()
+  @IsArray()
+  @ArrayMaxSize(100)
+  @IsString({ each: true })
+  @MaxLength(255, { each: true })
+  readonly allowedGroups?: readonly string[];
 }
 
 export class CreateRuleDto implements CreatePipelineRule {
@@ -109,6 +132,20 @@ export class CreateRuleDto implements CreatePipelineRule {
   @IsString()
   @MaxLength(textMax)
   readonly environment?: string;
+
+  @ApiPropertyOptional({ example: '.github/workflows/release.yml' })
+  @IsOptional()
+  @IsString()
+  @MaxLength(textMax)
+  readonly workflow?: string;
+
+  @ApiPropertyOptional({
+    default: false,
+    description: 'Without a ref: also accept pull_request_target and unprotected GitLab jobs.',
+  })
+  @IsOptional()
+  @IsBoolean()
+  readonly allowsUnprotected?: boolean;
 
   @ApiPropertyOptional({ example: 'pipeline:shop' })
   @IsOptional()
