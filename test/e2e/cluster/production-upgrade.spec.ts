@@ -214,5 +214,19 @@ describe.runIf(hasRelease(latestRelease))(
       await switchTo(releasedProgram(latestRelease), [second]);
       await expectSameViews(first, second);
     });
+
+    it('keeps a sign-in restriction when its center edits the provider', async () => {
+      const released = fixture.center('root', fixture.cluster.members[1].url);
+      const { settings } = await fixture.startProvider();
+      await fixture.root.signIn.configureProvider({ ...settings, allowedGroups: ['ops'] });
+      await fixture.root.signIn.createRule({
+        ...issuer.rule('nightly'),
+        workflow: '.github/workflows/a.yml',
+      });
+      await released.signIn.configureProvider({ ...settings, label: 'Edited' });
+      expect((await released.signIn.settings()).rules).toHaveLength(2);
+      const { provider } = await fixture.root.signIn.settings();
+      expect(provider).toMatchObject({ label: 'Edited', allowedGroups: ['ops'] });
+    });
   },
 );
