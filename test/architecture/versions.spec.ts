@@ -21,7 +21,7 @@ it.each<readonly [string, RegExp]>([
   ...installGuides.map((path) => [path, /(?<=conclave-(?:client|server)-)[\d.]+(?=\.tgz)/g] as const),
   ['package-lock.json', /(?<="name": "@?conclave[^"]*",\s+"version": ")[^"]+/g],
   ['docker/helm/conclave/Chart.yaml', /(?<=^(?:version|appVersion): ).+/gm],
-  ['CHANGELOG.md', /(?<=^## ).+/m],
+  ['CHANGELOG.md', /(?<=^## )(?!Unreleased$).+/m],
 ])('%s has the current version', (path, versions) => {
   expect([...new Set(read(path).match(versions))]).toEqual([version]);
 });
