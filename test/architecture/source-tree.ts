@@ -20,9 +20,13 @@ export interface SourceFile {
   readonly imports: readonly string[];
 }
 
-/** Reads all sources of apps, libs and test, without generated code. */
+let sources: readonly SourceFile[] | undefined;
+
+/** Reads all sources of apps, libs and test, without generated code. Specs share them, and a file is parsed on demand. */
 export function readSources(): readonly SourceFile[] {
-  return ['apps', 'libs', 'test'].flatMap((folder) => walk(join(repositoryRoot, folder))).map(readSource);
+  return (sources ??= ['apps', 'libs', 'test']
+    .flatMap((folder) => walk(join(repositoryRoot, folder)))
+    .map(readSource));
 }
 
 function walk(folder: string): string[] {
@@ -37,13 +41,18 @@ function walk(folder: string): string[] {
 function readSource(file: string): SourceFile {
   const text = readFileSync(file, 'utf8');
   const path = relative(repositoryRoot, file).replaceAll('\\', '/');
-  const ast = ts.createSourceFile(path, text, ts.ScriptTarget.ES2023, true);
+  let ast: ts.SourceFile | undefined;
+  let imports: readonly string[] | undefined;
   return {
     path,
     text,
-    ast,
+    get ast() {
+      return (ast ??= ts.createSourceFile(path, text, ts.ScriptTarget.ES2023, true));
+    },
     isSpec: /\.(spec|contract|fixture)\.ts$/.test(path) || isUnpublishedTesting(path),
-    imports: importsOf(ast, path),
+    get imports() {
+      return (imports ??= importsOf(this.ast, path));
+    },
   };
 }
 
