@@ -155,8 +155,10 @@ describe.skipIf(!hasProgram('etcdctl'))('the config center of a store with users
 });
 
 describe.skipIf(browserPath === undefined || !hasProgram('etcdctl'))('the login of the console', () => {
-  // The browser notes each answer that asks for a login.
-  const openedPage = usePage((complaint) => complaint.includes('401 (Unauthorized)'));
+  // The browser logs each 401 response. The live connection gets one if it reconnects before the login page appears.
+  const openedPage = usePage((complaint) =>
+    /401 \(Unauthorized\)|\/api\/v1\/live\S* failed: HTTP Authentication failed/.test(complaint),
+  );
   let fixture: CenterFixture;
 
   beforeAll(async () => {

@@ -142,8 +142,10 @@ describe('certificate files', () => {
     const client = createClient({
       endpoints: ['https://127.0.0.1:1'],
       clock,
-      tls: { caFile: join(folder, 'missing.pem') },
-      requestTimeout: '1h',
+      tls: { caFile: join(folder, 'missing.pem'), reloadEvery: 1 },
+      // A slow read must not become a dial timeout, which would replace the reported cause.
+      requestTimeout: '10s',
+      dialTimeout: '12s',
       onWarning: (warning) => warnings.push(warning),
     });
     const get = outcomeOf(client.kv.get('k'));
@@ -151,13 +153,14 @@ describe('certificate files', () => {
     // failed read. Only then may the time of the call run out.
     await vi.waitFor(
       async () => {
-        await clock.advance(100);
+        await clock.advance(1);
         expect(warnings.length).toBeGreaterThan(0);
       },
       { timeout: 30_000, interval: 5 },
     );
     expect(get.settled).toBe(false);
-    for (let i = 0; i < 40 && !get.settled; i += 1) await clock.advance(100_000);
+    clock.stall(10_000);
+    await clock.advance(0);
     expect(get.error).toMatchObject({ name: 'TlsError', code: 'tls', problem: 'files' });
     expect(get.error?.message).toContain('missing.pem');
     await client.close();
