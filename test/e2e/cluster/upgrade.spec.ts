@@ -83,94 +83,46 @@ async function join(name: string, program: string): Promise<MemberProcess> {
 
 const canRun = (commit: string): boolean => hasRelease(commit) && hasProgram('etcdctl');
 
-describe.runIf(releasesInCi.every(canRun)).each(releasesInCi)(
-  'a cluster of %s',
-  { timeout: 600_000 },
-  (commit) => {
-    let previous: string;
+it.runIf(releasesInCi.every(canRun)).each(releasesInCi)(
+  'a cluster of %s is upgraded and rolled back member by member under load, and loses no write',
+  async (commit) => {
+    const previous = releasedProgram(commit);
+    fixture = await ClusterFixture.start(3, {}, 'conclave', previous);
+    const founders = [...fixture.members];
+    const [one, two, three] = founders;
+    expect(await etcdctl(one, 'role', 'add', 'before')).toBe('Role before created');
+    const traffic = new Traffic(fixture.client(founders));
 
-    beforeAll(() => {
-      previous = releasedProgram(commit);
-    }, buildTimeoutMs);
+    // Each release sends a snapshot to a member of the other one.
+    const late = await join('late', conclaveProgram);
+    await switchTo(conclaveProgram, founders);
+    expect(await etcdctl(two, 'role', 'add', 'during')).toBe('Role during created');
+    const old = await join('old', previous);
+    await switchTo(previous, [...founders, late]);
 
-    it('is upgraded and rolled back member by member under load, and loses no write', async () => {
-      fixture = await ClusterFixture.start(3, {}, 'conclave', previous);
-      const founders = [...fixture.members];
-      const [one, two, three] = founders;
-      expect(await etcdctl(one, 'role', 'add', 'before')).toBe('Role before created');
-      const traffic = new Traffic(fixture.client(founders));
-
-      // Each release sends a snapshot to a member of the other one.
-      const late = await join('late', conclaveProgram);
-      await switchTo(conclaveProgram, founders);
-      expect(await etcdctl(two, 'role', 'add', 'during')).toBe('Role during created');
-      const old = await join('old', previous);
-      await switchTo(previous, [...founders, late]);
-
-      const { missing, all } = await traffic.end();
-      expect({ missing, isLoaded: all > 500 }).toEqual({ missing: 0, isLoaded: true });
-      for (const member of [three, late, old])
-        expect(await etcdctl(member, 'role', 'list')).toBe('before\nduring');
-      const counts = fixture.members.map(
-        async (member) =>
-          (await fixture.client([member]).kv.range('t/', { prefix: true, countOnly: true })).count,
-      );
-      expect(new Set(await Promise.all(counts)).size).toBe(1);
-    });
-
-    it('keeps its config center through upgrade and rollback, and its SDK reads new releases', async () => {
-      fixture = await ClusterFixture.start(3, {}, 'conclave', previous);
-      const [one, two, three] = fixture.members;
-      const center = centerOf(one);
-      await fillCenter(center);
-      const service = subscribeWith(commit, fixture.cluster.urls, ['billing', 'flags', 'mail', 'hosts']);
-      await expect.poll(() => service['billing']).toEqual({ region: 'eu', 'retry.max': 3 });
-      const stored = await readCenter(center);
-
-      // Responses of the new center may have additional fields.
-      await switchTo(conclaveProgram, [one]);
-      expect(await readCenter(center)).toMatchObject(stored);
-      // In a mixed cluster, the old CLI releases the old draft through the new center.
-      await runConfig(previous, one, 'release', 'shop/billing');
-      await expect.poll(() => service['billing']).toEqual({ region: 'eu', 'retry.max': 4 });
-
-      await switchTo(conclaveProgram, [two, three]);
-      const config = (...args: string[]) => runConfig(conclaveProgram, one, ...args);
-      const files = {
-        'flags.json': '{ "beta": true }',
-        'mail.properties': 'sender=商店\n',
-        'hosts.yaml': 'primary: &host a\nbackup: *host\n',
-      };
-      await config('import', importFolder(files), '--create');
-      await config('set', 'shop/billing', 'retry.max=5');
-      await config('set', 'shop/mail', 'subject=say "a" # b');
-      // Separate releases, because the previous version cannot roll back a group that contains a first release.
-      await config('release', 'shop/billing');
-      await config('release', 'shop/flags', 'shop/mail', 'shop/hosts');
-      await expect
-        .poll(() => service)
-        .toEqual({
-          billing: { region: 'eu', 'retry.max': 5 },
-          flags: { beta: true },
-          mail: { sender: '商店', subject: 'say "a" # b' },
-          hosts: { primary: 'a', backup: 'a' },
-        });
-      await config('set', 'shop/flags', 'beta=false');
-      const upgraded = await readCenter(center);
-
-      await switchTo(previous, fixture.members);
-      expect(upgraded).toMatchObject(await readCenter(center));
-      await runConfig(previous, one, 'release', 'shop/flags');
-      await expect.poll(() => service['flags']).toEqual({ beta: false });
-      await runConfig(previous, one, 'rollback', 'shop/billing');
-      await expect.poll(() => service['billing']).toEqual({ region: 'eu', 'retry.max': 4 });
-    });
+    const { missing, all } = await traffic.end();
+    expect({ missing, isLoaded: all > 500 }).toEqual({ missing: 0, isLoaded: true });
+    for (const member of [three, late, old])
+      expect(await etcdctl(member, 'role', 'list')).toBe('before\nduring');
+    const counts = fixture.members.map(
+      async (member) =>
+        (await fixture.client([member]).kv.range('t/', { prefix: true, countOnly: true })).count,
+    );
+    expect(new Set(await Promise.all(counts)).size).toBe(1);
   },
+  600_000,
 );
 
-describe.runIf(canRun(secondCommit))('a cluster without the Lock service', { timeout: 600_000 }, () => {
-  it('serves it at the first upgraded member', async () => {
-    fixture = await ClusterFixture.start(3, {}, 'conclave', releasedProgram(secondCommit));
+// production-upgrade.spec.ts covers the config center of the latest release.
+describe.runIf(canRun(secondCommit))('a cluster of the second release', { timeout: 600_000 }, () => {
+  let previous: string;
+
+  beforeAll(() => {
+    previous = releasedProgram(secondCommit);
+  }, buildTimeoutMs);
+
+  it('serves the Lock service at the first upgraded member', async () => {
+    fixture = await ClusterFixture.start(3, {}, 'conclave', previous);
     const [one, two] = fixture.members;
     await switchTo(conclaveProgram, [one]);
     const [upgraded, old] = [new QueueSubject(one), new QueueSubject(two)];
@@ -186,6 +138,54 @@ describe.runIf(canRun(secondCommit))('a cluster without the Lock service', { tim
     ok(await upgraded.unlock(ok(await waiting).key));
     expect(await old.entries('locks/job')).toEqual([]);
     expect(statusOf(await old.lock('locks/job', 0n))).toMatch(/^12: /);
+  });
+
+  it('keeps its config center through upgrade and rollback, and its SDK reads new releases', async () => {
+    fixture = await ClusterFixture.start(3, {}, 'conclave', previous);
+    const [one, two, three] = fixture.members;
+    const center = centerOf(one);
+    await fillCenter(center);
+    const service = subscribeWith(secondCommit, fixture.cluster.urls, ['billing', 'flags', 'mail', 'hosts']);
+    await expect.poll(() => service['billing']).toEqual({ region: 'eu', 'retry.max': 3 });
+    const stored = await readCenter(center);
+
+    // Responses of the new center may have additional fields.
+    await switchTo(conclaveProgram, [one]);
+    expect(await readCenter(center)).toMatchObject(stored);
+    // In a mixed cluster, the old CLI releases the old draft through the new center.
+    await runConfig(previous, one, 'release', 'shop/billing');
+    await expect.poll(() => service['billing']).toEqual({ region: 'eu', 'retry.max': 4 });
+
+    await switchTo(conclaveProgram, [two, three]);
+    const config = (...args: string[]) => runConfig(conclaveProgram, one, ...args);
+    const files = {
+      'flags.json': '{ "beta": true }',
+      'mail.properties': 'sender=商店\n',
+      'hosts.yaml': 'primary: &host a\nbackup: *host\n',
+    };
+    await config('import', importFolder(files), '--create');
+    await config('set', 'shop/billing', 'retry.max=5');
+    await config('set', 'shop/mail', 'subject=say "a" # b');
+    // Separate releases, because the previous version cannot roll back a group that contains a first release.
+    await config('release', 'shop/billing');
+    await config('release', 'shop/flags', 'shop/mail', 'shop/hosts');
+    await expect
+      .poll(() => service)
+      .toEqual({
+        billing: { region: 'eu', 'retry.max': 5 },
+        flags: { beta: true },
+        mail: { sender: '商店', subject: 'say "a" # b' },
+        hosts: { primary: 'a', backup: 'a' },
+      });
+    await config('set', 'shop/flags', 'beta=false');
+    const upgraded = await readCenter(center);
+
+    await switchTo(previous, fixture.members);
+    expect(upgraded).toMatchObject(await readCenter(center));
+    await runConfig(previous, one, 'release', 'shop/flags');
+    await expect.poll(() => service['flags']).toEqual({ beta: false });
+    await runConfig(previous, one, 'rollback', 'shop/billing');
+    await expect.poll(() => service['billing']).toEqual({ region: 'eu', 'retry.max': 4 });
   });
 });
 
