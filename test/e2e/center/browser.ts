@@ -36,6 +36,8 @@ export async function openPage(browser: Browser, author: string, complaints: str
   if (author !== '')
     await context.addInitScript(`localStorage.setItem('conclave.author', ${JSON.stringify(author)})`);
   const page = await context.newPage();
+  // The first page starts the config center, which has a low priority and is slow on a busy machine.
+  page.setDefaultNavigationTimeout(120_000);
   page.on('pageerror', (error) => complaints.push(error.message));
   page.on('console', (message) => {
     // When two users save at once, one gets the status 409, which the browser logs as an error.
