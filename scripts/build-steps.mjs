@@ -37,7 +37,7 @@ export async function finish(...steps) {
   if (failures.length > 0) process.exit(1);
 }
 
-const tsc = ['node_modules/typescript/bin/tsc', '-b'];
+const tsc = ['node_modules/@typescript/native/bin/tsc', '-b'];
 
 /** Compiles and type-checks every project, including the tests and examples. */
 export async function buildAll() {

@@ -8,16 +8,8 @@ import { changedSpecs, remember, specCount } from './changed-specs.mjs';
 const node = process.execPath;
 // By content: a checkout changes the times of files.
 const cache = ['--cache', '--cache-strategy', 'content'];
-const types = ['types', 'node_modules/typescript/bin/tsc', '-b', '.', 'scripts'];
-const lint = [
-  'lint',
-  'node_modules/eslint/bin/eslint.js',
-  '.',
-  '--max-warnings=0',
-  ...cache,
-  '--cache-location',
-  'node_modules/.cache/eslint/',
-];
+const types = ['types', 'node_modules/@typescript/native/bin/tsc', '-b', '.', 'scripts'];
+const lint = ['lint', 'node_modules/oxlint/bin/oxlint'];
 const format = [
   'format',
   'node_modules/prettier/bin/prettier.cjs',

@@ -15,9 +15,13 @@ if (!names.includes(name)) {
   console.error(`Which one? npm run example -- ${names.join(' | ')}`);
   process.exit(2);
 }
-const { status } = spawnSync(process.execPath, ['node_modules/typescript/bin/tsc', '-b', 'examples'], {
-  stdio: 'inherit',
-});
+const { status } = spawnSync(
+  process.execPath,
+  ['node_modules/@typescript/native/bin/tsc', '-b', 'examples'],
+  {
+    stdio: 'inherit',
+  },
+);
 if (status !== 0) process.exit(1);
 
 let endpoints = process.env.CONCLAVE_ENDPOINTS;

@@ -11,7 +11,9 @@ const indirectUses: Readonly<Record<string, readonly [file: string, text: string
   '@conclave/server': ['libs/client/src/testing/server-package.ts', "'@conclave/server/embed'"],
   '@nestjs/cli': ['nest-cli.json', 'nest-cli'],
   '@types/node': ['tsconfig.base.json', '"node"'],
-  eslint: ['.ci/run', '.bin/eslint'],
+  '@typescript/native': ['scripts/build-steps.mjs', '@typescript/native/bin/tsc'],
+  oxlint: ['.ci/run', '.bin/oxlint'],
+  'oxlint-tsgolint': ['.oxlintrc.json', '"typeAware": true'],
   'sql.js': ['test/e2e/sdk/failures/typeorm-gate.spec.ts', "type: 'sqljs'"],
   'ts-proto': ['buf.gen.yaml', 'protoc-gen-ts_proto'],
   // An optional peer of the SDK, which states the versions whose DataSource it accepts.

@@ -98,7 +98,7 @@ export class World {
 
   notify<Hook extends keyof Observer>(hook: Hook, ...args: Parameters<Required<Observer>[Hook]>): void {
     for (const observer of this.observers)
-      (observer[hook] as ((...all: unknown[]) => void) | undefined)?.apply(observer, args);
+      (observer[hook] as ((...all: unknown[]) => void) | undefined)?.call(observer, ...args);
   }
 
   /** @param detail is only printed, because messages can contain hashes of ciphertext, which do not replay. */

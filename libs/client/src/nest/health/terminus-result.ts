@@ -1,4 +1,4 @@
-/* eslint-disable @typescript-eslint/ban-ts-comment, no-restricted-syntax -- `expect-error` would be an error where terminus is
+/* eslint-disable @typescript-eslint/ban-ts-comment, conclave/no-restricted-syntax -- `expect-error` would be an error where terminus is
    installed; only `import type` names no module that is loaded, and this declaration is published */
 /** @ts-ignore Applications without terminus check these declarations too. */
 import type { HealthIndicatorResult } from '@nestjs/terminus';
