@@ -80,7 +80,7 @@ async function bundleCommands(program, dir) {
   const input = { ...flat([embedded, ...started]), ...Object.fromEntries([...commands, ...packages]) };
   const options = {
     external: [/^node:/],
-    plugins: [absentPackages, lmdbLibrary, swaggerPages, yamlParser('.')],
+    plugins: [absentPackages, bundledPreloading, lmdbLibrary, swaggerPages, yamlParser('.')],
     dir,
     keepsOrder: true,
   };
@@ -95,7 +95,12 @@ async function bundleCommands(program, dir) {
 /** `conclave server` has a bundle of its own. Files that other commands use too would delay its start by 100 ms. */
 function bundleMember(dir) {
   const paths = Object.fromEntries(latePackages.map((name) => [name, `../${entryOf(name)}.js`]));
-  const plugins = [lmdbLibrary, placedAt((file) => `../${basename(file)}`), yamlParser('..')];
+  const plugins = [
+    bundledPreloading,
+    lmdbLibrary,
+    placedAt((file) => `../${basename(file)}`),
+    yamlParser('..'),
+  ];
   // No test runner loads the threads, so they are transformed as ES modules are.
   const options = { external: [/^node:/, ...latePackages], plugins, dir, format: 'esm' };
   return writeMember(dir, sourceOf, async (input, output) => {
@@ -151,6 +156,19 @@ const absentPackages = {
     filter: { id: /^\0absent:/ },
     handler: (id) =>
       `throw new Error(${JSON.stringify(`${id.slice('\0absent:'.length)} is not part of the server`)});`,
+  },
+};
+
+/** A package that Node.js finds by name belongs to the application next to the server, and would be loaded in vain. */
+const bundledPreloading = {
+  name: 'bundled-preloading',
+  transform: {
+    filter: { id: /\/start\/module-preloading\.ts$/ },
+    handler(code) {
+      const own = 'createRequire(import.meta.url).resolve(name)';
+      if (!code.includes(own)) throw new Error('module-preloading.ts has changed; update bundledPreloading');
+      return { code: code.replace(own, 'undefined'), map: null };
+    },
   },
 };
 

@@ -154,6 +154,19 @@ describe('@conclave/server', () => {
     expect(packed.run(type, code, project)).toEqual({ health: 'true', reason: '' });
   });
 
+  it('does not load the packages of the application in which it is installed', () => {
+    const code = `
+      import { createRequire } from 'node:module';
+      import { startEmbedded } from '@conclave/server/embed';
+      const member = await startEmbedded({ port: 0 });
+      await fetch(member.endpoint + '/health');
+      await member.stop();
+      console.log(JSON.stringify(Object.keys(createRequire(process.cwd() + '/').cache)));
+    `;
+    const loaded = packed.run('module', code, packed.projectWith('app', '@lmdb', 'rxjs')) as string[];
+    expect(loaded.filter((path) => path.includes('/rxjs/'))).toEqual([]);
+  });
+
   it('reads a configuration file without any other package', () => {
     const code = `
       import { spawnSync } from 'node:child_process';

@@ -33,7 +33,7 @@ export async function preloadModules(packages: PackageImports): Promise<void> {
   }
 }
 
-/** Returns undefined for a missing package. In the published bundle none of them exists as a file. */
+/** Returns undefined for a missing package. So does the published bundle, which contains all of them. */
 function pathOf(name: string): string | undefined {
   try {
     return createRequire(import.meta.url).resolve(name);
