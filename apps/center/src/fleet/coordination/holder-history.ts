@@ -3,6 +3,7 @@ import { type Entry } from '@conclave/client';
 import { blockingClaims } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { LRUCache } from 'lru-cache';
+import { entriesUpTo } from '../../platform/runtime/cache-limit.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { isCompacted } from '../../platform/store/store-errors.js';
 import { firstIndexFrom, RevisionTimes, type Sample } from './revision-times.js';
@@ -21,7 +22,7 @@ export interface Contender {
 /** Reads who held a lock at earlier samples. Results are kept, because compaction deletes their evidence. */
 @Injectable()
 export class HolderHistory {
-  private readonly starts = new LRUCache<string, Since>({ max: 10_000 });
+  private readonly starts = new LRUCache<string, Since>(entriesUpTo(10_000));
   private readonly leaders = new LRUCache<string, readonly FormerLeader[]>({ max: 500 });
 
   constructor(

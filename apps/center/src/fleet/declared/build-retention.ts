@@ -4,6 +4,7 @@ import { Injectable, type OnModuleInit } from '@nestjs/common';
 import { LRUCache } from 'lru-cache';
 import { map } from 'rxjs';
 import { Jobs } from '../../platform/jobs/jobs.js';
+import { entriesUpTo } from '../../platform/runtime/cache-limit.js';
 import { KeyedQueue } from '../../platform/runtime/keyed-queue.js';
 import { CenterClock } from '../../platform/runtime/runtime.js';
 import { type LiveRow, LiveRows, ofKind } from '../../platform/store/live-rows.js';
@@ -23,7 +24,7 @@ const listedMax = 5_000;
  */
 @Injectable()
 export class BuildRetention implements OnModuleInit {
-  private readonly seen = new LRUCache<string, true>({ max: 20_000 });
+  private readonly seen = new LRUCache<string, true>(entriesUpTo(20_000));
   /** A center's start makes a pass for every app. One at a time, they need little memory. */
   private readonly passes = new KeyedQueue();
 

@@ -1,6 +1,7 @@
 import { GrpcError } from '@conclave/grpc';
 import { accountspb, etcdserverpb, GrpcStatus } from '@conclave/protocol';
 import { LRUCache } from 'lru-cache';
+import { entriesUpTo } from '../runtime/cache-limit.js';
 import { type Member } from '../runtime/runtime.js';
 import { RejectedCallError } from '../store/store-errors.js';
 
@@ -36,7 +37,7 @@ export abstract class Accounts {
 /** Asks the member that this config center belongs to. */
 export class MemberAccounts implements Accounts {
   readonly needsPassword = false;
-  private readonly known = new LRUCache<string, Account>({ max: 20_000 });
+  private readonly known = new LRUCache<string, Account>(entriesUpTo(20_000));
 
   constructor(private readonly member: Member) {}
 

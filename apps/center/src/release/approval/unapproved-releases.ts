@@ -4,13 +4,14 @@ import { ConfigModelError, decodeRelease, type NamespaceId, releaseKey } from '@
 import { Injectable } from '@nestjs/common';
 import { LRUCache } from 'lru-cache';
 import { type Principal } from '../../platform/access/principal.js';
+import { entriesUpTo } from '../../platform/runtime/cache-limit.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { LiveRows, ofKind } from '../../platform/store/live-rows.js';
 
 /** Finds current releases that did not pass the approval gate. */
 @Injectable()
 export class UnapprovedReleases {
-  private readonly cleared = new LRUCache<string, boolean>({ max: 50_000 });
+  private readonly cleared = new LRUCache<string, boolean>(entriesUpTo(50_000));
 
   constructor(
     private readonly client: StoreClient,

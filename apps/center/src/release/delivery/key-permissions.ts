@@ -3,15 +3,16 @@ import { LRUCache } from 'lru-cache';
 import { type Principal } from '../../platform/access/principal.js';
 import { Accounts } from '../../platform/member/accounts.js';
 import { ReadPermissions } from '../../platform/member/read-permissions.js';
+import { entriesUpTo } from '../../platform/runtime/cache-limit.js';
 import { Member } from '../../platform/runtime/runtime.js';
 import { SharedCalls } from './shared-calls.js';
 
 /** Finds the keys that a caller can read in the store. Roles of the config center grant none. */
 @Injectable()
 export class KeyPermissions {
-  private readonly known = new LRUCache<string, { revision: bigint; permissions: ReadPermissions }>({
-    max: 10_000,
-  });
+  private readonly known = new LRUCache<string, { revision: bigint; permissions: ReadPermissions }>(
+    entriesUpTo(10_000),
+  );
   private readonly calls = new SharedCalls<ReadPermissions>();
 
   constructor(

@@ -7,6 +7,7 @@ import { LRUCache } from 'lru-cache';
 import { Access, addressOf, type FollowedLogin } from '../../platform/access/access.js';
 import { type Principal } from '../../platform/access/principal.js';
 import { clientAddressHeader } from '../../platform/member/client-address.js';
+import { entriesUpTo } from '../../platform/runtime/cache-limit.js';
 import { SharedCalls } from './shared-calls.js';
 
 /**
@@ -16,9 +17,9 @@ import { SharedCalls } from './shared-calls.js';
 @Injectable()
 export class ReaderLogins {
   private readonly digestKey = randomBytes(32);
-  private readonly logins = new LRUCache<string, FollowedLogin>({ max: 10_000 });
+  private readonly logins = new LRUCache<string, FollowedLogin>(entriesUpTo(10_000));
   /** Credentials by address. Without the address, a throttled client could test its guesses against the cache. */
-  private readonly admitted = new LRUCache<string, true>({ max: 50_000 });
+  private readonly admitted = new LRUCache<string, true>(entriesUpTo(50_000));
   private readonly fullLogins = new SharedCalls<Principal>();
   private readonly checks = new SharedCalls<Principal>();
 
