@@ -18,6 +18,14 @@ async function anchorsOf(text: string): Promise<string[]> {
   return headings.map(textOf).map(anchorOf);
 }
 
+/** Many links lead to the same long pages. */
+const knownAnchors = new Map<string, Promise<string[]>>();
+
+function anchorsAt(path: string): Promise<string[]> {
+  if (!knownAnchors.has(path)) knownAnchors.set(path, anchorsOf(readPage(path)));
+  return knownAnchors.get(path)!;
+}
+
 async function brokenLinks(page: string, text: string): Promise<string[]> {
   const broken: string[] = [];
   for (const { url } of await parseMarkdown(text)) {
@@ -26,7 +34,7 @@ async function brokenLinks(page: string, text: string): Promise<string[]> {
     const target = file === '' ? page : posix.join(posix.dirname(page), file);
     const resolves =
       existsSync(join(repositoryRoot, target)) &&
-      (anchor === undefined || (await anchorsOf(readPage(target))).includes(anchor));
+      (anchor === undefined || (await anchorsAt(target)).includes(anchor));
     if (!resolves) broken.push(`${page}: ${url}`);
   }
   return broken;

@@ -1,5 +1,5 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { repositoryRoot } from './member-process.js';
@@ -18,9 +18,11 @@ export function hasRelease(commit: string): boolean {
   return spawnSync('git', ['cat-file', '-e', `${commit}^{commit}`], { cwd: repositoryRoot }).status === 0;
 }
 
-/** The executable of an earlier release. */
+/** The executable of an earlier release. It is packed if today's is, and then starts in a third of the time. */
 export function releasedProgram(commit: string): string {
-  return join(builtRelease(commit), 'bin', 'conclave');
+  const isPacked =
+    process.env['CONCLAVE_PACKAGES'] !== undefined && releasesInCi.some((each) => each === commit);
+  return join(isPacked ? packedRelease(commit) : builtRelease(commit), 'bin', 'conclave');
 }
 
 /** The URL of the built SDK of an earlier release. */
@@ -43,11 +45,28 @@ function builtRelease(commit: string): string {
   const projects = ['apps/server', 'apps/cli', 'libs/client'].filter((path) =>
     existsSync(join(folder, path)),
   );
-  execFileSync(
-    process.execPath,
-    ['node_modules/typescript/bin/tsc', '-b', '--noCheck', ...projects],
-    options,
-  );
+  const compiler = join(repositoryRoot, 'node_modules/@typescript/native/bin/tsc');
+  execFileSync(process.execPath, [compiler, '-b', '--noCheck', ...projects], options);
   mkdirSync(marker);
   return folder;
+}
+
+/** These releases load such a package if Node.js finds one, in addition to their bundled copy. */
+const bundledPackages = ['@nestjs/common', '@nestjs/core', '@nestjs/platform-fastify', 'fastify', 'rxjs'];
+
+/** Packs a release with its own script, without a console, and returns the folder of its server package. */
+export function packedRelease(commit: string): string {
+  const cwd = builtRelease(commit);
+  const out = join(cwd, 'dist', 'packed');
+  const marker = join(out, 'packed');
+  if (existsSync(marker)) return join(out, 'server');
+  mkdirSync(join(cwd, 'apps/console/dist/site'), { recursive: true });
+  execFileSync(process.execPath, ['scripts/pack.mjs', `--out=${out}`], { cwd });
+  // A package without exports hides the repository's, as on a server that has only Conclave.
+  for (const name of bundledPackages) {
+    mkdirSync(join(out, 'node_modules', name), { recursive: true });
+    writeFileSync(join(out, 'node_modules', name, 'package.json'), '{ "exports": {} }');
+  }
+  mkdirSync(marker);
+  return join(out, 'server');
 }

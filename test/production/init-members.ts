@@ -4,6 +4,9 @@ import { parseDocument } from 'yaml';
 import { runCommand } from '../e2e/server/command.js';
 import { freePorts, MemberProcess } from '../members/member-process.js';
 
+/** Every team has five passwords to hash. Trials by hand keep the default cost. */
+const specFlags = process.env['VITEST'] === undefined ? [] : ['--bcrypt-cost=4'];
+
 /** Runs `conclave init` for three members on free loopback ports. They are not started. */
 export async function initMembers(
   program: string,
@@ -28,7 +31,7 @@ export async function initMembers(
       const configFile = join(directory, 'conclave.yaml');
       const config = parseDocument(readFileSync(configFile, 'utf8'));
       // A member with a config file ignores its flags.
-      for (const flag of flags) {
+      for (const flag of [...specFlags, ...flags]) {
         const [key, value = 'true'] = flag.replace(/^--/, '').split(/=(.*)/);
         config.set(key, value);
       }

@@ -59,7 +59,7 @@ let member: MemberProcess;
 beforeAll(async () => {
   const { status, stdout } = spawnSync(
     process.execPath,
-    ['node_modules/typescript/bin/tsc', '-b', 'examples'],
+    ['node_modules/@typescript/native/bin/tsc', '-b', 'examples'],
     { cwd: repositoryRoot, encoding: 'utf8' },
   );
   if (status !== 0) throw new Error(stdout);

@@ -26,8 +26,7 @@ export class ProductionConsole {
   static use({ flags = [] }: Options = {}): ProductionConsole {
     const ui = new ProductionConsole();
     beforeAll(async () => {
-      // Every team has five passwords to hash.
-      ui.fixture = await ProductionFixture.start({ flags: ['--bcrypt-cost=4', ...flags] });
+      ui.fixture = await ProductionFixture.start({ flags });
       ui.browser = await openBrowser({ args: [ui.fixture.cluster.credentials.chromiumFlag] });
       ui.page = await ui.newPage();
     });
