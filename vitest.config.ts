@@ -17,6 +17,8 @@ export default defineConfig({
   oxc: { target: 'node20', decorator: { legacy: true, emitDecoratorMetadata: true } },
   test: {
     pool: 'forks',
+    // Each tier would otherwise transform the same sources again.
+    experimental: { fsModuleCache: true },
     // Timeouts only detect hangs. They leave room for a machine that is many times slower under load.
     testTimeout: 180_000,
     hookTimeout: 180_000,

@@ -30,7 +30,7 @@ if (!existsSync(marker) || readFileSync(marker, 'utf8') !== lockHash) {
   if (status !== 0) process.exit(status ?? 1);
   writeFileSync(marker, lockHash);
 }
-// CI checks the formatting during the build.
+// CI reports the installation and the build as separate stages.
 if (process.argv.includes('--install-only')) process.exit(0);
 await (process.argv.includes('--server-only') ? buildServer() : buildAll());
 await finish(bundleMember());
