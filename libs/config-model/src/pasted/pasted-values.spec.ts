@@ -141,10 +141,15 @@ describe('a .env file', () => {
       'STRIPE_API_KEY=x',
       'DB=pg://app:x@db/a',
       'DSN=pwd=long-enough',
+      'JDBC=jdbc:mysql://db/a?user=a&password=b',
+      'MSSQL=Server=db; Password=b',
+      'STRIPE_KEY=sk_live_x',
     ];
     const others = [
       'TOKEN_TTL=5',
       'BYPASS=x',
+      'STRIPE_PUBLIC=pk_live_x',
+      'RESET_URL=https://a/reset?token=',
       'SECRET=',
       'USE_TOKEN=true',
       'URL=http://a:80/@b',
