@@ -158,9 +158,9 @@ describe('the provider', () => {
     stage.provider.registeredMethod = undefined;
   });
 
-  it('warns about a new client ID, and names the former one', async () => {
+  it('warns about a new client ID and the deleted secret, and names the former ID', async () => {
     expect(await runAsRoot('config sso set --client-id second')).toMatch(
-      /warning: .*no longer blocked.*'conclave'/,
+      /warning: .*no longer blocked.*'conclave'.*\nwarning: the stored client secret was deleted/,
     );
   });
 });

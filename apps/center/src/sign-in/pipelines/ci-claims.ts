@@ -9,7 +9,7 @@ export interface CiJob {
   readonly environment: string;
   /** The path of the file that defines the run. Empty if that file is in another project. */
   readonly workflow: string;
-  /** Why a user who cannot change protected code may control the job. */
+  /** Why a user who cannot change protected code may control the job, and the remedy. */
   readonly unprotectedReason: string | undefined;
   /** Undefined if the token does not say who triggered the run. */
   readonly run: Actor['run'];
@@ -56,7 +56,9 @@ function githubJob(site: string, claim: (name: string) => string): CiJob {
     ref: isTarget ? 'pull_request_target' : claim('ref'),
     environment: claim('environment'),
     workflow: pathIn(claim('workflow_ref'), `${claim('repository')}/`),
-    unprotectedReason: isTarget ? 'its event is pull_request_target' : undefined,
+    unprotectedReason: isTarget
+      ? 'its event is pull_request_target; run the job for another event'
+      : undefined,
     run: runOf(
       claim('actor_id'),
       claim('actor'),
@@ -80,7 +82,9 @@ function gitlabJob(site: string, claim: (name: string) => string): CiJob {
       claim('ci_config_ref_uri'),
       `${site.replace(/^\w+:\/\//, '')}/${claim('project_path')}//`,
     ),
-    unprotectedReason: isProtected ? undefined : 'neither its ref nor its environment is protected',
+    unprotectedReason: isProtected
+      ? undefined
+      : 'neither its ref nor its environment is protected; run the job from a protected branch',
     run: runOf(claim('user_id'), claim('user_login'), url),
   };
 }

@@ -93,9 +93,7 @@ function chosenRule(
   const found = matching.filter((_, at) => reasons[at] === undefined);
   const [first] = found;
   if (first === undefined && matching.length > 0)
-    throw rejected(
-      `${reasons[0]}; run the job from a protected branch, or ask root to add the rule again with --allow-unprotected`,
-    );
+    throw rejected(`${reasons[0]}, or ask root to add the rule again with --allow-unprotected`);
   if (first === undefined) {
     const { project, ref, environment, workflow } = jobOf(rules[0]!.row, claims);
     const audience = audiences.join(' ');

@@ -47,13 +47,12 @@ export class ProviderService {
   async configure(principal: Principal, input: ConfigureProvider): Promise<ConfiguredProvider> {
     checkLoggedInRoot(principal);
     const settings = await this.completed(input);
-    const { issuer, clientId } = settings;
+    const { issuer } = settings;
     const given =
       input.clientSecret && (await this.cipher.encrypt(secretPlace(settings), input.clientSecret));
     return this.writer.retry('the provider', async () => {
       const { row: before, revision = 0n } = (await this.rows.get('provider')) ?? {};
-      const kept =
-        before?.issuer === issuer && before.clientId === clientId ? before.clientSecret : undefined;
+      const kept = before !== undefined && isSameClient(before, settings) ? before.clientSecret : undefined;
       const row = { ...settings, clientSecret: (given ?? kept) || undefined };
       // Every write of this row also writes the provider's, so one comparison covers both.
       const earlier = (await this.rows.get('restriction'))?.row;
@@ -127,6 +126,10 @@ function viewOf(
   return { ...settings, ...restriction, hasClientSecret: clientSecret !== undefined };
 }
 
+function isSameClient(one: ProviderRow, other: ProviderRow): boolean {
+  return one.issuer === other.issuer && one.clientId === other.clientId;
+}
+
 function warningsOf(
   row: ProviderRow,
   before: ProviderRow | undefined,
@@ -138,6 +141,10 @@ function warningsOf(
       'the client ID has changed, and some providers, such as Microsoft Entra ID, give each client other subjects; ' +
         'people then sign in as new users without their direct roles, and removed people are no longer blocked; ' +
         `to avoid that, set the client ID '${before.clientId}' and its secret again`,
+    );
+  if (before?.clientSecret !== undefined && row.clientSecret === undefined && !isSameClient(before, row))
+    warnings.push(
+      'the stored client secret was deleted, because it belongs to the former client; unless the new client is public, sign-in fails until you set its secret',
     );
   if (isNarrowed && before !== undefined)
     warnings.push(
