@@ -17,7 +17,8 @@ export const appRestoreEn = {
     'They keep their current value unless you select them. An older secret may have been revoked.',
   restoreKept: 'Not restored',
   restoreKept_secret: 'Secrets keep their current value.',
-  'restoreKept_inherited-secret': 'An inherited secret is never copied. Ask its owner to roll it back.',
+  'restoreKept_inherited-secret':
+    'An inherited secret is never copied, so the key follows the current secret of its base. Ask its owner to roll it back.',
   restoreKept_hidden: 'The base was not public, or is no longer shared.',
   'restoreKept_cannot-remove': 'This format cannot hide an inherited key.',
   'restoreKept_new-namespace': 'This namespace had no release at that time.',
@@ -69,7 +70,8 @@ export const appRestoreZh: Readonly<Record<keyof typeof appRestoreEn, string>> =
   restoreSecretsHint: '未勾选的密文保持当前值。旧的密文可能已经失效。',
   restoreKept: '不会恢复的内容',
   restoreKept_secret: '密文保持当前值。',
-  'restoreKept_inherited-secret': '继承的密文不会被复制，请联系其所有者回滚。',
+  'restoreKept_inherited-secret':
+    '继承的密文不会被复制，该配置项将沿用关联命名空间的当前密文。请联系其所有者回滚。',
   restoreKept_hidden: '关联命名空间当时未公开，或已不再共享。',
   'restoreKept_cannot-remove': '此格式无法屏蔽继承的配置项。',
   'restoreKept_new-namespace': '此命名空间在该时刻尚未发布。',
