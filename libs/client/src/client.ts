@@ -24,7 +24,7 @@ import { Elections, Locks } from './concurrency/locks.js';
 import { QueueHeads } from './concurrency/queue-head.js';
 import { type MigrationOptions, Scopes } from './concurrency/scopes.js';
 import { SessionPool } from './concurrency/session-pool.js';
-import { type ConfigOptions } from './config/config-options.js';
+import { type ConfigOptions } from './config/model/config-options.js';
 import { type ConfigContext, Configs } from './config/configs.js';
 import { type Kv } from './kv/kv.js';
 import { type Leases } from './lease/leases.js';

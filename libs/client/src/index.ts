@@ -120,10 +120,14 @@ export {
   type ConfigClassRef,
   type ConfigPropertyOptions,
   type ConfigValidation,
-} from './config/config-class.js';
-export { type ConfigIdentity, type ConfigOptions, type StartMode } from './config/config-options.js';
-export { type ConfigChange, type ConfigRef } from './config/config-ref.js';
-export { type ConfigValidator, type ValidationContext, type ValidatorOptions } from './config/validators.js';
+} from './config/model/config-class.js';
+export { type ConfigIdentity, type ConfigOptions, type StartMode } from './config/model/config-options.js';
+export { type ConfigChange, type ConfigRef } from './config/serving/config-ref.js';
+export {
+  type ConfigValidator,
+  type ValidationContext,
+  type ValidatorOptions,
+} from './config/admitting/validators.js';
 export { type Configs, type LiveOptions } from './config/configs.js';
 export {
   type ConfigFreshness,
@@ -131,7 +135,7 @@ export {
   type DocumentView,
   type NamespaceStatus,
   type ValueOrigin,
-} from './config/document-view.js';
+} from './config/model/document-view.js';
 export { type DeleteResult, type Kv, type PutResult, type RangeResult } from './kv/kv.js';
 export {
   compare,
@@ -180,5 +184,5 @@ export {
   type WatchOptions,
   type WatchSurroundings,
 } from './watch/watches.js';
-export { type HealthCheck } from './config/health-checks.js';
-export { decryptSealed, encryptSealed, type NamedKey } from './config/secret-keys.js';
+export { type HealthCheck } from './config/reporting/health-checks.js';
+export { decryptSealed, encryptSealed, type NamedKey } from './config/model/secret-keys.js';

@@ -1,7 +1,7 @@
 import { appKeyFor, type ConnectionUrl, parseConnectionUrl, type ScopeKind } from '@conclave/config-model';
 import { InvalidArgumentError } from './base/errors.js';
-import { type ConfigOptions, internal, type InternalConfigOptions } from './config/config-options.js';
-import { currentPreloaded } from './config/preloaded.js';
+import { type ConfigOptions, internal, type InternalConfigOptions } from './config/model/config-options.js';
+import { currentPreloaded } from './config/model/preloaded.js';
 import { credentialsIn, environment } from './remote/auth/credentials.js';
 import { type NetworkOptions, type RemoteOptions } from './remote/remote-network.js';
 

@@ -21,32 +21,37 @@ import { type Telemetry } from '../base/telemetry.js';
 import { type Leases } from '../lease/leases.js';
 import { type Codec } from '../watch/state.js';
 import { type Watches } from '../watch/watches.js';
-import { BuildId } from './build-id.js';
-import { cacheWarning } from './cache-warning.js';
-import { ClassRefs } from './class-refs.js';
-import { type ConfigClassRef } from './config-class.js';
-import { type ConfigOptions, type ConfigSettings, namespaceName, settingsOf } from './config-options.js';
-import { ConfigReader, type ReaderDependencies, type ViewChange } from './config-reader.js';
-import { type ConfigRef, rejectionOf } from './config-ref.js';
-import { Declarations } from './declarations.js';
-import { type ConfigFreshness, type DocumentView, type NamespaceStatus } from './document-view.js';
-import { isTouched } from './environment-layer.js';
-import { FreezeWatch, firstWithin } from './freeze-watch.js';
-import { type HealthCheck, HealthChecks, type RolloutPresence } from './health-checks.js';
-import { InstanceReport } from './instance-report.js';
-import { KnownSecrets } from './known-secrets.js';
-import { tracedApplying } from './observed-config.js';
-import { plainValue } from './plain-keys.js';
-import { PreflightResponder } from './preflight-responder.js';
-import { type Preloaded } from './preloaded.js';
-import { redactReason } from './redaction.js';
-import { rolloutPresence } from './rollout-presence.js';
-import { RunningReleases } from './running-releases.js';
-import { sameStatuses, sameViews } from './snapshot-equality.js';
-import { type SourceReport, sourceReport } from './source-report.js';
-import { attachStartupValues, StartupValues, type WithheldPath } from './startup-values.js';
-import { type TrackedNamespace } from './tracked-namespace.js';
-import { type ConfigValidator, type ValidatorOptions, Validators } from './validators.js';
+import { BuildId } from './reporting/build-id.js';
+import { cacheWarning } from './serving/cache-warning.js';
+import { ClassRefs } from './serving/class-refs.js';
+import { type ConfigClassRef } from './model/config-class.js';
+import {
+  type ConfigOptions,
+  type ConfigSettings,
+  namespaceName,
+  settingsOf,
+} from './model/config-options.js';
+import { ConfigReader, type ReaderDependencies, type ViewChange } from './admitting/config-reader.js';
+import { type ConfigRef, rejectionOf } from './serving/config-ref.js';
+import { Declarations } from './serving/declarations.js';
+import { type ConfigFreshness, type DocumentView, type NamespaceStatus } from './model/document-view.js';
+import { isTouched } from './serving/environment-layer.js';
+import { FreezeWatch, firstWithin } from './admitting/freeze-watch.js';
+import { type HealthCheck, HealthChecks, type RolloutPresence } from './reporting/health-checks.js';
+import { InstanceReport } from './reporting/instance-report.js';
+import { KnownSecrets } from './model/known-secrets.js';
+import { tracedApplying } from './serving/observed-config.js';
+import { plainValue } from './serving/plain-keys.js';
+import { PreflightResponder } from './reporting/preflight-responder.js';
+import { type Preloaded } from './model/preloaded.js';
+import { redactReason } from './model/redaction.js';
+import { rolloutPresence } from './reporting/rollout-presence.js';
+import { RunningReleases } from './reporting/running-releases.js';
+import { sameStatuses, sameViews } from './serving/snapshot-equality.js';
+import { type SourceReport, sourceReport } from './reporting/source-report.js';
+import { attachStartupValues, StartupValues, type WithheldPath } from './serving/startup-values.js';
+import { type TrackedNamespace } from './receiving/tracked-namespace.js';
+import { type ConfigValidator, type ValidatorOptions, Validators } from './admitting/validators.js';
 
 export interface ConfigContext extends ReaderDependencies {
   readonly leases: Leases;

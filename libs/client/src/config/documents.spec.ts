@@ -1,7 +1,7 @@
 import { currentKey, grayKey, namespacePrefix } from '@conclave/config-model';
 import { type etcdserverpb as pb } from '@conclave/protocol';
 import { describe, expect, it, vi } from 'vitest';
-import { type DocumentView, type NamespaceStatus } from './document-view.js';
+import { type DocumentView, type NamespaceStatus } from './model/document-view.js';
 import { loseEvents } from '../testing/lost-events.js';
 import { FakeCenter } from './testing/fake-center.js';
 

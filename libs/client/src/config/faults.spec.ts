@@ -2,7 +2,7 @@ import { currentKey, grayKey } from '@conclave/config-model';
 import fc from 'fast-check';
 import { config } from 'rxjs';
 import { describe, expect, it } from 'vitest';
-import { type DocumentView } from './document-view.js';
+import { type DocumentView } from './model/document-view.js';
 import { type Draft, FakeCenter } from './testing/fake-center.js';
 
 type Step =

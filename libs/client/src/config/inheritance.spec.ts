@@ -1,7 +1,7 @@
 import { decodeInstance, instanceKey } from '@conclave/config-model';
 import { describe, expect, it } from 'vitest';
-import { configClass } from './config-class.js';
-import { type ConfigOptions } from './config-options.js';
+import { configClass } from './model/config-class.js';
+import { type ConfigOptions } from './model/config-options.js';
 import { type Draft, FakeCenter } from './testing/fake-center.js';
 
 type Graph = Readonly<Record<string, readonly string[]>>;

@@ -2,7 +2,7 @@ import { firstValueFrom } from 'rxjs';
 import { describe, expect, it, vi } from 'vitest';
 import { nextTurn } from '../base/runtime.js';
 import { FakeWorld } from '../testing/fake-client.js';
-import { LayerSources } from './layer-sources.js';
+import { LayerSources } from './receiving/layer-sources.js';
 import { FakeCenter } from './testing/fake-center.js';
 
 /** Counts how often the inputs of a view are gathered during a start. */

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { configClass } from './config-class.js';
-import { type DocumentView, type NamespaceStatus } from './document-view.js';
-import { sealSecret } from './secret-keys.js';
+import { configClass } from './model/config-class.js';
+import { type DocumentView, type NamespaceStatus } from './model/document-view.js';
+import { sealSecret } from './model/secret-keys.js';
 import { FakeCenter } from './testing/fake-center.js';
 
 const key = Buffer.alloc(32, 7);

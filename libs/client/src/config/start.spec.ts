@@ -3,9 +3,9 @@ import { type etcdserverpb as pb } from '@conclave/protocol';
 import { describe, expect, it } from 'vitest';
 import { UnauthorizedError } from '../base/errors.js';
 import { outcomeOf } from '../testing/outcome.js';
-import { configClass } from './config-class.js';
-import { type ConfigOptions } from './config-options.js';
-import { type DocumentView } from './document-view.js';
+import { configClass } from './model/config-class.js';
+import { type ConfigOptions } from './model/config-options.js';
+import { type DocumentView } from './model/document-view.js';
 import { FakeCenter } from './testing/fake-center.js';
 
 interface Billing {

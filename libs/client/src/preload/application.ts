@@ -5,7 +5,7 @@ import { firstValueFrom } from 'rxjs';
 import { type Duration } from '../base/duration.js';
 import { ConfigInvalidError, ConfigUnavailableError } from '../base/errors.js';
 import { type ConclaveClient } from '../client.js';
-import { shownName } from '../config/config-options.js';
+import { shownName } from '../config/model/config-options.js';
 import { planOf, type PreloadPlan, type ReadFile } from './preload-plan.js';
 import { loadSchema } from './schema.js';
 import { type Documents, Variables } from './variables.js';

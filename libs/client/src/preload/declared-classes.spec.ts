@@ -1,6 +1,6 @@
 import { forwardRef, Module } from '@nestjs/common';
 import { expect, it } from 'vitest';
-import { configClass } from '../config/config-class.js';
+import { configClass } from '../config/model/config-class.js';
 import { ConclaveModule } from '../nest/index.js';
 import { declaredClasses } from './declared-classes.js';
 

@@ -1,7 +1,7 @@
 import { type ClientOptions } from '../client.js';
-import { type ConfigClassRef, isConfigClass } from '../config/config-class.js';
-import { type ConfigOptions } from '../config/config-options.js';
-import { registrationToken } from '../config/registration-token.js';
+import { type ConfigClassRef, isConfigClass } from '../config/model/config-class.js';
+import { type ConfigOptions } from '../config/model/config-options.js';
+import { registrationToken } from '../config/model/registration-token.js';
 
 /** The options of `ConclaveModule.forRoot` that decide which values a class gets. */
 export type ConnectionOptions = Omit<ClientOptions, 'config'> & Partial<ConfigOptions>;

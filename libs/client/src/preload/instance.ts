@@ -1,6 +1,6 @@
-import { shownName } from '../config/config-options.js';
-import { type DocumentView } from '../config/document-view.js';
-import { type Predecessor, type Preloaded, type Reporter } from '../config/preloaded.js';
+import { shownName } from '../config/model/config-options.js';
+import { type DocumentView } from '../config/model/document-view.js';
+import { type Predecessor, type Preloaded, type Reporter } from '../config/model/preloaded.js';
 import { type Rejections } from './rejections.js';
 import { type Documents, type Variables } from './variables.js';
 

@@ -4,7 +4,7 @@ import { type ClientWarning } from '../base/host.js';
 import { nodeRuntime } from '../base/runtime.js';
 import { fileCache } from '../cache/file-cache.js';
 import { createClient } from '../client.js';
-import { setPreloaded } from '../config/preloaded.js';
+import { setPreloaded } from '../config/model/preloaded.js';
 import { connectionUrlOf } from '../url-options.js';
 import { firstDocuments, processVariables, setting, startTimeout, warn } from './application.js';
 import { PreloadedInstance } from './instance.js';

@@ -1,5 +1,5 @@
 import { type CacheStore } from '../cache/cache-store.js';
-import { type DocumentView } from '../config/document-view.js';
+import { type DocumentView } from '../config/model/document-view.js';
 
 type Release = Pick<DocumentView, 'release' | 'sha256'>;
 

@@ -3,8 +3,8 @@ import { createRequire } from 'node:module';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { InvalidArgumentError } from '../base/errors.js';
-import { redactVariableViolations } from '../config/redaction.js';
-import { maskedEnvironment, variableSecrets } from '../config/variable-secrets.js';
+import { redactVariableViolations } from '../config/model/redaction.js';
+import { maskedEnvironment, variableSecrets } from '../config/model/variable-secrets.js';
 import { type Environment } from './marks.js';
 
 /** Returns the violations. */

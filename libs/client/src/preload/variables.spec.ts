@@ -2,8 +2,8 @@ import { decodeInstance, instanceKey, parseConnectionUrl } from '@conclave/confi
 import Joi from 'joi';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { type ConclaveClient } from '../client.js';
-import { configClass } from '../config/config-class.js';
-import { internal, type InternalConfigOptions } from '../config/config-options.js';
+import { configClass } from '../config/model/config-class.js';
+import { internal, type InternalConfigOptions } from '../config/model/config-options.js';
 import { FakeCenter } from '../config/testing/fake-center.js';
 import { firstDocuments } from './application.js';
 import { PreloadedInstance } from './instance.js';

@@ -6,9 +6,9 @@ import {
   variableNaming,
 } from '@conclave/config-model';
 import { InvalidArgumentError } from '../base/errors.js';
-import { shownName } from '../config/config-options.js';
-import { type DocumentView } from '../config/document-view.js';
-import { stringsIn } from '../config/redaction.js';
+import { shownName } from '../config/model/config-options.js';
+import { type DocumentView } from '../config/model/document-view.js';
+import { stringsIn } from '../config/model/redaction.js';
 import { type Environment, setMarked } from './marks.js';
 import { type PreloadPlan } from './preload-plan.js';
 import { redactedViolations, type SchemaCheck } from './schema.js';

@@ -7,7 +7,7 @@ import { type LoggerLike, type TelemetryOptions } from '../base/telemetry-option
 import { telemetryOf } from '../base/telemetry.js';
 import { TransportError } from '../base/transport.js';
 import { createClient, StoreClient } from '../client.js';
-import { configClass } from '../config/config-class.js';
+import { configClass } from '../config/model/config-class.js';
 import { FakeCenter } from '../config/testing/fake-center.js';
 import { FakeWorld } from '../testing/fake-client.js';
 import { FakeNetwork } from '../testing/fake-transport.js';

@@ -5,7 +5,7 @@ import { type Host, type ClientWarning } from '../base/host.js';
 import { type Clock, type Runtime } from '../base/runtime.js';
 import { StoreClient } from '../client.js';
 import { type MigrationOptions } from '../index.js';
-import { type ConfigOptions } from '../config/config-options.js';
+import { type ConfigOptions } from '../config/model/config-options.js';
 import { FakeStore } from './fake-store.js';
 import { VirtualClock } from './virtual-clock.js';
 

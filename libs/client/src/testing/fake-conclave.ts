@@ -4,7 +4,7 @@ import { ConclaveError } from '../base/errors.js';
 import { type ClientWarning } from '../base/host.js';
 import { type Clock } from '../base/runtime.js';
 import { type ConclaveClient } from '../client.js';
-import { type ConfigOptions } from '../config/config-options.js';
+import { type ConfigOptions } from '../config/model/config-options.js';
 import { type MigrationOptions } from '../index.js';
 import { FakeWorld } from './fake-client.js';
 import { type PartitionDirection } from './fake-store.js';

@@ -18,7 +18,7 @@ import { type CacheFiles } from '../../cache/cache-files.js';
 import { type CachedState, type CacheStore, type PinnedState } from '../../cache/cache-store.js';
 import { type StoreClient } from '../../client.js';
 import { FakeWorld } from '../../testing/fake-client.js';
-import { type ConfigOptions } from '../config-options.js';
+import { type ConfigOptions } from '../model/config-options.js';
 
 /** A document to release. */
 export interface Draft {

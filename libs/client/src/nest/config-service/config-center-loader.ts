@@ -3,7 +3,7 @@ import { type ModulesContainer } from '@nestjs/core';
 import { firstValueFrom, Subscription } from 'rxjs';
 import { ConfigUnavailableError } from '../../base/errors.js';
 import { type ConclaveClient, createClient } from '../../client.js';
-import { definitionOf } from '../../config/config-class.js';
+import { definitionOf } from '../../config/model/config-class.js';
 import { refsOf } from '../config/load-refs.js';
 import { type ConclaveModuleOptions } from '../module/options.js';
 import { fixedOptionsOf, namespaceClassesOf, type ProviderWrapper } from '../module/registrations.js';

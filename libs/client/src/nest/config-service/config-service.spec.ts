@@ -9,7 +9,7 @@ import { ConfigClass, ConfigKey } from '../config/decorators.js';
 import { ConclaveModule } from '../module/conclave.module.js';
 import { InjectConfig } from '../module/inject.js';
 import { type ConclaveModuleOptions } from '../module/options.js';
-import { type ConfigRef } from '../../config/config-ref.js';
+import { type ConfigRef } from '../../config/serving/config-ref.js';
 import { getConfigToken } from '../module/tokens.js';
 import { connectedTo } from '../testing/connected-to.js';
 

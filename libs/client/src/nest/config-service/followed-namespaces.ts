@@ -1,5 +1,5 @@
 import { type ConclaveClient } from '../../client.js';
-import { type ConfigClassRef, definitionOf } from '../../config/config-class.js';
+import { type ConfigClassRef, definitionOf } from '../../config/model/config-class.js';
 import { refsOf } from '../config/load-refs.js';
 import { type ConclaveModuleOptions } from '../module/options.js';
 import { type LiveValues } from './live-values.js';

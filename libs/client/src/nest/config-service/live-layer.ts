@@ -1,10 +1,10 @@
 import { type ConfigTree, type ConfigValue, valueAt } from '@conclave/config-model';
 import { type Subscription } from 'rxjs';
 import { type ConclaveClient } from '../../client.js';
-import { type ConfigClassDefinition } from '../../config/config-class.js';
-import { namespaceName } from '../../config/config-options.js';
-import { type DocumentView } from '../../config/document-view.js';
-import { type DocumentValues, withEnvironment } from '../../config/environment-layer.js';
+import { type ConfigClassDefinition } from '../../config/model/config-class.js';
+import { namespaceName } from '../../config/model/config-options.js';
+import { type DocumentView } from '../../config/model/document-view.js';
+import { type DocumentValues, withEnvironment } from '../../config/serving/environment-layer.js';
 import { type ConclaveModuleOptions } from '../module/options.js';
 
 const noValues: ConfigTree = {};

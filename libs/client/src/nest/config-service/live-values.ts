@@ -9,9 +9,9 @@ import {
 } from '@conclave/config-model';
 import { firstValueFrom, type Observable, Subject, Subscription } from 'rxjs';
 import { type ConclaveClient } from '../../client.js';
-import { type ConfigClassDefinition } from '../../config/config-class.js';
-import { namespaceName } from '../../config/config-options.js';
-import { startupValuesOf } from '../../config/startup-values.js';
+import { type ConfigClassDefinition } from '../../config/model/config-class.js';
+import { namespaceName } from '../../config/model/config-options.js';
+import { startupValuesOf } from '../../config/serving/startup-values.js';
 import { type ConclaveModuleOptions } from '../module/options.js';
 import { LiveLayer, readDocuments } from './live-layer.js';
 

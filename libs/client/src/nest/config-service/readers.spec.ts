@@ -3,7 +3,7 @@ import { type ConfigFactory, ConfigModule, ConfigService, registerAs } from '@ne
 import { Test, type TestingModule } from '@nestjs/testing';
 import { IsInt, IsString, Max } from 'class-validator';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { type ConfigRef } from '../../config/config-ref.js';
+import { type ConfigRef } from '../../config/serving/config-ref.js';
 import { FakeCenter } from '../../config/testing/fake-center.js';
 import { ConfigClass, ConfigKey } from '../config/decorators.js';
 import { ConclaveModule } from '../module/conclave.module.js';

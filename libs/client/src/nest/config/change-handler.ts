@@ -1,6 +1,6 @@
 import { type Subscription } from 'rxjs';
 import { type Clock, type Timer } from '../../base/runtime.js';
-import { type ConfigChange, type ConfigRef, keysThatDiffer } from '../../config/config-ref.js';
+import { type ConfigChange, type ConfigRef, keysThatDiffer } from '../../config/serving/config-ref.js';
 
 export interface ChangeHandlerOptions<C> {
   /** The properties whose changes are of interest; undefined means all. */

@@ -1,8 +1,8 @@
 import { Type } from 'class-transformer';
 import { IsInt, IsString, ValidateNested } from 'class-validator';
 import { describe, expect, it } from 'vitest';
-import { type ConfigClassRef, definitionOf } from '../../config/config-class.js';
-import { Declarations } from '../../config/declarations.js';
+import { type ConfigClassRef, definitionOf } from '../../config/model/config-class.js';
+import { Declarations } from '../../config/serving/declarations.js';
 import { ConfigClass, ConfigKey, Secret } from './decorators.js';
 import { type StandardSchema } from './standard-schema.js';
 

@@ -5,7 +5,7 @@ import {
   type ConfigClassOptions,
   type ConfigClassRef,
   type ConfigPropertyOptions,
-} from '../../config/config-class.js';
+} from '../../config/model/config-class.js';
 import { InvalidArgumentError } from '../../base/errors.js';
 import { classKeys } from './class-keys.js';
 import { validateDecorated, validatedProperties } from './class-validation.js';

@@ -1,5 +1,5 @@
 import { type ConfigTree } from '@conclave/config-model';
-import { type ConfigClassRef, type ConfigValidation } from '../../config/config-class.js';
+import { type ConfigClassRef, type ConfigValidation } from '../../config/model/config-class.js';
 import { optionalPeer } from '../module/optional-peer.js';
 import { frozenAndDiscreet } from './decorated-value.js';
 import { inDeclaredShape, keepInitializers } from './declared-shape.js';

@@ -1,7 +1,7 @@
 import { type FactoryProvider } from '@nestjs/common';
 import { type ConclaveClient } from '../../client.js';
-import { type ConfigClassRef } from '../../config/config-class.js';
-import { type ConfigRef } from '../../config/config-ref.js';
+import { type ConfigClassRef } from '../../config/model/config-class.js';
+import { type ConfigRef } from '../../config/serving/config-ref.js';
 import { FollowedNamespaces } from '../config-service/followed-namespaces.js';
 import { type Connections } from '../module/connections.js';
 import { fromClient } from '../module/from-client.js';

@@ -1,5 +1,5 @@
-import { type ConfigClassRef } from '../../config/config-class.js';
-import { type ConfigRef } from '../../config/config-ref.js';
+import { type ConfigClassRef } from '../../config/model/config-class.js';
+import { type ConfigRef } from '../../config/serving/config-ref.js';
 
 /**
  * An object of the class whose properties always read the newest value. Two reads with an `await` in between

@@ -1,6 +1,6 @@
 import { type ConfigValue } from '@conclave/config-model';
-import { type ConfigClassRef } from '../../config/config-class.js';
-import { type ConfigRef } from '../../config/config-ref.js';
+import { type ConfigClassRef } from '../../config/model/config-class.js';
+import { type ConfigRef } from '../../config/serving/config-ref.js';
 
 export interface UsedConfigClass {
   /** The name of the connection. */

@@ -12,8 +12,8 @@ import {
 } from 'class-validator';
 import { inspect } from 'node:util';
 import { describe, expect, it } from 'vitest';
-import { type ConfigClassRef } from '../../config/config-class.js';
-import { type ConfigOptions } from '../../config/config-options.js';
+import { type ConfigClassRef } from '../../config/model/config-class.js';
+import { type ConfigOptions } from '../../config/model/config-options.js';
 import { type Draft, FakeCenter } from '../../config/testing/fake-center.js';
 import { ConfigClass, ConfigKey, Secret } from './decorators.js';
 

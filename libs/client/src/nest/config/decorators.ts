@@ -1,5 +1,5 @@
 import { InvalidArgumentError } from '../../base/errors.js';
-import { type ConfigPropertyOptions, describeConfigClass } from '../../config/config-class.js';
+import { type ConfigPropertyOptions, describeConfigClass } from '../../config/model/config-class.js';
 import { addKey, type DecoratedClassOptions, describeClass, setClassOptions } from './class-metadata.js';
 import { addSecret } from './secrets.js';
 

@@ -1,6 +1,6 @@
 import { type ConclaveClient } from '../../client.js';
-import { type ConfigClassRef } from '../../config/config-class.js';
-import { type ConfigRef } from '../../config/config-ref.js';
+import { type ConfigClassRef } from '../../config/model/config-class.js';
+import { type ConfigRef } from '../../config/serving/config-ref.js';
 
 export type LoadedRefs = ReadonlyMap<ConfigClassRef<object>, ConfigRef<object>>;
 

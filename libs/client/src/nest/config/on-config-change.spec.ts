@@ -2,7 +2,7 @@ import { Injectable, type LoggerService, type OnModuleDestroy, type OnModuleInit
 import { Test } from '@nestjs/testing';
 import { IsInt, Max } from 'class-validator';
 import { describe, expect, it } from 'vitest';
-import { type ConfigChange, type ConfigRef } from '../../config/config-ref.js';
+import { type ConfigChange, type ConfigRef } from '../../config/serving/config-ref.js';
 import { FakeCenter } from '../../config/testing/fake-center.js';
 import { ConclaveModule } from '../module/conclave.module.js';
 import { Connections } from '../module/connections.js';

@@ -1,8 +1,8 @@
 import { settledWithin } from '../../base/cancellation.js';
 import { type Duration, durationMs } from '../../base/duration.js';
 import { InvalidArgumentError } from '../../base/errors.js';
-import { type ConfigClassRef } from '../../config/config-class.js';
-import { type ConfigChange, type ConfigRef } from '../../config/config-ref.js';
+import { type ConfigClassRef } from '../../config/model/config-class.js';
+import { type ConfigChange, type ConfigRef } from '../../config/serving/config-ref.js';
 import { type FeatureTarget, registerFeature } from '../module/explorer.js';
 import { clockOf, logger } from '../module/started-client.js';
 import { defaultConnection } from '../module/tokens.js';

@@ -1,7 +1,7 @@
 import { Equals, IsInt, Max, MaxLength } from 'class-validator';
 import { describe, expect, it } from 'vitest';
-import { configClass, type ConfigClassRef } from '../../config/config-class.js';
-import { sealSecret } from '../../config/secret-keys.js';
+import { configClass, type ConfigClassRef } from '../../config/model/config-class.js';
+import { sealSecret } from '../../config/model/secret-keys.js';
 import { FakeCenter } from '../../config/testing/fake-center.js';
 import { ConfigClass, ConfigKey } from './decorators.js';
 

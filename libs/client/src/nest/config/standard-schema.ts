@@ -1,5 +1,5 @@
 import { type ConfigTree } from '@conclave/config-model';
-import { type ConfigClassRef, type ConfigValidation } from '../../config/config-class.js';
+import { type ConfigClassRef, type ConfigValidation } from '../../config/model/config-class.js';
 import { overInitializers } from './declared-shape.js';
 import { frozenAndDiscreet } from './decorated-value.js';
 import { secretsOf } from './secrets.js';

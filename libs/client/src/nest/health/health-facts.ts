@@ -1,8 +1,8 @@
 import { firstValueFrom } from 'rxjs';
 import { settledWithin } from '../../base/cancellation.js';
 import { type ConnectionState } from '../../base/connection-state.js';
-import { definitionOf } from '../../config/config-class.js';
-import { type ConfigFreshness, type NamespaceStatus } from '../../config/document-view.js';
+import { definitionOf } from '../../config/model/config-class.js';
+import { type ConfigFreshness, type NamespaceStatus } from '../../config/model/document-view.js';
 import { type Connections } from '../module/connections.js';
 import { clockOf } from '../module/started-client.js';
 import { applicationOf } from '../shutdown/application.js';

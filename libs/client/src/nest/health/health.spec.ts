@@ -5,7 +5,7 @@ import { IsInt, Max } from 'class-validator';
 import { describe, expect, it } from 'vitest';
 import { type ConnectionState } from '../../base/connection-state.js';
 import { UnavailableError } from '../../base/errors.js';
-import { type NamespaceStatus } from '../../config/document-view.js';
+import { type NamespaceStatus } from '../../config/model/document-view.js';
 import { FakeCenter } from '../../config/testing/fake-center.js';
 import { ConfigClass } from '../config/decorators.js';
 import { ConclaveModule } from '../module/conclave.module.js';

@@ -1,4 +1,4 @@
-import { type NamespaceStatus } from '../../config/document-view.js';
+import { type NamespaceStatus } from '../../config/model/document-view.js';
 import { ageOf, type HealthFacts } from './health-facts.js';
 
 export type HealthStatus = 'up' | 'degraded' | 'down';

@@ -1,7 +1,7 @@
 import { type DynamicModule, Module, type Provider } from '@nestjs/common';
 import { ModulesContainer } from '@nestjs/core';
 import { type ConclaveClient } from '../../client.js';
-import { type ConfigClassRef } from '../../config/config-class.js';
+import { type ConfigClassRef } from '../../config/model/config-class.js';
 import { configProviders } from '../config/config-providers.js';
 import { configServiceAttached, configServiceModules } from '../config-service/config-service.module.js';
 import { Connections } from './connections.js';

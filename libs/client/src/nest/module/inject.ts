@@ -1,5 +1,5 @@
 import { Inject } from '@nestjs/common';
-import { type ConfigClassRef } from '../../config/config-class.js';
+import { type ConfigClassRef } from '../../config/model/config-class.js';
 import {
   getConclaveToken,
   getConfigProxyToken,

@@ -2,7 +2,7 @@ import { type InjectionToken, type ModuleMetadata, type OptionalFactoryDependenc
 import { type Duration } from '../../base/duration.js';
 import { type ClientOptions, type ConclaveClient } from '../../client.js';
 import { type MigrationOptions } from '../../concurrency/scopes.js';
-import { type ConfigOptions } from '../../config/config-options.js';
+import { type ConfigOptions } from '../../config/model/config-options.js';
 import { type MetricsOptions } from '../metrics/metrics-options.js';
 
 /**

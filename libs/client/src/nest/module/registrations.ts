@@ -1,7 +1,7 @@
 import { type ValueProvider } from '@nestjs/common';
 import { type DiscoveryService, type ModulesContainer } from '@nestjs/core';
-import { type ConfigClassRef, definitionOf } from '../../config/config-class.js';
-import { registrationToken } from '../../config/registration-token.js';
+import { type ConfigClassRef, definitionOf } from '../../config/model/config-class.js';
+import { registrationToken } from '../../config/model/registration-token.js';
 import { type ConclaveModuleOptions } from './options.js';
 import { defaultConnection } from './tokens.js';
 

@@ -6,7 +6,7 @@ import { ConfigUnavailableError, InvalidArgumentError } from '../../base/errors.
 import { type ClientWarning } from '../../base/host.js';
 import { type Clock, nodeRuntime } from '../../base/runtime.js';
 import { type ClientOptions, type ConclaveClient, createClient } from '../../client.js';
-import { type ConfigOptions } from '../../config/config-options.js';
+import { type ConfigOptions } from '../../config/model/config-options.js';
 import { connectionUrlOf, scopeOptionOf } from '../../url-options.js';
 import { FollowedNamespaces } from '../config-service/followed-namespaces.js';
 import { meteredTelemetry } from '../metrics/metrics-options.js';

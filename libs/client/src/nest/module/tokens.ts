@@ -1,4 +1,4 @@
-import { type ConfigClassRef } from '../../config/config-class.js';
+import { type ConfigClassRef } from '../../config/model/config-class.js';
 
 /** The name of a connection without a name. */
 export const defaultConnection = 'default';

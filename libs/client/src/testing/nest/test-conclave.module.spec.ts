@@ -5,7 +5,7 @@ import { IsInt, Max } from 'class-validator';
 import { describe, expect, it } from 'vitest';
 import { type DistributedMutex } from '../../concurrency/mutex.js';
 import { type Election } from '../../concurrency/election.js';
-import { type ConfigChange, type ConfigRef } from '../../config/config-ref.js';
+import { type ConfigChange, type ConfigRef } from '../../config/serving/config-ref.js';
 import {
   ConclaveModule,
   ConfigClass,

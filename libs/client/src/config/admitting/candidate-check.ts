@@ -1,0 +1,131 @@
+import {
+  type CandidateRow,
+  formatRef,
+  type RestartKey,
+  type VerdictRow,
+  type Violation,
+} from '@conclave/config-model';
+import { createHash } from 'node:crypto';
+import { type Steps } from '../../base/sliced-work.js';
+import { type ConfigReader } from './config-reader.js';
+import { type DocumentView } from '../model/document-view.js';
+import { documentOrRefusal, documentsOf } from '../receiving/effective-document.js';
+import { type LoadedRelease, loadRelease } from '../receiving/release-content.js';
+import { type Validators } from './validators.js';
+
+export interface CheckContext {
+  readonly reader: Pick<ConfigReader, 'asked' | 'dataKeys' | 'find' | 'partsWith'>;
+  readonly validators: Validators;
+  /** The violations of each config class that reads the namespace. */
+  readonly classViolations: (name: string, view: DocumentView) => readonly (readonly string[])[];
+  /** The changed paths that the instance would apply only at its next start. */
+  readonly restartPaths: (
+    name: string,
+    before: () => DocumentView | undefined,
+    after: DocumentView,
+  ) => readonly string[];
+}
+
+export interface LoadedCandidate {
+  readonly name: string;
+  readonly isBase: boolean;
+  readonly release: LoadedRelease;
+}
+
+export type Verdict = Omit<VerdictRow, 'hash'>;
+type Finding = Omit<Violation, 'isNew'>;
+type FindRelease = (name: string) => LoadedRelease | undefined;
+
+interface Findings {
+  readonly validators: number;
+  readonly found: readonly Finding[];
+  /** The affected documents that could be built, with their names. */
+  readonly views: readonly (readonly [string, DocumentView])[];
+}
+
+/** Parses a candidate like a release. @throws ConfigModelError when it cannot be parsed. */
+export function* loadCandidate(row: CandidateRow): Steps<LoadedCandidate> {
+  const { format, content, isBase } = row;
+  const sha256 = createHash('sha256').update(content).digest('hex');
+  const head = { release: 0n, sha256, format, extends: row.extends, group: [], content };
+  const release = yield* loadRelease({ head, gray: undefined, isTrial: false, modRevision: 0n }, undefined);
+  return { name: formatRef(row.ref), isBase, release };
+}
+
+/**
+ * Validates the candidates and the current releases with the application's classes, validators and overrides.
+ * It changes nothing: no view is stored, emitted, cached or reported.
+ *
+ * @param sendEarly receives a rejection before validators, which may be slow, run again for the current releases.
+ */
+export async function checkCandidates(
+  candidates: readonly LoadedCandidate[],
+  context: CheckContext,
+  signal: AbortSignal,
+  sendEarly?: (verdict: Verdict) => Promise<void>,
+): Promise<Verdict> {
+  const { reader } = context;
+  // Data keys are written before the check, but its watch can be faster than theirs.
+  if (candidates.some(({ release }) => reader.dataKeys.lacks(release.text)))
+    await reader.dataKeys.fetch(signal);
+  const current: FindRelease = (name) => reader.find(name)?.live?.release;
+  const proposed: FindRelease = (name) => {
+    const candidate = candidates.find((one) => one.name === name);
+    return candidate?.isBase === false ? candidate.release : (current(name) ?? candidate?.release);
+  };
+  const changed = new Set(candidates.filter(({ isBase }) => !isBase).map(({ name }) => name));
+  const affected = reader.asked
+    .map(({ name }) => name)
+    .filter((name) => documentsOf(reader.partsWith(name, proposed)).some((one) => changed.has(one.name)));
+  if (affected.length === 0) return { validators: 0, violations: [] };
+  const after = await findings(affected, proposed, context, signal);
+  const restartKeys = restartKeysOf(after.views, current, context);
+  const summary = { validators: after.validators, ...(restartKeys.length === 0 ? {} : { restartKeys }) };
+  if (after.found.length > 0 && context.validators.count > 0) {
+    const violations = after.found.map((finding) => ({ ...finding, isNew: true }));
+    await sendEarly?.({ ...summary, violations, isProvisional: true });
+  }
+  // Valid candidates are the common case, and need no second run of slow validators.
+  const before = after.found.length === 0 ? [] : (await findings(affected, current, context, signal)).found;
+  const isKnown = ({ namespace, message }: Finding): boolean =>
+    before.some((known) => known.namespace === namespace && known.message === message);
+  const violations = after.found.map((finding) => ({ ...finding, isNew: !isKnown(finding) }));
+  return { ...summary, violations };
+}
+
+function restartKeysOf(
+  views: Findings['views'],
+  current: FindRelease,
+  { reader, restartPaths }: CheckContext,
+): readonly RestartKey[] {
+  return views.flatMap(([namespace, view]) => {
+    const before = (): DocumentView | undefined =>
+      documentOrRefusal(reader.partsWith(namespace, current)).view;
+    return restartPaths(namespace, before, view).map((path) => ({ namespace, path }));
+  });
+}
+
+async function findings(
+  affected: readonly string[],
+  find: FindRelease,
+  { reader, validators, classViolations }: CheckContext,
+  signal: AbortSignal,
+): Promise<Findings> {
+  const made = new Map(affected.map((name) => [name, documentOrRefusal(reader.partsWith(name, find))]));
+  const found: Finding[] = [];
+  let count = validators.checkCount;
+  for (const [namespace, { view, refusal }] of made) {
+    const results = view === undefined ? [[refusal]] : classViolations(namespace, view);
+    count += results.length;
+    found.push(...[...new Set(results.flat())].map((message) => ({ namespace, message })));
+  }
+  const built = [...made].flatMap(([name, { view }]) => (view === undefined ? [] : [[name, view] as const]));
+  if (validators.count === 0) return { validators: count, found, views: built };
+  const views = reader.asked.flatMap(({ name, parts, view, live }) => {
+    // `parts` lags behind the store while a release is being validated.
+    const newest = live === undefined || parts?.pinned !== undefined ? parts : reader.partsWith(name, find);
+    return made.get(name)?.view ?? (newest && documentOrRefusal(newest).view) ?? view ?? [];
+  });
+  const messages = await validators.run(views, { purpose: 'preflight', signal });
+  return { validators: count, found: [...found, ...messages.map((message) => ({ message }))], views: built };
+}

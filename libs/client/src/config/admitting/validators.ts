@@ -1,0 +1,103 @@
+import { abortable } from '../../base/cancellation.js';
+import { type Duration, durationMs } from '../../base/duration.js';
+import { type Clock } from '../../base/runtime.js';
+import { type DocumentView } from '../model/document-view.js';
+import { type KnownSecrets } from '../model/known-secrets.js';
+import { redactMessages } from '../model/redaction.js';
+
+export interface ValidationContext {
+  /** `release`: the documents are applied if they are valid. `preflight`: they are only checked. */
+  readonly purpose: 'release' | 'preflight';
+  /** Aborts when the result is no longer needed: after the timeout, a newer release, or `close`. */
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Validates all requested namespaces together, under the names that the application used. Returns the violations;
+ * an empty list accepts the documents. An error counts as a violation. Calls may overlap.
+ */
+export type ConfigValidator = (
+  documents: ReadonlyMap<string, DocumentView>,
+  context: ValidationContext,
+) => readonly string[] | Promise<readonly string[]>;
+
+export interface ValidatorOptions {
+  /** A validator that takes longer rejects the release; default 30 s. */
+  readonly timeout?: Duration;
+  /**
+   * Set it to false if the validator knows nothing about the application's rules. It can still reject, but preflight
+   * does not report its acceptance as passed. Default true.
+   */
+  readonly countsAsCheck?: boolean;
+}
+
+interface Registered {
+  readonly validate: ConfigValidator;
+  readonly timeoutMs: number;
+  readonly countsAsCheck: boolean;
+}
+
+/** The validators that the application has added. */
+export class Validators {
+  private readonly registered = new Set<Registered>();
+
+  constructor(
+    private readonly clock: Clock,
+    private readonly secrets: KnownSecrets,
+  ) {}
+
+  get count(): number {
+    return this.registered.size;
+  }
+
+  get checkCount(): number {
+    return [...this.registered].filter(({ countsAsCheck }) => countsAsCheck).length;
+  }
+
+  /** Returns a function that removes the validator. @throws InvalidArgumentError for a malformed timeout. */
+  add(validate: ConfigValidator, { timeout = '30s', countsAsCheck = true }: ValidatorOptions): () => void {
+    const entry = { validate, timeoutMs: durationMs(timeout, 'timeout'), countsAsCheck };
+    this.registered.add(entry);
+    return () => void this.registered.delete(entry);
+  }
+
+  /** The violations of all validators, without secrets. Never rejects. */
+  async run(views: readonly DocumentView[], context: ValidationContext): Promise<readonly string[]> {
+    this.secrets.remember(views, 'candidate');
+    const results = await Promise.all([...this.registered].map((one) => this.runOne(one, views, context)));
+    return results.flat();
+  }
+
+  /** Overlapping calls may have displaced these views from the history. */
+  private secretsFor(views: readonly DocumentView[]): KnownSecrets['all'] {
+    this.secrets.remember(views, 'candidate');
+    return this.secrets.all;
+  }
+
+  private async runOne(
+    { validate, timeoutMs }: Registered,
+    views: readonly DocumentView[],
+    { purpose, signal: outer }: ValidationContext,
+  ): Promise<readonly string[]> {
+    const limit = new AbortController();
+    const abort = (): void => limit.abort();
+    const timer = this.clock.setTimer(timeoutMs, abort);
+    outer.addEventListener('abort', abort);
+    const { signal } = limit;
+    try {
+      const documents = new Map(views.map((view) => [view.namespace, view]));
+      const result: unknown = await abortable(
+        Promise.resolve(validate(documents, { purpose, signal })),
+        signal,
+      );
+      if (Array.isArray(result)) return redactMessages(result.map(String), this.secretsFor(views));
+      return ['the validator must return a list of violations, which is empty for valid documents'];
+    } catch (error) {
+      if (signal.aborted) return [`the validator did not finish within ${timeoutMs} ms`];
+      return redactMessages([error instanceof Error ? error.message : String(error)], this.secretsFor(views));
+    } finally {
+      timer.cancel();
+      outer.removeEventListener('abort', abort);
+    }
+  }
+}

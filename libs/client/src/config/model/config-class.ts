@@ -1,0 +1,114 @@
+import { type ConfigTree, type ConfigValue, type DeclaredKey } from '@conclave/config-model';
+import { InvalidArgumentError } from '../../base/errors.js';
+
+/** Says where the values of a class are stored, and what happens to invalid ones. */
+export interface ConfigClassOptions {
+  /** A namespace of the app, or `app/namespace` for a public one. Set either this or `keys`. Default: none. */
+  readonly namespace?: string;
+  /**
+   * Reads plain keys under this prefix, one per path. They need no config center and are not cached. Default:
+   * none.
+   */
+  readonly keys?: string;
+  /**
+   * If the release is invalid at startup, `keep-last` uses the cache and fails without one; `fail` always
+   * fails. Later invalid releases are never applied. Default: `keep-last`.
+   */
+  readonly onInvalid?: 'keep-last' | 'fail';
+  /** The `restartOnly` of properties that do not set it. Requires `namespace`. Default: false. */
+  readonly restartOnly?: boolean;
+}
+
+/** Describes the source of one property. */
+export interface ConfigPropertyOptions<T = unknown> {
+  /**
+   * The path in the document, flat or nested. `@ConfigKey` takes it as its first argument. Default: the
+   * property name.
+   */
+  readonly path?: string;
+  /**
+   * The value when no source has one. Without `parse`, it also fills in the missing members of an object.
+   * Default: none.
+   */
+  readonly default?: T;
+  /** An environment variable that overrides the store. Default: none. */
+  readonly env?: string;
+  /** Converts the raw value, but not `default`. A thrown error is reported as a violation. Default: none. */
+  readonly parse?: (value: ConfigValue) => T;
+  /**
+   * The path keeps its startup value, for every reader of the client. When a release changes it, the instance
+   * reports that it needs a restart. Default false.
+   */
+  readonly restartOnly?: boolean;
+}
+
+export type ConfigValidation<C> = { readonly value: C } | { readonly violations: readonly string[] };
+
+export interface ConfigClassDefinition<C extends object> extends ConfigClassOptions {
+  /** The name of the class in messages and in the status. */
+  readonly name: string;
+  /** The properties of the class. Default: all members of the document, unchanged. */
+  readonly properties?: Readonly<Record<string, ConfigPropertyOptions>>;
+  /**
+   * Lists the keys that the class reads, which the config center completes, checks and masks. Default: the paths and
+   * defaults of `properties`, none of them secret.
+   */
+  readonly declare?: () => readonly DeclaredKey[];
+  /** Validates all values of one revision together. An error that it throws is reported as a violation. */
+  readonly validate: (values: ConfigTree) => ConfigValidation<C>;
+}
+
+/** A class whose properties are read from a namespace. */
+export interface ConfigClassRef<C extends object> {
+  new (): C;
+}
+
+/** `Symbol.for` is shared by all copies of the SDK in one process. */
+const definition = Symbol.for('@conclave/client/config-class');
+
+/**
+ * Makes a config class from a plain description and a validating function, for use with any schema library.
+ * `client.config.ref` reads it.
+ *
+ * @throws InvalidArgumentError when it has both a namespace and keys, or neither.
+ */
+export function configClass<C extends object>(options: ConfigClassDefinition<C>): ConfigClassRef<C> {
+  if ((options.namespace === undefined) === (options.keys === undefined)) {
+    throw new InvalidArgumentError(`the config class ${options.name}: set either namespace or keys`);
+  }
+  const made = class {};
+  Object.defineProperty(made, 'name', { value: options.name });
+  Object.defineProperty(made, definition, { value: options });
+  return made as unknown as ConfigClassRef<C>;
+}
+
+/**
+ * Turns an existing class into a config class for `client.config.ref`. `describe` is called with the class
+ * that is read, which may be a subclass.
+ */
+export function describeConfigClass(
+  target: object,
+  describe: (asked: ConfigClassRef<object>) => ConfigClassDefinition<object>,
+): void {
+  Object.defineProperty(target, definition, {
+    get(this: ConfigClassRef<object>) {
+      return describe(this);
+    },
+    configurable: true,
+  });
+}
+
+export function isConfigClass(value: unknown): value is ConfigClassRef<object> {
+  return typeof value === 'function' && definition in value;
+}
+
+/** @throws InvalidArgumentError when the class is not a config class. */
+export function definitionOf<C extends object>(ref: ConfigClassRef<C>): ConfigClassDefinition<C> {
+  const found = (ref as unknown as Record<symbol, ConfigClassDefinition<C> | undefined>)[definition];
+  if (found === undefined) {
+    throw new InvalidArgumentError(
+      `${ref.name || 'this'} is not a config class; create one with configClass(…)`,
+    );
+  }
+  return found;
+}

@@ -1,0 +1,64 @@
+import { type ConfigTree, type ConfigValue, type DocumentFormat } from '@conclave/config-model';
+import { type Revision } from '../../base/entry.js';
+import { type Freshness } from '../../watch/state.js';
+
+/** Whether configuration is up to date. */
+export type ConfigFreshness = Freshness;
+
+/**
+ * The sources of a value, in the order of precedence. There is no other order. A pinned document counts as
+ * override.
+ */
+export type ConfigSource = 'override' | 'environment' | 'server' | 'cache' | 'module' | 'default';
+
+export interface ValueOrigin {
+  readonly source: ConfigSource;
+  /**
+   * The namespace that contains the value, as `app/namespace`. It is either the requested one, or a public
+   * one that it extends.
+   */
+  readonly namespace?: string;
+  /** The gray rule that selected the value, if any. */
+  readonly gray?: string;
+  /** True when the value was sealed in the document. The view has it in clear. */
+  readonly secret?: true;
+}
+
+/** The effective document of a namespace: overlays and gray rules applied. Frozen. */
+export interface DocumentView {
+  /** The name that the application used. */
+  readonly namespace: string;
+  /** False when nothing was released in the namespace. The document is empty then. */
+  readonly exists: boolean;
+  /** The release in force. Empty when there is none, and for plain keys. */
+  readonly release: string;
+  /** The SHA-256 of the release's content as 64 hexadecimal digits, or empty. */
+  readonly sha256: string;
+  /** The gray rule that selected the release. */
+  readonly gray?: string;
+  readonly format: DocumentFormat;
+  /** The values by dotted path. A document of plain text has one value, under the empty path. */
+  readonly values: ReadonlyMap<string, ConfigValue>;
+  readonly origins: ReadonlyMap<string, ValueOrigin>;
+  /** The values as a tree; empty for plain text. */
+  readonly tree: ConfigTree;
+  /**
+   * The text as it was released. When the document combines several ones, the text is generated from the
+   * values. Sealed values stay sealed in it.
+   */
+  readonly text: string;
+  /** The revision that last changed one of the documents behind this view. */
+  readonly revision: Revision;
+  /** The freshness at the moment of the emission. `status$` reports later changes. */
+  readonly freshness: ConfigFreshness;
+}
+
+/** The status of a namespace in this process. */
+export interface NamespaceStatus {
+  /** The release that this process uses. */
+  readonly release: string;
+  /** `rejected` means that a newer release could not be applied. `release` is the last good one then. */
+  readonly state: 'applied' | 'rejected' | 'loading' | 'missing';
+  readonly error?: string;
+  readonly freshness: ConfigFreshness;
+}

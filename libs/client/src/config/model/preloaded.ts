@@ -1,0 +1,60 @@
+import { type DocumentView } from './document-view.js';
+import { type ConfigValidator } from '../admitting/validators.js';
+
+/** The client that reports the process as an instance. */
+export interface Reporter {
+  readonly startedAt: number;
+  /** Stops reading, reporting and responding, but leaves its row in the store. */
+  pause(): void;
+  /** Resolves when the accepted configuration is in the cache. */
+  saveCache(): Promise<void>;
+}
+
+/** The preload's client, which an application's client replaces. */
+export interface Predecessor {
+  readonly startedAt: number;
+  /** Call it when its row is no longer needed. */
+  close(): void;
+}
+
+/**
+ * What the preload has put into the environment of this process. The application may use another copy of the SDK,
+ * such as the CommonJS one, so this has no classes, and later versions may only add to it.
+ */
+export interface Preloaded {
+  readonly app: string;
+  readonly env: string;
+  readonly endpoints: readonly string[];
+  /** As `app/namespace`. */
+  readonly namespaces: readonly string[];
+  /** Differs between preloads that validate differently. */
+  readonly signature: string;
+  readonly validate: ConfigValidator;
+  /** Without a schema, `validate` checks only that the values can be variables. */
+  readonly hasSchema: boolean;
+  /** The document that the variables came from; undefined while the preload waits for it. */
+  startupView(name: string): DocumentView | undefined;
+  /** True when the path gives a variable that the preload may set. */
+  covers(name: string, path: string): boolean;
+  /** True when a release may set this variable. */
+  permits(variable: string): boolean;
+  /** Absent in earlier versions. */
+  variableOf?(path: string): string;
+  /** The paths whose variables have a value from another source. */
+  overriddenPaths(name: string, view: DocumentView): readonly string[];
+  /** Receives the document that config classes reject, or undefined when they accept the newest one. */
+  noteRejection(name: string, view: DocumentView | undefined): void;
+  /** The first reporter is the preload's own. The second replaces it, so that the process stays one instance. */
+  attach(reporter: Reporter): Predecessor | undefined;
+}
+
+const slot = Symbol.for('@conclave/client/preloaded');
+const holder = globalThis as { [slot]?: Preloaded | undefined };
+
+export function setPreloaded(preloaded: Preloaded | undefined): void {
+  holder[slot] = preloaded;
+}
+
+export function currentPreloaded(): Preloaded | undefined {
+  return holder[slot];
+}

@@ -1,0 +1,162 @@
+import {
+  ConfigModelError,
+  familyOf,
+  flatten,
+  type ConfigTree,
+  type ConfigValue,
+  formatRef,
+  isTree,
+  overlay,
+  type OverlayLayer,
+  type ParsedDocument,
+  renderDocument,
+  unflatten,
+} from '@conclave/config-model';
+import { type Revision } from '../../base/entry.js';
+import {
+  type ConfigFreshness,
+  type ConfigSource,
+  type DocumentView,
+  type ValueOrigin,
+} from '../model/document-view.js';
+import { openedDocument, type SecretOpening } from './opened-document.js';
+import { type LoadedRelease } from './release-content.js';
+
+/** The inputs of an effective document. Equal inputs make equal documents. */
+export interface DocumentLayers {
+  /** The name that the application used. */
+  readonly namespace: string;
+  /** `app/namespace`. */
+  readonly name: string;
+  /** Undefined when nothing is released. */
+  readonly release: LoadedRelease | undefined;
+  /** The releases that this one extends, lowest first, with their names. Missing ones are left out. */
+  readonly below: readonly { readonly name: string; readonly release: LoadedRelease }[];
+  /** A document that an operator pinned. It replaces the release. */
+  readonly pinned: { readonly document: ParsedDocument; readonly text: string } | undefined;
+  /** The values of the override file by path. They take precedence over everything. */
+  readonly override: ReadonlyMap<string, ConfigValue> | undefined;
+  readonly source: ConfigSource;
+  readonly freshness: ConfigFreshness;
+  /** Opens sealed values. */
+  readonly secrets: SecretOpening;
+  /** For a namespace without a release: the newest revision at which that is known. */
+  readonly revision: Revision;
+}
+
+const inputsByView = new WeakMap<DocumentView, DocumentLayers>();
+
+/** The inputs of a view that {@link documentOrRefusal} returned. */
+export function inputsOf(view: DocumentView | undefined): DocumentLayers | undefined {
+  return view && inputsByView.get(view);
+}
+
+/** @throws ConfigModelError `invalid-overlay`, or `invalid-secret` when a sealed value cannot be opened. */
+export function effectiveDocument(parts: DocumentLayers): DocumentView {
+  const { namespace, release, pinned, override, freshness } = parts;
+  const layers = layersOf(parts);
+  const only = layers.length === 1 && override === undefined;
+  if (override !== undefined) layers.push(overrideLayer(override, layers.at(-1)?.document.format ?? 'json'));
+  if (layers.length === 0) layers.push({ document: empty, origin: { source: parts.source } });
+  const sealed = overlay(layers);
+  const { format, values, origins, tree } = openedDocument(sealed, parts.secrets);
+  const usesRelease = pinned === undefined && release !== undefined;
+  const own = pinned?.text ?? release?.text ?? '';
+  return Object.freeze({
+    namespace,
+    exists: pinned !== undefined || release !== undefined,
+    release: usesRelease ? release.head.release.toString() : '',
+    sha256: usesRelease ? release.head.sha256 : '',
+    ...(usesRelease && release.gray !== undefined ? { gray: release.gray } : {}),
+    format,
+    values,
+    origins,
+    tree: deepFrozen(tree),
+    text: only ? own : renderDocument(format, sealed.values, sealed.tree),
+    revision: revisionOf(parts),
+    freshness,
+  });
+}
+
+/** Returns the document, or the reason why it cannot be made. */
+export function documentOrRefusal(
+  parts: DocumentLayers,
+):
+  | { readonly view: DocumentView; readonly refusal?: never }
+  | { readonly view?: never; readonly refusal: string } {
+  try {
+    const view = effectiveDocument(parts);
+    inputsByView.set(view, parts);
+    return { view };
+  } catch (error) {
+    if (error instanceof ConfigModelError) return { refusal: error.message };
+    throw error;
+  }
+}
+
+/** The values of a view's documents without the override file. Secrets stay encrypted. */
+export function releasedValues(parts: DocumentLayers): ReadonlyMap<string, ConfigValue> {
+  const layers = layersOf(parts);
+  return layers.length === 0 ? empty.values : overlay(layers).values;
+}
+
+const empty: ParsedDocument = { format: 'json', values: new Map(), tree: {} };
+
+function layersOf({ name, release, below, pinned, source }: DocumentLayers): OverlayLayer<ValueOrigin>[] {
+  if (pinned !== undefined) {
+    return [{ document: pinned.document, origin: { source: 'override', namespace: name } }];
+  }
+  if (release === undefined) return [];
+  return [...below, { name, release }].map((layer) => ({
+    document: layer.release.document,
+    origin: {
+      source,
+      namespace: layer.name,
+      ...(layer.release.gray === undefined ? {} : { gray: layer.release.gray }),
+    },
+  }));
+}
+
+/** Turns the override values into a document of the same format, so that they can be merged over it. */
+function overrideLayer(
+  values: ReadonlyMap<string, ConfigValue>,
+  format: ParsedDocument['format'],
+): OverlayLayer<ValueOrigin> {
+  const origin: ValueOrigin = { source: 'override' };
+  if (familyOf(format) === 'tree') return { origin, document: { format, values, tree: unflatten(values) } };
+  // Plain text cannot be merged, so the override replaces it. Properties have one text per path.
+  const texts = new Map<string, ConfigValue>();
+  for (const [path, value] of values) {
+    if (isTree(value))
+      for (const [below, leaf] of flatten(value)) texts.set(`${path}.${below}`, asText(leaf));
+    else if (value !== null || format !== 'text') texts.set(path, asText(value));
+  }
+  return { origin, document: { format, values: texts, tree: {} } };
+}
+
+function asText(value: ConfigValue): ConfigValue {
+  return value === null || typeof value === 'string' ? value : JSON.stringify(value);
+}
+
+function revisionOf({ release, below, revision, pinned }: DocumentLayers): Revision {
+  if (release === undefined || pinned !== undefined) return revision;
+  const revisions = [release, ...below.map((layer) => layer.release)].map((layer) => layer.modRevision);
+  return revisions.reduce((newest, other) => (other > newest ? other : newest), 0n);
+}
+
+/** Every document behind a view: the namespace's own one first, then those that it extends. */
+export function documentsOf(parts: DocumentLayers | undefined): DocumentLayers['below'] {
+  return parts?.release === undefined ? [] : [{ name: parts.name, release: parts.release }, ...parts.below];
+}
+
+/** The names of the namespaces that a release extends. */
+export function extendedNames(release: LoadedRelease | undefined): readonly string[] {
+  return release?.head.extends.map(formatRef) ?? [];
+}
+
+/** Freezes plain objects and lists with everything in them. */
+export function deepFrozen<T extends ConfigTree | ConfigValue>(value: T): T {
+  if (typeof value !== 'object' || value === null || Object.isFrozen(value)) return value;
+  for (const member of Object.values(value)) deepFrozen(member as ConfigValue);
+  return Object.freeze(value);
+}

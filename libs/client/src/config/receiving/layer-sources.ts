@@ -1,0 +1,74 @@
+import { type ConfigSettings, shownName } from '../model/config-options.js';
+import { type ConfigFreshness } from '../model/document-view.js';
+import { type DocumentLayers, extendedNames } from './effective-document.js';
+import { type LocalFiles } from './local-files.js';
+import { type LoadedRelease } from './release-content.js';
+import { type StateCache } from './state-cache.js';
+import { type TrackedNamespace } from './tracked-namespace.js';
+
+/** Chooses the layers of a document among pinned files, the store, the cache and the defaults. */
+export class LayerSources {
+  constructor(
+    private readonly settings: ConfigSettings,
+    private readonly files: LocalFiles,
+    private readonly cache: StateCache | undefined,
+    private readonly tracked: ReadonlyMap<string, TrackedNamespace>,
+    /** The freshness before the store has been reached. */
+    private readonly unknown: ConfigFreshness,
+  ) {}
+
+  /** The inputs of the current view, or undefined when there is nothing to show. */
+  partsOf(tracked: TrackedNamespace): DocumentLayers | undefined {
+    const { name, live, freshness } = tracked;
+    const pinned = this.files.pinned.get(name);
+    if (pinned !== undefined) {
+      const kept: ConfigFreshness = { kind: 'pinned', source: pinned.source };
+      return { ...this.commonParts(name), pinned, source: 'override', freshness: kept };
+    }
+    if (live !== undefined && (live.rejected === undefined || live.release !== undefined)) {
+      const { release, revision } = live;
+      const below = this.below(release, (other) => this.tracked.get(other)?.live?.release);
+      const fresh = freshness ?? { kind: 'live' };
+      return { ...this.commonParts(name), release, revision, below, source: 'server', freshness: fresh };
+    }
+    if (live === undefined && (!tracked.isOverdue || this.settings.mode === 'require-live')) return undefined;
+    const cached = this.cachedParts(name);
+    if (cached !== undefined || live !== undefined || this.settings.mode !== 'defaults') return cached;
+    return { ...this.commonParts(name), freshness: freshness ?? this.unknown };
+  }
+
+  cachedParts(name: string): DocumentLayers | undefined {
+    const cached = this.cache?.namespace(name);
+    if (cached === undefined) return undefined;
+    const below = this.below(cached.release, (other) => this.cache?.namespace(other)?.release);
+    const freshness: ConfigFreshness = { kind: 'cached', savedAt: this.cache?.savedAt ?? 0 };
+    return { ...this.commonParts(name), ...cached, below, source: 'cache', freshness };
+  }
+
+  commonParts(name: string): Omit<DocumentLayers, 'freshness'> {
+    const namespace = shownName(this.settings, name);
+    const override = this.files.overrides.get(name);
+    const { env, secretKeys: keys } = this.settings;
+    return {
+      secrets: { env, keys, name },
+      namespace,
+      name,
+      override,
+      release: undefined,
+      below: [],
+      pinned: undefined,
+      source: 'default',
+      revision: 0n,
+    };
+  }
+
+  below(
+    release: LoadedRelease | undefined,
+    find: (name: string) => LoadedRelease | undefined,
+  ): DocumentLayers['below'] {
+    return extendedNames(release).flatMap((name) => {
+      const found = find(name);
+      return found === undefined ? [] : [{ name, release: found }];
+    });
+  }
+}

@@ -1,0 +1,364 @@
+import { ConfigModelError, formatRef, type NamespaceId, namespacePrefix } from '@conclave/config-model';
+import { type Subscription } from 'rxjs';
+import { type Backoff } from '../../base/backoff.js';
+import { pause } from '../../base/cancellation.js';
+import { asConclaveError } from '../../base/error-mapping.js';
+import { type ConclaveError } from '../../base/errors.js';
+import { type Clock } from '../../base/runtime.js';
+import { SlicedWork, type Steps } from '../../base/sliced-work.js';
+import { type Kv, type RangeResult } from '../../kv/kv.js';
+import { type WatchSignal } from '../../watch/resuming-watch.js';
+import { type RevisionBatch } from '../../watch/revision-batch.js';
+import { type Watches } from '../../watch/watches.js';
+import { type CohortLookup } from './cohort-lookup.js';
+import { type DataKeys } from './data-keys.js';
+import { isPast } from './past-revision.js';
+import {
+  chooseRelease,
+  groupOf,
+  nameOf,
+  type ReaderTraits,
+  type ReleaseChoice,
+  shardedRuleOf,
+  type StoredRow,
+  type StoredRows,
+  textOf,
+} from './release-choice.js';
+import {
+  correctionsOf,
+  fetchContent,
+  loadRelease,
+  type LoadedRelease,
+  UnusableReleaseError,
+} from './release-content.js';
+import { type GateNeed, type NamespaceState, type Rejection } from './release-gate.js';
+
+export interface FeedDependencies {
+  readonly kv: Kv;
+  readonly watches: Watches;
+  readonly clock: Clock;
+  readonly newBackoff: () => Backoff;
+  readonly traits: ReaderTraits;
+  readonly cohorts: CohortLookup;
+  readonly dataKeys: Pick<DataKeys, 'lacks' | 'fetch'>;
+}
+
+export interface FeedObserver {
+  /** Receives each state of the namespace, in the order of revisions. */
+  state(state: NamespaceState): void;
+  live(): void;
+  stale(error: ConclaveError): void;
+  /**
+   * The namespace cannot be watched, and retrying would not help, because a permission is missing for
+   * example.
+   */
+  failed(error: ConclaveError): void;
+  /** Receives a message for the operator. */
+  remark(message: string): void;
+  /** A release is in force, but some of its values had to be corrected. */
+  corrected(release: bigint, corrections: string): void;
+}
+
+/** The input of one step. `complete` means that the changes name every row. */
+type Intake = Pick<RevisionBatch, 'revision' | 'cause' | 'changes' | 'complete'>;
+
+/**
+ * How often the rows are read again and compared, in case a server lost a change. The interval varies by a
+ * tenth.
+ */
+const auditEveryMs = 600_000;
+
+/**
+ * Follows one namespace of the center, from its rows to its document. Batches are handled one after the
+ * other. If the document of a batch has to be fetched, the later batches wait.
+ *
+ * Invariants: `rows` are the rows at `position`. `good` is the last release that could be read, and
+ * `goodRows` are its rows.
+ */
+export class NamespaceFeed {
+  readonly name: string;
+  private rows: Map<string, StoredRow> = new Map();
+  private position = 0n;
+  private good: LoadedRelease | undefined;
+  private goodRows: StoredRows = new Map();
+  /** The last current release that was read. A canary returns to it without fetching or parsing it again. */
+  private current: LoadedRelease | undefined;
+  private inbox: Intake[] = [];
+  /** For each sharded rule that was looked up: whether it selects this instance. */
+  private readonly selections = new WeakMap<StoredRow, boolean>();
+  private isWatchLive = false;
+  private isBusy = false;
+  private isCatchingUp = false;
+  private readonly stopping = new AbortController();
+  /** Many documents may arrive together, and parsing each takes milliseconds. */
+  private readonly parsing: SlicedWork;
+  private readonly subscription: Subscription;
+
+  constructor(
+    readonly id: NamespaceId,
+    private readonly context: FeedDependencies,
+    private readonly observer: FeedObserver,
+  ) {
+    this.name = nameOf(id);
+    this.parsing = new SlicedWork(context.clock);
+    const prefix = namespacePrefix(id);
+    const signals$ = context.watches.open(prefix, { prefix: true, initial: true, auditEveryMs });
+    this.subscription = signals$.subscribe({
+      next: (signal) => this.parsing.add(this.onSignal(signal)),
+      error: (error: unknown) => this.parsing.add(() => observer.failed(asConclaveError(error))),
+    });
+  }
+
+  close(): void {
+    this.stopping.abort();
+    this.parsing.stop();
+    this.subscription.unsubscribe();
+  }
+
+  /**
+   * Reads the namespace directly, without waiting for its watch. It reads at `revision`, or at the newest one
+   * if that revision cannot be read any more. `revision` is undefined after the store was replaced.
+   */
+  async catchUp(revision: bigint | undefined): Promise<void> {
+    if (this.isCatchingUp) return;
+    this.isCatchingUp = true;
+    const { signal } = this.stopping;
+    // The store is not reached. The gate will ask again, or the watch will deliver the state.
+    const found = await this.read(revision).catch(() => undefined);
+    this.isCatchingUp = false;
+    if (found !== undefined && !signal.aborted)
+      this.takeRead(found, revision === undefined ? 'store-replaced' : 'change');
+  }
+
+  /** Reads the namespace as it is now, and returns the revision. Its state arrives like any other. */
+  async readNewest(): Promise<bigint> {
+    const found = await this.read(undefined);
+    this.takeRead(found, 'change');
+    return found.revision;
+  }
+
+  private takeRead(found: Pick<RangeResult, 'revision' | 'entries'>, cause: Intake['cause']): void {
+    const changes = found.entries.map((entry) => ({
+      type: 'put' as const,
+      key: entry.key,
+      keyBytes: entry.keyBytes,
+      value: entry.value,
+      created: false,
+      createRevision: entry.createRevision,
+      modRevision: entry.modRevision,
+      version: entry.version,
+    }));
+    this.parsing.add(this.take({ revision: found.revision, cause, changes, complete: true }));
+  }
+
+  private async read(revision: bigint | undefined): Promise<Pick<RangeResult, 'revision' | 'entries'>> {
+    const { kv } = this.context;
+    const { signal } = this.stopping;
+    const prefix = namespacePrefix(this.id);
+    if (revision === undefined) return kv.range(prefix, { prefix: true, signal });
+    try {
+      const { entries } = await kv.range(prefix, { prefix: true, revision, signal });
+      return { revision, entries };
+    } catch (error) {
+      const { code } = asConclaveError(error);
+      if (code !== 'compacted' && code !== 'future-revision') throw error;
+      return kv.range(prefix, { prefix: true, signal });
+    }
+  }
+
+  private *onSignal(signal: WatchSignal): Steps {
+    this.isWatchLive = signal.kind !== 'stale';
+    if (signal.kind === 'batch') yield* this.take(signal.batch);
+    else if (signal.kind === 'live') this.observer.live();
+    else this.observer.stale(signal.error);
+  }
+
+  private *take(intake: Intake): Steps {
+    this.inbox.push(intake);
+    yield* this.work();
+  }
+
+  private *work(): Steps {
+    while (!this.isBusy) {
+      const intake = this.inbox.shift();
+      if (intake === undefined) return;
+      if (isPast(intake, this.position)) continue;
+      yield* this.step(intake);
+    }
+  }
+
+  private *step(intake: Intake): Steps {
+    if (intake.cause === 'store-replaced') this.current = undefined;
+    const needs = this.apply(intake);
+    const { traits, cohorts } = this.context;
+    const rules = [...this.rows.values()].flatMap((row) =>
+      this.selections.has(row) ? [] : (shardedRuleOf(row) ?? []),
+    );
+    if (rules.length === 0 || traits.ignoresGray) return yield* this.evaluate(intake, needs);
+    const lookUp = async (): Promise<void> => {
+      for (const rule of rules)
+        this.selections.set(rule.row, await cohorts.isSelected(rule, intake.revision));
+    };
+    this.awaitRead(lookUp, () => this.evaluate(intake, needs));
+  }
+
+  private *evaluate(intake: Intake, needs: readonly GateNeed[]): Steps {
+    const { chosen, problem } = this.choose();
+    if (chosen === undefined) return this.tell(intake, undefined, problem, needs);
+    const known = chosen.gray === undefined ? this.current : this.good;
+    if (known !== undefined && intake.cause !== 'store-replaced' && isSameChoice(known, chosen)) {
+      return this.tell(intake, known, undefined, needs);
+    }
+    if (chosen.head.content !== undefined && !this.context.dataKeys.lacks(chosen.head.content)) {
+      const { release, problem: refusal } = yield* this.load(chosen, undefined);
+      return this.tell(intake, release, refusal, needs);
+    }
+    this.awaitRead(
+      () => this.fetch(chosen.head),
+      (row) => this.fetched(intake, chosen, row, needs),
+    );
+  }
+
+  /** Later batches wait until the read has succeeded and `next` has run. */
+  private awaitRead<T>(read: () => Promise<T>, next: (result: T) => Steps): void {
+    this.isBusy = true;
+    this.retried(read).then(
+      (result) => this.parsing.add(this.resume(next(result))),
+      // The read is retried until the feed is closed, so this rejection means nothing else.
+      () => undefined,
+    );
+  }
+
+  private *resume(steps: Steps): Steps {
+    this.isBusy = false;
+    yield* steps;
+    yield* this.work();
+  }
+
+  private *fetched(
+    intake: Intake,
+    chosen: ReleaseChoice,
+    row: StoredRow | undefined,
+    needs: readonly GateNeed[],
+  ): Steps {
+    const { release, problem } = yield* this.load(chosen, row);
+    this.tell(intake, release, problem, needs);
+  }
+
+  /** Applies the changes to the rows. Returns the namespaces that must be shown together with them. */
+  private apply({ changes, complete, revision, cause }: Intake): GateNeed[] {
+    const before = this.rows;
+    const rows = complete ? new Map<string, StoredRow>() : new Map(before);
+    const needs: GateNeed[] = [];
+    const need = (members: readonly string[], at: bigint): void => {
+      if (members.length > 1) needs.push({ members, revision: at });
+    };
+    for (const change of changes) {
+      const { key } = change;
+      if (change.type === 'delete') {
+        rows.delete(key);
+        continue;
+      }
+      const row: StoredRow = { key, value: change.value, modRevision: change.modRevision };
+      rows.set(key, row);
+      need(groupOf(row), row.modRevision);
+    }
+    // Namespaces that were released together are mostly deleted together too. So a deleted row also waits for
+    // the others of its release.
+    const isOtherStore = cause === 'store-replaced';
+    for (const [key, gone] of before) if (!isOtherStore && !rows.has(key)) need(groupOf(gone), revision);
+    this.rows = rows;
+    this.position = revision;
+    return needs;
+  }
+
+  private choose() {
+    try {
+      const { chosen, unreadable } = chooseRelease(
+        this.rows,
+        this.context.traits,
+        (row) => this.selections.get(row) === true,
+      );
+      for (const message of unreadable) this.observer.remark(message);
+      return { chosen, problem: undefined };
+    } catch (error) {
+      return { chosen: undefined, problem: { message: messageOf(error), release: 0n, sha256: '' } };
+    }
+  }
+
+  private *load(chosen: ReleaseChoice, row: StoredRow | undefined) {
+    try {
+      const release = yield* loadRelease(chosen, row);
+      if (release.warnings.length > 0)
+        this.observer.corrected(chosen.head.release, correctionsOf(release.warnings));
+      return { release, problem: undefined };
+    } catch (error) {
+      const { release, sha256 } = chosen.head;
+      return {
+        release: undefined,
+        problem: { message: messageOf(error), release, sha256, gray: chosen.gray },
+      };
+    }
+  }
+
+  /** Reads what a head lacks: its document, and the data keys of its secrets. */
+  private async fetch({ release, content }: ReleaseChoice['head']): Promise<StoredRow | undefined> {
+    const { kv, dataKeys } = this.context;
+    const { signal } = this.stopping;
+    const row = content === undefined ? await fetchContent(kv, this.id, release, signal) : undefined;
+    if (dataKeys.lacks(row === undefined ? (content ?? '') : textOf(row.value))) await dataKeys.fetch(signal);
+    return row;
+  }
+
+  private async retried<T>(read: () => Promise<T>): Promise<T> {
+    const { signal } = this.stopping;
+    const backoff = this.context.newBackoff();
+    for (let isRetry = false; ; isRetry = true) {
+      try {
+        const result = await read();
+        // The watch has no reason to signal again, so the namespace would stay stale.
+        if (isRetry && this.isWatchLive && !signal.aborted) this.observer.live();
+        return result;
+      } catch (error) {
+        if (signal.aborted) throw error;
+        this.observer.stale(asConclaveError(error));
+        await pause(this.context.clock, backoff.next(), signal);
+      }
+    }
+  }
+
+  private tell(
+    { revision, cause }: Intake,
+    release: LoadedRelease | undefined,
+    problem: Rejection | undefined,
+    needs: readonly GateNeed[],
+  ): void {
+    if (problem === undefined) {
+      this.good = release;
+      if (release?.gray === undefined) this.current = release;
+      this.goodRows = this.rows;
+    }
+    const { name, good, goodRows } = this;
+    const below = good?.head.extends.map(formatRef) ?? [];
+    const bases: GateNeed = { members: below, revision: 1n, isBase: true };
+    const all = below.length === 0 ? needs : [...needs, bases];
+    this.observer.state({
+      name,
+      revision,
+      cause,
+      release: good,
+      rows: goodRows,
+      rejected: problem,
+      needs: all,
+    });
+  }
+}
+
+function isSameChoice(a: ReleaseChoice, b: ReleaseChoice): boolean {
+  return a.modRevision === b.modRevision && a.gray === b.gray && a.head.sha256 === b.head.sha256;
+}
+
+function messageOf(error: unknown): string {
+  if (error instanceof ConfigModelError || error instanceof UnusableReleaseError) return error.message;
+  throw error;
+}

@@ -1,0 +1,238 @@
+import { atOnce, type InstanceTraits, parseKey } from '@conclave/config-model';
+import { type OnConfigWarning } from '../../base/config-warning.js';
+import { type Clock, type Timer } from '../../base/runtime.js';
+import { type CachedState, type CacheStore } from '../../cache/cache-store.js';
+import { chooseRelease, groupOf, nameOf, type StoredRow, type StoredRows } from './release-choice.js';
+import { correctionsOf, loadRelease, type LoadedRelease } from './release-content.js';
+
+/** The cached state of one namespace. */
+export interface CachedNamespace {
+  readonly release: LoadedRelease | undefined;
+  readonly revision: bigint;
+}
+
+export interface StateCacheDependencies {
+  readonly store: CacheStore;
+  readonly id: readonly string[];
+  readonly clock: Clock;
+  readonly traits: InstanceTraits;
+  readonly warn: OnConfigWarning;
+  /** Returns the rows in force, keyed by `app/namespace`. The row of the release is among them. */
+  readonly collect: () => ReadonlyMap<string, StoredRows>;
+}
+
+/** Keyed by `app/namespace`. */
+type Namespaces = ReadonlyMap<string, StoredRows>;
+
+/** Changes within this time are saved together. */
+const saveAfterMs = 200;
+/**
+ * When another program of the app saves at the same moment, it has replaced the state after this time at the
+ * latest.
+ */
+const checkAfterMs = 1_000;
+
+/**
+ * Keeps the last good configuration for a start without the store. One state holds all namespaces of the app,
+ * so a release of several namespaces is cached in one piece. Several programs of the app may run side by
+ * side, each with other namespaces. So a program that saves keeps the namespaces of the others, and checks a
+ * moment later whether another program has replaced the state without its own.
+ *
+ * Invariants: a state is saved under the cluster id of its store, and never before that id is known. It is
+ * saved again only when it contains something newer than the saved one, so that programs that disagree do not
+ * overwrite each other in turns.
+ */
+export class StateCache {
+  private loaded: CachedState | undefined;
+  private rows = new Map<string, Map<string, StoredRow>>();
+  private readonly read = new Map<string, CachedNamespace | undefined>();
+  private clusterId = 0n;
+  private isDue = false;
+  private timer: Timer | undefined;
+  private saving: Promise<void> = Promise.resolve();
+  private check: Timer | undefined;
+
+  constructor(private readonly context: StateCacheDependencies) {}
+
+  /** Reads the saved state. Never rejects. */
+  async load(): Promise<void> {
+    const { store, id } = this.context;
+    try {
+      this.loaded = await store.load(id);
+    } catch (error) {
+      this.warn('cache-unusable', `the cached configuration cannot be read: ${messageOf(error)}`);
+    }
+    this.refuseForeign();
+    this.rows = this.sorted(this.loaded?.entries ?? []);
+  }
+
+  get savedAt(): number {
+    return this.loaded?.savedAt ?? 0;
+  }
+
+  /** The saved state of a namespace; undefined when it was not saved. */
+  namespace(name: string): CachedNamespace | undefined {
+    const rows = this.rows.get(name);
+    if (rows === undefined || this.loaded === undefined) return undefined;
+    if (!this.read.has(name)) this.read.set(name, this.readNamespace(name, rows, this.loaded.revision));
+    return this.read.get(name);
+  }
+
+  private readNamespace(name: string, rows: StoredRows, revision: bigint): CachedNamespace | undefined {
+    try {
+      const { chosen } = chooseRelease(rows, this.context.traits);
+      const contents = [...rows.values()].filter((row) => {
+        const key = parseKey(row.key);
+        return key?.kind === 'release' && key.number === chosen?.head.release;
+      });
+      const release = chosen === undefined ? undefined : atOnce(loadRelease(chosen, contents[0]));
+      if (release !== undefined && release.warnings.length > 0) {
+        const corrections = correctionsOf(release.warnings);
+        this.warn(
+          'document-corrected',
+          `the cached configuration of ${name} is read with these corrections: ${corrections}`,
+        );
+      }
+      return { release, revision };
+    } catch (error) {
+      this.warn('cache-unusable', `the cached configuration of ${name} cannot be used: ${messageOf(error)}`);
+      this.rows.delete(name);
+      return undefined;
+    }
+  }
+
+  /** Sets the cluster id of the store. A saved state of another cluster is dropped. */
+  identify(clusterId: bigint): void {
+    this.clusterId = clusterId;
+    this.refuseForeign();
+    if (this.isDue) this.saveSoon();
+  }
+
+  saveSoon(): void {
+    this.isDue = true;
+    if (this.clusterId === 0n) return;
+    this.timer ??= this.context.clock.setTimer(saveAfterMs, () => void this.save());
+  }
+
+  /** True when there is something to save, and only the cluster id is missing. */
+  get awaitsIdentity(): boolean {
+    return this.isDue && this.clusterId === 0n;
+  }
+
+  /** Saves what has not been saved yet. */
+  async saveNow(): Promise<void> {
+    if (this.isDue && this.clusterId !== 0n) await this.save();
+    await this.saving;
+  }
+
+  async close(): Promise<void> {
+    await this.saveNow();
+    if (this.check === undefined) return;
+    await this.checkSaved();
+    if (this.isDue) await this.save();
+    this.check?.cancel();
+  }
+
+  private save(): Promise<void> {
+    this.timer?.cancel();
+    this.timer = undefined;
+    this.isDue = false;
+    this.saving = this.saving.then(() => this.write());
+    return this.saving;
+  }
+
+  private async write(): Promise<void> {
+    const { store, id, clock, collect } = this.context;
+    const namespaces = withUnused(collect(), (await this.saved()) ?? this.rows);
+    const entries = [...namespaces.values()].flatMap((rows) => [...rows.values()]);
+    const revision = entries.reduce(
+      (newest, row) => (row.modRevision > newest ? row.modRevision : newest),
+      0n,
+    );
+    const state: CachedState = { clusterId: this.clusterId, revision, savedAt: clock.wall(), entries };
+    try {
+      await store.save(id, state);
+      this.check?.cancel();
+      this.check = clock.setTimer(checkAfterMs, () => void this.checkSaved());
+    } catch (error) {
+      this.warn('cache-not-written', `the configuration could not be cached: ${messageOf(error)}`);
+    }
+  }
+
+  /** Reads the saved namespaces; undefined when the cache has none of this store. */
+  private async saved(): Promise<Namespaces | undefined> {
+    const state = await this.context.store.load(this.context.id).catch(() => undefined);
+    return state?.clusterId === this.clusterId ? this.sorted(state.entries) : undefined;
+  }
+
+  /** Saves again when another program has replaced the state without this program's namespaces. */
+  private async checkSaved(): Promise<void> {
+    this.check?.cancel();
+    this.check = undefined;
+    const saved = await this.saved();
+    const isLost = [...this.context.collect()].some(
+      ([name, rows]) => newestOf(saved?.get(name)) < newestOf(rows),
+    );
+    if (isLost) this.saveSoon();
+  }
+
+  private sorted(rows: readonly StoredRow[]): Map<string, Map<string, StoredRow>> {
+    const all = new Map<string, Map<string, StoredRow>>();
+    for (const row of rows) {
+      try {
+        const key = parseKey(row.key);
+        if (key === undefined || key.kind === 'instance') continue;
+        const name = nameOf(key.id);
+        all.set(name, (all.get(name) ?? new Map<string, StoredRow>()).set(row.key, row));
+      } catch (error) {
+        this.warn('cache-unusable', `a cached row is skipped: ${messageOf(error)}`);
+      }
+    }
+    return all;
+  }
+
+  private refuseForeign(): void {
+    const cached = this.loaded?.clusterId;
+    if (cached === undefined || this.clusterId === 0n || cached === this.clusterId) return;
+    this.loaded = undefined;
+    this.rows = new Map();
+    const [theirs, ours] = [cached.toString(16), this.clusterId.toString(16)];
+    this.warn(
+      'cache-unusable',
+      `the cached configuration belongs to cluster ${theirs}, not ${ours}, and is ignored`,
+    );
+  }
+
+  private warn(code: 'cache-unusable' | 'cache-not-written' | 'document-corrected', message: string): void {
+    this.context.warn({ code, message });
+  }
+}
+
+/**
+ * Adds the saved namespaces that this program does not use: those of an earlier run, or of another program. A
+ * namespace is left out if something newer was released together with it, because the cache would then mix
+ * two releases.
+ */
+function withUnused(used: Namespaces, saved: Namespaces): Namespaces {
+  const all = new Map(used);
+  for (const [name, rows] of saved) {
+    if (used.has(name)) continue;
+    const newest = newestOf(rows);
+    const isOutdated = [...used.values()].some((others) =>
+      [...others.values()].some((row) => row.modRevision > newest && groupOf(row).includes(name)),
+    );
+    if (!isOutdated) all.set(name, rows);
+  }
+  return all;
+}
+
+function newestOf(rows: StoredRows | undefined): bigint {
+  return [...(rows?.values() ?? [])].reduce(
+    (max, row) => (row.modRevision > max ? row.modRevision : max),
+    0n,
+  );
+}
+
+function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}

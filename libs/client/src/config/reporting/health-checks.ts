@@ -1,0 +1,187 @@
+import { type InstanceHealth } from '@conclave/config-model';
+import { InvalidArgumentError } from '../../base/errors.js';
+import { type Clock, type Timer } from '../../base/runtime.js';
+
+/**
+ * Checks whether the application works. It fails by throwing, by returning false or `{ healthy: false }`, or by
+ * taking more than 5 s. Any other result passes. A `reason` is shown to everyone who can view the app, after
+ * decrypted secrets are removed from it.
+ */
+export type HealthCheck = () => unknown;
+
+/** The rollouts in the namespaces of this instance. */
+export interface RolloutPresence {
+  /** True while any of its namespaces is in a rollout. */
+  readonly isActive: boolean;
+  /** Identifies the rollouts whose content this instance has received. */
+  readonly received: string;
+}
+
+export interface HealthDependencies {
+  readonly clock: Clock;
+  readonly rollouts: () => RolloutPresence;
+  /** Removes secrets from a string that the application supplied. */
+  readonly redact: (text: string) => string;
+  /** Called when the report may have changed. */
+  readonly changed: () => void;
+}
+
+const timeoutMs = 5_000;
+/** Instances outside the cohort also check this often, so the center can recognize a failure of the whole fleet. */
+const activeIntervalMs = 2_000;
+const idleIntervalMs = 30_000;
+/** One slow response must not abort a rollout. */
+const failuresMax = 3;
+const reasonMax = 200;
+
+/**
+ * Runs the application's health checks for its instance report.
+ *
+ * Invariant: at most one round runs at a time. A result counts only for the content and the checks with which its
+ * round began.
+ */
+export class HealthChecks {
+  private readonly checks = new Set<HealthCheck>();
+  private last:
+    { readonly received: string; readonly failures: number; readonly reason?: string } | undefined;
+  private seen: RolloutPresence | undefined;
+  private timer: Timer | undefined;
+  /** The callers of `passesNow` that wait for the next round. */
+  private waiting: ((hasPassed: boolean) => void)[] = [];
+  /** True when the round in progress began before a check was added. */
+  private isIncomplete = false;
+  /** True when the values have changed since the last round began. */
+  private hasNewValues = false;
+  /** True while the next round is a whole idle interval after the last one. */
+  private isIdle = false;
+  private isRunning = false;
+  private isStopped = false;
+
+  constructor(private readonly context: HealthDependencies) {}
+
+  /** Undefined without a check. */
+  get health(): InstanceHealth | undefined {
+    const { last } = this;
+    if (this.checks.size === 0) return undefined;
+    if (last?.received !== this.context.rollouts().received) return { state: 'unknown' };
+    if (last.reason === undefined) return { state: 'healthy' };
+    return { state: last.failures < failuresMax ? 'failing' : 'unhealthy', reason: last.reason };
+  }
+
+  /** @returns a function that removes the check. */
+  add(check: HealthCheck): () => void {
+    if (typeof check !== 'function')
+      throw new InvalidArgumentError('addHealthCheck: the check must be a function');
+    this.checks.add(check);
+    this.last = undefined;
+    this.isIncomplete = true;
+    this.schedule(0);
+    this.context.changed();
+    return () => {
+      this.checks.delete(check);
+      this.context.changed();
+    };
+  }
+
+  /** Checks at once when a rollout has begun, or has reached or left this instance. */
+  refresh(): void {
+    if (this.checks.size > 0 && this.isOutdated()) this.schedule(0);
+  }
+
+  /** Checks soon after a release, so that its harm, or the recovery, does not go unreported for an idle interval. */
+  valuesChanged(): void {
+    this.hasNewValues = true;
+    if (this.isIdle) this.schedule(activeIntervalMs);
+  }
+
+  /** Resolves to the result of a round that begins after this call. It is false during a shutdown. */
+  passesNow(): Promise<boolean> {
+    if (this.isStopped || this.checks.size === 0) return Promise.resolve(!this.isStopped);
+    return new Promise((resolve) => {
+      this.waiting.push(resolve);
+      this.schedule(0);
+    });
+  }
+
+  /** An application that is shutting down fails its checks, which says nothing about its configuration. */
+  stop(): void {
+    this.isStopped = true;
+    for (const resolve of this.waiting.splice(0)) resolve(false);
+    this.timer?.cancel();
+  }
+
+  private isOutdated(): boolean {
+    const { isActive, received } = this.context.rollouts();
+    return isActive !== this.seen?.isActive || received !== this.seen.received;
+  }
+
+  private schedule(ms: number): void {
+    if (this.isRunning || this.isStopped) return;
+    this.isIdle = ms === idleIntervalMs;
+    this.timer?.cancel();
+    this.timer =
+      this.checks.size + this.waiting.length === 0
+        ? undefined
+        : this.context.clock.setTimer(ms, () => void this.round());
+  }
+
+  private async round(): Promise<void> {
+    const { isActive, received } = (this.seen = this.context.rollouts());
+    const covered = this.waiting.length;
+    this.isRunning = true;
+    this.isIncomplete = false;
+    this.hasNewValues = false;
+    const reasons = await Promise.all([...this.checks].map((check) => this.failureOf(check)));
+    this.isRunning = false;
+    if (this.isStopped) return;
+    if (this.isIncomplete) return this.schedule(0);
+    const reason = reasons.find((each) => each !== undefined)?.slice(0, reasonMax);
+    const before = JSON.stringify(this.health);
+    const failures = (this.last?.received === received ? this.last.failures : 0) + 1;
+    this.last = reason === undefined ? { received, failures: 0 } : { received, failures, reason };
+    if (JSON.stringify(this.health) !== before) this.context.changed();
+    for (const resolve of this.waiting.splice(0, covered)) resolve(reason === undefined);
+    const intervalMs =
+      isActive || this.hasNewValues || (reason !== undefined && failures < failuresMax)
+        ? activeIntervalMs
+        : idleIntervalMs;
+    this.schedule(this.isOutdated() || this.waiting.length > 0 ? 0 : intervalMs);
+  }
+
+  /** Resolves to the reason of a failure. Never rejects. */
+  private failureOf(check: HealthCheck): Promise<string | undefined> {
+    const { redact } = this.context;
+    return new Promise((resolve) => {
+      const timer = this.context.clock.setTimer(timeoutMs, () => resolve(`no result within ${timeoutMs} ms`));
+      void Promise.resolve()
+        .then(check)
+        .then((result) => reasonOfResult(result, redact))
+        .catch((error: unknown) => reasonOfError(error, redact))
+        .then(resolve)
+        .finally(() => timer.cancel());
+    });
+  }
+}
+
+interface Outcome {
+  readonly healthy?: unknown;
+  readonly reason?: unknown;
+  readonly name?: unknown;
+  readonly code?: unknown;
+  /** The exception of @nestjs/terminus lists the failed indicators here. */
+  readonly response?: { readonly error?: unknown };
+}
+
+function reasonOfResult(result: unknown, redact: HealthDependencies['redact']): string | undefined {
+  const { healthy = result, reason } = (result ?? {}) as Outcome;
+  if (healthy !== false) return undefined;
+  return typeof reason === 'string' ? redact(reason) : 'the check returned false';
+}
+
+/** An error's message is never reported, because it can contain a connection string with a password. */
+function reasonOfError(error: unknown, redact: HealthDependencies['redact']): string {
+  const { name, code, response } = (error ?? {}) as Outcome;
+  const indicators = typeof response?.error === 'object' ? Object.keys(response.error ?? {}) : [];
+  if (indicators.length > 0) return `down: ${redact(indicators.join(', '))}`;
+  return `the check threw ${typeof name === 'string' ? redact(name) : 'an error'}${typeof code === 'string' ? ` (${redact(code)})` : ''}`;
+}

@@ -1,0 +1,257 @@
+import {
+  type AppliedRelease,
+  type Coordination,
+  encodeInstance,
+  type InstanceHealth,
+  preflightCapability,
+  probeCapability,
+  shardsCapability,
+  restartCapability,
+} from '@conclave/config-model';
+import { type Backoff } from '../../base/backoff.js';
+import { pause, settledWithin } from '../../base/cancellation.js';
+import { asConclaveError } from '../../base/error-mapping.js';
+import { type Host } from '../../base/host.js';
+import { heldUntil, type Holder } from '../../base/process-hold.js';
+import { type Clock, type Timer } from '../../base/runtime.js';
+import { type Lease } from '../../lease/lease.js';
+import { type Leases } from '../../lease/leases.js';
+import { capabilities } from './capabilities.js';
+import { DeclarationReport } from './declaration-report.js';
+import { type Declarations } from '../serving/declarations.js';
+import { type Predecessor } from '../model/preloaded.js';
+import { type PlacementDependencies, RowPlacement } from './row-placement.js';
+import { sdkVersion } from '../../base/sdk-version.js';
+
+export interface ReportDependencies extends PlacementDependencies {
+  readonly leases: Leases;
+  readonly clock: Clock;
+  readonly newBackoff: () => Backoff;
+  /** Returns the scope, lock leases and declared names, if the instance has any. */
+  readonly coordination: () => Coordination | undefined;
+  /** False without the permission to watch checks, so that the center does not wait for this instance. */
+  readonly respondsToChecks: () => boolean;
+  readonly build: () => string;
+  readonly declarations: Declarations;
+  /** Returns the releases that are applied now, keyed by `app/namespace`. */
+  readonly collect: () => ReadonlyMap<string, AppliedRelease>;
+  /** How long a report waits, so that the instances of a fleet do not all write at once. */
+  readonly delayMs: () => number;
+  readonly health: () => InstanceHealth | undefined;
+  readonly holder: Holder;
+  readonly onIdle?: Host['onIdle'];
+}
+
+/** Changes within this time are reported in one write. */
+const gatherMs = 50;
+/** A rollout's driver notices an outage of this length, and then excuses a stop that was not reported. */
+const lastReportMs = 3_000;
+/** How long an unreachable store can delay the exit of a process that never closes its client. */
+const idleReportMs = 1_000;
+/** A process that still runs this long after it was idle has found new work. */
+const resumedMs = 5_000;
+
+/**
+ * Reports to the store which releases this instance runs, in a key that is bound to a lease. Reading
+ * configuration never waits for it.
+ *
+ * Invariant: at most one write is under way. Changes during a write are reported by another one after it.
+ */
+export class InstanceReport {
+  private readonly placement: RowPlacement;
+  private readonly declared: DeclarationReport;
+  private readonly stopping = new AbortController();
+  private lease: Lease | undefined;
+  /** The last row written under `lease`. */
+  private told: string | undefined;
+  private isDue = false;
+  private isRunning = false;
+  private hasWarned = false;
+  private isStopAnnounced = false;
+  /** Set while the process is expected to exit for lack of work. */
+  private idle: Timer | undefined;
+  private readonly removeIdleListener: (() => void) | undefined;
+  private writing: Promise<void> = Promise.resolve();
+  /** Identifies this process among those that have had the instance's name. */
+  startedAt: number;
+  private predecessor: Predecessor | undefined;
+
+  constructor(private readonly context: ReportDependencies) {
+    this.startedAt = Math.round(context.clock.wall());
+    this.declared = new DeclarationReport(context);
+    this.placement = new RowPlacement(context, () => this.due());
+    this.removeIdleListener = context.onIdle?.(() => this.onIdle());
+  }
+
+  /** The name in the key of the report. */
+  get instance(): string {
+    return this.placement.name;
+  }
+
+  /** Continues the report of another client of this process. Its row stays until this one has replaced it. */
+  succeed(predecessor: Predecessor): void {
+    this.predecessor = predecessor;
+    this.startedAt = predecessor.startedAt;
+  }
+
+  /** Ends the reports, but keeps the row. */
+  pause(): void {
+    this.stopping.abort();
+    this.placement.close();
+    this.removeIdleListener?.();
+    this.idle?.cancel();
+  }
+
+  /** Schedules a report, because something may have changed. */
+  due(): void {
+    this.isDue = true;
+    if (this.isRunning || this.stopping.signal.aborted) return;
+    this.isRunning = true;
+    // `run` retries until the report is closed, so this rejection means nothing else.
+    this.run()
+      .catch(() => undefined)
+      .finally(() => {
+        this.isRunning = false;
+        if (this.isDue) this.due();
+      });
+  }
+
+  /** Writes without the usual delay, because the process may exit before it closes its client. */
+  announceStop(): void {
+    if (this.isStopAnnounced) return;
+    this.isStopAnnounced = true;
+    void this.reportStop(lastReportMs);
+  }
+
+  /** Deletes the key. Never rejects. */
+  async close(isClean: boolean): Promise<void> {
+    this.isStopAnnounced ||= isClean;
+    if (isClean) await this.reportStop(lastReportMs);
+    this.pause();
+    this.closePredecessor();
+    await this.lease?.revoke();
+  }
+
+  /** The client stays open, because another `beforeExit` listener may still use it. The row expires with its lease. */
+  private onIdle(): void {
+    if (this.idle !== undefined) return;
+    this.idle = this.context.clock.setTimer(resumedMs, () => {
+      this.idle = undefined;
+      this.due();
+    });
+    this.closePredecessor();
+    void heldUntil(this.context.holder, () => this.reportStop(idleReportMs));
+  }
+
+  /** Never rejects. Without a live lease there is no row to mark. */
+  private async reportStop(limitMs: number): Promise<void> {
+    const { lease, told, placement } = this;
+    if (lease?.isAlive() !== true) return;
+    const attempt = async (): Promise<void> => {
+      if (!this.stopping.signal.aborted) await this.write();
+      else if (told !== undefined) await placement.markIfOwn(told, lease.id);
+    };
+    // A change of leader can leave the first outcome unknown.
+    await settledWithin(this.context.clock, limitMs, attempt().catch(attempt));
+  }
+
+  private closePredecessor(): void {
+    this.predecessor?.close();
+    this.predecessor = undefined;
+  }
+
+  private async run(): Promise<void> {
+    const { clock, delayMs } = this.context;
+    const { signal } = this.stopping;
+    const backoff = this.context.newBackoff();
+    while (this.isDue) {
+      await pause(clock, gatherMs, signal);
+      // The delay is read after the first pause, because only then the release that determines it has arrived.
+      const delay = delayMs();
+      if (delay > 0) await pause(clock, delay, signal);
+      this.isDue = false;
+      try {
+        await this.write();
+        backoff.reset();
+      } catch (error) {
+        if (signal.aborted) throw error;
+        const known = asConclaveError(error);
+        this.isDue = true;
+        if (!known.retryable && known.code !== 'maybe-applied' && known.code !== 'lease-not-found')
+          this.warn(known.message);
+        await pause(clock, 1_000 + backoff.next(), signal);
+      }
+    }
+  }
+
+  private write(): Promise<void> {
+    const written = this.writing.then(() => this.tell());
+    this.writing = written.catch(() => undefined);
+    return written;
+  }
+
+  private async tell(): Promise<void> {
+    const { settings, collect } = this.context;
+    const { labels, address } = settings.traits;
+    const namespaces = collect();
+    const health = this.context.health();
+    const coordination = this.context.coordination();
+    if (namespaces.size === 0 && coordination === undefined && this.told === undefined) return;
+    const { startedAt } = this;
+    const lease = await this.leaseToUse();
+    const build = this.context.build();
+    // First, so that the center finds the keys of every build that it sees running.
+    await this.declared.write(build, lease.id, this.stopping.signal);
+    const { instanceId, alias } = settings.traits;
+    const shared = alias === undefined ? {} : { sharedId: { instanceId, alias } };
+    const row = encodeInstance({
+      sdk: sdkVersion,
+      labels,
+      address,
+      namespaces,
+      startedAt,
+      health,
+      stopping: this.isStopAnnounced || this.idle !== undefined ? true : undefined,
+      coordination,
+      capabilities: this.capabilities(),
+      keyIds: settings.secretKeys.ids,
+      build,
+      ...shared,
+    });
+    if (row === this.told && this.placement.isSettled) return;
+    const { signal } = this.stopping;
+    await this.placement.write(row, lease.id, signal);
+    this.told = row;
+    this.closePredecessor();
+  }
+
+  private capabilities(): readonly string[] {
+    const { respondsToChecks, settings } = this.context;
+    return [
+      ...capabilities,
+      // Checks and shards need the same permission.
+      ...(respondsToChecks() ? [preflightCapability, probeCapability, shardsCapability] : []),
+      ...(settings.restartsApplication ? [restartCapability] : []),
+    ];
+  }
+
+  private async leaseToUse(): Promise<Lease> {
+    if (this.lease?.isAlive() === true) return this.lease;
+    const lease = await this.context.leases.grant({ ttl: '15s', signal: this.stopping.signal });
+    this.lease = lease;
+    this.told = undefined;
+    // When the key is lost with its lease, the report is written again under a new lease.
+    lease.signal.addEventListener('abort', () => this.due(), { once: true });
+    if (this.stopping.signal.aborted) await lease.revoke();
+    return lease;
+  }
+
+  private warn(message: string): void {
+    if (this.hasWarned) return;
+    this.hasWarned = true;
+    this.context.settings.warn({
+      code: 'report-failed',
+      message: `this instance cannot report its releases to the store (${this.placement.key}): ${message}; check its credentials and permissions, or set config.report to false`,
+    });
+  }
+}

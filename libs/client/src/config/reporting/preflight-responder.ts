@@ -1,0 +1,146 @@
+import {
+  candidatesPrefix,
+  type CheckId,
+  type CheckRow,
+  checksPrefix,
+  decodeCandidate,
+  decodeCheck,
+  encodeVerdict,
+  verdictKey,
+} from '@conclave/config-model';
+import { createHash } from 'node:crypto';
+import { firstValueFrom, type Subscription } from 'rxjs';
+import { abortable } from '../../base/cancellation.js';
+import { type Clock } from '../../base/runtime.js';
+import { SlicedWork, type Steps } from '../../base/sliced-work.js';
+import { type KeyChange } from '../../watch/revision-batch.js';
+import {
+  checkCandidates,
+  type CheckContext,
+  loadCandidate,
+  type LoadedCandidate,
+  type Verdict,
+} from '../admitting/candidate-check.js';
+import { type ConfigReader } from '../admitting/config-reader.js';
+import { type InstanceReport } from './instance-report.js';
+import { textOf } from '../receiving/release-choice.js';
+import { type PlacementDependencies } from './row-placement.js';
+
+export interface ResponderDependencies extends PlacementDependencies, CheckContext {
+  readonly clock: Clock;
+  readonly reader: CheckContext['reader'] & Pick<ConfigReader, 'news$'>;
+  readonly report: Pick<InstanceReport, 'instance' | 'startedAt'>;
+  readonly passesHealthCheck: () => Promise<boolean>;
+  /** Called when the checks cannot be watched, for example without the permission. */
+  readonly failed: () => void;
+}
+
+/**
+ * Responds to the center's preflight checks, and to the probes that end a rollout's step. After any failure it stays
+ * silent, which the center never takes for success.
+ */
+export class PreflightResponder {
+  private readonly prefix: string;
+  private readonly subscription: Subscription;
+  private readonly parsing: SlicedWork;
+  /** The checks in progress, by key. */
+  private readonly running = new Map<string, AbortController>();
+
+  constructor(private readonly context: ResponderDependencies) {
+    const { env, app, traits } = context.settings;
+    this.prefix = checksPrefix(env, app, traits.instanceId);
+    this.parsing = new SlicedWork(context.clock);
+    this.subscription = context.watches.open(this.prefix, { prefix: true, initial: true }).subscribe({
+      next: (signal) => {
+        if (signal.kind === 'batch') for (const change of signal.batch.changes) this.onChange(change);
+      },
+      error: () => context.failed(),
+    });
+  }
+
+  get isWatching(): boolean {
+    return !this.subscription.closed;
+  }
+
+  close(): void {
+    this.subscription.unsubscribe();
+    this.parsing.stop();
+    for (const check of this.running.values()) check.abort();
+  }
+
+  private onChange(change: KeyChange): void {
+    const { key } = change;
+    if (change.type === 'delete') return this.running.get(key)?.abort();
+    if (this.running.has(key)) return;
+    const check = new AbortController();
+    this.running.set(key, check);
+    void this.respond(key.slice(this.prefix.length), change.value, check.signal)
+      .catch(() => undefined)
+      .finally(() => this.running.delete(key));
+  }
+
+  private async respond(check: string, value: Uint8Array, signal: AbortSignal): Promise<void> {
+    const { kv, settings } = this.context;
+    const row = decodeCheck(textOf(value));
+    const { instance, startedAt } = this.context.report;
+    if (!row.targets.includes(instance)) return;
+    const id = { env: settings.env, app: settings.app, check };
+    const send = async (verdict: Verdict): Promise<void> => {
+      const text = encodeVerdict({ hash: row.hash, ...verdict });
+      await kv.put(verdictKey(id, instance), text, { lease: row.verdictLease, signal });
+    };
+    if (row.candidates === 0) {
+      if (await this.context.passesHealthCheck()) await send({ validators: 0, violations: [], startedAt });
+      return;
+    }
+    const texts = await this.readCandidates(id, row, signal);
+    if (texts === undefined) return;
+    const candidates = await abortable(this.parsed(texts), signal);
+    await this.catchUp(row, signal);
+    await send(await checkCandidates(candidates, this.context, signal, row.revisions && send));
+  }
+
+  /** A verdict that is based on an older release would let two releases pass that are invalid together. */
+  private async catchUp(
+    { revisions = new Map<string, bigint>() }: CheckRow,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { reader } = this.context;
+    const isBehind = ([name, revision]: readonly [string, bigint]): boolean => {
+      const { live, failure } = reader.find(name) ?? {};
+      return live !== undefined && failure === undefined && live.revision < revision;
+    };
+    while ([...revisions].some(isBehind)) await abortable(firstValueFrom(reader.news$), signal);
+  }
+
+  /** Undefined when the check has ended. */
+  private async readCandidates(
+    id: CheckId,
+    row: CheckRow,
+    signal: AbortSignal,
+  ): Promise<string[] | undefined> {
+    const keys = Array.from({ length: row.candidates }, (_, at) => `${candidatesPrefix(id)}${at}`);
+    const entries = await Promise.all(keys.map((key) => this.context.kv.get(key, { signal })));
+    const texts = entries.map((entry) => entry?.text ?? '');
+    return createHash('sha256').update(texts.join('')).digest('hex') === row.hash ? texts : undefined;
+  }
+
+  /** Parses in slices, so that a large candidate does not stall the application. */
+  private parsed(texts: readonly string[]): Promise<readonly LoadedCandidate[]> {
+    return new Promise((resolve, reject) => this.parsing.add(parseAll(texts, resolve, reject)));
+  }
+}
+
+function* parseAll(
+  texts: readonly string[],
+  resolve: (candidates: readonly LoadedCandidate[]) => void,
+  reject: (error: unknown) => void,
+): Steps {
+  try {
+    const candidates: LoadedCandidate[] = [];
+    for (const text of texts) candidates.push(yield* loadCandidate(decodeCandidate(text)));
+    resolve(candidates);
+  } catch (error) {
+    reject(error);
+  }
+}

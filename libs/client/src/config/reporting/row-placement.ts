@@ -1,0 +1,133 @@
+import { byteLength, instanceKey } from '@conclave/config-model';
+import { type Subscription } from 'rxjs';
+import { type LeaseId } from '../../base/entry.js';
+import { type Kv } from '../../kv/kv.js';
+import { compare, op } from '../../kv/operations.js';
+import { type RevisionBatch } from '../../watch/revision-batch.js';
+import { type Watches } from '../../watch/watches.js';
+import { type ConfigSettings } from '../model/config-options.js';
+
+export interface PlacementDependencies {
+  readonly kv: Kv;
+  readonly watches: Watches;
+  readonly settings: ConfigSettings;
+}
+
+/** A name has at most 255 bytes, and the suffix of an alias up to 17. */
+const aliasStemBytesMax = 238;
+
+/**
+ * Gives each client its own instance row, also when several clients have the same instance id.
+ *
+ * A new client always takes the key of its id, so a restart replaces the row of a crashed process at once. A
+ * running client that loses the key moves its row to an alias, and moves back when the key is free.
+ *
+ * Invariant: a client never overwrites a row that it knows to be another's, so clients do not take turns.
+ */
+export class RowPlacement {
+  /** The key of the instance id. */
+  readonly key: string;
+  /** The lease of the row at `key` as last seen; undefined when there is no row. */
+  private holder: LeaseId | undefined;
+  /** The row of a lost lease may outlive the grant of the next one. */
+  private ownLeases: readonly LeaseId[] = [];
+  private isDisplaced = false;
+  private hasAliasRow = false;
+  private watching: Subscription | undefined;
+
+  /** @param misplaced is called when the row has to be written again. */
+  constructor(
+    private readonly context: PlacementDependencies,
+    private readonly misplaced: () => void,
+  ) {
+    this.key = this.keyOf(context.settings.traits.instanceId);
+  }
+
+  /** True when the row is where it belongs. */
+  get isSettled(): boolean {
+    return this.holder !== undefined && this.isDisplaced === this.hasAliasRow;
+  }
+
+  /** The name in the key that has the row. */
+  get name(): string {
+    const { instanceId, alias } = this.context.settings.traits;
+    return this.hasAliasRow ? (alias ?? instanceId) : instanceId;
+  }
+
+  async write(row: string, lease: LeaseId, signal: AbortSignal): Promise<void> {
+    const { kv, settings } = this.context;
+    const { key, holder } = this;
+    if (!this.ownLeases.includes(lease)) this.ownLeases = [lease, ...this.ownLeases.slice(0, 1)];
+    const { alias } = settings.traits;
+    if (alias === undefined || (!this.isDisplaced && !this.hasAliasRow)) {
+      await kv.put(key, row, { lease, signal });
+      if (this.watching === undefined && !signal.aborted) this.watch(lease);
+      return;
+    }
+    const aliasKey = this.keyOf(alias);
+    this.hasAliasRow = true;
+    // The comparison needs the read permission that the watch was denied.
+    if (this.watching?.closed === true) return void (await kv.put(aliasKey, row, { lease, signal }));
+    const { succeeded } = await kv
+      .txn()
+      .if(holder === undefined || this.isDisplaced ? compare.missing(key) : compare.lease(key).equals(holder))
+      .do(op.put(key, row, { lease }), op.put(aliasKey, asStopping(row), { lease }))
+      .else(op.put(aliasKey, row, { lease }))
+      .commit({ signal });
+    // A second revision, because a row that ends without `stopping` counts as a missing instance.
+    if (succeeded) await kv.delete(aliasKey, { signal });
+    this.hasAliasRow = !succeeded;
+  }
+
+  /** Marks the row as stopping, unless a successor has replaced it. */
+  async markIfOwn(row: string, lease: LeaseId): Promise<void> {
+    const key = this.keyOf(this.name);
+    await this.context.kv
+      .txn()
+      .if(compare.lease(key).equals(lease))
+      .do(op.put(key, asStopping(row), { lease }))
+      .commit();
+  }
+
+  close(): void {
+    this.watching?.unsubscribe();
+  }
+
+  private watch(lease: LeaseId): void {
+    this.holder = lease;
+    this.watching = this.context.watches.open(this.key, { initial: true }).subscribe({
+      next: (signal) => {
+        if (signal.kind === 'batch') this.onBatch(signal.batch);
+      },
+      // Credentials that may only write the row still report, but cannot notice another client.
+      error: () => undefined,
+    });
+  }
+
+  private onBatch({ changes, complete }: RevisionBatch): void {
+    const last = changes.at(-1);
+    if (last === undefined && !complete) return;
+    this.holder = last?.type === 'put' ? (last.lease ?? 0n) : undefined;
+    this.isDisplaced = this.holder !== undefined && !this.ownLeases.includes(this.holder);
+    const { traits } = this.context.settings;
+    // No gray rule can name the alias yet, so the releases that were chosen without it stay valid.
+    if (this.isDisplaced) traits.alias ??= aliasOf(traits.instanceId, this.ownLeases[0] ?? 0n);
+    if (!this.isSettled) this.misplaced();
+  }
+
+  private keyOf(instance: string): string {
+    const { env, app } = this.context.settings;
+    return instanceKey({ env, app, instance });
+  }
+}
+
+function asStopping(row: string): string {
+  return JSON.stringify({ ...(JSON.parse(row) as object), stopping: true });
+}
+
+/** Lease ids are unique in a cluster, so no other client has this name. */
+function aliasOf(instanceId: string, lease: LeaseId): string {
+  const stem = [...instanceId];
+  while (byteLength(stem.join('')) > aliasStemBytesMax) stem.pop();
+  return `${stem.join('')}.${BigInt.asUintN(64, lease).toString(16)}`;
+}

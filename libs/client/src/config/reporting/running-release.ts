@@ -1,0 +1,148 @@
+import {
+  type AppliedRelease,
+  type ExtendedRelease,
+  type KeptRelease,
+  type ReleaseSource,
+  restartLimits,
+} from '@conclave/config-model';
+import { type ConfigSource, type DocumentView } from '../model/document-view.js';
+import { type DocumentLayers, extendedNames, inputsOf } from '../receiving/effective-document.js';
+import { overriddenPaths } from '../serving/environment-layer.js';
+import { type LoadedRelease } from '../receiving/release-content.js';
+import { type WithheldPath } from '../serving/startup-values.js';
+import { type TrackedNamespace } from '../receiving/tracked-namespace.js';
+
+export interface ReleaseContext {
+  /** Finds an extended namespace. */
+  readonly find: (name: string) => TrackedNamespace | undefined;
+  /** Returns the paths of a view whose values come from environment variables. */
+  readonly variablePaths: (view: DocumentView) => readonly string[];
+  readonly withheld: (view: DocumentView) => readonly WithheldPath[];
+  /** The reason why a config class could not start with the current view. */
+  readonly failedStart: string | undefined;
+  /** True when the application has a validator of all namespaces. */
+  readonly hasValidators: boolean;
+}
+
+/** The maximum number of paths that a report names for one namespace. */
+const pathsMax = 200;
+/** The store rejects a report that is too large, and the instance would then look pending. */
+const messageMax = 1_000;
+
+const sources: Readonly<Partial<Record<ConfigSource, ReleaseSource>>> = {
+  server: 'live',
+  cache: 'cache',
+  override: 'pinned',
+};
+
+/** Describes what this instance runs of a namespace, for its report; undefined while nothing is known. */
+export function runningRelease(
+  tracked: TrackedNamespace,
+  context: ReleaseContext,
+): AppliedRelease | undefined {
+  const { running: view } = tracked;
+  const { failedStart } = context;
+  const inputs = inputsOf(view);
+  const source = inputs && sources[inputs.source];
+  const overridden = view === undefined ? [] : [...overriddenPaths(view), ...context.variablePaths(view)];
+  const paths = [...new Set(overridden)].sort().slice(0, pathsMax);
+  const withheld = view === undefined ? [] : context.withheld(view);
+  const details = {
+    ...(source === undefined ? {} : { source }),
+    ...basesOf(tracked.parts, context.find, withheld),
+    ...awaited(withheld),
+    ...(withheld.some(({ isGray }) => isGray) ? { isGrayWithheld: true as const } : {}),
+    ...(paths.length === 0 || source === 'pinned' ? {} : { overridden: paths }),
+  };
+  const rejection =
+    tracked.rejection ?? (failedStart === undefined ? undefined : tracked.rejectionFor(failedStart));
+  if (rejection === undefined) {
+    // Every center shows release 0 as pending. Without the namespace, the instance would count as up to date.
+    if (view === undefined)
+      return tracked.isValidating ? { state: 'applied', ...identityOf(undefined) } : undefined;
+    const state = view.exists ? 'applied' : 'missing';
+    return { state, ...identityOf(inputs?.release), ...details, ...incompleteness(details.extends) };
+  }
+  const { release, sha256, gray, message: error } = rejection;
+  const isKept = tracked.rejection !== undefined && view?.exists === true;
+  return {
+    state: 'rejected',
+    release,
+    sha256,
+    ...(gray === undefined ? {} : { gray }),
+    error: shortened(error),
+    ...(context.hasValidators && tracked.refusal !== undefined ? { isSharedError: true } : {}),
+    ...details,
+    ...causesOf(tracked),
+    ...(isKept ? { running: keptRelease(view) } : {}),
+  };
+}
+
+export function keptRelease(view: DocumentView): KeptRelease {
+  const inputs = inputsOf(view);
+  return { ...identityOf(inputs?.release), ...basesOf(inputs, () => undefined) };
+}
+
+function shortened(message: string): string {
+  return message.length <= messageMax ? message : `${message.slice(0, messageMax - 1)}…`;
+}
+
+function awaited(withheld: readonly WithheldPath[]): Pick<AppliedRelease, 'awaitsRestart'> {
+  const paths = withheld.map(({ path }) => path.slice(0, restartLimits.length)).sort();
+  return paths.length === 0 ? {} : { awaitsRestart: paths.slice(0, restartLimits.paths) };
+}
+
+function identityOf(loaded: LoadedRelease | undefined): KeptRelease {
+  if (loaded === undefined) return { release: 0n, sha256: '' };
+  const { head, gray } = loaded;
+  return { release: head.release, sha256: head.sha256, ...(gray === undefined ? {} : { gray }) };
+}
+
+/** Lists every base. One whose values are missing has release 0, which earlier centers show as pending. */
+function basesOf(
+  inputs: DocumentLayers | undefined,
+  find: ReleaseContext['find'],
+  withheld: readonly WithheldPath[] = [],
+): Pick<KeptRelease, 'extends'> {
+  const bases = extendedNames(inputs?.release).map((name): [string, ExtendedRelease] => {
+    const loaded = inputs?.below.find((layer) => layer.name === name)?.release;
+    const base = find(name);
+    const absence = inputs?.source === 'cache' ? 'it is not in the cache' : 'it has no release';
+    const error = base === undefined ? undefined : (problemOf(base) ?? (loaded ? undefined : absence));
+    const inherited = awaited(withheld.filter(({ origin }) => origin === name));
+    return [
+      name,
+      { ...identityOf(loaded), ...inherited, ...(error === undefined ? {} : { error: shortened(error) }) },
+    ];
+  });
+  return bases.length === 0 ? {} : { extends: new Map(bases) };
+}
+
+function problemOf({ failure, live }: TrackedNamespace): string | undefined {
+  if (failure !== undefined) return `it cannot be read: ${failure.message}`;
+  return live?.rejected && `its release ${live.rejected.release} was rejected: ${live.rejected.message}`;
+}
+
+function incompleteness(bases: KeptRelease['extends']): Pick<AppliedRelease, 'error'> {
+  const problems = [...(bases ?? [])].flatMap(([name, { release, error }]) =>
+    error === undefined
+      ? []
+      : [`values inherited from ${name} are ${release === 0n ? 'missing' : 'out of date'}, because ${error}`],
+  );
+  return problems.length === 0 ? {} : { error: shortened(problems.join('; ')) };
+}
+
+/**
+ * The documents that are new in this view. The list is left out when only the namespace's own document is
+ * new.
+ */
+function causesOf({
+  name,
+  documents,
+  accepted,
+  storeRejection,
+}: TrackedNamespace): Pick<AppliedRelease, 'causes'> {
+  if (storeRejection !== undefined) return {};
+  const causes = documents.filter(({ release }) => !accepted.has(release)).map((document) => document.name);
+  return causes.length === 0 || (causes.length === 1 && causes[0] === name) ? {} : { causes };
+}

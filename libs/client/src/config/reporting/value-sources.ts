@@ -1,0 +1,149 @@
+import { type ConfigValue, familyOf, type LocalSource, plainPath, sameValue } from '@conclave/config-model';
+import { defaultsInUse } from './class-defaults.js';
+import { environmentPaths } from '../serving/class-values.js';
+import { type ConfigClassDefinition } from '../model/config-class.js';
+import { type ConfigSettings } from '../model/config-options.js';
+import { type DocumentView } from '../model/document-view.js';
+import { inputsOf, releasedValues } from '../receiving/effective-document.js';
+import { isTouched } from '../serving/environment-layer.js';
+import { type StartupValues } from '../serving/startup-values.js';
+import { type TrackedNamespace } from '../receiving/tracked-namespace.js';
+
+type Definition = ConfigClassDefinition<object>;
+
+/** A value that does not come from a release. */
+export interface LocalLeaf extends Pick<LocalSource, 'kind' | 'name'> {
+  /** Without escapes. */
+  readonly path: string;
+  /** Null when the source removes the key. */
+  readonly value: unknown;
+}
+
+/** The view that a path has its value from, in place of the running one. */
+export interface HeldLeaf {
+  readonly view: DocumentView;
+  readonly isStartup: boolean;
+}
+
+/** Everything that the center cannot derive from the running releases. Nothing is redacted yet. */
+export interface ValueSources {
+  /** In the order of precedence. */
+  readonly local: readonly LocalLeaf[];
+  /** By path without escapes. */
+  readonly held: ReadonlyMap<string, HeldLeaf>;
+}
+
+export interface SourceContext {
+  readonly tracked: TrackedNamespace;
+  readonly classes: readonly Definition[];
+  readonly startup: StartupValues;
+  readonly settings: ConfigSettings;
+}
+
+export function valueSources(running: DocumentView, context: SourceContext): ValueSources {
+  const { tracked, classes, startup, settings } = context;
+  const viewOf = (definition: Definition): DocumentView =>
+    tracked.refusals.get(definition)?.kept ?? tracked.view ?? running;
+  const held = heldLeaves(running, viewOf, context);
+  const views = new Set([running, ...[...held.values()].map(({ view }) => view)]);
+  const inUse = classes.map((each) => [each, startup.effective(tracked.name, viewOf(each))] as const);
+  const overrides = [
+    ...presetLeaves(running, context),
+    ...[...views].flatMap((view) =>
+      fileLeaves(view, settings).filter(({ path }) => (held.get(path)?.view ?? running) === view),
+    ),
+    ...inUse.flatMap(([definition, view]) => variableLeaves(definition, view, context)),
+  ];
+  const set = overrides.filter(({ value }) => value !== null);
+  const defaults = inUse.flatMap(([definition, view]) => defaultsInUse(definition, view, set, settings));
+  // A default applies where an override has removed the released value.
+  return { local: [...set, ...defaults, ...overrides.filter(({ value }) => value === null)], held };
+}
+
+/** A class can accept a release that another one rejects. If both read a path, the older value is reported. */
+function heldLeaves(
+  running: DocumentView,
+  viewOf: (definition: Definition) => DocumentView,
+  { tracked, classes, startup }: SourceContext,
+): ValueSources['held'] {
+  const held = new Map<string, HeldLeaf>();
+  const behind = classes.filter((definition) => viewOf(definition) === running);
+  for (const definition of classes.filter((each) => !behind.includes(each))) {
+    const view = viewOf(definition);
+    const withheld = startup.differences(tracked.name, view);
+    for (const path of new Set([...running.values.keys(), ...view.values.keys()])) {
+      if (sameValue(running.values.get(path) ?? null, view.values.get(path) ?? null)) continue;
+      if (reads(definition, path) && !behind.some((other) => reads(other, path)))
+        held.set(plainPath(path), { view: withheld.get(path) ?? view, isStartup: withheld.has(path) });
+    }
+  }
+  for (const [path, view] of startup.differences(tracked.name, running))
+    held.set(plainPath(path), { view, isStartup: true });
+  return held;
+}
+
+function reads({ properties }: Definition, asked: string): boolean {
+  const paths = Object.entries(properties ?? {}).map(([name, { path = name }]) => plainPath(path));
+  return properties === undefined || isTouched(paths, asked);
+}
+
+function fileLeaves(view: DocumentView, { overrideFile = '' }: ConfigSettings): readonly LocalLeaf[] {
+  const inputs = inputsOf(view);
+  if (inputs === undefined || (inputs.override ?? inputs.pinned) === undefined) return [];
+  const pin = view.freshness.kind === 'pinned' ? view.freshness.source : undefined;
+  const released = new Set([...releasedValues(inputs).keys()].map(plainPath));
+  const leaves = [...view.values].flatMap(([written, value]): LocalLeaf[] => {
+    const path = plainPath(written);
+    const { source, namespace } = view.origins.get(written) ?? {};
+    if (released.delete(path) && source !== 'override') return [];
+    const name = namespace === undefined ? overrideFile : (pin ?? overrideFile);
+    return [{ kind: 'file', name, path, value }];
+  });
+  return [
+    ...leaves,
+    ...[...released].map((path): LocalLeaf => ({ kind: 'file', name: overrideFile, path, value: null })),
+  ];
+}
+
+/** The variables that take precedence over the preload's. */
+function presetLeaves(view: DocumentView, { tracked, settings }: SourceContext): readonly LocalLeaf[] {
+  const { preloaded, environment } = settings;
+  const paths = new Set(preloaded?.overriddenPaths(tracked.name, view));
+  if (paths.size === 0) return [];
+  return [...view.values.keys()]
+    .filter((path) => paths.has(plainPath(path)))
+    .map((path) => {
+      const name = preloaded?.variableOf?.(path) ?? '';
+      return { kind: 'variable', name, path: plainPath(path), value: environment[name] };
+    });
+}
+
+function variableLeaves(
+  definition: Definition,
+  view: DocumentView,
+  { tracked, settings }: SourceContext,
+): readonly LocalLeaf[] {
+  const { preloaded, environment } = settings;
+  const paths = environmentPaths(definition, view, settings);
+  const isPreloaded = (path: string, name: string): boolean =>
+    preloaded?.startupView(tracked.name)?.values.has(path) === true &&
+    preloaded.covers(tracked.name, path) &&
+    preloaded.variableOf?.(path) === name;
+  return Object.entries(definition.properties ?? {}).flatMap(([property, { env: name, path = property }]) => {
+    const value = name === undefined ? undefined : environment[name];
+    if (name === undefined || value === undefined || !paths.includes(path) || isPreloaded(path, name))
+      return [];
+    const leaf = (at: string, held: ConfigValue): LocalLeaf => ({
+      kind: 'variable',
+      name,
+      path: plainPath(at),
+      value: held,
+    });
+    // In a tree, the string replaces a whole object.
+    const others = familyOf(view.format) === 'tree' ? [...view.values.keys()] : [];
+    return [
+      leaf(path, value),
+      ...others.filter((at) => isTouched([plainPath(path)], at)).map((at) => leaf(at, null)),
+    ];
+  });
+}

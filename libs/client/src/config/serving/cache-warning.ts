@@ -1,0 +1,26 @@
+import { UnauthorizedError } from '../../base/errors.js';
+import { dateAt } from '../../base/runtime.js';
+import { type ConfigSettings, shownName } from '../model/config-options.js';
+import { type TrackedNamespace } from '../receiving/tracked-namespace.js';
+
+/** Explains why a namespace starts from the cache. */
+export function cacheWarning(
+  settings: ConfigSettings,
+  tracked: TrackedNamespace | undefined,
+  savedAt: number,
+): string {
+  const { app, env, cache } = settings;
+  const place = cache?.location?.(['config', env, app]) ?? 'the cache';
+  return `${reasonOf(settings, tracked)}: using the configuration of ${dateAt(savedAt).toISOString()} from ${place}`;
+}
+
+function reasonOf(settings: ConfigSettings, tracked: TrackedNamespace | undefined): string {
+  const timeout = `the store did not respond within ${settings.startMs} ms`;
+  if (tracked === undefined) return timeout;
+  const name = shownName(settings, tracked.name);
+  if (tracked.rejection !== undefined) return `the newest release of '${name}' was rejected`;
+  const { failure, freshness } = tracked;
+  const error = failure ?? (freshness?.kind === 'stale' ? freshness.error : undefined);
+  if (error instanceof UnauthorizedError) return `access to '${name}' was denied (${error.message})`;
+  return failure === undefined ? timeout : `'${name}' cannot be read (${failure.message})`;
+}

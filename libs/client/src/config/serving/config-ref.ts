@@ -1,0 +1,152 @@
+import { type ConfigValue, sameValue } from '@conclave/config-model';
+import { defer, distinctUntilChanged, map, type Observable, startWith, Subject } from 'rxjs';
+import { type Revision } from '../../base/entry.js';
+import { heldWhileSubscribed, type Holder } from '../../base/process-hold.js';
+import { type BatchCause } from '../../watch/revision-batch.js';
+import { environmentPaths, evaluateEffective, frozenValue, type ValueFallbacks } from './class-values.js';
+import { type ConfigClassDefinition } from '../model/config-class.js';
+import { type ConfigFreshness, type DocumentView } from '../model/document-view.js';
+
+export interface ConfigChange<C> {
+  readonly previous: Readonly<C>;
+  readonly current: Readonly<C>;
+  readonly changedKeys: readonly (keyof C)[];
+  readonly revision: Revision;
+  readonly cause: BatchCause;
+}
+
+/** A reference to the newest valid value of a config class. */
+export interface ConfigRef<C> {
+  /**
+   * The current value. It is frozen and comes from one revision, so a variable that holds it does not change
+   * across an `await`.
+   */
+  readonly value: Readonly<C>;
+  readonly revision: Revision;
+  readonly freshness: ConfigFreshness;
+  /**
+   * Hot. Emits each change, but not the current value. All refs have the values of a release before any of
+   * them emits.
+   */
+  readonly changes$: Observable<ConfigChange<C>>;
+  /**
+   * Selects a part of the value. Emits the current part on subscription, then every different one. By default
+   * two parts are the same when their content is.
+   */
+  select<U>(pick: (current: Readonly<C>) => U, equals?: (a: U, b: U) => boolean): Observable<U>;
+}
+
+/** The source of a ref: a namespace of the center, or plain keys. */
+export interface RefSource {
+  freshness(): ConfigFreshness;
+  /** Called with the reason when the newest view is refused, and with undefined when it is accepted. */
+  judge(refusal: string | undefined): void;
+  /** The view with the startup values of restart-only paths. */
+  effective(view: DocumentView): DocumentView;
+}
+
+/** The ref for one config class. Invariant: `value` was accepted as a whole, and comes from one view. */
+export class LiveConfigRef<C extends object> implements ConfigRef<C> {
+  private readonly changes = new Subject<ConfigChange<C>>();
+  readonly changes$: Observable<ConfigChange<C>>;
+  private current: Readonly<C>;
+
+  constructor(
+    readonly definition: ConfigClassDefinition<C>,
+    private readonly surroundings: ValueFallbacks & Holder,
+    private readonly source: RefSource,
+    value: C,
+    private at: Revision,
+  ) {
+    this.current = frozenValue(value);
+    this.changes$ = heldWhileSubscribed(surroundings, this.changes.asObservable());
+  }
+
+  get value(): Readonly<C> {
+    return this.current;
+  }
+
+  get revision(): Revision {
+    return this.at;
+  }
+
+  get freshness(): ConfigFreshness {
+    return this.source.freshness();
+  }
+
+  select<U>(pick: (current: Readonly<C>) => U, equals: (a: U, b: U) => boolean = saysTheSame): Observable<U> {
+    // `defer` reads the current value at the moment of the subscription.
+    const current$ = defer(() =>
+      this.changes.pipe(
+        map((change) => change.current),
+        startWith(this.current),
+      ),
+    );
+    return heldWhileSubscribed(this.surroundings, current$).pipe(map(pick), distinctUntilChanged(equals));
+  }
+
+  /**
+   * Takes over the values of a view if they are valid. Returns a function that emits the change, which is
+   * called when all other refs have their values too. Returns undefined when nothing changed.
+   */
+  adopt(view: DocumentView, cause: BatchCause): (() => void) | undefined {
+    const result = evaluateEffective(this.definition, view, this.source.effective(view), this.surroundings);
+    if ('violations' in result) {
+      this.source.judge(result.violations.join('; '));
+      return undefined;
+    }
+    this.source.judge(undefined);
+    const previous = this.current;
+    const current = frozenValue(result.value);
+    const changedKeys = keysThatDiffer(previous, current);
+    this.at = view.revision;
+    if (changedKeys.length === 0) return undefined;
+    this.current = current;
+    const change: ConfigChange<C> = { previous, current, changedKeys, revision: view.revision, cause };
+    return () => this.changes.next(change);
+  }
+
+  /** The name of the config class. */
+  get name(): string {
+    return this.definition.name;
+  }
+
+  /** Validates a view without taking over its values. */
+  violations(view: DocumentView): readonly string[] {
+    const result = evaluateEffective(this.definition, view, this.source.effective(view), this.surroundings);
+    if (!('violations' in result)) return [];
+    return result.violations.length === 0 ? ['the configuration is invalid'] : result.violations;
+  }
+
+  /** The paths whose values come from environment variables. */
+  environmentPaths(view: DocumentView): readonly string[] {
+    return environmentPaths(this.definition, view, this.surroundings);
+  }
+
+  close(): void {
+    this.changes.complete();
+  }
+}
+
+/** The reason why config classes reject a view; undefined when all accept it. */
+export function rejectionOf(refs: readonly LiveConfigRef<object>[], view: DocumentView): string | undefined {
+  const reasons = refs.flatMap((ref) => {
+    const violations = ref.violations(view);
+    return violations.length === 0 ? [] : [`${ref.name}: ${violations.join('; ')}`];
+  });
+  return reasons.length === 0 ? undefined : reasons.join('; ');
+}
+
+/** The keys whose values differ in content. */
+export function keysThatDiffer<C extends object>(a: Readonly<C>, b: Readonly<C>): (keyof C)[] {
+  const keys = new Set([...Object.keys(a), ...Object.keys(b)]) as Set<string & keyof C>;
+  return [...keys].filter((key) => !saysTheSame(a[key], b[key]));
+}
+
+/** Compares plain values by content, and other objects by identity. */
+function saysTheSame(a: unknown, b: unknown): boolean {
+  if (Object.is(a, b)) return true;
+  if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false;
+  if (Object.getPrototypeOf(a) !== Object.getPrototypeOf(b)) return false;
+  return sameValue(a as ConfigValue, b as ConfigValue);
+}

@@ -1,0 +1,100 @@
+import {
+  type ConfigValue,
+  type DeclaredKey,
+  declaredLimits,
+  type DeclaredNamespace,
+  type DeclaredType,
+  isReportable,
+  mergeKeys,
+} from '@conclave/config-model';
+import { type ConfigClassDefinition } from '../model/config-class.js';
+
+type Definition = Pick<ConfigClassDefinition<object>, 'name' | 'properties' | 'declare'>;
+type Environment = Readonly<Record<string, string | undefined>>;
+
+/** Shorter values of environment variables occur in strings by coincidence. */
+const telltaleLength = 8;
+
+/** What the application reads, by `app/namespace`. A reader stays declared after it has closed. */
+export class Declarations {
+  private readonly classes = new Set<string>();
+  private declared: ReadonlyMap<string, DeclaredNamespace> = new Map();
+
+  /** Changes its identity whenever a reader is added. */
+  get namespaces(): ReadonlyMap<string, DeclaredNamespace> {
+    return this.declared;
+  }
+
+  /** The input of the default build. It leaves out defaults, which can differ between instances of one build. */
+  get signature(): unknown {
+    const shapes = [...this.declared].map(([name, { keys, isOpen }]) =>
+      JSON.stringify([name, isOpen, keys.map(({ path, type, secret }) => [path, type, secret])]),
+    );
+    return [[...this.classes].sort(), shapes.sort()];
+  }
+
+  /** Declares a reader whose keys cannot be known. */
+  addOpaque(name: string): void {
+    if (this.declared.get(name)?.isOpen !== true) this.add(name, { keys: [], isOpen: true });
+  }
+
+  addClass(
+    name: string,
+    definition: Definition,
+    environment: Environment,
+    secrets: readonly string[] = [],
+  ): void {
+    this.classes.add(`${name} ${definition.name}`);
+    const all = keysOf(definition);
+    const keys = (all ?? []).filter(({ path }) => path.length <= declaredLimits.path);
+    // An initializer such as `url = process.env.DATABASE_URL` makes a deployment's value look like a default.
+    const variables = [...Object.values(process.env), ...Object.values(environment), ...secrets];
+    const safe = keys.map(({ default: initial, ...key }) =>
+      isReportable(initial) && !quotesAny(initial, variables) ? { ...key, default: initial } : key,
+    );
+    const isKnown = definition.properties !== undefined || definition.declare !== undefined;
+    this.add(name, { keys: safe, isOpen: !isKnown || keys.length !== all?.length });
+  }
+
+  private add(name: string, added: DeclaredNamespace): void {
+    this.declared = new Map([...this.declared, [name, combined(this.declared.get(name), added)]]);
+  }
+}
+
+/** The keys of `first` take precedence. */
+export function combined(first: DeclaredNamespace | undefined, second: DeclaredNamespace): DeclaredNamespace {
+  return {
+    keys: mergeKeys([...(first?.keys ?? []), ...second.keys]),
+    isOpen: first?.isOpen === true || second.isOpen,
+  };
+}
+
+export function typeOfValue(value: unknown): DeclaredType | undefined {
+  if (typeof value === 'string') return 'string';
+  if (typeof value === 'boolean') return 'boolean';
+  if (typeof value === 'number' || typeof value === 'bigint') return 'number';
+  if (Array.isArray(value)) return 'array';
+  return value?.constructor === Object ? 'object' : undefined;
+}
+
+/** Undefined when `declare` fails: a report must not stop the application from reading its configuration. */
+export function keysOf({ declare, properties = {} }: Definition): readonly DeclaredKey[] | undefined {
+  try {
+    if (declare !== undefined) return declare();
+  } catch {
+    return undefined;
+  }
+  return Object.entries(properties).map(([name, { path = name, default: initial, parse }]) =>
+    parse === undefined ? { path, type: typeOfValue(initial), default: initial as ConfigValue } : { path },
+  );
+}
+
+export function quotesAny(value: ConfigValue, variables: readonly (string | undefined)[]): boolean {
+  if (typeof value === 'object' && value !== null) {
+    return (Object.values(value) as ConfigValue[]).some((member) => quotesAny(member, variables));
+  }
+  if (typeof value !== 'string' || value === '') return false;
+  return variables.some((text = '') =>
+    text.length < telltaleLength ? value === text : value.includes(text),
+  );
+}

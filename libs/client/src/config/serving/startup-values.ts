@@ -1,0 +1,199 @@
+import { mergeTrees, plainPath, sameValue, unflatten } from '@conclave/config-model';
+import { type ConfigClassDefinition } from '../model/config-class.js';
+import { type ConfigSettings } from '../model/config-options.js';
+import { type DocumentView } from '../model/document-view.js';
+import { deepFrozen, documentsOf, inputsOf } from '../receiving/effective-document.js';
+import { isTouched } from './environment-layer.js';
+import { supervisedIn } from '../model/supervised.js';
+
+interface Rule {
+  readonly covers: (path: string) => boolean;
+  /** Undefined until the application has received a document. */
+  startup: DocumentView | undefined;
+}
+
+/** A restart-only path whose released value differs from the one in use. */
+export interface WithheldPath {
+  readonly path: string;
+  /** The namespace that has the value, or had it at startup, as `app/namespace`. */
+  readonly origin: string | undefined;
+  /** True when the difference comes from a gray release. */
+  readonly isGray: boolean;
+}
+
+type Settings = Pick<ConfigSettings, 'env' | 'environment' | 'restartOnly' | 'preloaded'>;
+
+/**
+ * Keeps restart-only paths at their startup values. Namespaces are named `app/namespace`.
+ *
+ * Invariant: every reader gets its document from {@link effective}, so a process never uses two values of such a
+ * path. Validation, the cache and the report use the release itself, which is what the next start gets.
+ */
+export class StartupValues {
+  private readonly rules = new Map<string, Rule[]>();
+  private readonly seeds = new Map<string, DocumentView>();
+  /** The newest view without a gray release. */
+  private readonly plain = new Map<string, DocumentView>();
+  private effectiveViews = new WeakMap<DocumentView, DocumentView>();
+
+  constructor(private readonly settings: Settings | undefined) {}
+
+  /** Names the document that the application has read before this client existed. Call it before any request. */
+  seed(name: string, view: DocumentView): void {
+    this.seeds.set(name, view);
+  }
+
+  /** Adds the restart-only paths of a class. The result removes them, for a class that fails to start. */
+  addClass(
+    name: string,
+    definition: Pick<ConfigClassDefinition<object>, 'properties' | 'restartOnly'>,
+  ): () => void {
+    const covers = coverageOf(definition);
+    if (covers === undefined) return () => undefined;
+    const rule = { covers, startup: this.seeds.get(name) };
+    this.setRules(name, [...this.rulesOf(name), rule]);
+    return () =>
+      this.setRules(
+        name,
+        this.rulesOf(name).filter((other) => other !== rule),
+      );
+  }
+
+  /** Records a view that reaches the application. The first one has the startup values. */
+  received(name: string, view: DocumentView | undefined): void {
+    const rules = this.rulesOf(name);
+    if (view === undefined || rules.length === 0) return;
+    for (const rule of rules) rule.startup ??= view;
+    if (!isGray(view)) this.plain.set(name, view);
+  }
+
+  /** Withdraws a first view that a config class has rejected, so that the next one has the startup values. */
+  withdraw(name: string, view: DocumentView | undefined): void {
+    for (const rule of this.rulesOf(name)) if (rule.startup === view) rule.startup = undefined;
+    this.effectiveViews = new WeakMap();
+  }
+
+  /** The view with the startup values in place of changed ones. The same object if there are none. */
+  effective(name: string, view: DocumentView): DocumentView {
+    if (this.rulesOf(name).length === 0) return view;
+    const made = this.effectiveViews.get(view) ?? withValuesOf(this.differences(name, view), view);
+    this.effectiveViews.set(view, made);
+    return made;
+  }
+
+  withheld(name: string, view: DocumentView): readonly WithheldPath[] {
+    const plain = this.plain.get(name);
+    return [...this.differences(name, view)].map(([path, startup]) => ({
+      path: plainPath(path),
+      origin: (view.origins.get(path) ?? startup.origins.get(path))?.namespace,
+      isGray: isGray(view) && (plain === undefined || differs(path, plain, view)),
+    }));
+  }
+
+  /** The restart-only paths that differ between two views. The first is built only if there are such paths. */
+  changedPaths(
+    name: string,
+    buildBefore: () => DocumentView | undefined,
+    after: DocumentView,
+  ): readonly string[] {
+    const rules = this.rulesOf(name);
+    if (rules.length === 0) return [];
+    const before = buildBefore();
+    return pathsOf([before, after])
+      .filter((path) => differs(path, before, after) && rules.some(({ covers }) => covers(path)))
+      .map(plainPath);
+  }
+
+  /** Each changed path, with the view that has its startup value. The oldest rule for a path applies. */
+  differences(name: string, view: DocumentView): ReadonlyMap<string, DocumentView> {
+    const rules = this.rulesOf(name).filter(({ startup }) => startup !== undefined);
+    const found = new Map<string, DocumentView>();
+    if (rules.every(({ startup }) => startup === view)) return found;
+    for (const path of pathsOf([view, ...rules.map(({ startup }) => startup)])) {
+      const startup = rules.find(({ covers }) => covers(path))?.startup;
+      if (startup !== undefined && differs(path, startup, view)) found.set(path, startup);
+    }
+    return found;
+  }
+
+  private setRules(name: string, rules: Rule[]): void {
+    this.rules.set(name, rules);
+    this.effectiveViews = new WeakMap();
+  }
+
+  private rulesOf(name: string): readonly Rule[] {
+    const rules = this.rules.get(name) ?? this.initialRules(name);
+    this.rules.set(name, rules);
+    return rules;
+  }
+
+  private initialRules(name: string): Rule[] {
+    const { env, environment = {}, preloaded, restartOnly = [] } = this.settings ?? {};
+    const rules: Rule[] = [];
+    if (preloaded?.namespaces.includes(name) === true)
+      rules.push({ covers: (path) => preloaded.covers(name, path), startup: preloaded.startupView(name) });
+    const supervised = supervisedIn(environment);
+    if (supervised?.namespaces.includes(name) === true && supervised.env === env)
+      rules.push({ covers: supervised.covers, startup: this.seeds.get(name) });
+    if (restartOnly.length > 0)
+      rules.push({ covers: coverageOfPaths(restartOnly), startup: this.seeds.get(name) });
+    return rules;
+  }
+}
+
+function coverageOf({
+  properties,
+  restartOnly: isDefault = false,
+}: Pick<ConfigClassDefinition<object>, 'properties' | 'restartOnly'>): Rule['covers'] | undefined {
+  if (properties === undefined) return isDefault ? () => true : undefined;
+  const paths = Object.entries(properties).flatMap(
+    ([property, { path = property, restartOnly = isDefault }]) => (restartOnly ? path : []),
+  );
+  return paths.length === 0 ? undefined : coverageOfPaths(paths);
+}
+
+function coverageOfPaths(paths: readonly string[]): Rule['covers'] {
+  const plain = paths.map(plainPath);
+  return (path) => isTouched(plain, path);
+}
+
+function isGray(view: DocumentView): boolean {
+  return documentsOf(inputsOf(view)).some(({ release }) => release.gray !== undefined);
+}
+
+function pathsOf(views: readonly (DocumentView | undefined)[]): readonly string[] {
+  return [...new Set(views.flatMap((view) => [...(view?.values.keys() ?? [])]))];
+}
+
+function differs(path: string, a: DocumentView | undefined, b: DocumentView): boolean {
+  return !sameValue(a?.values.get(path) ?? null, b.values.get(path) ?? null);
+}
+
+function withValuesOf(sources: ReadonlyMap<string, DocumentView>, view: DocumentView): DocumentView {
+  if (sources.size === 0) return view;
+  const [values, origins] = [new Map(view.values), new Map(view.origins)];
+  for (const [path, source] of sources) {
+    copyEntry(path, source.values, values);
+    copyEntry(path, source.origins, origins);
+  }
+  if (view.format === 'text')
+    return Object.freeze({ ...view, values, origins, text: sources.get('')?.text ?? view.text });
+  return Object.freeze({ ...view, values, origins, tree: deepFrozen(mergeTrees({}, unflatten(values))) });
+}
+
+function copyEntry<T>(path: string, from: ReadonlyMap<string, T>, to: Map<string, T>): void {
+  const value = from.get(path);
+  if (value === undefined) to.delete(path);
+  else to.set(path, value);
+}
+
+const byClient = new WeakMap<object, StartupValues>();
+
+/** Lets the NestJS integration reach the startup values of `client.config`, which are not part of its API. */
+export function attachStartupValues(configs: object, values: StartupValues): void {
+  byClient.set(configs, values);
+}
+
+export function startupValuesOf(configs: object): StartupValues | undefined {
+  return byClient.get(configs);
+}
