@@ -65,7 +65,7 @@ describe('directions', () => {
 
   it('every folder of the SDK has its row', () => {
     const folders = production.flatMap(
-      (file) => /^libs\/client\/src\/[^/]+(?=\/)/.exec(file.path)?.slice(0, 1) ?? [],
+      (file) => /^libs\/client\/src\/(?:config\/)?[^/]+(?=\/)/.exec(file.path)?.slice(0, 1) ?? [],
     );
     const listed = new Set(directions.map((direction) => direction.folder));
     expect([...new Set(folders)].filter((folder) => !listed.has(folder))).toEqual([]);

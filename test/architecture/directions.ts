@@ -20,6 +20,18 @@ const sdk = 'libs/client/src';
 const grpc = '@conclave/grpc';
 const model = '@conclave/config-model';
 
+const configBase = sdkFolders('base', 'cache', 'kv', 'lease', 'watch');
+const configPackages = [protocol, model, 'rxjs', 'node:crypto', 'node:os', buffer];
+
+/** The folders of `config/` follow a release. Each may import from those before it, and types count as imports. */
+const configDirections: readonly Direction[] = ['model', 'receiving', 'admitting', 'serving', 'reporting']
+  .map((name) => `${sdk}/config/${name}`)
+  .map((folder, at, all) => ({
+    folder,
+    mayImport: [...configBase, ...all.slice(0, at)],
+    packages: configPackages,
+  }));
+
 /** Each folder of the SDK may import from the folders above it in this list. */
 const sdkDirections: readonly Direction[] = [
   { folder: `${sdk}/base`, mayImport: [], packages: [protocol, 'rxjs', 'node:'] },
@@ -47,11 +59,8 @@ const sdkDirections: readonly Direction[] = [
     mayImport: sdkFolders('base', 'kv', 'lease', 'watch', 'concurrency'),
     packages: [model, 'rxjs', buffer],
   },
-  {
-    folder: `${sdk}/config`,
-    mayImport: sdkFolders('base', 'cache', 'kv', 'lease', 'watch'),
-    packages: [protocol, model, 'rxjs', 'node:crypto', 'node:os', buffer],
-  },
+  { folder: `${sdk}/config`, mayImport: configBase, packages: configPackages },
+  ...configDirections,
   {
     folder: `${sdk}/preload`,
     mayImport: sdkFolders('base', 'cache', 'config', 'client.ts', 'url-options.ts'),

@@ -6,7 +6,7 @@ import { isLockNames } from './concurrency/lock-names.js';
 import { Elections, Locks } from './concurrency/locks.js';
 import { DistributedMutex } from './concurrency/mutex.js';
 import { ReadWriteLock } from './concurrency/rwlock.js';
-import { Configs } from './config/configs.js';
+import { ClientConfigs } from './config/client-configs.js';
 import { Kv } from './kv/kv.js';
 import { TxnBuilder } from './kv/txn.js';
 import { Leases } from './lease/leases.js';
@@ -158,8 +158,9 @@ const table = (): readonly Checked[] => [
 ];
 
 const configMethods = (): Checked =>
-  checked(Configs.prototype, {
+  checked(ClientConfigs.prototype, {
     ref: promises(configClass),
+    current$: gives(text('namespace')),
     document$: gives(text('namespace')),
     whenLive: promises(options),
     addValidator: gives(callback('validator'), options),

@@ -25,7 +25,8 @@ import { QueueHeads } from './concurrency/queue-head.js';
 import { type MigrationOptions, Scopes } from './concurrency/scopes.js';
 import { SessionPool } from './concurrency/session-pool.js';
 import { type ConfigOptions } from './config/model/config-options.js';
-import { type ConfigContext, Configs } from './config/configs.js';
+import { ClientConfigs, type ConfigContext } from './config/client-configs.js';
+import { type Configs } from './config/configs.js';
 import { type Kv } from './kv/kv.js';
 import { type Leases } from './lease/leases.js';
 import { type ClientNetwork } from './remote/client-network.js';
@@ -229,7 +230,7 @@ export class StoreClient implements ConclaveClient {
     attachLog(this, this.context.log);
     this.locks = new Locks(this.context);
     this.elections = new Elections(this.context);
-    this.config = new Configs(this.configContext(store), config);
+    this.config = new ClientConfigs(this.configContext(store), config);
     this.services = new Services(this.context);
     this.topics = new Topics(this.context);
     this.schedules = new Schedules(this.context);

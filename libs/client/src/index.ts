@@ -123,11 +123,8 @@ export {
 } from './config/model/config-class.js';
 export { type ConfigIdentity, type ConfigOptions, type StartMode } from './config/model/config-options.js';
 export { type ConfigChange, type ConfigRef } from './config/serving/config-ref.js';
-export {
-  type ConfigValidator,
-  type ValidationContext,
-  type ValidatorOptions,
-} from './config/admitting/validators.js';
+export { type ConfigValidator, type ValidationContext } from './config/model/config-validator.js';
+export { type ValidatorOptions } from './config/admitting/validators.js';
 export { type Configs, type LiveOptions } from './config/configs.js';
 export {
   type ConfigFreshness,

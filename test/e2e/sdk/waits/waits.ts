@@ -223,6 +223,7 @@ export const follows: Readonly<Record<string, Wait>> = {
     (value) => value !== '',
   ),
   'Configs.status$': subscribed(({ client }) => client.config.status$),
+  'Configs.current$': subscribed(({ client }) => client.config.current$('absent')),
   'Configs.document$': subscribed(({ client }) => client.config.document$('absent')),
   'Configs.snapshot$': subscribed(({ client }) => client.config.snapshot$()),
   'ConfigRef.changes$': refThat((ref) => subscribed(() => ref.changes$)),

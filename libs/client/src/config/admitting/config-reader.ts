@@ -1,31 +1,30 @@
-import { currentKey, parseRef } from '@conclave/config-model';
-import { etcdserverpb as pb } from '@conclave/protocol';
-import { Buffer } from 'node:buffer';
-import { type Observable, Subject, type Subscription } from 'rxjs';
-import { abortable, pause, settledWithin } from '../../base/cancellation.js';
-import { asConclaveError } from '../../base/error-mapping.js';
-import { ClosedError, type ConclaveError, UnavailableError } from '../../base/errors.js';
+import { type Observable, Subject } from 'rxjs';
+import { abortable } from '../../base/cancellation.js';
+import { ClosedError, UnavailableError } from '../../base/errors.js';
 import { type KvStore } from '../../base/kv-store.js';
 import { type BatchCause } from '../../watch/revision-batch.js';
 import { type ConfigSettings, namespaceName, shownName } from '../model/config-options.js';
-import { CohortLookup } from '../receiving/cohort-lookup.js';
 import { DataKeys } from '../receiving/data-keys.js';
 import { type ConfigFreshness, type DocumentView, type NamespaceStatus } from '../model/document-view.js';
-import { type DocumentLayers, documentOrRefusal, extendedNames } from '../receiving/effective-document.js';
+import { type DocumentLayers, documentOrRefusal } from '../receiving/effective-document.js';
 import { LayerSources } from '../receiving/layer-sources.js';
 import { LocalFiles } from '../receiving/local-files.js';
-import { type FeedDependencies, NamespaceFeed } from '../receiving/namespace-feed.js';
 import { type AdmissionContext, ReleaseAdmission } from './release-admission.js';
 import { type StoredRows } from '../receiving/release-choice.js';
 import { type LoadedRelease } from '../receiving/release-content.js';
-import { type NamespaceState, ReleaseGate } from '../receiving/release-gate.js';
-import { ReportPacing } from '../reporting/report-pacing.js';
+import { type NamespaceState } from '../receiving/release-gate.js';
+import { CacheIdentity } from '../receiving/cache-identity.js';
+import { NamespaceWatches, type WatchDependencies } from '../receiving/namespace-watches.js';
 import { StateCache } from '../receiving/state-cache.js';
-import { type ClassIdentity, type ClassRejection, TrackedNamespace } from '../receiving/tracked-namespace.js';
+import {
+  type ClassIdentity,
+  type ClassRejection,
+  type TrackedNamespace,
+} from '../receiving/tracked-namespace.js';
 import { type Update } from './whole-release.js';
 import { withheldBases } from './withheld-bases.js';
 
-export interface ReaderDependencies extends Omit<FeedDependencies, 'traits' | 'dataKeys' | 'cohorts'> {
+export interface ReaderDependencies extends WatchDependencies {
   readonly store: KvStore;
 }
 
@@ -36,13 +35,13 @@ export interface ViewChange {
   readonly cause: BatchCause;
 }
 
-/** How long `close` waits for the cluster id. Without it nothing can be cached. */
-const closeWaitsMs = 1_000;
-/** A namespace whose watch was refused is watched again after this time. */
-const retryFailedMs = 30_000;
+export interface ReleaseChange {
+  readonly before: LoadedRelease | undefined;
+  readonly after: LoadedRelease | undefined;
+}
 
 /**
- * Reads namespaces. It watches them, shows a release of several namespaces in one piece, and falls back to
+ * Turns the watched namespaces into views. It shows a release of several namespaces in one piece, and falls back to
  * the cache when the store is not reached in time. Once a namespace was requested, it is read until the
  * client closes.
  *
@@ -50,27 +49,27 @@ const retryFailedMs = 30_000;
  * operator were read.
  */
 export class ConfigReader {
-  private readonly tracked = new Map<string, TrackedNamespace>();
-  private readonly gate: ReleaseGate;
+  private readonly watches: NamespaceWatches;
+  private readonly tracked: ReadonlyMap<string, TrackedNamespace>;
   private readonly admission: ReleaseAdmission;
   private readonly cache: StateCache | undefined;
+  private readonly identity: CacheIdentity | undefined;
   private readonly files: LocalFiles;
   readonly dataKeys: DataKeys;
-  readonly pacing: ReportPacing;
   private readonly changes = new Subject<ViewChange>();
   private readonly news = new Subject<void>();
+  private readonly releaseChanges = new Subject<ReleaseChange>();
   /** Hot. The new views are in place before it emits. */
   readonly changes$: Observable<ViewChange> = this.changes.asObservable();
   /** Hot. Emits when the status of a namespace may have changed. */
   readonly news$: Observable<void> = this.news.asObservable();
+  /** Hot. Emits when a watch delivers another release, before that is validated. */
+  readonly releaseChanges$: Observable<ReleaseChange> = this.releaseChanges.asObservable();
   private readonly stopping = new AbortController();
   private isStarted = false;
-  private identified: Promise<void> = Promise.resolve();
   private isPrepared = false;
-  private replaced: Subscription | undefined;
   private readonly unknown: ConfigFreshness;
   private readonly layers: LayerSources;
-  private readonly cohorts: CohortLookup;
 
   constructor(
     private readonly context: ReaderDependencies,
@@ -80,12 +79,6 @@ export class ConfigReader {
     const { clock } = context;
     const { app, env, cache, traits, warn } = settings;
     const id = ['config', env, app];
-    this.gate = new ReleaseGate({
-      clock,
-      holdMs: settings.holdMs,
-      catchUp: (name, revision) => void this.tracked.get(name)?.feed?.catchUp(revision),
-      show: (states) => this.onShown(states),
-    });
     this.admission = new ReleaseAdmission({
       ...application,
       asked: () => this.asked,
@@ -99,10 +92,14 @@ export class ConfigReader {
     });
     const collect = (): ReadonlyMap<string, StoredRows> => this.rowsToKeep();
     this.cache = cache && new StateCache({ store: cache, id, clock, traits, warn, collect });
+    this.identity = this.cache && new CacheIdentity(context, settings, this.cache);
     this.files = new LocalFiles(settings, id, clock, () => this.refresh('change'));
     this.dataKeys = new DataKeys(context, settings, () => this.onNewKeys());
-    this.cohorts = new CohortLookup(context.kv, { env, app, instance: traits.instanceId });
-    this.pacing = new ReportPacing(clock, () => [...this.tracked.values()].map(({ live }) => live?.release));
+    this.watches = new NamespaceWatches(context, settings, this.dataKeys, {
+      shown: (states) => this.onShown(states),
+      changed: (affected) => this.refresh('change', affected),
+    });
+    this.tracked = this.watches.tracked;
     const error = new UnavailableError('the store has not been reached yet');
     this.unknown = { kind: 'stale', since: clock.wall(), error };
     this.layers = new LayerSources(settings, this.files, this.cache, this.tracked, this.unknown);
@@ -114,7 +111,7 @@ export class ConfigReader {
   ask(asked: string): string {
     const name = namespaceName(this.settings, asked);
     this.start();
-    const tracked = this.track(name);
+    const tracked = this.watches.track(name);
     if (!tracked.isAsked) {
       tracked.isAsked = true;
       tracked.timer = this.context.clock.setTimer(this.settings.startMs, () => {
@@ -131,7 +128,7 @@ export class ConfigReader {
    * the start, with the fallback.
    */
   async settled(name: string): Promise<TrackedNamespace> {
-    const tracked = this.track(name);
+    const tracked = this.watches.track(name);
     if (!this.isSettled(tracked)) {
       await abortable(
         new Promise<void>((resolve) => {
@@ -149,7 +146,7 @@ export class ConfigReader {
 
   /** The namespaces that the application has requested. */
   get asked(): readonly TrackedNamespace[] {
-    return this.all.filter((tracked) => tracked.isAsked);
+    return this.watches.asked;
   }
 
   /** The requested namespaces and their bases. */
@@ -230,29 +227,23 @@ export class ConfigReader {
 
   /** Saves at once, for a process that may exit without closing its client. */
   async saveCache(): Promise<void> {
-    if (this.cache?.awaitsIdentity === true)
-      await settledWithin(this.context.clock, closeWaitsMs, this.identified);
+    if (this.identity?.isMissing === true) await this.identity.wait();
     await Promise.all([this.cache?.saveNow(), this.dataKeys.saved()]);
   }
 
   async close(): Promise<void> {
     // A process with a short life should also leave its configuration in the cache. The cluster id may still
     // be missing for that.
-    if (this.cache?.awaitsIdentity === true)
-      await settledWithin(this.context.clock, closeWaitsMs, this.identified);
+    if (this.identity?.isMissing === true) await this.identity.wait();
     this.stopping.abort(new ClosedError());
-    for (const tracked of this.tracked.values()) {
-      tracked.timer?.cancel();
-      tracked.retry?.cancel();
-      tracked.feed?.close();
-    }
-    this.gate.close();
+    this.watches.close();
     this.admission.close();
     this.files.close();
-    this.replaced?.unsubscribe();
+    this.identity?.close();
     await Promise.all([this.cache?.close(), this.dataKeys.close()]);
     this.changes.complete();
     this.news.complete();
+    this.releaseChanges.complete();
   }
 
   private start(): void {
@@ -264,100 +255,7 @@ export class ConfigReader {
       this.refresh('initial');
       this.keepAccepted();
     });
-    if (this.cache === undefined) return;
-    this.replaced = this.context.store.replaced$.subscribe(({ clusterId }) =>
-      this.cache?.identify(clusterId),
-    );
-    // `identify` retries until the reader closes, so this rejection means nothing else.
-    this.identified = this.identify().catch(() => undefined);
-  }
-
-  /** Reads the cluster id, which watches do not deliver. */
-  private async identify(): Promise<void> {
-    const { store, clock } = this.context;
-    const { signal } = this.stopping;
-    const { env, app } = this.settings;
-    const key = Buffer.from(currentKey({ env, app, namespace: app }));
-    const backoff = this.context.newBackoff();
-    for (;;) {
-      try {
-        const { header } = await store.range(pb.RangeRequest.create({ key, count_only: true }), { signal });
-        return this.cache?.identify(header?.cluster_id ?? 0n);
-      } catch (error) {
-        if (signal.aborted) throw error;
-        await pause(clock, asConclaveError(error).retryable ? backoff.next() : retryFailedMs, signal);
-      }
-    }
-  }
-
-  private track(name: string): TrackedNamespace {
-    const found = this.tracked.get(name);
-    if (found !== undefined) return found;
-    const tracked = new TrackedNamespace(name);
-    this.tracked.set(name, tracked);
-    this.watch(tracked);
-    return tracked;
-  }
-
-  private watch(tracked: TrackedNamespace): void {
-    const { env, traits, warn } = this.settings;
-    const { name } = tracked;
-    this.gate.watch(name);
-    tracked.feed = new NamespaceFeed(
-      { ...parseRef(name), env },
-      { ...this.context, traits, dataKeys: this.dataKeys, cohorts: this.cohorts },
-      {
-        state: (state) => {
-          // The namespaces that this one extends must be read too, before the gate can let it pass.
-          for (const below of extendedNames(state.release)) this.watchAgain(this.track(below));
-          tracked.failure = undefined;
-          tracked.hasWarnedOfFailure = false;
-          if (state.cause !== 'change') tracked.freshness = { kind: 'live' };
-          this.gate.arrived(state);
-        },
-        live: () => {
-          tracked.freshness = { kind: 'live' };
-          this.refresh('change', [tracked]);
-        },
-        stale: (error) => this.onStale(tracked, error),
-        failed: (error) => this.onFailed(tracked, error),
-        remark: (message) => warn({ code: 'release-rejected', message: `${name}: ${message}` }),
-        corrected: (release, corrections) => {
-          const namespace = shownName(this.settings, name);
-          const message = `release ${release} of '${namespace}' uses syntax that new releases reject, and is read with these corrections: ${corrections}`;
-          warn({ code: 'document-corrected', namespace, message });
-        },
-      },
-    );
-  }
-
-  private onStale(tracked: TrackedNamespace, error: ConclaveError): void {
-    if (tracked.freshness?.kind === 'stale') return;
-    tracked.freshness = { kind: 'stale', since: this.context.clock.wall(), error };
-    this.refresh('change', [tracked]);
-  }
-
-  private onFailed(tracked: TrackedNamespace, error: ConclaveError): void {
-    tracked.failure = error;
-    tracked.feed?.close();
-    this.onStale(tracked, error);
-    // Other namespaces must not wait for this one. It is watched again later, since the permission may be
-    // granted by then.
-    this.gate.leave(tracked.name);
-    this.refresh(
-      'change',
-      this.asked.filter(({ bases }) => bases.includes(tracked.name)),
-    );
-    if (!this.stopping.signal.aborted)
-      tracked.retry = this.context.clock.setTimer(retryFailedMs, () => this.watchAgain(tracked));
-  }
-
-  /** The permission for a base is granted just before the release that needs it, so that release does not wait for the timer. */
-  private watchAgain(tracked: TrackedNamespace): void {
-    if (tracked.retry === undefined) return;
-    tracked.retry.cancel();
-    tracked.retry = undefined;
-    this.watch(tracked);
+    this.identity?.start(this.stopping.signal);
   }
 
   private onShown(states: readonly NamespaceState[]): void {
@@ -366,7 +264,7 @@ export class ConfigReader {
       if (tracked === undefined) continue;
       const before = tracked.live?.rejected;
       if (state.cause === 'change' && state.release !== tracked.live?.release)
-        this.pacing.changed(tracked.live?.release, state.release);
+        this.releaseChanges.next({ before: tracked.live?.release, after: state.release });
       tracked.live = state;
       if (state.rejected !== undefined && state.rejected !== before) {
         const { message, release } = state.rejected;

@@ -1,25 +1,10 @@
 import { abortable } from '../../base/cancellation.js';
 import { type Duration, durationMs } from '../../base/duration.js';
 import { type Clock } from '../../base/runtime.js';
+import { type ConfigValidator, type ValidationContext } from '../model/config-validator.js';
 import { type DocumentView } from '../model/document-view.js';
 import { type KnownSecrets } from '../model/known-secrets.js';
 import { redactMessages } from '../model/redaction.js';
-
-export interface ValidationContext {
-  /** `release`: the documents are applied if they are valid. `preflight`: they are only checked. */
-  readonly purpose: 'release' | 'preflight';
-  /** Aborts when the result is no longer needed: after the timeout, a newer release, or `close`. */
-  readonly signal: AbortSignal;
-}
-
-/**
- * Validates all requested namespaces together, under the names that the application used. Returns the violations;
- * an empty list accepts the documents. An error counts as a violation. Calls may overlap.
- */
-export type ConfigValidator = (
-  documents: ReadonlyMap<string, DocumentView>,
-  context: ValidationContext,
-) => readonly string[] | Promise<readonly string[]>;
 
 export interface ValidatorOptions {
   /** A validator that takes longer rejects the release; default 30 s. */

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { configClass } from '../model/config-class.js';
 import { type DocumentView } from '../model/document-view.js';
 import { type Draft, FakeCenter } from '../testing/fake-center.js';
-import { type ConfigValidator } from './validators.js';
+import { type ConfigValidator } from '../model/config-validator.js';
 
 function numbered(namespace: string) {
   return configClass<{ n: number }>({

@@ -1,4 +1,10 @@
-import { type ConfigValue, encodeSegment, formatRef, parseRef } from '@conclave/config-model';
+import {
+  type ConfigValue,
+  encodeSegment,
+  formatRef,
+  type InstanceTraits,
+  parseRef,
+} from '@conclave/config-model';
 import { hostname, networkInterfaces } from 'node:os';
 import { type OnConfigWarning } from '../../base/config-warning.js';
 import { type Duration, durationMs } from '../../base/duration.js';
@@ -7,7 +13,6 @@ import { type CacheFiles, nodeCacheFiles } from '../../cache/cache-files.js';
 import { type CacheStore } from '../../cache/cache-store.js';
 import { fileCache } from '../../cache/file-cache.js';
 import { type Preloaded } from './preloaded.js';
-import { type ReaderTraits } from '../receiving/release-choice.js';
 import { SecretKeys } from './secret-keys.js';
 
 /**
@@ -101,6 +106,10 @@ export interface InternalConfigOptions extends ConfigOptions {
     /** Reads current releases although a gray rule matches. */
     readonly ignoresGray?: boolean;
   };
+}
+
+export interface ReaderTraits extends InstanceTraits {
+  readonly ignoresGray?: true;
 }
 
 /** The checked options, with their defaults. */

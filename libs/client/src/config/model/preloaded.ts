@@ -1,5 +1,5 @@
 import { type DocumentView } from './document-view.js';
-import { type ConfigValidator } from '../admitting/validators.js';
+import { type ConfigValidator } from './config-validator.js';
 
 /** The client that reports the process as an instance. */
 export interface Reporter {

@@ -13,11 +13,11 @@ import { type Watches } from '../../watch/watches.js';
 import { type CohortLookup } from './cohort-lookup.js';
 import { type DataKeys } from './data-keys.js';
 import { isPast } from './past-revision.js';
+import { type ReaderTraits } from '../model/config-options.js';
 import {
   chooseRelease,
   groupOf,
   nameOf,
-  type ReaderTraits,
   type ReleaseChoice,
   shardedRuleOf,
   type StoredRow,

@@ -7,13 +7,13 @@ import {
   type DocumentHead,
   formatRef,
   type GrayRow,
-  type InstanceTraits,
   type NamespaceId,
   parseKey,
   rolloutOfRule,
 } from '@conclave/config-model';
 import { Buffer } from 'node:buffer';
 import { type Revision } from '../../base/entry.js';
+import { type ReaderTraits } from '../model/config-options.js';
 
 /** A row of a namespace, as stored. */
 export interface StoredRow {
@@ -32,10 +32,6 @@ export interface ReleaseChoice {
   readonly isTrial: boolean;
   /** The revision of the row that selected the release. */
   readonly modRevision: Revision;
-}
-
-export interface ReaderTraits extends InstanceTraits {
-  readonly ignoresGray?: true;
 }
 
 /** The result of evaluating the rows. */

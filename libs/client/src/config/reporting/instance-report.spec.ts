@@ -207,7 +207,7 @@ describe('the report of an instance', () => {
   });
 
   it('carries the version of the package', () => {
-    const text = readFileSync(new URL('../../package.json', import.meta.url), 'utf8');
+    const text = readFileSync(new URL('../../../package.json', import.meta.url), 'utf8');
     expect((JSON.parse(text) as { version: string }).version).toBe(sdkVersion);
   });
 });

@@ -5,6 +5,7 @@ import { runningRelease } from './running-release.js';
 import { type SourceReport } from './source-report.js';
 import { type WithheldPath } from '../serving/startup-values.js';
 import { type ClassIdentity, type TrackedNamespace } from '../receiving/tracked-namespace.js';
+import { type Consumers } from '../serving/consumers.js';
 
 export interface RunningDependencies {
   /** Undefined before the first request. */
@@ -28,7 +29,7 @@ interface FailedStart {
  * but a release reaches the application only while it has a ref or a subscription. Without one, the
  * application runs what it received last.
  */
-export class RunningReleases {
+export class RunningReleases implements Consumers {
   /** The number of refs and subscriptions by `app/namespace`. The key undefined stands for all namespaces. */
   private readonly consumers = new Map<string | undefined, number>();
   private readonly lastReceived = new Map<string, AppliedRelease | undefined>();
@@ -36,7 +37,6 @@ export class RunningReleases {
 
   constructor(private readonly context: RunningDependencies) {}
 
-  /** Counts a consumer of one namespace, or of all. Call the result once, when the consumer is closed. */
   open(name?: string): () => void {
     this.count(name, 1);
     return () => {
@@ -50,7 +50,6 @@ export class RunningReleases {
     };
   }
 
-  /** Records that a config class got no value, because it rejects the current view. */
   failedToStart({ name, view }: TrackedNamespace, configClass: ClassIdentity, reason: string): void {
     this.failedStarts.set(name, { configClass, view, reason });
   }

@@ -1,3 +1,4 @@
+import { type Observable, Subject } from 'rxjs';
 import { ConfigInvalidError, ConfigUnavailableError, InvalidArgumentError } from '../../base/errors.js';
 import { type Holder } from '../../base/process-hold.js';
 import { type Clock } from '../../base/runtime.js';
@@ -12,7 +13,7 @@ import { type Declarations } from './declarations.js';
 import { type ConfigFreshness, type DocumentView } from '../model/document-view.js';
 import { type KnownSecrets } from '../model/known-secrets.js';
 import { PlainClassSource } from './plain-class-source.js';
-import { type RunningReleases } from '../reporting/running-releases.js';
+import { type Consumers } from './consumers.js';
 import { startValue } from './start-value.js';
 import { type StartupValues } from './startup-values.js';
 import {
@@ -33,7 +34,7 @@ export interface ClassDependencies {
   readonly freshness: (watched: ConfigFreshness) => ConfigFreshness;
   readonly secrets: KnownSecrets;
   readonly declarations: Declarations;
-  readonly running: RunningReleases;
+  readonly running: Consumers;
   readonly startup: StartupValues;
 }
 
@@ -45,6 +46,13 @@ export class ClassRefs {
   /** The refs, keyed by `app/namespace`, or by `keys:` and the prefix of plain keys. */
   private readonly adopting = new Map<string, Set<AnyRef>>();
   private readonly plainSources = new Map<string, PlainClassSource>();
+  /** The number of classes that wait for their first view. */
+  private starting = 0;
+  /** The views on which a class failed to start. */
+  private readonly failedViews = new WeakSet<DocumentView>();
+  private readonly starts = new Subject<void>();
+  /** Hot. Emits when a class has started, or has failed to. */
+  readonly starts$: Observable<void> = this.starts.asObservable();
 
   constructor(private readonly context: ClassDependencies) {}
 
@@ -63,6 +71,15 @@ export class ClassRefs {
     return [...(this.adopting.get(name) ?? [])];
   }
 
+  /**
+   * The newest view that no class has rejected. Undefined while any class is starting, because its rejection also
+   * reverts the other namespaces of a release.
+   */
+  accepted(tracked: TrackedNamespace | undefined): DocumentView | undefined {
+    const view = this.starting === 0 ? tracked?.current : undefined;
+    return view === undefined || this.failedViews.has(view) ? undefined : view;
+  }
+
   /** Returns the functions that emit the changes. */
   adopt(name: string, view: DocumentView, cause: BatchCause): (() => void)[] {
     return this.of(name).flatMap((ref) => ref.adopt(view, cause) ?? []);
@@ -74,6 +91,7 @@ export class ClassRefs {
 
   closeRefs(): void {
     for (const refs of this.adopting.values()) for (const ref of refs) ref.close();
+    this.starts.complete();
   }
 
   private register<C extends object>(
@@ -103,12 +121,19 @@ export class ClassRefs {
     // A ref reads until the client closes.
     const stopReading = running.open(name);
     const removePaths = startup.addClass(name, definition);
+    this.starting += 1;
     try {
       return this.start(definition, reader, await reader.settled(name));
     } catch (error) {
       stopReading();
       removePaths();
+      const tracked = reader.find(name);
+      // With an earlier rejection, the class may have failed on that release and not on the view that was kept.
+      if (tracked?.view !== undefined && tracked.rejection === undefined) this.failedViews.add(tracked.view);
       throw error;
+    } finally {
+      this.starting -= 1;
+      this.starts.next();
     }
   }
 

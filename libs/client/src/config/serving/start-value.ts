@@ -4,7 +4,7 @@ import { type ConfigClassDefinition } from '../model/config-class.js';
 import { shownName } from '../model/config-options.js';
 import { type ConfigReader } from '../admitting/config-reader.js';
 import { type DocumentView } from '../model/document-view.js';
-import { type RunningReleases } from '../reporting/running-releases.js';
+import { type Consumers } from './consumers.js';
 import { type TrackedNamespace } from '../receiving/tracked-namespace.js';
 
 /** The first value of a config class. @throws ConfigInvalidError, ConfigUnavailableError. */
@@ -12,7 +12,7 @@ export function startValue<C extends object>(
   definition: ConfigClassDefinition<C>,
   reader: ConfigReader,
   tracked: TrackedNamespace,
-  running: RunningReleases,
+  running: Consumers,
 ): { readonly value: C; readonly view: DocumentView; readonly reason?: string } {
   const { view, rejection } = tracked;
   const shown = shownName(reader.settings, tracked.name);

@@ -1,0 +1,205 @@
+import { defer, type Observable, Subscription } from 'rxjs';
+import { durationMs } from '../base/duration.js';
+import { ClosedError, InvalidArgumentError } from '../base/errors.js';
+import { heldUntil, heldWhileSubscribed } from '../base/process-hold.js';
+import { type Telemetry } from '../base/telemetry.js';
+import { type Codec } from '../watch/state.js';
+import { type Watches } from '../watch/watches.js';
+import { ClassRefs } from './serving/class-refs.js';
+import { type ConfigClassRef } from './model/config-class.js';
+import {
+  type ConfigOptions,
+  type ConfigSettings,
+  namespaceName,
+  settingsOf,
+} from './model/config-options.js';
+import { ConfigReader } from './admitting/config-reader.js';
+import { type ConfigRef, rejectionOf } from './serving/config-ref.js';
+import { Declarations } from './serving/declarations.js';
+import { type DocumentView, type NamespaceStatus } from './model/document-view.js';
+import { FreezeWatch, firstWithin } from './admitting/freeze-watch.js';
+import { type HealthCheck } from './reporting/health-checks.js';
+import { KnownSecrets } from './model/known-secrets.js';
+import { plainValue } from './serving/plain-keys.js';
+import { attachStartupValues, StartupValues } from './serving/startup-values.js';
+import { type ValidatorOptions, Validators } from './admitting/validators.js';
+import { type ConfigValidator } from './model/config-validator.js';
+import { type Configs, type LiveOptions } from './configs.js';
+import { InstanceReporter, type ReportingContext } from './reporting/instance-reporter.js';
+import { DocumentStreams } from './serving/document-streams.js';
+import { ViewDelivery } from './serving/view-delivery.js';
+
+export interface ConfigContext extends ReportingContext {
+  /** Watches under the client's key prefix. The other watches use full names. */
+  readonly prefixedWatches: Watches;
+  readonly telemetry?: Telemetry | undefined;
+  readonly coordinationChanges$: Observable<void>;
+}
+
+/** The parts that are created with the first request. */
+interface Reading {
+  readonly reader: ConfigReader;
+  readonly freezes: FreezeWatch;
+  readonly streams: DocumentStreams;
+}
+
+/** Implements `client.config` by connecting the parts that receive, admit, serve and report releases. */
+export class ClientConfigs implements Configs {
+  private readonly settings: ConfigSettings | undefined;
+  private readonly validators: Validators;
+  private readonly declarations = new Declarations();
+  private readonly startup: StartupValues;
+  private readonly reporter: InstanceReporter;
+  private readonly classes: ClassRefs;
+  private readonly delivery: ViewDelivery;
+  private readonly subscriptions = new Subscription();
+  private reading: Reading | undefined;
+  private isClosed = false;
+
+  readonly status$: Observable<ReadonlyMap<string, NamespaceStatus>> = this.held((streams) =>
+    streams.status$(),
+  );
+
+  /** @throws InvalidArgumentError for options that cannot work. */
+  constructor(
+    private readonly context: ConfigContext,
+    options: ConfigOptions | undefined,
+  ) {
+    const secrets = new KnownSecrets();
+    this.validators = new Validators(context.clock, secrets);
+    this.settings = options && settingsOf(options, context.warn);
+    this.startup = new StartupValues(this.settings);
+    attachStartupValues(this, this.startup);
+    const { settings, validators, declarations, startup } = this;
+    const parts = { settings, validators, secrets, declarations, startup };
+    this.reporter = new InstanceReporter(context, {
+      ...parts,
+      classes: () => this.classes,
+      delivery: () => this.delivery,
+    });
+    this.classes = new ClassRefs({
+      ...context,
+      ...parts,
+      running: this.reporter.running,
+      reader: () => this.use().reader,
+      checkOpen: () => this.checkOpen(),
+      freshness: (watched) => this.reading?.freezes.freshness(watched) ?? watched,
+    });
+    this.delivery = new ViewDelivery({
+      ...context,
+      ...parts,
+      classes: this.classes,
+      find: (name) => this.reading?.reader.find(name),
+    });
+    if (settings?.report !== true) return;
+    // An instance that only takes locks reports too, so that the center can name it as their holder.
+    const report = (): void => {
+      this.use();
+      this.reporter.due();
+    };
+    this.subscriptions.add(context.coordinationChanges$.subscribe(report));
+  }
+
+  get identity(): Configs['identity'] {
+    return this.settings && { app: this.settings.app, env: this.settings.env };
+  }
+
+  async ref<C extends object>(configClass: ConfigClassRef<C>): Promise<ConfigRef<C>> {
+    const ref = this.classes.ref(configClass);
+    return heldUntil(this.context.holder, () => ref);
+  }
+
+  current(namespace: string): DocumentView | undefined {
+    const reader = this.reading?.reader;
+    const tracked = reader?.find(namespaceName(reader.settings, namespace));
+    return tracked?.current && this.startup.effective(tracked.name, tracked.current);
+  }
+
+  current$(namespace: string): Observable<DocumentView> {
+    return this.held((streams) => streams.current$(namespace));
+  }
+
+  document$(namespace: string): Observable<DocumentView> {
+    return this.held((streams) => streams.document$(namespace));
+  }
+
+  snapshot$(): Observable<ReadonlyMap<string, DocumentView>> {
+    return this.held((streams) => streams.snapshot$());
+  }
+
+  async whenLive({ timeout, signal }: LiveOptions = {}): Promise<void> {
+    const { reader, streams } = this.use();
+    const { clock, holder } = this.context;
+    const timeoutMs = durationMs(timeout ?? reader.settings.startMs, 'timeout');
+    await heldUntil(holder, () => firstWithin(streams.live$(), clock, timeoutMs, signal));
+  }
+
+  value$<T = string>(
+    key: string,
+    options: { readonly codec?: Codec<T>; readonly default: T },
+  ): Observable<T> {
+    const { prefixedWatches, clock } = this.context;
+    const value$ = plainValue(prefixedWatches.open(key, { initial: true }), options, clock);
+    return heldWhileSubscribed(this.context.holder, value$);
+  }
+
+  addHealthCheck(check: HealthCheck): () => void {
+    return this.reporter.healthChecks.add(check);
+  }
+
+  addValidator(validator: ConfigValidator, options: ValidatorOptions = {}): () => void {
+    this.use();
+    return this.validators.add(validator, options);
+  }
+
+  /** Ends the health checks, and reports a clean shutdown to the config center. `close` does this too. */
+  announceStop(): void {
+    this.reporter.announceStop();
+  }
+
+  /** Ends all reading. Never rejects. */
+  async close(options: { readonly crashed?: boolean } = {}): Promise<void> {
+    this.isClosed = true;
+    this.subscriptions.unsubscribe();
+    this.classes.closeSources();
+    this.reading?.freezes.close();
+    await this.reporter.close(options.crashed !== true);
+    await this.reading?.reader.close();
+    this.classes.closeRefs();
+    this.delivery.close();
+  }
+
+  /** Keeps the process running while someone is subscribed. The reading itself goes on in the background. */
+  private held<T>(source: (streams: DocumentStreams) => Observable<T>): Observable<T> {
+    return defer(() => heldWhileSubscribed(this.context.holder, source(this.use().streams)));
+  }
+
+  private checkOpen(): void {
+    if (this.isClosed) throw new ClosedError();
+  }
+
+  private use(): Reading {
+    this.checkOpen();
+    const { settings, context, classes, declarations, startup, delivery, reporter } = this;
+    if (settings === undefined) {
+      throw new InvalidArgumentError(
+        "config: this client has no app; pass createClient({ config: { app: '…' } })",
+      );
+    }
+    if (this.reading !== undefined) return this.reading;
+    const reader = new ConfigReader(context, settings, {
+      validators: this.validators,
+      classRejection: (name, view) => rejectionOf(classes.of(name), view),
+    });
+    const freezes = new FreezeWatch(context, reader);
+    const streams = new DocumentStreams({
+      ...{ reader, freezes, classes, declarations, startup },
+      changes$: delivery.changes$,
+      consumers: reporter.running,
+    });
+    this.reading = { reader, freezes, streams };
+    this.subscriptions.add(reader.changes$.subscribe((change) => delivery.deliver(change)));
+    reporter.start(reader, freezes);
+    return this.reading;
+  }
+}

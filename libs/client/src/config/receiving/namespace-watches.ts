@@ -1,0 +1,127 @@
+import { parseRef } from '@conclave/config-model';
+import { type ConclaveError } from '../../base/errors.js';
+import { type ConfigSettings, shownName } from '../model/config-options.js';
+import { CohortLookup } from './cohort-lookup.js';
+import { extendedNames } from './effective-document.js';
+import { type FeedDependencies, NamespaceFeed } from './namespace-feed.js';
+import { type NamespaceState, ReleaseGate } from './release-gate.js';
+import { TrackedNamespace } from './tracked-namespace.js';
+
+export type WatchDependencies = Omit<FeedDependencies, 'traits' | 'dataKeys' | 'cohorts'>;
+
+export interface WatchObserver {
+  /** Receives the states that passed the gate together. */
+  shown(states: readonly NamespaceState[]): void;
+  /** The watch of these namespaces, or of one of their bases, was lost or restored. */
+  changed(affected: readonly TrackedNamespace[]): void;
+}
+
+/** A request that the store denied is sent again after this time. */
+export const retryFailedMs = 30_000;
+
+/** Watches namespaces and their bases until it closes, and retries watches that failed. */
+export class NamespaceWatches {
+  /** Keyed by `app/namespace`. */
+  readonly tracked = new Map<string, TrackedNamespace>();
+  private readonly gate: ReleaseGate;
+  private readonly cohorts: CohortLookup;
+  private isClosed = false;
+
+  constructor(
+    private readonly context: WatchDependencies,
+    private readonly settings: ConfigSettings,
+    private readonly dataKeys: FeedDependencies['dataKeys'],
+    private readonly observer: WatchObserver,
+  ) {
+    const { app, env, traits, holdMs } = settings;
+    this.gate = new ReleaseGate({
+      clock: context.clock,
+      holdMs,
+      catchUp: (name, revision) => void this.tracked.get(name)?.feed?.catchUp(revision),
+      show: (states) => observer.shown(states),
+    });
+    this.cohorts = new CohortLookup(context.kv, { env, app, instance: traits.instanceId });
+  }
+
+  get asked(): readonly TrackedNamespace[] {
+    return [...this.tracked.values()].filter((tracked) => tracked.isAsked);
+  }
+
+  close(): void {
+    this.isClosed = true;
+    for (const tracked of this.tracked.values()) {
+      tracked.timer?.cancel();
+      tracked.retry?.cancel();
+      tracked.feed?.close();
+    }
+    this.gate.close();
+  }
+
+  /** Starts to watch a namespace, unless it is watched already. */
+  track(name: string): TrackedNamespace {
+    const found = this.tracked.get(name);
+    if (found !== undefined) return found;
+    const tracked = new TrackedNamespace(name);
+    this.tracked.set(name, tracked);
+    this.watch(tracked);
+    return tracked;
+  }
+
+  private watch(tracked: TrackedNamespace): void {
+    const { env, traits, warn } = this.settings;
+    const { name } = tracked;
+    this.gate.watch(name);
+    tracked.feed = new NamespaceFeed(
+      { ...parseRef(name), env },
+      { ...this.context, traits, dataKeys: this.dataKeys, cohorts: this.cohorts },
+      {
+        state: (state) => {
+          // The namespaces that this one extends must be read too, before the gate can let it pass.
+          for (const below of extendedNames(state.release)) this.watchAgain(this.track(below));
+          tracked.failure = undefined;
+          tracked.hasWarnedOfFailure = false;
+          if (state.cause !== 'change') tracked.freshness = { kind: 'live' };
+          this.gate.arrived(state);
+        },
+        live: () => {
+          tracked.freshness = { kind: 'live' };
+          this.observer.changed([tracked]);
+        },
+        stale: (error) => this.onStale(tracked, error),
+        failed: (error) => this.onFailed(tracked, error),
+        remark: (message) => warn({ code: 'release-rejected', message: `${name}: ${message}` }),
+        corrected: (release, corrections) => {
+          const namespace = shownName(this.settings, name);
+          const message = `release ${release} of '${namespace}' uses syntax that new releases reject, and is read with these corrections: ${corrections}`;
+          warn({ code: 'document-corrected', namespace, message });
+        },
+      },
+    );
+  }
+
+  private onStale(tracked: TrackedNamespace, error: ConclaveError): void {
+    if (tracked.freshness?.kind === 'stale') return;
+    tracked.freshness = { kind: 'stale', since: this.context.clock.wall(), error };
+    this.observer.changed([tracked]);
+  }
+
+  private onFailed(tracked: TrackedNamespace, error: ConclaveError): void {
+    tracked.failure = error;
+    tracked.feed?.close();
+    this.onStale(tracked, error);
+    // Other namespaces must not wait for this one. It is watched again later, since the permission may be
+    // granted by then.
+    this.gate.leave(tracked.name);
+    this.observer.changed(this.asked.filter(({ bases }) => bases.includes(tracked.name)));
+    if (!this.isClosed)
+      tracked.retry = this.context.clock.setTimer(retryFailedMs, () => this.watchAgain(tracked));
+  }
+
+  /** The permission for a base is granted just before the release that needs it, so that release does not wait for the timer. */
+  private watchAgain(tracked: TrackedNamespace): void {
+    if (tracked.retry === undefined) return;
+    tracked.retry.cancel();
+    tracked.retry = undefined;
+    this.watch(tracked);
+  }
+}

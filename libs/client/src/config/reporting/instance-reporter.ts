@@ -1,0 +1,211 @@
+import { type Coordination } from '@conclave/config-model';
+import { filter, of, Subscription, take } from 'rxjs';
+import { type OnConfigWarning } from '../../base/config-warning.js';
+import { type Holder } from '../../base/process-hold.js';
+import { type Leases } from '../../lease/leases.js';
+import { BuildId } from './build-id.js';
+import { type ClassRefs } from '../serving/class-refs.js';
+import { type ConfigSettings } from '../model/config-options.js';
+import { type ConfigReader, type ReaderDependencies } from '../admitting/config-reader.js';
+import { type Declarations } from '../serving/declarations.js';
+import { type DocumentView } from '../model/document-view.js';
+import { type FreezeWatch } from '../admitting/freeze-watch.js';
+import { HealthChecks } from './health-checks.js';
+import { InstanceReport } from './instance-report.js';
+import { type KnownSecrets } from '../model/known-secrets.js';
+import { PreflightResponder } from './preflight-responder.js';
+import { type Preloaded } from '../model/preloaded.js';
+import { redactReason } from '../model/redaction.js';
+import { rolloutPresence } from './rollout-presence.js';
+import { RunningReleases } from './running-releases.js';
+import { type SourceReport, sourceReport } from './source-report.js';
+import { type StartupValues } from '../serving/startup-values.js';
+import { type TrackedNamespace } from '../receiving/tracked-namespace.js';
+import { type Validators } from '../admitting/validators.js';
+import { type ViewDelivery } from '../serving/view-delivery.js';
+import { ReportPacing } from './report-pacing.js';
+
+export interface ReportingContext extends ReaderDependencies {
+  readonly leases: Leases;
+  readonly random: () => number;
+  readonly warn: OnConfigWarning;
+  /** Keeps the process running while a caller waits. Reading in the background does not. */
+  readonly holder: Holder;
+  readonly onIdle?: ((listener: () => void) => () => void) | undefined;
+  /** The part of the instance report about locks, elections and schedules. */
+  readonly coordination: () => Coordination | undefined;
+}
+
+/** The parts of the client whose state is reported. */
+export interface ReportedParts {
+  readonly validators: Validators;
+  readonly secrets: KnownSecrets;
+  readonly declarations: Declarations;
+  readonly startup: StartupValues;
+  /** Functions, because these two count their consumers here and are created later. */
+  readonly classes: () => ClassRefs;
+  readonly delivery: () => ViewDelivery;
+}
+
+/** Assembles everything that the config center learns about this instance: releases, health and preflight results. */
+export class InstanceReporter {
+  readonly running: RunningReleases;
+  readonly healthChecks: HealthChecks;
+  private reader: ConfigReader | undefined;
+  private report: InstanceReport | undefined;
+  private responder: PreflightResponder | undefined;
+  private readonly subscriptions = new Subscription();
+
+  constructor(
+    private readonly context: ReportingContext,
+    private readonly parts: ReportedParts,
+  ) {
+    this.running = new RunningReleases({
+      reader: () => this.reader,
+      variablePaths: (name, view) => parts.delivery().variablePaths(name, view),
+      withheld: (name, view) => parts.delivery().withheld(name, view),
+      sources: (tracked, view, reader) => this.sources(tracked, view, reader),
+      hasValidators: () => parts.validators.count > 0,
+      changed: () => this.due(),
+    });
+    this.healthChecks = new HealthChecks({
+      clock: context.clock,
+      rollouts: () => rolloutPresence(this.reader?.asked ?? [], (name) => this.reader?.find(name)),
+      redact: (text) => redactReason(text, parts.secrets.all),
+      changed: () => this.due(),
+    });
+  }
+
+  /** Call it once, before the reader gets its first request. */
+  start(reader: ConfigReader, freezes: FreezeWatch): void {
+    this.reader = reader;
+    const { settings } = reader;
+    if (!settings.report) return;
+    const report = this.startReporting(reader, settings);
+    if (settings.preloaded) this.followPreload(reader, freezes, report, settings.preloaded);
+  }
+
+  due(): void {
+    this.report?.due();
+  }
+
+  /** Ends the health checks, and reports a clean shutdown. */
+  announceStop(): void {
+    this.healthChecks.stop();
+    this.report?.announceStop();
+  }
+
+  async close(isClean: boolean): Promise<void> {
+    this.healthChecks.stop();
+    this.subscriptions.unsubscribe();
+    this.responder?.close();
+    await this.report?.close(isClean);
+  }
+
+  private sources(
+    tracked: TrackedNamespace,
+    view: DocumentView,
+    { settings, asked }: ConfigReader,
+  ): SourceReport {
+    if (!settings.report) return {};
+    const { startup, classes, declarations, secrets } = this.parts;
+    return sourceReport(view, {
+      tracked,
+      settings,
+      startup,
+      classes: classes()
+        .of(tracked.name)
+        .map(({ definition }) => definition),
+      declared: declarations.namespaces.get(tracked.name)?.keys ?? [],
+      secrets: secrets.all,
+      namespaces: asked.length,
+    });
+  }
+
+  /** Reports and validates the preloaded namespaces as this client's own. Unlike a subscription, it lets the process exit. */
+  private followPreload(
+    reader: ConfigReader,
+    freezes: FreezeWatch,
+    report: InstanceReport,
+    preloaded: Preloaded,
+  ): void {
+    const predecessor = preloaded.attach({
+      startedAt: report.startedAt,
+      saveCache: () => reader.saveCache(),
+      pause: () => {
+        report.pause();
+        this.responder?.close();
+        freezes.close();
+        // It would cache releases that the successor's classes reject.
+        void reader.close();
+      },
+    });
+    if (predecessor !== undefined) report.succeed(predecessor);
+    if (predecessor !== undefined)
+      this.subscriptions.add(reader.news$.subscribe(() => noteRejections(reader, preloaded)));
+    this.parts.validators.add(preloaded.validate, { countsAsCheck: preloaded.hasSchema });
+    for (const name of preloaded.namespaces) {
+      this.parts.declarations.addOpaque(reader.ask(name));
+      this.running.open(name);
+    }
+  }
+
+  private startReporting(reader: ConfigReader, settings: ConfigSettings): InstanceReport {
+    const { context } = this;
+    const { declarations, delivery } = this.parts;
+    const pacing = new ReportPacing(context.clock, () => reader.all.map(({ live }) => live?.release));
+    this.subscriptions.add(
+      reader.releaseChanges$.subscribe(({ before, after }) => pacing.changed(before, after)),
+    );
+    const build = new BuildId(settings, () =>
+      settings.preloaded === undefined
+        ? declarations.signature
+        : [declarations.signature, settings.preloaded.signature],
+    );
+    const report = new InstanceReport({
+      ...context,
+      settings,
+      declarations,
+      build: () => build.current(),
+      respondsToChecks: () => this.responder?.isWatching === true,
+      collect: () => this.running.collect(),
+      delayMs: () => pacing.delayMs(context.random),
+      health: () => this.healthChecks.health,
+    });
+    this.report = report;
+    this.subscriptions.add(reader.news$.subscribe(() => this.healthChecks.refresh()));
+    this.subscriptions.add(delivery().changes$.subscribe(() => this.healthChecks.valuesChanged()));
+    this.subscriptions.add(reader.news$.subscribe(() => report.due()));
+    // A client that reads no configuration needs no watch for checks.
+    const firstRequest$ = reader.news$.pipe(
+      filter(() => reader.asked.length > 0),
+      take(1),
+    );
+    this.subscriptions.add(firstRequest$.subscribe(() => this.startResponding(reader, report)));
+    return report;
+  }
+
+  private startResponding(reader: ConfigReader, report: InstanceReport): void {
+    const { validators, classes, delivery } = this.parts;
+    this.responder = new PreflightResponder({
+      ...this.context,
+      settings: reader.settings,
+      reader,
+      validators,
+      classViolations: (name, view) =>
+        classes()
+          .of(name)
+          .map((ref) => ref.violations(view)),
+      restartPaths: (name, before, view) => delivery().restartPaths(name, before, view),
+      report,
+      passesHealthCheck: () => this.healthChecks.passesNow(),
+      failed: () => report.due(),
+    });
+  }
+}
+
+function noteRejections(reader: ConfigReader, preloaded: Preloaded): void {
+  for (const { name, view, refusals, source } of reader.asked)
+    if (source === 'server' && preloaded.namespaces.includes(name))
+      preloaded.noteRejection(name, refusals.size > 0 ? view : undefined);
+}

@@ -1,0 +1,104 @@
+import { distinctUntilChanged, EMPTY, filter, finalize, map, merge, type Observable, of } from 'rxjs';
+import { type ClassRefs } from './class-refs.js';
+import { type ConfigReader, type ViewChange } from '../admitting/config-reader.js';
+import { type Declarations } from './declarations.js';
+import { type DocumentView, type NamespaceStatus } from '../model/document-view.js';
+import { type FreezeWatch } from '../admitting/freeze-watch.js';
+import { sameStatuses, sameViews } from './snapshot-equality.js';
+import { type StartupValues } from './startup-values.js';
+import { type TrackedNamespace } from '../receiving/tracked-namespace.js';
+import { type Consumers } from './consumers.js';
+
+export interface StreamDependencies {
+  readonly reader: ConfigReader;
+  readonly freezes: FreezeWatch;
+  /** The views that were delivered to the config classes. */
+  readonly changes$: Observable<ViewChange>;
+  readonly classes: ClassRefs;
+  readonly declarations: Declarations;
+  readonly startup: StartupValues;
+  readonly consumers: Consumers;
+}
+
+/** The documents and statuses of a reader as observables. Call a method once for each subscription. */
+export class DocumentStreams {
+  constructor(private readonly context: StreamDependencies) {}
+
+  status$(): Observable<ReadonlyMap<string, NamespaceStatus>> {
+    const { reader, freezes } = this.context;
+    const confirmed = ([name, status]: [string, NamespaceStatus]) =>
+      [name, { ...status, freshness: freezes.freshness(status.freshness) }] as const;
+    return this.statusChanges().pipe(
+      map(() => new Map([...reader.statuses()].map(confirmed))),
+      distinctUntilChanged(sameStatuses),
+    );
+  }
+
+  document$(namespace: string): Observable<DocumentView> {
+    const { reader, changes$ } = this.context;
+    const name = this.request(namespace);
+    const view = reader.view(name);
+    const later$ = changes$.pipe(
+      map((change) => change.views.get(name)),
+      filter((changed) => changed !== undefined),
+    );
+    return this.served(name, merge(view === undefined ? EMPTY : of(view), later$));
+  }
+
+  current$(namespace: string): Observable<DocumentView> {
+    const { reader, changes$, classes } = this.context;
+    const name = this.request(namespace);
+    const accepted$ = merge(changes$, classes.starts$, of(undefined)).pipe(
+      map(() => classes.accepted(reader.find(name))),
+      filter((view) => view !== undefined),
+      distinctUntilChanged(),
+    );
+    return this.served(name, accepted$);
+  }
+
+  snapshot$(): Observable<ReadonlyMap<string, DocumentView>> {
+    const { reader, changes$, consumers } = this.context;
+    return merge(of(undefined), changes$, reader.news$).pipe(
+      filter(() => reader.asked.length > 0 && reader.asked.every((tracked) => reader.isSettled(tracked))),
+      map(() => this.viewsOf(reader.asked)),
+      distinctUntilChanged(sameViews),
+      finalize(consumers.open()),
+    );
+  }
+
+  /** Emits while the store has confirmed all requested namespaces. */
+  live$(): Observable<unknown> {
+    const { reader, freezes } = this.context;
+    const isLive = ({ freshness, view, isValidating }: TrackedNamespace): boolean =>
+      freshness !== undefined &&
+      freezes.freshness(freshness).kind === 'live' &&
+      !(isValidating && view?.freshness.kind !== 'live');
+    return this.statusChanges().pipe(filter(() => reader.asked.every(isLive)));
+  }
+
+  private request(namespace: string): string {
+    const name = this.context.reader.ask(namespace);
+    this.context.declarations.addOpaque(name);
+    return name;
+  }
+
+  private served(name: string, released$: Observable<DocumentView>): Observable<DocumentView> {
+    const { startup, consumers } = this.context;
+    return released$.pipe(
+      map((released) => startup.effective(name, released)),
+      finalize(consumers.open(name)),
+    );
+  }
+
+  /** Also emits on subscription. */
+  private statusChanges(): Observable<unknown> {
+    return merge(of(undefined), this.context.reader.news$, this.context.freezes.changes$);
+  }
+
+  private viewsOf(asked: readonly TrackedNamespace[]): ReadonlyMap<string, DocumentView> {
+    const views = asked.flatMap(({ name, view }) =>
+      view === undefined ? [] : this.context.startup.effective(name, view),
+    );
+    return new Map(views.map((view) => [view.namespace, view]));
+  }
+}

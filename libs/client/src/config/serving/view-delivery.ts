@@ -1,0 +1,115 @@
+import { type Observable, of, Subject } from 'rxjs';
+import { type OnConfigWarning } from '../../base/config-warning.js';
+import { type Telemetry } from '../../base/telemetry.js';
+import { cacheWarning } from './cache-warning.js';
+import { type ClassRefs } from './class-refs.js';
+import { type ConfigSettings } from '../model/config-options.js';
+import { type ViewChange } from '../admitting/config-reader.js';
+import { type DocumentView } from '../model/document-view.js';
+import { isTouched } from './environment-layer.js';
+import { type KnownSecrets } from '../model/known-secrets.js';
+import { tracedApplying } from './observed-config.js';
+import { type StartupValues, type WithheldPath } from './startup-values.js';
+import { type TrackedNamespace } from '../receiving/tracked-namespace.js';
+
+export interface DeliveryDependencies {
+  readonly settings: ConfigSettings | undefined;
+  readonly secrets: KnownSecrets;
+  readonly startup: StartupValues;
+  readonly classes: ClassRefs;
+  readonly find: (name: string) => TrackedNamespace | undefined;
+  readonly warn: OnConfigWarning;
+  readonly telemetry?: Telemetry | undefined;
+}
+
+/**
+ * Passes admitted views on to the application.
+ *
+ * Invariant: all config classes have the values of a release before any subscriber is notified of it.
+ */
+export class ViewDelivery {
+  private readonly changes = new Subject<ViewChange>();
+  /** Hot. Emits after the config classes have validated the views, even if one of them rejects a view. */
+  readonly changes$: Observable<ViewChange> = this.changes.asObservable();
+  /** The paths of the last restart warning, by `app/namespace`. */
+  private readonly warnedPaths = new Map<string, string>();
+  private hasToldOfCache = false;
+
+  constructor(private readonly context: DeliveryDependencies) {}
+
+  deliver(change: ViewChange): void {
+    this.context.secrets.remember(change.views.values(), 'applied');
+    this.tellOfCache(change);
+    for (const [name, view] of change.views) this.context.startup.received(name, view);
+    tracedApplying(this.context.telemetry, change, () => {
+      const announcements = [...change.views].flatMap(([name, view]) =>
+        this.context.classes.adopt(name, view, change.cause),
+      );
+      for (const name of change.views.keys()) this.context.find(name)?.keepView();
+      for (const announce of announcements) announce();
+      this.changes.next(change);
+    });
+    for (const name of change.views.keys()) this.warnOfRestart(name);
+  }
+
+  /** The paths whose values come from environment variables. */
+  variablePaths(name: string, view: DocumentView): readonly string[] {
+    const preset = this.context.settings?.preloaded?.overriddenPaths(name, view) ?? [];
+    return [...preset, ...this.context.classes.of(name).flatMap((ref) => ref.environmentPaths(view))];
+  }
+
+  /** A restart would not change a value that a variable overrides. */
+  withheld(name: string, view: DocumentView): readonly WithheldPath[] {
+    return withoutOverridden(
+      this.context.startup.withheld(name, view),
+      ({ path }) => path,
+      () => this.variablePaths(name, view),
+    );
+  }
+
+  /** The restart-only paths that differ between two views, except those that a variable overrides. */
+  restartPaths(name: string, before: () => DocumentView | undefined, view: DocumentView): readonly string[] {
+    return withoutOverridden(this.context.startup.changedPaths(name, before, view), String, () =>
+      this.variablePaths(name, view),
+    );
+  }
+
+  close(): void {
+    this.changes.complete();
+  }
+
+  /**
+   * Warns once when the configuration comes from the cache. Later views never do, once the store has
+   * answered.
+   */
+  private tellOfCache({ views }: ViewChange): void {
+    const { settings } = this.context;
+    const [name = '', cached] = [...views].find(([, { freshness }]) => freshness.kind === 'cached') ?? [];
+    if (this.hasToldOfCache || settings === undefined || cached?.freshness.kind !== 'cached') return;
+    this.hasToldOfCache = true;
+    const message = cacheWarning(settings, this.context.find(name), cached.freshness.savedAt);
+    settings.warn({ code: 'started-from-cache', message });
+  }
+
+  private warnOfRestart(name: string): void {
+    const view = this.context.find(name)?.current;
+    if (view === undefined) return;
+    const paths = this.withheld(name, view)
+      .map(({ path }) => `'${path}'`)
+      .join(', ');
+    if (paths === (this.warnedPaths.get(name) ?? '')) return;
+    this.warnedPaths.set(name, paths);
+    const { namespace } = view;
+    const message = `the configuration '${namespace}' has changed ${paths}; this process keeps the startup values until you restart it`;
+    if (paths !== '') this.context.warn({ code: 'restart-needed', namespace, message });
+  }
+}
+
+function withoutOverridden<T>(
+  items: readonly T[],
+  pathOf: (item: T) => string,
+  overridden: () => readonly string[],
+): readonly T[] {
+  const paths = items.length === 0 ? [] : overridden();
+  return items.filter((item) => !isTouched(paths, pathOf(item)));
+}
