@@ -1,7 +1,7 @@
 import { InvalidArgumentError } from './base/errors.js';
 import { Election } from './concurrency/election.js';
-import { Held } from './concurrency/held.js';
-import { Leadership } from './concurrency/leadership.js';
+import { HeldClaim } from './concurrency/held-claim.js';
+import { LiveLeadership } from './concurrency/live-leadership.js';
 import { isLockNames } from './concurrency/lock-names.js';
 import { Elections, Locks } from './concurrency/locks.js';
 import { DistributedMutex } from './concurrency/mutex.js';
@@ -9,7 +9,7 @@ import { ReadWriteLock } from './concurrency/rwlock.js';
 import { ClientConfigs } from './config/client-configs.js';
 import { Kv } from './kv/kv.js';
 import { TxnBuilder } from './kv/txn.js';
-import { Leases } from './lease/leases.js';
+import { ClientLeases } from './lease/client-leases.js';
 import { type ClusterApi } from './remote/cluster/cluster.js';
 import { Schedules } from './services/schedules.js';
 import { Services } from './services/services.js';
@@ -106,7 +106,7 @@ const table = (): readonly Checked[] => [
     open: gives(key, options),
     state: gives(text('prefix'), options),
   }),
-  checked(Leases.prototype, {
+  checked(ClientLeases.prototype, {
     grant: promises(options),
     adopt: promises(whole('id'), options),
     revoke: promises(whole('id'), options),
@@ -127,8 +127,11 @@ const table = (): readonly Checked[] => [
     queue: promises(options),
   }),
   checked(ReadWriteLock.prototype, { queue: promises(options) }),
-  checked(Held.prototype, { guardTxn: promises(callback('build'), options), verify: promises(options) }),
-  checked(Leadership.prototype, { proclaim: promises(value('value'), options), resign: promises(options) }),
+  checked(HeldClaim.prototype, { guardTxn: promises(callback('build'), options), verify: promises(options) }),
+  checked(LiveLeadership.prototype, {
+    proclaim: promises(value('value'), options),
+    resign: promises(options),
+  }),
   checked(Elections.prototype, { election: gives(text('name'), options) }),
   checked(Election.prototype, {
     campaign: promises(options),

@@ -181,6 +181,8 @@ export class StoreClient implements ConclaveClient {
   /** Aborts at the end of `close`, whereas `closing` aborts at its beginning. */
   private readonly disconnected = new Stop();
   private readonly context: ConcurrencyContext;
+  /** `config`, with the members that only the client calls. */
+  private readonly configs: ClientConfigs;
   /**
    * Access to the store for background work that no caller waits for, such as keeping configuration up to
    * date and the shared session. It does not keep the process running.
@@ -230,14 +232,15 @@ export class StoreClient implements ConclaveClient {
     attachLog(this, this.context.log);
     this.locks = new Locks(this.context);
     this.elections = new Elections(this.context);
-    this.config = new ClientConfigs(this.configContext(store), config);
+    this.configs = new ClientConfigs(this.configContext(store), config);
+    this.config = this.configs;
     this.services = new Services(this.context);
     this.topics = new Topics(this.context);
     this.schedules = new Schedules(this.context);
   }
 
   leaseRemainingMs(): number {
-    return Math.min(this.leases.shortestRemainingMs(), this.background.leases.shortestRemainingMs());
+    return Math.min(this.context.leases.shortestRemainingMs(), this.background.leases.shortestRemainingMs());
   }
 
   private concurrencyContext(
@@ -309,7 +312,7 @@ export class StoreClient implements ConclaveClient {
   }
 
   stopAcquiring(): void {
-    this.config.announceStop();
+    this.configs.announceStop();
     this.acquiring.abort(new ClosedError('the client is closing and acquires no more locks or leaderships'));
   }
 
@@ -334,10 +337,10 @@ export class StoreClient implements ConclaveClient {
   private async giveBack(options: CloseOptions): Promise<void> {
     await Promise.allSettled([
       ...[...this.context.open.keys()].map((item) => item.close()),
-      this.config.close(options),
+      this.configs.close(options),
     ]);
     await this.context.sessions.close();
-    await Promise.all([this.leases.close(), this.background.leases.close()]);
+    await Promise.all([this.context.leases.close(), this.background.leases.close()]);
   }
 }
 

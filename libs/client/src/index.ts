@@ -65,6 +65,7 @@ export {
   type ConclaveClient,
   createClient,
   type RetryOptions,
+  /** @deprecated Internal to Conclave. Use `createClient()`. */
   StoreClient,
 } from './client.js';
 export { type AcquireOptions } from './concurrency/acquisition.js';
@@ -158,7 +159,11 @@ export {
   type MemberStatus,
 } from './remote/cluster/cluster.js';
 export { type SnapshotChunk } from './remote/cluster/snapshot-stream.js';
-export { grpcTransport, grpcTransportOver } from './remote/grpc-transport.js';
+export {
+  grpcTransport,
+  /** @deprecated Internal to Conclave. Use `grpcTransport`. */
+  grpcTransportOver,
+} from './remote/grpc-transport.js';
 export { type NetworkOptions } from './remote/remote-network.js';
 export { type TlsFiles } from './remote/tls/tls-options.js';
 export { type ServiceInstance } from './services/instance.js';
@@ -182,4 +187,10 @@ export {
   type WatchSurroundings,
 } from './watch/watches.js';
 export { type HealthCheck } from './config/reporting/health-checks.js';
-export { decryptSealed, encryptSealed, type NamedKey } from './config/model/secret-keys.js';
+export {
+  /** @deprecated Internal to Conclave. The SDK decrypts secrets with the `appKey` option. */
+  decryptSealed,
+  /** @deprecated Internal to Conclave. Encrypt secrets in the config center. */
+  encryptSealed,
+  type NamedKey,
+} from './config/model/secret-keys.js';

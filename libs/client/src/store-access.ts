@@ -5,7 +5,7 @@ import { type KvStore } from './base/kv-store.js';
 import { type Runtime } from './base/runtime.js';
 import { type Stop } from './base/stop.js';
 import { Kv } from './kv/kv.js';
-import { Leases } from './lease/leases.js';
+import { ClientLeases } from './lease/client-leases.js';
 import { Watches } from './watch/watches.js';
 
 /**
@@ -16,7 +16,7 @@ export class StoreAccess {
   /** These names are relative to the client's key prefix. */
   readonly kv: Kv;
   readonly watches: Watches;
-  readonly leases: Leases;
+  readonly leases: ClientLeases;
   /** These names are the full names of the keys in the store. */
   readonly absolute: { readonly kv: Kv; readonly watches: Watches };
 
@@ -32,7 +32,7 @@ export class StoreAccess {
     const absolute = new KeyNamespace('');
     this.kv = new Kv(store, names);
     this.watches = new Watches(store, names, runtime, backoff, host, closed);
-    this.leases = new Leases(store, names, runtime.clock, host);
+    this.leases = new ClientLeases(store, names, runtime.clock, host);
     this.absolute = {
       kv: new Kv(store, absolute),
       watches: new Watches(store, absolute, runtime, backoff, host, closed),

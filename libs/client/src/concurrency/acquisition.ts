@@ -11,7 +11,7 @@ import { holdsAlready } from './held-chain.js';
 import { type QueueTicket, type Turn } from './local-queue.js';
 import { withGrant } from './permission-error.js';
 import { type Location, titleOf } from './scopes.js';
-import { type Session } from './session.js';
+import { type LiveSession } from './live-session.js';
 
 export interface AcquireOptions {
   /** How long to wait. With 0, the call succeeds only if it does not have to queue. Default: `'forever'`. */
@@ -47,7 +47,7 @@ export interface Target {
    * Names the key of a claim. With several `places` every claim gets a new key; otherwise a session always uses
    * the same one.
    */
-  readonly keyFor: (session: Session) => string;
+  readonly keyFor: (session: LiveSession) => string;
   /** How many callers of the local queue may have a claim in the store at once. */
   readonly places: number;
   /** The name of the queue in this process. Callers that would share a key share it. */
@@ -59,7 +59,7 @@ export interface Target {
   readonly ttlMs: number;
   readonly marginMs: number;
   /** The session that the caller passed; undefined for the client's shared session with this TTL. */
-  readonly session: Session | undefined;
+  readonly session: LiveSession | undefined;
 }
 
 /**
@@ -178,7 +178,7 @@ function refuseDeadlock(context: ConcurrencyContext, target: Target, clusterId: 
 }
 
 /** All names of a claim have the same last key segment. */
-function keysOf(target: Target, session: Session): ClaimKeys {
+function keysOf(target: Target, session: LiveSession): ClaimKeys {
   const { location, further, prefix, blockers, cession, limit } = target;
   const key = target.keyFor(session);
   const segment = key.slice(prefix.length);

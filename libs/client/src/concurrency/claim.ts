@@ -25,7 +25,7 @@ import {
   predecessorDeleted$,
   queuePosition,
 } from './queue-position.js';
-import { type Session } from './session.js';
+import { type LiveSession } from './live-session.js';
 
 /** A claim watches its own key only after this time, because a watch costs more than a short wait or hold. */
 export const watchOwnKeyAfterMs = 50;
@@ -67,7 +67,7 @@ export class Claim {
 
   constructor(
     private readonly context: ConcurrencyContext,
-    readonly session: Session,
+    readonly session: LiveSession,
     readonly keys: ClaimKeys,
     private readonly value: Value,
     private readonly onOtherLimit?: (limit: number) => void,
@@ -81,7 +81,7 @@ export class Claim {
    */
   static async resumed(
     context: ConcurrencyContext,
-    session: Session,
+    session: LiveSession,
     keys: ClaimKeys,
     token: bigint,
     stop: StopSignal,

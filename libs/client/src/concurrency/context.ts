@@ -5,7 +5,7 @@ import { type Clock, type Runtime } from '../base/runtime.js';
 import { type StoreOutage } from '../base/store-outage.js';
 import { type Kv } from '../kv/kv.js';
 import { type TxnBuilder } from '../kv/txn.js';
-import { type Leases } from '../lease/leases.js';
+import { type ClientLeases } from '../lease/client-leases.js';
 import { type Watches } from '../watch/watches.js';
 import { type AcquisitionStop } from './acquisition-stop.js';
 import { type CoordinationLog } from './coordination-log.js';
@@ -19,7 +19,7 @@ export interface ConcurrencyContext {
   /** Keys and watches with their full names in the store. */
   readonly kv: Kv;
   readonly watches: Watches;
-  readonly leases: Leases;
+  readonly leases: ClientLeases;
   /** Starts a transaction for the application, whose keys get the client's key prefix. */
   readonly userTxn: () => TxnBuilder;
   readonly scopes: Scopes;

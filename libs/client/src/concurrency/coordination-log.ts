@@ -2,7 +2,7 @@ import { type Coordination, type DeclaredName, type ScopeFolder } from '@conclav
 import { Subject } from 'rxjs';
 import { type Clock } from '../base/runtime.js';
 import { type MigrationOptions, type Scopes } from './scopes.js';
-import { type Session } from './session.js';
+import { type LiveSession } from './live-session.js';
 
 /** Bounds the report of an application that computes schedule names or opens many sessions. */
 const entriesMax = 200;
@@ -18,7 +18,7 @@ const ownSessionAfterMs = 5_000;
 export class CoordinationLog {
   readonly changes$ = new Subject<void>();
   private readonly declared = new Map<string, DeclaredName>();
-  private readonly sessions = new Set<Session>();
+  private readonly sessions = new Set<LiveSession>();
 
   constructor(
     private readonly scopes: Scopes,
@@ -34,7 +34,7 @@ export class CoordinationLog {
   }
 
   /** Lists the lease of a new session until it ends. The end alone causes no report. */
-  opened(session: Session): Session {
+  opened(session: LiveSession): LiveSession {
     if (this.scopes.settings.app === undefined) return session;
     const list = (): void => {
       if (this.sessions.size >= entriesMax && !session.isShared) return;

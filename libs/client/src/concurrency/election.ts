@@ -16,14 +16,15 @@ import { claimKeys } from './claim-keys.js';
 import { type ConcurrencyContext } from './context.js';
 import { type FencingToken } from './fence.js';
 import { LeaderTask, type RunAsLeaderOptions } from './leader-task.js';
-import { Leadership, LeadershipKind, type LeadershipRecord } from './leadership.js';
+import { type Leadership, type LeadershipRecord } from './leadership.js';
+import { LeadershipKind, LiveLeadership } from './live-leadership.js';
 import { readMergedQueue, rereadMergedQueue } from './merged-queues.js';
 import { type LockOptions } from './mutex.js';
 import { observeHeld, tracedAcquiring } from './observed-holding.js';
 import { type ElectionState, participation, type ParticipateOptions } from './participation.js';
 import { explain, explained } from './permission-error.js';
 import { type QueueEntry, queueLengthOf, type QueueReading } from './queue-entries.js';
-import { Session } from './session.js';
+import { LiveSession } from './live-session.js';
 
 export type ElectionOptions = Omit<LockOptions, 'value'> & {
   /** The value that observers see for this candidate. Default: host and process ID. */
@@ -151,16 +152,16 @@ export class Election {
   }
 
   private begun(claim: Claim, done: () => void): Leadership {
-    const leadership = new Leadership(this.context, claim, this.kind, done).begin();
+    const leadership = new LiveLeadership(this.context, claim, this.kind, done).begin();
     const holding = { kind: 'leadership', name: this.name } as const;
     observeHeld(this.context.host.telemetry, leadership, holding, false);
     return leadership;
   }
 
   /** Takes over the recorded lease as a session for this leadership only. */
-  private async adopted(record: LeadershipRecord, options: ResumeOptions): Promise<Session> {
+  private async adopted(record: LeadershipRecord, options: ResumeOptions): Promise<LiveSession> {
     try {
-      const session = new Session(await this.context.leases.adopt(record.leaseId, options));
+      const session = new LiveSession(await this.context.leases.adopt(record.leaseId, options));
       session.use();
       session.retire();
       return this.context.log.opened(session);

@@ -4,12 +4,13 @@ import { leaseTimes } from '../lease/leases.js';
 import { type Target } from './acquisition.js';
 import { type ConcurrencyContext } from './context.js';
 import { Election, type ElectionOptions } from './election.js';
+import { LiveSession } from './live-session.js';
 import { lockNames } from './lock-names.js';
 import { DistributedMutex, type LockOptions } from './mutex.js';
 import { ReadWriteLock } from './rwlock.js';
 import { titleOf } from './scopes.js';
 import { checkLimit, LimitWarnings, type SemaphoreOptions } from './semaphore.js';
-import { Session } from './session.js';
+import { type Session } from './session.js';
 
 /**
  * How many claims one client queues in the store, in addition to the possible holders. Further callers wait in the
@@ -78,7 +79,7 @@ export class Locks {
   rwlock(name: string, options: LockOptions = {}): ReadWriteLock {
     const base = target(this.context, 'rwlocks', name, options);
     const readers = `${base.prefix}read/`;
-    const keysIn = (folder: string) => (session: Session) => folder + newClaimId(session);
+    const keysIn = (folder: string) => (session: LiveSession) => folder + newClaimId(session);
     const unbounded = { places: Infinity, localQueue: `rwlock ${base.localQueue}` };
     const write = { ...base, ...unbounded, readers, keyFor: keysIn(`${base.prefix}write/`) };
     const read = { ...write, blockers: `${base.prefix}write/`, keyFor: keysIn(readers) };
@@ -90,7 +91,7 @@ export class Locks {
    * closes.
    */
   async session(options: SessionOptions = {}): Promise<Session> {
-    return this.context.log.opened(new Session(await this.context.leases.grant(options)));
+    return this.context.log.opened(new LiveSession(await this.context.leases.grant(options)));
   }
 }
 
@@ -119,10 +120,10 @@ export class Elections {
 }
 
 /** Counted per session, because an application can pass one session to several clients. */
-const claimCounts = new WeakMap<Session, number>();
+const claimCounts = new WeakMap<LiveSession, number>();
 
 /** Distinguishes the claims of one session that are in a queue at the same time. */
-function newClaimId(session: Session): string {
+function newClaimId(session: LiveSession): string {
   const count = (claimCounts.get(session) ?? 0) + 1;
   claimCounts.set(session, count);
   return `${session.leaseId.toString(16)}-${count}`;
@@ -148,6 +149,7 @@ function target(context: ConcurrencyContext, kind: QueueKind, name: string, opti
     value: options.value ?? context.host.identity,
     ttlMs,
     marginMs,
-    session: options.session,
+    // Every session comes from `Locks.session`.
+    session: options.session as LiveSession | undefined,
   };
 }

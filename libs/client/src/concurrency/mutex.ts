@@ -1,14 +1,13 @@
 import { Observable } from 'rxjs';
 import { type Duration, durationMs } from '../base/duration.js';
-import { LockLostError, type LossReason } from '../base/errors.js';
 import { type Value } from '../base/key-range.js';
 import { heldWhileSubscribed } from '../base/process-hold.js';
 import { acquirer, type AcquireOptions, type Acquired, type Target, tryAcquire } from './acquisition.js';
-import { watchOwnKeyAfterMs } from './claim.js';
 import { type ConcurrencyContext } from './context.js';
 import { runGuarded } from './guarded-run.js';
 import { heldByChain } from './held-chain.js';
-import { Held, type HeldKind } from './held.js';
+import { type Held } from './held.js';
+import { LiveLockHandle, LockKind } from './live-lock-handle.js';
 import { observeWaiters, readWaiters, type Waiter } from './lock-queue.js';
 import { observeHeld, tracedAcquiring, tracedHolding } from './observed-holding.js';
 import { queueLengthOf, type QueueReading } from './queue-entries.js';
@@ -43,30 +42,12 @@ export interface RunOptions extends AcquireOptions {
 
 type HandleAcquirer = (options: AcquireOptions) => Promise<LockHandle>;
 
-/** The words for messages about a lock. */
-class LockKind implements HeldKind {
-  readonly type = 'lock';
-  readonly watchAfterMs = watchOwnKeyAfterMs;
-  constructor(
-    readonly name: string,
-    readonly what: string,
-  ) {}
-  lost(message: string, reason: LossReason): LockLostError {
-    return new LockLostError(message, reason);
-  }
-}
-
 /** A lock that is held. `await using` releases it. */
-export class LockHandle extends Held {
+export interface LockHandle extends Held {
   /** The names that this handle holds, sorted and without duplicates. */
-  get names(): readonly string[] {
-    return this.claim.names;
-  }
-
+  readonly names: readonly string[];
   /** Releases the lock, so that the next waiter gets it. Idempotent; never rejects. */
-  release(): Promise<void> {
-    return this.giveBack();
-  }
+  release(): Promise<void>;
 }
 
 /**
@@ -208,7 +189,7 @@ export class DistributedMutex {
    * Makes the handle. With `span` the time of holding gets a span of its own; otherwise the caller makes one.
    */
   private handle(acquired: Acquired, span: boolean): LockHandle {
-    const handle = new LockHandle(this.context, acquired.claim, this.kind, acquired.done).begin();
+    const handle = new LiveLockHandle(this.context, acquired.claim, this.kind, acquired.done).begin();
     observeHeld(this.context.host.telemetry, handle, { kind: 'lock', name: this.name }, span);
     return handle;
   }

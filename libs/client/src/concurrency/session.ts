@@ -1,85 +1,30 @@
 import { type Observable } from 'rxjs';
 import { type LeaseId } from '../base/entry.js';
-import { LeaseExpiredError } from '../base/errors.js';
-import { type Holder, type Release } from '../base/process-hold.js';
 import { type Lease, type LeaseState } from '../lease/lease.js';
 
 /**
  * A lease that locks and leaderships are bound to. When the session is lost, they are all lost at the same
  * moment. When it is closed, the store deletes all its keys.
- *
- * Invariant: `uses` counts the claims whose key may exist. While there is one, the process keeps running. A
- * retired session closes when none is left.
  */
-export class Session implements AsyncDisposable {
-  private uses = 0;
-  private isRetired = false;
-  private release: Release | undefined;
-
-  constructor(
-    readonly lease: Lease,
-    /** True for the client's shared session, which is used by all locks that got no session. */
-    readonly isShared = false,
-    private readonly holder: Holder = {},
-  ) {}
-
-  get leaseId(): LeaseId {
-    return this.lease.id;
-  }
-
+export interface Session extends AsyncDisposable {
+  readonly lease: Lease;
+  readonly leaseId: LeaseId;
   /** Aborts with a LeaseExpiredError when the session is lost or closed. */
-  get signal(): AbortSignal {
-    return this.lease.signal;
-  }
-
-  get state$(): Observable<LeaseState> {
-    return this.lease.state$;
-  }
-
+  readonly signal: AbortSignal;
+  readonly state$: Observable<LeaseState>;
   /** The milliseconds for which the session is certainly alive, by the clock. */
-  remainingMs(): number {
-    return this.lease.remainingMs();
-  }
-
-  isAlive(): boolean {
-    return this.lease.isAlive();
-  }
-
-  /** True for a session that takes no new claims. */
-  get retired(): boolean {
-    return this.isRetired;
-  }
-
-  /** @throws LeaseExpiredError when the session is lost, closed or retired. */
-  use(): void {
-    if (this.isRetired || !this.isAlive()) {
-      throw new LeaseExpiredError('the session has ended', this.lease.lossReason ?? 'closed');
-    }
-    this.uses += 1;
-    if (this.uses === 1) this.release = this.holder.hold?.();
-    this.lease.hold();
-  }
-
-  unuse(): void {
-    this.uses -= 1;
-    if (this.uses === 0) this.release?.();
-    this.lease.unhold();
-    if (this.isRetired && this.uses === 0) void this.close();
-  }
-
-  /** Takes no new claims, and closes after the last one. */
-  retire(): void {
-    this.isRetired = true;
-    if (this.uses === 0) void this.close();
-  }
-
+  remainingMs(): number;
+  isAlive(): boolean;
   /** Revokes the lease. Idempotent; never rejects. */
-  close(): Promise<void> {
-    this.isRetired = true;
-    return this.lease.revoke();
-  }
-
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.close();
-  }
+  close(): Promise<void>;
+  /** @deprecated Internal to the SDK. */
+  readonly isShared: boolean;
+  /** @deprecated Internal to the SDK. Use `isAlive()`. */
+  readonly retired: boolean;
+  /** @deprecated Internal to the SDK. */
+  use(): void;
+  /** @deprecated Internal to the SDK. */
+  unuse(): void;
+  /** @deprecated Internal to the SDK. Use `close()`. */
+  retire(): void;
 }

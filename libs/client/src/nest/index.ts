@@ -18,7 +18,13 @@ export { HeldLock, LeaderSignal, StopSignal } from './methods/marked-parameters.
 export { ConclaveMetrics, type ScrapedRegistry } from './metrics/conclave-metrics.js';
 export { type MetricsOptions } from './metrics/metrics-options.js';
 export { ConclaveModule } from './module/conclave.module.js';
-export { type NamedConnection, Connections, connectionsOf } from './module/connections.js';
+export {
+  type NamedConnection,
+  /** @deprecated Internal to Conclave. Use `@InjectConclave()`. */
+  Connections,
+  /** @deprecated Internal to Conclave. Use `@InjectConclave()`. */
+  connectionsOf,
+} from './module/connections.js';
 export {
   InjectConclave,
   InjectConfig,

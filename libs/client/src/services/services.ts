@@ -5,7 +5,8 @@ import { type ServiceContext } from './context.js';
 import { InstanceList } from './instance-list.js';
 import { decodeInstance, type ServiceInstance } from './instance.js';
 import { randomName } from './own-put.js';
-import { type RegisterOptions, Registration } from './registration.js';
+import { LiveRegistration } from './live-registration.js';
+import { type RegisterOptions, type Registration } from './registration.js';
 
 /** Registers instances of services, and lists them with their addresses. */
 export class Services {
@@ -25,7 +26,7 @@ export class Services {
     const { host, random, scopes } = this.context;
     const location = scopes.locateInOneScope('services', service, options);
     const id = options.id ?? `${host.identity}:${randomName(random)}`;
-    return explained(new Registration(this.context, location, id, options).begin(), scopes, location);
+    return explained(new LiveRegistration(this.context, location, id, options).begin(), scopes, location);
   }
 
   /**

@@ -124,7 +124,6 @@ const calls: Readonly<Record<string, Wait>> = {
     await leadership.resign();
   }),
   'Leadership.resign': whileAway(elected, (leadership) => leadership.resign()),
-  'Leadership.close': whileAway(elected, (leadership) => leadership.close()),
   'Schedules.claim': call(({ client, mark }) => client.schedules.claim(mark, new Date(0))),
   'Schedules.markRunning': call(async ({ client, mark }) =>
     (await client.schedules.markRunning(mark))?.revoke(),
