@@ -34,7 +34,7 @@ const configDirections: readonly Direction[] = ['model', 'receiving', 'admitting
 
 /** Each folder of the SDK may import from the folders above it in this list. */
 const sdkDirections: readonly Direction[] = [
-  { folder: `${sdk}/base`, mayImport: [], packages: [protocol, 'rxjs', 'node:'] },
+  { folder: `${sdk}/base`, mayImport: [], packages: [protocol, model, 'rxjs', 'node:'] },
   { folder: `${sdk}/telemetry`, mayImport: sdkFolders('base'), packages: [protocol, 'rxjs'] },
   {
     folder: `${sdk}/remote`,
@@ -76,6 +76,7 @@ const sdkDirections: readonly Direction[] = [
       'config',
       'concurrency',
       'client.ts',
+      'option-names.ts',
       'url-options.ts',
       'index.ts',
     ),

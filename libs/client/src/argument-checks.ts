@@ -1,4 +1,7 @@
 import { InvalidArgumentError } from './base/errors.js';
+import { HeldStore } from './base/held-store.js';
+import { areKnown, type OptionWarnings } from './base/unknown-options.js';
+import { type ConclaveClient } from './client.js';
 import { Election } from './concurrency/election.js';
 import { HeldClaim } from './concurrency/held-claim.js';
 import { LiveLeadership } from './concurrency/live-leadership.js';
@@ -10,7 +13,9 @@ import { ClientConfigs } from './config/client-configs.js';
 import { Kv } from './kv/kv.js';
 import { TxnBuilder } from './kv/txn.js';
 import { ClientLeases } from './lease/client-leases.js';
+import { type MethodOptions, methodOptions } from './option-names.js';
 import { type ClusterApi } from './remote/cluster/cluster.js';
+import { LiveRegistration } from './services/live-registration.js';
 import { Schedules } from './services/schedules.js';
 import { Services } from './services/services.js';
 import { Topics } from './services/topics.js';
@@ -57,6 +62,8 @@ const options: Parameter = {
   expected: 'an object, or omitted',
   fits: (given) => given === undefined || given === null || isPlain(given),
 };
+/** The method checks this argument itself. */
+const unchecked: Parameter = { name: 'argument', expected: 'anything', fits: () => true };
 const configClass: Parameter = {
   name: 'configClass',
   expected: 'a class with @ConfigClass, or the result of configClass(…)',
@@ -69,14 +76,36 @@ const gives = (...parameters: readonly Parameter[]): Signature => ({ rejects: fa
 interface Checked {
   readonly methods: object;
   readonly signatures: Readonly<Record<string, Signature>>;
+  readonly known: MethodOptions;
+  /** The key of an instance in {@link warningsByOwner}. */
+  readonly ownerOf: (instance: never) => object;
 }
 
 /** The parameter type only admits names of methods that exist. */
 function checked<T extends object>(
   methods: T,
+  known: MethodOptions,
+  ownerOf: (instance: T) => object,
   signatures: { readonly [Name in keyof T]?: Signature },
 ): Checked {
-  return { methods, signatures: { ...signatures } as Checked['signatures'] };
+  return { methods, known, ownerOf, signatures: { ...signatures } as Checked['signatures'] };
+}
+
+/**
+ * A handle or a transaction is found through an object that it shares with its client, so creating one costs
+ * nothing extra. The instances that only the SDK uses have no entry.
+ */
+const warningsByOwner = new WeakMap<object, OptionWarnings>();
+
+const itself = (instance: object): object => instance;
+const namespaceOf = (instance: object): object => Reflect.get(instance, 'names') as object;
+const contextOf = (instance: object): object => Reflect.get(instance, 'context') as object;
+
+/** Sends the warnings about options of a client's methods to that client. */
+export function attachOptionWarnings(client: ConclaveClient, warnings: OptionWarnings): void {
+  const { kv, locks, config, store, cluster } = client;
+  for (const owner of [namespaceOf(kv), contextOf(locks), config, store, cluster])
+    warningsByOwner.set(owner, warnings);
 }
 
 const lockName: Parameter = {
@@ -90,7 +119,26 @@ const lockName: Parameter = {
  * check the rest.
  */
 const table = (): readonly Checked[] => [
-  checked(Kv.prototype, {
+  ...storeMethods(),
+  ...lockMethods(),
+  ...serviceMethods(),
+  configMethods(),
+];
+
+const storeMethods = (): readonly Checked[] => [
+  checked(HeldStore.prototype, methodOptions.store, itself, {
+    range: promises(unchecked, options),
+    rangeStream: gives(unchecked, options),
+    put: promises(unchecked, options),
+    deleteRange: promises(unchecked, options),
+    txn: promises(unchecked, options),
+    compact: promises(unchecked, options),
+    leaseGrant: promises(unchecked, options),
+    leaseRevoke: promises(unchecked, options),
+    leaseTimeToLive: promises(unchecked, options),
+    leaseLeases: promises(options),
+  }),
+  checked(Kv.prototype, methodOptions.kv, namespaceOf, {
     get: promises(key, options),
     range: promises(key, options),
     put: promises(key, value('value'), options),
@@ -99,41 +147,50 @@ const table = (): readonly Checked[] => [
     pages: gives(key, options),
     stream: gives(key, options),
   }),
-  checked(TxnBuilder.prototype, { commit: promises(options) }),
-  checked(Watches.prototype, {
+  checked(TxnBuilder.prototype, methodOptions.txn, namespaceOf, { commit: promises(options) }),
+  checked(Watches.prototype, methodOptions.watch, namespaceOf, {
     events: gives(key, options),
     iterate: gives(key, options),
     open: gives(key, options),
     state: gives(text('prefix'), options),
   }),
-  checked(ClientLeases.prototype, {
+  checked(ClientLeases.prototype, methodOptions.leases, namespaceOf, {
     grant: promises(options),
     adopt: promises(whole('id'), options),
+    grantOnce: promises(unchecked, options),
     revoke: promises(whole('id'), options),
     timeToLive: promises(whole('id'), options),
     list: promises(options),
   }),
-  checked(Locks.prototype, {
+];
+
+const lockMethods = (): readonly Checked[] => [
+  checked(Locks.prototype, methodOptions.locks, contextOf, {
     mutex: gives(lockName, options),
     semaphore: gives(text('name'), { ...object('options'), expected: 'an object, such as { limit: 3 }' }),
     rwlock: gives(text('name'), options),
     session: promises(options),
   }),
-  checked(DistributedMutex.prototype, {
+  checked(DistributedMutex.prototype, methodOptions.lock, contextOf, {
     acquire: promises(options),
     tryAcquire: promises(options),
     run: promises(callback('fn'), options),
     hold$: gives(options),
     queue: promises(options),
   }),
-  checked(ReadWriteLock.prototype, { queue: promises(options) }),
-  checked(HeldClaim.prototype, { guardTxn: promises(callback('build'), options), verify: promises(options) }),
-  checked(LiveLeadership.prototype, {
+  checked(ReadWriteLock.prototype, methodOptions.rwlock, contextOf, { queue: promises(options) }),
+  checked(HeldClaim.prototype, methodOptions.handle, contextOf, {
+    guardTxn: promises(callback('build'), options),
+    verify: promises(options),
+  }),
+  checked(LiveLeadership.prototype, methodOptions.leadership, contextOf, {
     proclaim: promises(value('value'), options),
     resign: promises(options),
   }),
-  checked(Elections.prototype, { election: gives(text('name'), options) }),
-  checked(Election.prototype, {
+  checked(Elections.prototype, methodOptions.elections, contextOf, {
+    election: gives(text('name'), options),
+  }),
+  checked(Election.prototype, methodOptions.election, contextOf, {
     campaign: promises(options),
     leader: promises(options),
     candidates: promises(options),
@@ -141,15 +198,19 @@ const table = (): readonly Checked[] => [
     resume: promises(object('record'), options),
     runAsLeader: promises(callback('fn'), options),
   }),
-  checked(Services.prototype, {
+];
+
+const serviceMethods = (): readonly Checked[] => [
+  checked(LiveRegistration.prototype, methodOptions.registration, contextOf, { update: promises(unchecked) }),
+  checked(Services.prototype, methodOptions.services, contextOf, {
     register: promises(text('service'), object('options')),
     instances$: gives(text('service'), options),
   }),
-  checked(Topics.prototype, {
+  checked(Topics.prototype, methodOptions.topics, contextOf, {
     publish: promises(text('topic'), value('body'), options),
     subscribe: gives(text('topic'), options),
   }),
-  checked(Schedules.prototype, {
+  checked(Schedules.prototype, methodOptions.schedules, contextOf, {
     markRunning: promises(text('name'), options),
     claim: promises(
       text('name'),
@@ -157,15 +218,15 @@ const table = (): readonly Checked[] => [
       options,
     ),
   }),
-  configMethods(),
 ];
 
 const configMethods = (): Checked =>
-  checked(ClientConfigs.prototype, {
+  checked(ClientConfigs.prototype, methodOptions.config, itself, {
     ref: promises(configClass),
     current$: gives(text('namespace')),
     document$: gives(text('namespace')),
     whenLive: promises(options),
+    close: promises(unchecked),
     addValidator: gives(callback('validator'), options),
     value$: gives(text('key'), object('options')),
   });
@@ -174,7 +235,7 @@ let isDone = false;
 
 /**
  * After the first client was made, methods of the SDK refuse arguments that their types forbid, which plain
- * JavaScript can pass by mistake. The error names the argument.
+ * JavaScript can pass by mistake. The error names the argument. They also warn of unknown options.
  */
 export function checkArgumentsOfMethods(): void {
   if (isDone) return;
@@ -185,7 +246,7 @@ export function checkArgumentsOfMethods(): void {
 /** Adds the same checks to the methods of one object. */
 export function checkClusterArguments(cluster: ClusterApi): ClusterApi {
   checkMethods(
-    checked(cluster, {
+    checked(cluster, methodOptions.cluster, itself, {
       members: promises(options),
       status: promises(text('endpoint'), options),
       call: promises(text('method'), object('request'), options),
@@ -201,17 +262,33 @@ export function checkClientOptions(given: unknown): void {
   if (refusal !== undefined) throw refusal;
 }
 
-function checkMethods({ methods, signatures }: Checked): void {
+/** The options of the running call. A method that passes them on, as `get` does to `range`, causes no second warning. */
+let inspected: unknown;
+
+function checkMethods({ methods, signatures, known, ownerOf }: Checked): void {
   for (const [name, signature] of Object.entries(signatures)) {
     const method: unknown = Reflect.get(methods, name);
     if (typeof method !== 'function') continue;
     const { rejects, parameters } = signature;
+    const names = known.names[name];
+    const place = `${known.label}.${name}()`;
+    const optionsAt = parameters.length - 1;
     const guarded = function (this: unknown, ...given: unknown[]): unknown {
       const refusal = refusalOf(parameters, given);
       if (refusal !== undefined && rejects) return Promise.reject(refusal);
       if (refusal !== undefined) throw refusal;
       // JavaScript callers also write null for an option that they leave out.
-      return Reflect.apply(method, this, given.includes(null) ? given.map((one) => one ?? undefined) : given);
+      const passed = given.includes(null) ? given.map((one) => one ?? undefined) : given;
+      const own = given[optionsAt];
+      if (names === undefined || areKnown(own, names) || own === inspected)
+        return Reflect.apply(method, this, passed);
+      warningsByOwner.get(ownerOf(this as never))?.check(place, own, names, known.remedies);
+      inspected = own;
+      try {
+        return Reflect.apply(method, this, passed);
+      } finally {
+        inspected = undefined;
+      }
     };
     Object.defineProperty(methods, name, { value: guarded, writable: true, configurable: true });
   }

@@ -1,7 +1,12 @@
 import { setMaxListeners } from 'node:events';
 import { type Observable } from 'rxjs';
 import { ChurnSet } from './base/churn-map.js';
-import { checkArgumentsOfMethods, checkClientOptions, checkClusterArguments } from './argument-checks.js';
+import {
+  attachOptionWarnings,
+  checkArgumentsOfMethods,
+  checkClientOptions,
+  checkClusterArguments,
+} from './argument-checks.js';
 import { Backoff, type BackoffOptions, defaultBackoff } from './base/backoff.js';
 import { settledWithin } from './base/cancellation.js';
 import { type ConnectionState } from './base/connection-state.js';
@@ -17,6 +22,7 @@ import { StoreOutage } from './base/store-outage.js';
 import { type TelemetryOptions } from './base/telemetry-options.js';
 import { telemetryOf } from './base/telemetry.js';
 import { type TransportFactory } from './base/transport.js';
+import { OptionWarnings } from './base/unknown-options.js';
 import { type ConcurrencyContext } from './concurrency/context.js';
 import { attachLog, CoordinationLog } from './concurrency/coordination-log.js';
 import { LocalQueues } from './concurrency/local-queue.js';
@@ -29,6 +35,7 @@ import { ClientConfigs, type ConfigContext } from './config/client-configs.js';
 import { type Configs } from './config/configs.js';
 import { type Kv } from './kv/kv.js';
 import { type Leases } from './lease/leases.js';
+import { clientNames, closeNames, readyNames } from './option-names.js';
 import { type ClientNetwork } from './remote/client-network.js';
 import { type ClusterApi, heldCluster, noCluster } from './remote/cluster/cluster.js';
 import { type NetworkOptions, positive, remoteNetwork } from './remote/remote-network.js';
@@ -126,32 +133,49 @@ const backgroundClock: Clock = {
 };
 
 /**
- * Without `endpoints`, the client connects with the variable `CONCLAVE_URL`.
+ * Creates a client of one cluster. Without `endpoints`, the client connects with the variable `CONCLAVE_URL`.
  *
  * @throws InvalidArgumentError for options that cannot work.
  */
 export function createClient(given: ClientOptions = {}): ConclaveClient {
   checkClientOptions(given);
+  optionWarningsOf(given).check('createClient()', given, clientNames);
+  return assembleClient(given);
+}
+
+/** Warns through the logger that a client with these options has. */
+export function optionWarningsOf(options: ClientOptions): OptionWarnings {
+  return new OptionWarnings((warning) => hostOf(options).warn(warning));
+}
+
+/** Like {@link createClient}, for a caller that has checked the names of the options. */
+export function assembleClient(given: ClientOptions): ConclaveClient {
   const options = { ...given, ...resolveOptions(given) };
-  const { clock } = options;
-  const isSimulated = clock !== undefined && clock !== nodeRuntime.clock;
   const runtime: Runtime = {
-    clock: isSimulated ? clock : backgroundClock,
+    clock: simulatedClockOf(options) ?? backgroundClock,
     random: options.random ?? nodeRuntime.random,
   };
   const backoff = backoffOf(options.retry ?? {});
-  // With a logger, warnings become log lines and are not emitted by the process.
-  const unheard = options.telemetry?.logger === undefined ? nodeHost.warn : () => undefined;
-  // On a simulated clock nothing keeps the process running: it might wait forever for time that does not
-  // pass.
-  const hold = isSimulated ? undefined : nodeHost.hold;
-  const own: Host = { ...nodeHost, warn: options.onWarning ?? unheard, hold };
-  const host = observedHost(own, telemetryOf(options.telemetry));
+  const host = hostOf(options);
   const leaseRemainingMs = (): number => client.leaseRemainingMs();
   const { store, network } = remoteNetwork(options, runtime, backoff, host, leaseRemainingMs);
   const { keyPrefix = '', config } = options;
   const client = new StoreClient(store, runtime, backoff, keyPrefix, network, host, config, options);
   return client;
+}
+
+function simulatedClockOf({ clock }: ClientOptions): Clock | undefined {
+  return clock === nodeRuntime.clock ? undefined : clock;
+}
+
+function hostOf(options: ClientOptions): Host {
+  // With a logger, warnings become log lines and are not emitted by the process.
+  const unheard = options.telemetry?.logger === undefined ? nodeHost.warn : () => undefined;
+  // On a simulated clock nothing keeps the process running: it might wait forever for time that does not
+  // pass.
+  const hold = simulatedClockOf(options) === undefined ? nodeHost.hold : undefined;
+  const own: Host = { ...nodeHost, warn: options.onWarning ?? unheard, hold };
+  return observedHost(own, telemetryOf(options.telemetry));
 }
 
 function backoffOf(retry: RetryOptions): BackoffOptions {
@@ -192,6 +216,7 @@ export class StoreClient implements ConclaveClient {
   private readonly holds: CountedHold;
   private readonly host: Host;
   private readonly outage: StoreOutage;
+  private readonly optionWarnings: OptionWarnings;
   private closed: Promise<void> | undefined;
 
   constructor(
@@ -237,6 +262,8 @@ export class StoreClient implements ConclaveClient {
     this.services = new Services(this.context);
     this.topics = new Topics(this.context);
     this.schedules = new Schedules(this.context);
+    this.optionWarnings = new OptionWarnings(warn);
+    attachOptionWarnings(this, this.optionWarnings);
   }
 
   leaseRemainingMs(): number {
@@ -294,6 +321,7 @@ export class StoreClient implements ConclaveClient {
   }
 
   ready(options: ReadyOptions = {}): Promise<void> {
+    this.optionWarnings.check('client.ready()', options, readyNames);
     return heldUntil(this.host, () => this.connected(options));
   }
 
@@ -317,6 +345,7 @@ export class StoreClient implements ConclaveClient {
   }
 
   close(options: CloseOptions = {}): Promise<void> {
+    this.optionWarnings.check('client.close()', options, closeNames);
     this.closed ??= this.shutDown(durationMs(options.drain ?? '5s', 'drain'), options);
     return this.closed;
   }
@@ -334,10 +363,10 @@ export class StoreClient implements ConclaveClient {
     this.holds.end();
   }
 
-  private async giveBack(options: CloseOptions): Promise<void> {
+  private async giveBack({ crashed = false }: CloseOptions): Promise<void> {
     await Promise.allSettled([
       ...[...this.context.open.keys()].map((item) => item.close()),
-      this.configs.close(options),
+      this.configs.close({ crashed }),
     ]);
     await this.context.sessions.close();
     await Promise.all([this.context.leases.close(), this.background.leases.close()]);

@@ -15,6 +15,7 @@ export {
   type ClientWarning,
   type ConnectionWarning,
   type HoldingWarning,
+  type OptionWarning,
   type ScopeWarning,
   type SemaphoreWarning,
   type WatchWarning,

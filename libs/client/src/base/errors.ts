@@ -126,7 +126,7 @@ export class MaybeAppliedError extends ConclaveError {
   }
 }
 
-/** The server refused the caller: wrong or missing credentials, or no permission. */
+/** The server denied access: wrong or missing credentials, or no permission. */
 export class UnauthorizedError extends ConclaveError {
   constructor(message: string, details?: ErrorDetails) {
     super('unauthorized', message, false, details);
@@ -247,7 +247,7 @@ export class NotHeldError extends ConclaveError {
 }
 
 /**
- * A guarded write was refused. Either the store refused it, because the holder's key with this token no
+ * A guarded write was rejected. Either the store rejected it, because the holder's key with this token no
  * longer exists; or a fencing gate did, because it has seen a higher token or belongs to another store.
  */
 export class FencedOffError extends ConclaveError {
@@ -256,7 +256,7 @@ export class FencedOffError extends ConclaveError {
   }
 }
 
-/** The configuration was refused: it cannot be read, or the config class does not accept it. */
+/** The configuration was rejected: it cannot be read, or the config class does not accept it. */
 export class ConfigInvalidError extends ConclaveError {
   constructor(
     /** The namespace, or the key. */

@@ -13,6 +13,7 @@ export type ClientWarning =
   | ConnectionWarning
   | WatchWarning
   | HoldingWarning
+  | OptionWarning
   | ScopeWarning
   | SemaphoreWarning;
 
@@ -50,6 +51,16 @@ export interface HoldingWarning {
   readonly message: string;
   /** The key, with the client's key prefix. */
   readonly key: string;
+}
+
+/** An option has no effect, because it is misspelled or belongs to another function. */
+export interface OptionWarning {
+  readonly code: 'unknown-option';
+  readonly message: string;
+  /** The function or decorator that received the option. */
+  readonly place: string;
+  /** A nested option has its path, such as `retry.base`. */
+  readonly option: string;
 }
 
 /** A client has an environment but no scope, so its locks and elections are shared with other environments. */

@@ -8,6 +8,7 @@ import { decodeCachedState, encodeCachedState, type SecretHandling } from './cac
 import { type CachedState, type CacheStore, type PinnedState } from './cache-store.js';
 import { DefaultFolder, UntrustedFolderError } from './default-folder.js';
 import { decodePinned } from './pinned-format.js';
+import { namesOf, processOptionWarnings } from '../base/unknown-options.js';
 
 export interface FileCacheOptions {
   /**
@@ -27,6 +28,14 @@ export interface FileCacheOptions {
   readonly files?: CacheFiles;
 }
 
+const optionNames = namesOf<FileCacheOptions>()({
+  directory: true,
+  key: true,
+  secrets: true,
+  files: true,
+  onWarning: true,
+});
+
 /**
  * Stores states in files of mode 0600. `<id>.cache` is written beside the old file and then renamed, so a
  * crash at any moment leaves either the old or the new state whole. `<id>.pinned.json` is written by an
@@ -35,6 +44,7 @@ export interface FileCacheOptions {
  * @throws InvalidArgumentError when `key` does not have 32 bytes.
  */
 export function fileCache(options: FileCacheOptions = {}): CacheStore {
+  processOptionWarnings.check('fileCache()', options, optionNames);
   return new FileCache(options);
 }
 

@@ -140,7 +140,7 @@ export class Election {
     // lease alive.
     const found = await this.context.kv.get(key, { signal: stop });
     if (found?.createRevision !== token || found.lease !== leaseId) throw this.gone(key);
-    const session = await this.adopted(record, { ...options, signal: stop });
+    const session = await this.adopted(record, { margin: options.margin, signal: stop });
     try {
       const keys = claimKeys(location, { prefix, blockers, key, cession });
       const claim = await Claim.resumed(this.context, session, keys, token, stop);

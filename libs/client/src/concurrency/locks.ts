@@ -90,8 +90,8 @@ export class Locks {
    * Opens a session for the caller. Locks bound to it are lost together, and released together when it
    * closes.
    */
-  async session(options: SessionOptions = {}): Promise<Session> {
-    return this.context.log.opened(new LiveSession(await this.context.leases.grant(options)));
+  async session({ ttl, margin, signal }: SessionOptions = {}): Promise<Session> {
+    return this.context.log.opened(new LiveSession(await this.context.leases.grant({ ttl, margin, signal })));
   }
 }
 

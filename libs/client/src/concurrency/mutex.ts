@@ -131,9 +131,9 @@ export class DistributedMutex {
   hold$(options: AcquireOptions = {}): Observable<LockHandle> {
     const handle$ = new Observable<LockHandle>((subscriber) => {
       const stop = new AbortController();
-      const { signal } = options;
+      const { signal, wait, onQueued } = options;
       const both = signal === undefined ? stop.signal : AbortSignal.any([signal, stop.signal]);
-      this.acquire({ ...options, signal: both }).then(
+      this.acquire({ wait, onQueued, signal: both }).then(
         (handle) => {
           subscriber.add(() => void handle.release());
           if (subscriber.closed) return;

@@ -10,6 +10,7 @@ import {
 } from './fencing-gate-statements.js';
 import { checkFence, checkIsFence, type FencingGate, sortedResources } from './fencing-gate.js';
 import { isUnderWay } from './transaction-under-way.js';
+import { namesOf, processOptionWarnings } from '../base/unknown-options.js';
 
 /**
  * A transaction of any SQL client, reduced to running one statement. Parameters are `$1`, `$2` for postgres
@@ -32,6 +33,12 @@ export interface SqlFencingGateOptions<Tx extends SqlTransaction> {
   readonly table?: string;
 }
 
+const optionNames = namesOf<SqlFencingGateOptions<SqlTransaction>>()({
+  dialect: true,
+  table: true,
+  transaction: true,
+});
+
 /**
  * A gate in the database of the protected rows. The row of the gate and the guarded writes are in one
  * transaction. The gate's row is written before the guarded function runs, so the database lets two holders
@@ -46,6 +53,7 @@ export interface SqlFencingGateOptions<Tx extends SqlTransaction> {
 export function sqlFencingGate<Tx extends SqlTransaction>(
   options: SqlFencingGateOptions<Tx>,
 ): FencingGate<Tx> {
+  processOptionWarnings.check('sqlFencingGate()', options, optionNames);
   const statements = gateStatements(options.dialect, options.table);
   return {
     run: async (given, fence, fn) => {

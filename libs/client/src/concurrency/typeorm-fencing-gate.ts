@@ -3,6 +3,7 @@ import { DeadlockError, InvalidArgumentError } from '../base/errors.js';
 import { defaultTable, fencingTableSql, type SqlDialect } from './fencing-gate-statements.js';
 import { type FencingGate } from './fencing-gate.js';
 import { sqlFencingGate, type SqlTransaction } from './sql-fencing-gate.js';
+import { namesOf, processOptionWarnings } from '../base/unknown-options.js';
 
 /** The part of TypeORM's EntityManager that the gate uses. */
 export interface TypeOrmManager {
@@ -69,6 +70,9 @@ const dialects: Readonly<Record<string, SqlDialect>> = {
   nativescript: 'sqlite',
 };
 
+const migrationNames = namesOf<TypeOrmFencingGateOptions>()({ table: true });
+const gateNames = namesOf<TypeOrmGateOptions<TypeOrmManager>>()({ ...migrationNames, manager: true });
+
 /**
  * A gate in the database of a TypeORM data source (0.3 or 1; PostgreSQL, MySQL, MariaDB and the drivers of
  * SQLite). The guarded function gets the EntityManager of the transaction in which the gate's row was
@@ -92,6 +96,7 @@ export function typeOrmFencingGate<Manager extends TypeOrmManager>(
   dataSource: TypeOrmDataSource<Manager>,
   options: TypeOrmGateOptions<Manager> = {},
 ): FencingGate<Manager> {
+  processOptionWarnings.check('typeOrmFencingGate()', options, gateNames);
   const { table, manager: outer } = options;
   const dialect = dialectOf(dataSource.options.type);
   const begin = outer === undefined ? beginning(dataSource, dialect) : joining(outer);
@@ -130,6 +135,7 @@ function joining<Manager extends TypeOrmManager>(
  * @throws InvalidArgumentError for a table that is no plain name.
  */
 export function fencingMigration(options: TypeOrmFencingGateOptions = {}): new () => FencingMigration {
+  processOptionWarnings.check('fencingMigration()', options, migrationNames);
   const table = options.table ?? defaultTable;
   fencingTableSql('sqlite', table);
   return class implements FencingMigration {

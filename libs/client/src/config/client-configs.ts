@@ -169,7 +169,7 @@ export class ClientConfigs implements Configs {
     this.delivery.close();
   }
 
-  /** Keeps the process running while someone is subscribed. The reading itself goes on in the background. */
+  /** Keeps the process running while there is a subscriber. The reading itself continues in the background. */
   private held<T>(source: (streams: DocumentStreams) => Observable<T>): Observable<T> {
     return defer(() => heldWhileSubscribed(this.context.holder, source(this.use().streams)));
   }

@@ -1,4 +1,5 @@
 import { type LeaseId, type Revision } from '../base/entry.js';
+import { namesOf, processOptionWarnings, type Names } from '../base/unknown-options.js';
 import { type Key, type RangeSelection, type Value } from '../base/key-range.js';
 import { type TxnBuilder } from './txn.js';
 
@@ -51,6 +52,33 @@ export interface DeleteOptions extends RangeSelection {
   readonly prevKv?: boolean;
 }
 
+export const selectionNames = namesOf<RangeSelection>()({ prefix: true, rangeEnd: true });
+export const readNames = namesOf<ReadOptions>()({ revision: true, serializable: true });
+export const rangeNames = namesOf<RangeOptions>()({
+  ...readNames,
+  ...selectionNames,
+  limit: true,
+  keysOnly: true,
+  countOnly: true,
+  minModRevision: true,
+  maxModRevision: true,
+  minCreateRevision: true,
+  maxCreateRevision: true,
+  sort: { by: true, order: true },
+});
+export const putNames = namesOf<PutOptions>()({
+  lease: true,
+  keepLease: true,
+  keepValue: true,
+  prevKv: true,
+});
+export const deleteNames = namesOf<DeleteOptions>()({ ...selectionNames, prevKv: true });
+
+function checked<O>(place: string, options: O, names: Names): O {
+  processOptionWarnings.check(place, options, names);
+  return options;
+}
+
 /** One operation of a transaction, as plain data. {@link op} makes it. */
 export type Operation =
   | { readonly kind: 'range'; readonly key: Key; readonly options: RangeOptions }
@@ -60,15 +88,27 @@ export type Operation =
 
 /** Makes the operations of a transaction. */
 export const op = {
-  get: (key: Key, options: ReadOptions = {}): Operation => ({ kind: 'range', key, options }),
-  range: (key: Key, options: RangeOptions = {}): Operation => ({ kind: 'range', key, options }),
+  get: (key: Key, options: ReadOptions = {}): Operation => ({
+    kind: 'range',
+    key,
+    options: checked('op.get()', options, readNames),
+  }),
+  range: (key: Key, options: RangeOptions = {}): Operation => ({
+    kind: 'range',
+    key,
+    options: checked('op.range()', options, rangeNames),
+  }),
   put: (key: Key, value: Value, options: PutOptions = {}): Operation => ({
     kind: 'put',
     key,
     value,
-    options,
+    options: checked('op.put()', options, putNames),
   }),
-  delete: (key: Key, options: DeleteOptions = {}): Operation => ({ kind: 'delete', key, options }),
+  delete: (key: Key, options: DeleteOptions = {}): Operation => ({
+    kind: 'delete',
+    key,
+    options: checked('op.delete()', options, deleteNames),
+  }),
   /** A nested transaction. Its conditions are checked against the state before the whole transaction. */
   txn: (txn: TxnBuilder): Operation => ({ kind: 'txn', txn }),
 } as const;
@@ -113,14 +153,26 @@ function numeric(target: 'version' | 'create' | 'mod' | 'lease', key: Key, selec
  * 0n, and a condition on the value never holds.
  */
 export const compare = {
-  version: (key: Key, selection: RangeSelection = {}) => numeric('version', key, selection),
-  createRevision: (key: Key, selection: RangeSelection = {}) => numeric('create', key, selection),
-  modRevision: (key: Key, selection: RangeSelection = {}) => numeric('mod', key, selection),
-  lease: (key: Key, selection: RangeSelection = {}) => numeric('lease', key, selection),
-  value: (key: Key, selection: RangeSelection = {}) =>
-    new Comparand<Value>((relation, operand) => ({ key, selection, relation, target: 'value', operand })),
+  version: (key: Key, selection: RangeSelection = {}) =>
+    numeric('version', key, checked('compare.version()', selection, selectionNames)),
+  createRevision: (key: Key, selection: RangeSelection = {}) =>
+    numeric('create', key, checked('compare.createRevision()', selection, selectionNames)),
+  modRevision: (key: Key, selection: RangeSelection = {}) =>
+    numeric('mod', key, checked('compare.modRevision()', selection, selectionNames)),
+  lease: (key: Key, selection: RangeSelection = {}) =>
+    numeric('lease', key, checked('compare.lease()', selection, selectionNames)),
+  value: (key: Key, selection: RangeSelection = {}) => {
+    checked('compare.value()', selection, selectionNames);
+    return new Comparand<Value>((relation, operand) => ({
+      key,
+      selection,
+      relation,
+      target: 'value',
+      operand,
+    }));
+  },
   exists: (key: Key): Comparison => numeric('create', key, {}).greaterThan(0n),
   /** Holds when the key does not exist; with a range selection, when no key of the range does. */
   missing: (key: Key, selection: RangeSelection = {}): Comparison =>
-    numeric('create', key, selection).equals(0n),
+    numeric('create', key, checked('compare.missing()', selection, selectionNames)).equals(0n),
 } as const;

@@ -28,14 +28,17 @@ export {
 export {
   InjectConclave,
   InjectConfig,
+  type InjectConfigOptions,
   type InjectDecorator,
   InjectElection,
   InjectLock,
+  type InjectOptions,
 } from './module/inject.js';
 export {
   type ConclaveModuleAsyncOptions,
   type ConclaveModuleOptions,
   type ConfigServiceOptions,
+  type ConnectionChoice,
   type FeatureOptions,
   type NamedScopes,
   type RoleOptions,

@@ -123,7 +123,12 @@ export class Watches {
    * is pointless, for example with UnauthorizedError or InvalidArgumentError.
    */
   events(key: Key, options: WatchOptions = {}): Observable<RevisionBatch> {
-    const signals$ = this.open(key, options);
+    return this.batches(key, options);
+  }
+
+  /** Calls no public method, which would warn of the same unknown option again. */
+  private batches(key: Key, options: WatchOptions): Observable<RevisionBatch> {
+    const signals$ = heldWhileSubscribed(this.surroundings, this.signals(key, options));
     const batches$ = signals$.pipe(
       filter((signal) => signal.kind === 'batch'),
       map((signal) => signal.batch),
@@ -140,7 +145,7 @@ export class Watches {
    */
   iterate(key: Key, options: IterateOptions = {}): AsyncIterable<IteratedBatch> {
     const { highWaterMark = 1_024, ...watching } = options;
-    return iterateBatches(this.events(key, watching), highWaterMark);
+    return iterateBatches(this.batches(key, watching), highWaterMark);
   }
 
   /**

@@ -1,5 +1,6 @@
 import { type ConfigTree, type ConfigValue, type DeclaredKey } from '@conclave/config-model';
 import { InvalidArgumentError } from '../../base/errors.js';
+import { namesOf, processOptionWarnings } from '../../base/unknown-options.js';
 
 /** Says where the values of a class are stored, and what happens to invalid ones. */
 export interface ConfigClassOptions {
@@ -66,6 +67,26 @@ export interface ConfigClassRef<C extends object> {
 /** `Symbol.for` is shared by all copies of the SDK in one process. */
 const definition = Symbol.for('@conclave/client/config-class');
 
+export const classNames = namesOf<ConfigClassOptions>()({
+  namespace: true,
+  keys: true,
+  onInvalid: true,
+  restartOnly: true,
+});
+export const keyNames = namesOf<Omit<ConfigPropertyOptions, 'path'>>()({
+  default: true,
+  env: true,
+  parse: true,
+  restartOnly: true,
+});
+const definitionNames = namesOf<ConfigClassDefinition<object>>()({
+  ...classNames,
+  name: true,
+  properties: { '*': { ...keyNames, path: true } },
+  declare: true,
+  validate: true,
+});
+
 /**
  * Makes a config class from a plain description and a validating function, for use with any schema library.
  * `client.config.ref` reads it.
@@ -73,6 +94,7 @@ const definition = Symbol.for('@conclave/client/config-class');
  * @throws InvalidArgumentError when it has both a namespace and keys, or neither.
  */
 export function configClass<C extends object>(options: ConfigClassDefinition<C>): ConfigClassRef<C> {
+  processOptionWarnings.check(`configClass(${options.name})`, options, definitionNames);
   if ((options.namespace === undefined) === (options.keys === undefined)) {
     throw new InvalidArgumentError(`the config class ${options.name}: set either namespace or keys`);
   }

@@ -2,8 +2,9 @@ import { type ConfigValue, mergeNamespaces } from '@conclave/config-model';
 import { type ModulesContainer } from '@nestjs/core';
 import { firstValueFrom, Subscription } from 'rxjs';
 import { ConfigUnavailableError } from '../../base/errors.js';
-import { type ConclaveClient, createClient } from '../../client.js';
+import { assembleClient, type ConclaveClient } from '../../client.js';
 import { definitionOf } from '../../config/model/config-class.js';
+import { namesOf } from '../../base/unknown-options.js';
 import { refsOf } from '../config/load-refs.js';
 import { type ConclaveModuleOptions } from '../module/options.js';
 import { fixedOptionsOf, namespaceClassesOf, type ProviderWrapper } from '../module/registrations.js';
@@ -11,6 +12,7 @@ import { clientOptionsOf } from '../module/started-client.js';
 import { loadOf, registerLoad } from './config-host.js';
 import { type ConfigServiceBridge } from './config-service-bridge.js';
 import { LiveLayer, readDocuments } from './live-layer.js';
+import { checkOptions, moduleNames } from '../module/option-checks.js';
 
 export interface ConfigCenterLoaderOptions extends Omit<ConclaveModuleOptions, 'isGlobal' | 'configService'> {
   /**
@@ -19,6 +21,12 @@ export interface ConfigCenterLoaderOptions extends Omit<ConclaveModuleOptions, '
    */
   readonly namespaces: readonly string[];
 }
+
+/** All options of the module are valid, because applications pass one object to both. */
+const optionNames = namesOf<ConfigCenterLoaderOptions & ConclaveModuleOptions>()({
+  ...moduleNames,
+  namespaces: true,
+});
 
 /**
  * Makes `ConfigService` wait for released values: `ConfigModule.forRoot({ load: [configCenterLoader({ … })] })`.
@@ -32,6 +40,7 @@ export interface ConfigCenterLoaderOptions extends Omit<ConclaveModuleOptions, '
 export function configCenterLoader(
   options: ConfigCenterLoaderOptions,
 ): () => Promise<Record<string, unknown>> {
+  checkOptions('configCenterLoader()', options, optionNames);
   // Nest calls a factory as a method of its provider.
   async function factory(this: ProviderWrapper | undefined): Promise<Record<string, unknown>> {
     // ConfigModule would copy the values over the application's own, where no release could remove them.
@@ -84,7 +93,7 @@ async function loadLayers(
 ): Promise<readonly LiveLayer[]> {
   // This client must not report, because the application's own client does.
   const all: ConclaveModuleOptions = { ...connection, report: false };
-  const client = (all.clientFactory ?? ((given) => createClient(clientOptionsOf(given))))(all);
+  const client = (all.clientFactory ?? ((given) => assembleClient(clientOptionsOf(given))))(all);
   const reading = new Subscription();
   try {
     const layers = namespaces.map((namespace) => new LiveLayer(client, namespace, all.environment));

@@ -2,7 +2,7 @@ import { type ConfigValue, isTree, merge } from '@conclave/config-model';
 import { filter, map, merge as mergeEvents, type Observable } from 'rxjs';
 import { currentPreloaded } from '../../config/model/preloaded.js';
 import { supervisedIn } from '../../config/model/supervised.js';
-import { logger } from '../module/started-client.js';
+import { logger } from '../module/logger.js';
 import { LiveValues } from './live-values.js';
 import { StartupReads } from './startup-reads.js';
 

@@ -1,7 +1,20 @@
 import { InvalidArgumentError } from '../../base/errors.js';
-import { type ConfigPropertyOptions, describeConfigClass } from '../../config/model/config-class.js';
+import { namesOf } from '../../base/unknown-options.js';
+import {
+  classNames,
+  type ConfigPropertyOptions,
+  describeConfigClass,
+  keyNames,
+} from '../../config/model/config-class.js';
+import { checkOptions } from '../module/option-checks.js';
 import { addKey, type DecoratedClassOptions, describeClass, setClassOptions } from './class-metadata.js';
 import { addSecret } from './secrets.js';
+
+const decoratedNames = namesOf<DecoratedClassOptions>()({ ...classNames, schema: true });
+const remedies = {
+  connection:
+    'pass it to forFeature() and @InjectConfig, because a class can be read from several connections',
+};
 
 /**
  * Makes a class a config class. Its properties are those with {@link ConfigKey}, those with a decorator of
@@ -17,6 +30,7 @@ import { addSecret } from './secrets.js';
  */
 export function ConfigClass(options: DecoratedClassOptions): ClassDecorator {
   return (target) => {
+    checkOptions(`@ConfigClass of ${target.name}`, options, decoratedNames, remedies);
     if ((options.namespace === undefined) === (options.keys === undefined)) {
       throw new InvalidArgumentError(`@ConfigClass of ${target.name}: set either namespace or keys`);
     }
@@ -33,6 +47,7 @@ export function ConfigKey(
   path: string,
   options: Omit<ConfigPropertyOptions, 'path'> = {},
 ): PropertyDecorator {
+  checkOptions(`@ConfigKey('${path}')`, options, keyNames, remedies);
   return (prototype, property) => addKey(prototype, nameOf(property), { ...options, path });
 }
 

@@ -3,13 +3,17 @@ import { type Duration, durationMs } from '../../base/duration.js';
 import { InvalidArgumentError } from '../../base/errors.js';
 import { type ConfigClassRef } from '../../config/model/config-class.js';
 import { type ConfigChange, type ConfigRef } from '../../config/serving/config-ref.js';
+import { namesOf } from '../../base/unknown-options.js';
 import { type FeatureTarget, registerFeature } from '../module/explorer.js';
-import { clockOf, logger } from '../module/started-client.js';
+import { logger } from '../module/logger.js';
+import { clockOf } from '../module/started-client.js';
 import { defaultConnection } from '../module/tokens.js';
 import { drainMsOf } from '../shutdown/shutdown-times.js';
 import { ChangeHandler } from './change-handler.js';
+import { type ConnectionChoice } from '../module/options.js';
+import { checkOptions, choiceNames, chosenConnection } from '../module/option-checks.js';
 
-export interface OnConfigChangeOptions<C extends object = object> {
+export interface OnConfigChangeOptions<C extends object = object> extends ConnectionChoice {
   /**
    * Calls the method only when one of these properties changes. The argument still lists all changes. Default:
    * all.
@@ -24,8 +28,6 @@ export interface OnConfigChangeOptions<C extends object = object> {
    * `latest`.
    */
   readonly concurrency?: 'latest' | 'all';
-  /** The name of the connection; default `default`. */
-  readonly name?: string;
 }
 
 export type ConfigChangeHandler<C> = (change: ConfigChange<C>) => void | Promise<void>;
@@ -36,6 +38,14 @@ interface Handled {
 }
 
 const key = Symbol.for('@conclave/client/nest/on-config-change');
+
+const optionNames = namesOf<OnConfigChangeOptions>()({
+  ...choiceNames,
+  keys: true,
+  initial: true,
+  debounce: true,
+  concurrency: true,
+});
 
 /**
  * Calls the method when the values of a config class have changed: once for each release, after the
@@ -53,6 +63,7 @@ export function OnConfigChange<C extends object>(
   property: string | symbol,
   descriptor: TypedPropertyDescriptor<M>,
 ) => void {
+  checkOptions('@OnConfigChange', options, optionNames);
   durationMs(options.debounce ?? 0, '@OnConfigChange debounce');
   return (_, __, { value: method }) => {
     if (method === undefined) return;
@@ -69,7 +80,8 @@ registerFeature<readonly Handled[]>({
 
 function bindHandler(target: FeatureTarget, { configClass, options }: Handled): void {
   const { instance, connections } = target;
-  const { name = defaultConnection, keys, initial = false, debounce = 0, concurrency = 'latest' } = options;
+  const name = chosenConnection('@OnConfigChange', options);
+  const { keys, initial = false, debounce = 0, concurrency = 'latest' } = options;
   const settings = connections.options(name);
   const clock = clockOf(settings);
   const handler = new ChangeHandler(refOf(target, configClass, name), {
@@ -93,7 +105,7 @@ function shownTarget({ instance, methodName }: FeatureTarget): string {
 function refOf(target: FeatureTarget, configClass: ConfigClassRef<object>, name: string): ConfigRef<object> {
   const ref = target.connections.configs.find(name, configClass);
   if (ref !== undefined) return ref;
-  const connection = name === defaultConnection ? '' : `, { name: '${name}' }`;
+  const connection = name === defaultConnection ? '' : `, { connection: '${name}' }`;
   throw new InvalidArgumentError(
     `@OnConfigChange(${configClass.name}) of ${shownTarget(target)}: import ConclaveModule.forFeature([${configClass.name}]${connection}) in its module`,
   );

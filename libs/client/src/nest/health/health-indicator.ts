@@ -1,12 +1,14 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { type Duration, durationMs } from '../../base/duration.js';
+import { namesOf } from '../../base/unknown-options.js';
 import { Connections } from '../module/connections.js';
-import { defaultConnection } from '../module/tokens.js';
 import { healthFacts } from './health-facts.js';
 import { judgeHealth } from './judge-health.js';
 import { type HealthResult, loadTerminus, terminusResult } from './terminus-result.js';
+import { type ConnectionChoice } from '../module/options.js';
+import { checkOptions, choiceNames, chosenConnection } from '../module/option-checks.js';
 
-export interface HealthOptions {
+export interface HealthOptions extends ConnectionChoice {
   /**
    * After this time without a connection or without fresh configuration, the status is `down` instead of
    * `degraded`; default: never.
@@ -14,12 +16,12 @@ export interface HealthOptions {
   readonly maxStale?: Duration;
   /** How long a client without a connection may take to connect; default 1 s. */
   readonly timeout?: Duration;
-  /** The name of the connection; default `default`. */
-  readonly name?: string;
 }
 
+const optionNames = namesOf<HealthOptions>()({ ...choiceNames, maxStale: true, timeout: true });
+
 /**
- * A health indicator for @nestjs/terminus. `up`: everything works. `degraded`: the application works with
+ * A health indicator for `@nestjs/terminus`. `up`: everything works. `degraded`: the application works with
  * stale or cached configuration, or with an older release because the newest is refused. `down`:
  * configuration was never loaded, the store was never reached, or a leader is past its deadline.
  */
@@ -32,11 +34,12 @@ export class ConclaveHealthIndicator {
    * @nestjs/terminus 10 (rejects).
    */
   async isHealthy(key: string, options: HealthOptions = {}): Promise<HealthResult> {
+    checkOptions('isHealthy()', options, optionNames);
     const terminus = loadTerminus();
     const limitMs = durationMs(options.timeout ?? '1s', 'timeout');
     const maxStaleMs =
       options.maxStale === undefined ? Number.POSITIVE_INFINITY : durationMs(options.maxStale, 'maxStale');
-    const facts = await healthFacts(this.connections, options.name ?? defaultConnection, limitMs);
+    const facts = await healthFacts(this.connections, chosenConnection('isHealthy()', options), limitMs);
     return terminusResult(key, judgeHealth(facts, maxStaleMs), terminus);
   }
 }

@@ -1,12 +1,17 @@
+import { namesOf } from '../../base/unknown-options.js';
 import { registerFeature } from '../module/explorer.js';
-import { defaultConnection } from '../module/tokens.js';
+import { checkOptions, choiceNames, chosenConnection } from '../module/option-checks.js';
 
 export interface RolloutHealthCheckOptions {
   /** The name of the connection; default `default`. */
+  readonly connection?: string;
+  /** @deprecated Use `connection`. */
   readonly name?: string;
 }
 
 const key = Symbol.for('@conclave/client/nest/rollout-health-check');
+
+const optionNames = namesOf<RolloutHealthCheckOptions>()(choiceNames);
 
 /**
  * Makes a method the application's health check for rollouts, from the application's start until its shutdown.
@@ -20,6 +25,7 @@ export function RolloutHealthCheck(
   property: string | symbol,
   descriptor: TypedPropertyDescriptor<M>,
 ) => void {
+  checkOptions('@RolloutHealthCheck', options, optionNames);
   return (_, __, { value: method }) => {
     if (method !== undefined) Reflect.defineMetadata(key, options, method);
   };
@@ -28,8 +34,8 @@ export function RolloutHealthCheck(
 registerFeature<RolloutHealthCheckOptions>({
   key,
   onlyStatic: '@RolloutHealthCheck',
-  bind: ({ instance, methodName, metadata: { name = defaultConnection }, connections }) => {
-    const { config } = connections.client(name);
+  bind: ({ instance, methodName, metadata, connections }) => {
+    const { config } = connections.client(chosenConnection('@RolloutHealthCheck', metadata));
     const check = (): unknown => (instance as Record<string, () => unknown>)[methodName]?.();
     connections.lifecycle.onStart(() => void config.addHealthCheck(check));
   },

@@ -9,9 +9,11 @@ import {
 } from '@nestjs/common';
 import { HttpAdapterHost } from '@nestjs/core';
 import { InvalidArgumentError, NotLeaderError } from '../../base/errors.js';
+import { namesOf } from '../../base/unknown-options.js';
 import { Connections } from '../module/connections.js';
 import { applicationOf } from '../shutdown/application.js';
 import { type LeaderRole } from './leader-role.js';
+import { checkOptions } from '../module/option-checks.js';
 
 export interface LeaderGuardOptions {
   /** The HTTP status of a follower's response. Default: 503. */
@@ -24,6 +26,13 @@ export interface LeaderGuardOptions {
   readonly connection?: string;
 }
 
+const optionNames = namesOf<LeaderGuardOptions>()({
+  status: true,
+  redirectToLeader: true,
+  retryAfter: true,
+  connection: true,
+});
+
 /**
  * Lets requests pass only while this application leads, and makes it take part in the election. Followers
  * answer with an error status, or redirect to the leader with the same path and query. Outside of HTTP the
@@ -32,6 +41,7 @@ export interface LeaderGuardOptions {
  * @throws InvalidArgumentError for a status that is no error.
  */
 export function LeaderGuard(election: string, options: LeaderGuardOptions = {}): Type<CanActivate> {
+  checkOptions('LeaderGuard()', options, optionNames);
   const { status = 503, redirectToLeader = false, retryAfter = 1, connection } = options;
   if (!Number.isInteger(status) || status < 400 || status > 599)
     throw new InvalidArgumentError(`LeaderGuard: status ${status} is not an error status (400 to 599)`);

@@ -1,9 +1,11 @@
 import { NotLeaderError } from '../../base/errors.js';
 import { type Leadership } from '../../concurrency/leadership.js';
+import { namesOf } from '../../base/unknown-options.js';
 import { type AsyncMethod, type MethodCall, type Skippable, wrapMethod } from '../methods/wrapped-method.js';
 import { connectionsOf } from '../module/connections.js';
 import { applicationOf } from '../shutdown/application.js';
 import { joinElection } from './join-election.js';
+import { checkOptions } from '../module/option-checks.js';
 
 /** Information for the function that a follower calls instead. */
 export interface FollowerContext {
@@ -35,6 +37,8 @@ type DecoratedSkippable = <M extends AsyncMethod>(
   descriptor: TypedPropertyDescriptor<M> & Skippable<M>,
 ) => void;
 
+const optionNames = namesOf<LeaderOnlyOptions>()({ onFollower: true, connection: true });
+
 /**
  * Runs the async method only while this application leads. {@link LeaderSignal} passes it a signal that tells
  * when to stop. A resigning leader waits for the method, within the drain. If the leadership ends before the
@@ -50,6 +54,7 @@ export function LeaderOnly(
 ): Decorated;
 export function LeaderOnly(election: string, options?: LeaderOnlyOptions): DecoratedSkippable;
 export function LeaderOnly(election: string, options: LeaderOnlyOptions = {}): Decorated {
+  checkOptions('@LeaderOnly', options, optionNames);
   const { onFollower = 'skip', connection } = options;
   return (target, key, descriptor) => {
     const method = wrapMethod('@LeaderOnly', target, key, descriptor, async (call, { title }) => {

@@ -7,7 +7,7 @@ import { type ElectionState } from '../../concurrency/participation.js';
 import { type MigrationOptions } from '../../concurrency/scopes.js';
 import { logFailure } from '../methods/log-failure.js';
 import { type RoleOptions } from '../module/options.js';
-import { logger } from '../module/started-client.js';
+import { logger } from '../module/logger.js';
 import { RoleListener, type RoleDependencies } from './role-listener.js';
 
 /** The pause after a failed participation (a missing permission, for example), in milliseconds. */

@@ -1,10 +1,12 @@
 import { InvalidArgumentError, type LossReason } from '../../base/errors.js';
 import { type Leadership } from '../../concurrency/leadership.js';
+import { namesOf } from '../../base/unknown-options.js';
 import { addToMethod } from '../methods/wrapped-method.js';
 import { registerFeature } from '../module/explorer.js';
 import { applicationOf } from '../shutdown/application.js';
 import { type NamedElection } from './join-election.js';
 import { type RoleEvent } from './role-listener.js';
+import { checkOptions } from '../module/option-checks.js';
 
 /** The reason why a leadership ended. `closed` means that its work did not finish in time at shutdown. */
 export type Deposition = LossReason | 'resigned';
@@ -26,12 +28,15 @@ type HandlerDecorator<News> = <M extends (news: News) => unknown>(
   descriptor: TypedPropertyDescriptor<M>,
 ) => void;
 
+const optionNames = namesOf<RoleEventOptions>()({ connection: true });
+
 function handler<News>(
   decorator: string,
   event: RoleEvent,
   election: string,
   options: RoleEventOptions,
 ): HandlerDecorator<News> {
+  checkOptions(decorator, options, optionNames);
   return (_target, name, { value }) => {
     if (value === undefined)
       throw new InvalidArgumentError(`${decorator} on ${String(name)}: it belongs on a method`);

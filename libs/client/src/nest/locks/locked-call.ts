@@ -1,7 +1,7 @@
 import { type ErrorCode, isConclaveError } from '../../base/errors.js';
 import { type DistributedMutex, type LockHandle } from '../../concurrency/mutex.js';
 import { type MethodCall } from '../methods/wrapped-method.js';
-import { logger } from '../module/started-client.js';
+import { logger } from '../module/logger.js';
 import { waitOfRequest } from './request-end.js';
 import { type LockPlan } from './with-lock.js';
 

@@ -5,12 +5,15 @@ import { type DistributedMutex } from '../../concurrency/mutex.js';
 import { type MigrationOptions } from '../../concurrency/scopes.js';
 import { checkLimit } from '../../concurrency/semaphore.js';
 import { leaseTimes } from '../../lease/leases.js';
+import { namesOf } from '../../base/unknown-options.js';
+import { migrationNames } from '../../option-names.js';
 import { type Skippable, wrapMethod } from '../methods/wrapped-method.js';
 import { type Connections, connectionsOf } from '../module/connections.js';
 import { declareAtStartup } from '../module/declared-names.js';
 import { commonScopingOf, scopeOptionsIn } from '../module/named-scopes.js';
 import { applicationOf } from '../shutdown/application.js';
 import { LockedCall } from './locked-call.js';
+import { checkOptions } from '../module/option-checks.js';
 
 export interface WithLockOptions extends MigrationOptions {
   /**
@@ -38,19 +41,33 @@ export interface WithLockOptions extends MigrationOptions {
   readonly raw?: boolean;
   /** The name of the connection; default `default`. */
   readonly connection?: string;
+  /** @deprecated It has no effect, and causes a warning. Use `connection`. */
+  readonly name?: string;
 }
 
 /**
  * A method of a class `This` whose first arguments are `A`. With `onBusy: 'skip'` its type must allow
- * undefined as the result.
+ * undefined as the result. If `B` may also be another value, the condition below yields `unknown`.
  */
-type LockedMethodDecorator<This, A extends readonly unknown[], O> = <
+type LockedMethodDecorator<This, A extends readonly unknown[], B> = <
   M extends (...args: [...A, ...never[]]) => Promise<unknown>,
 >(
   target: This,
   key: string | symbol,
-  descriptor: TypedPropertyDescriptor<M> & (O extends { readonly onBusy: 'skip' } ? Skippable<M> : unknown),
+  descriptor: TypedPropertyDescriptor<M> & (B extends 'skip' ? Skippable<M> : unknown),
 ) => void;
+
+const optionNames = namesOf<Omit<WithLockOptions, 'name'>>()({
+  ...migrationNames,
+  limit: true,
+  ttl: true,
+  wait: true,
+  onBusy: true,
+  onUnavailable: true,
+  abortGrace: true,
+  raw: true,
+  connection: true,
+});
 
 /**
  * Runs an async method under a lock. Of all instances only one runs it at a time, in the order of asking. The
@@ -70,20 +87,31 @@ type LockedMethodDecorator<This, A extends readonly unknown[], O> = <
  * @throws InvalidArgumentError, when the class is declared, for impossible options and for a method that
  * returns no promise.
  */
-export function WithLock<O extends WithLockOptions>(
+export function WithLock<O extends WithLockOptions, B extends WithLockOptions['onBusy'] = O['onBusy']>(
   lock: string | readonly string[],
-  options?: O,
-): LockedMethodDecorator<unknown, [], O>;
-export function WithLock<This, A extends readonly unknown[], O extends WithLockOptions>(
+  options?: WithLockOptions & { readonly onBusy?: B },
+): LockedMethodDecorator<unknown, [], B>;
+// The type of `options` is not `O`, because a literal for a type parameter may have unknown members. `O` remains for
+// callers that pass type arguments.
+export function WithLock<
+  This,
+  A extends readonly unknown[],
+  O extends WithLockOptions,
+  B extends WithLockOptions['onBusy'] = O['onBusy'],
+>(
   lock: (this: This, ...args: A) => string | readonly string[],
-  options?: O,
-): LockedMethodDecorator<This, A, O>;
+  options?: WithLockOptions & { readonly onBusy?: B },
+): LockedMethodDecorator<This, A, B>;
 export function WithLock(
   lock: string | readonly string[] | ((this: unknown, ...args: unknown[]) => string | readonly string[]),
   options: WithLockOptions = {},
 ): LockedMethodDecorator<unknown, [], unknown> {
   if (typeof options === 'string')
     throw new InvalidArgumentError("@WithLock: pass several names as one list, such as ['a', 'b']");
+  checkOptions('@WithLock', options, optionNames, {
+    // Honoring `name` would move the lock to another cluster, and a deployment would have a holder in each.
+    name: "use 'connection' to select a connection. That moves the lock to another cluster, so stop the instances that use the old one first",
+  });
   const plan = lockPlan(options);
   const fixedNames = typeof lock === 'function' ? [] : checkedNames(lock, plan);
   return (target, key, descriptor) => {

@@ -1,4 +1,4 @@
-import { logger } from '../module/started-client.js';
+import { logger } from '../module/logger.js';
 
 /** Logs an error that needs no other handling. */
 export function logFailure(what: string, error: unknown): void {

@@ -2,6 +2,7 @@ import { type DynamicModule, Module, type Provider } from '@nestjs/common';
 import { ModulesContainer } from '@nestjs/core';
 import { type ConclaveClient } from '../../client.js';
 import { type ConfigClassRef } from '../../config/model/config-class.js';
+import { namesOf } from '../../base/unknown-options.js';
 import { configProviders } from '../config/config-providers.js';
 import { configServiceAttached, configServiceModules } from '../config-service/config-service.module.js';
 import { Connections } from './connections.js';
@@ -23,6 +24,7 @@ import {
   getOptionsToken,
   getStartedToken,
 } from './tokens.js';
+import { checkOptions, choiceNames, chosenConnection, nestOptionWarnings } from './option-checks.js';
 
 /** The module of one connection. It is global, but its tokens are private to the SDK. */
 @Module({})
@@ -31,6 +33,8 @@ class ConclaveConnectionModule {}
 /** The module that `forFeature` returns for one module of the application. */
 @Module({})
 class ConclaveFeatureModule {}
+
+const optionNames = namesOf<FeatureOptions>()({ ...choiceNames, locks: true, elections: true });
 
 let registrations = 0;
 
@@ -66,7 +70,7 @@ export class ConclaveModule {
           inject: [...inject],
           useFactory: async (...dependencies: unknown[]) => ({
             ...fixed,
-            ...(await useFactory(...dependencies)),
+            ...checkedAgainst(fixed, await useFactory(...dependencies)),
             name,
           }),
         },
@@ -106,7 +110,8 @@ export class ConclaveModule {
     configClasses: readonly ConfigClassRef<object>[] = [],
     options: FeatureOptions = {},
   ): DynamicModule {
-    const name = options.name ?? defaultConnection;
+    checkOptions('forFeature()', options, optionNames);
+    const name = chosenConnection('forFeature()', options);
     const providers = [
       { provide: getConclaveToken(name), ...fromClient(name, (client) => client) },
       ...(options.locks ?? []).map((lock) => ({
@@ -132,6 +137,20 @@ export class ConclaveModule {
       exports: providers.map((provider) => provider.provide),
     };
   }
+}
+
+/** The module is built before its factory runs, so the factory cannot change these options. */
+function checkedAgainst(
+  fixed: ConclaveModuleOptions,
+  made: ConclaveModuleOptions | undefined,
+): ConclaveModuleOptions | undefined {
+  const used = { name: fixed.name ?? defaultConnection, isGlobal: fixed.isGlobal ?? false };
+  for (const option of ['name', 'isGlobal'] as const) {
+    // A JavaScript factory may return nothing.
+    if ((made?.[option] ?? used[option]) === used[option]) continue;
+    nestOptionWarnings.report('useFactory of forRootAsync()', option, () => 'pass it next to useFactory');
+  }
+  return made;
 }
 
 function defined<T extends object>(members: T): Partial<T> {

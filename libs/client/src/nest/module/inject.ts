@@ -1,5 +1,8 @@
 import { Inject } from '@nestjs/common';
+import { namesOf } from '../../base/unknown-options.js';
 import { type ConfigClassRef } from '../../config/model/config-class.js';
+import { checkOptions, choiceNames, chosenConnection } from './option-checks.js';
+import { type ConnectionChoice } from './options.js';
 import {
   getConclaveToken,
   getConfigProxyToken,
@@ -11,22 +14,36 @@ import {
 /** A decorator for a constructor parameter or a property. */
 export type InjectDecorator = PropertyDecorator & ParameterDecorator;
 
+/** A string in place of these options is the name of the connection. */
+export interface InjectOptions {
+  /** The name of the connection; default `default`. */
+  readonly connection?: string;
+}
+
+export interface InjectConfigOptions extends ConnectionChoice {
+  /** `ref` injects a `ConfigRef`, and `proxy` an object whose properties read the newest value. Default: `ref`. */
+  readonly as?: 'ref' | 'proxy';
+}
+
+const injectNames = namesOf<InjectOptions>()({ connection: true });
+const configNames = namesOf<InjectConfigOptions>()({ ...choiceNames, as: true });
+
 /**
  * Injects the ConclaveClient of a connection. The module must import the connection's module or a
  * `forFeature` of it, unless the connection is global.
  */
-export function InjectConclave(name?: string): InjectDecorator {
-  return Inject(getConclaveToken(name));
+export function InjectConclave(options?: string | InjectOptions): InjectDecorator {
+  return Inject(getConclaveToken(connectionOf('@InjectConclave', options)));
 }
 
 /** Injects the DistributedMutex of this name, which `forFeature([], { locks: […] })` must name. */
-export function InjectLock(lock: string, name?: string): InjectDecorator {
-  return Inject(getLockToken(lock, name));
+export function InjectLock(lock: string, options?: string | InjectOptions): InjectDecorator {
+  return Inject(getLockToken(lock, connectionOf('@InjectLock', options)));
 }
 
 /** Injects the Election of this name, which `forFeature([], { elections: […] })` must name. */
-export function InjectElection(election: string, name?: string): InjectDecorator {
-  return Inject(getElectionToken(election, name));
+export function InjectElection(election: string, options?: string | InjectOptions): InjectDecorator {
+  return Inject(getElectionToken(election, connectionOf('@InjectElection', options)));
 }
 
 /**
@@ -35,8 +52,15 @@ export function InjectElection(election: string, name?: string): InjectDecorator
  */
 export function InjectConfig(
   configClass: ConfigClassRef<object>,
-  options: { readonly as?: 'ref' | 'proxy'; readonly name?: string } = {},
+  options: InjectConfigOptions = {},
 ): InjectDecorator {
+  checkOptions('@InjectConfig', options, configNames);
   const tokenOf = options.as === 'proxy' ? getConfigProxyToken : getConfigToken;
-  return Inject(tokenOf(configClass, options.name));
+  return Inject(tokenOf(configClass, chosenConnection('@InjectConfig', options)));
+}
+
+function connectionOf(decorator: string, options: string | InjectOptions | undefined): string | undefined {
+  if (typeof options !== 'object') return options;
+  checkOptions(decorator, options, injectNames);
+  return options.connection;
 }

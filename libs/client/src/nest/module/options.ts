@@ -77,11 +77,17 @@ export interface ConclaveModuleAsyncOptions extends Partial<ConclaveModuleOption
   ) => Partial<ConclaveModuleOptions> | Promise<Partial<ConclaveModuleOptions>>;
 }
 
-export interface FeatureOptions {
+/** Selects one of several connections. */
+export interface ConnectionChoice {
+  /** The name of the connection; default `default`. */
+  readonly connection?: string;
+  /** @deprecated Use `connection`. */
+  readonly name?: string;
+}
+
+export interface FeatureOptions extends ConnectionChoice {
   /** The elections that this module injects. Default: none. */
   readonly elections?: readonly string[];
   /** The locks that this module injects. Default: none. */
   readonly locks?: readonly string[];
-  /** The name of the connection; default `default`. */
-  readonly name?: string;
 }

@@ -1,5 +1,5 @@
 import { type Clock, type Timer } from '../../base/runtime.js';
-import { logger } from './started-client.js';
+import { logger } from './logger.js';
 
 /**
  * Applications call enableShutdownHooks soon after their creation, some only after the start. So the check

@@ -1,23 +1,20 @@
-import { Logger } from '@nestjs/common';
 import { type ModulesContainer } from '@nestjs/core';
 import { settledWithin } from '../../base/cancellation.js';
 import { durationMs } from '../../base/duration.js';
 import { ConfigUnavailableError, InvalidArgumentError } from '../../base/errors.js';
-import { type ClientWarning } from '../../base/host.js';
 import { type Clock, nodeRuntime } from '../../base/runtime.js';
-import { type ClientOptions, type ConclaveClient, createClient } from '../../client.js';
+import { type ClientOptions, type ConclaveClient, assembleClient, optionWarningsOf } from '../../client.js';
 import { type ConfigOptions } from '../../config/model/config-options.js';
+import { configNames } from '../../option-names.js';
 import { connectionUrlOf, scopeOptionOf } from '../../url-options.js';
 import { FollowedNamespaces } from '../config-service/followed-namespaces.js';
 import { meteredTelemetry } from '../metrics/metrics-options.js';
 import { type Connections } from './connections.js';
+import { toLog } from './logger.js';
+import { moduleNames } from './option-checks.js';
 import { type ConclaveModuleOptions } from './options.js';
 import { namespaceClassesOf } from './registrations.js';
 import { defaultConnection } from './tokens.js';
-
-export const logger = new Logger('Conclave');
-
-const toLog = ({ message, code }: ClientWarning): void => logger.warn(`${message} (${code})`);
 
 export function clockOf(options: ConclaveModuleOptions): Clock {
   return options.clock ?? nodeRuntime.clock;
@@ -41,7 +38,8 @@ export async function startedClient(
     ...(telemetry?.logger === undefined ? { onWarning: given.onWarning ?? toLog } : {}),
     moduleValues: given.moduleValues ?? ((path) => connections.configs.applicationValue(path)),
   };
-  const client = (options.clientFactory ?? ((all) => createClient(clientOptionsOf(all))))(options);
+  checkModuleOptions(options);
+  const client = (options.clientFactory ?? ((all) => assembleClient(clientOptionsOf(all))))(options);
   connections.add(options.name ?? defaultConnection, client, options);
   if (options.start?.mode === 'require-live') await reached(client, options, connections);
   try {
@@ -53,6 +51,15 @@ export async function startedClient(
     throw error;
   }
   return client;
+}
+
+function checkModuleOptions(options: ConclaveModuleOptions): void {
+  // Without an `app`, the client's own `config` option is passed on and takes effect.
+  const names = options.app === undefined ? { ...moduleNames, config: configNames } : moduleNames;
+  optionWarningsOf(options).check('ConclaveModule', options, names, {
+    connection: "use 'name' to name this connection",
+    config: "pass its options at the top level, such as { app: 'shop' }",
+  });
 }
 
 /**

@@ -5,18 +5,22 @@ import { type ConclaveClient } from '../../client.js';
 import { type MigrationOptions } from '../../concurrency/scopes.js';
 import { type Lease } from '../../lease/lease.js';
 import { leaseTimes } from '../../lease/leases.js';
+import { namesOf } from '../../base/unknown-options.js';
+import { migrationNames } from '../../option-names.js';
 import { logFailure } from '../methods/log-failure.js';
 import { type AsyncMethod, type Skippable, wrapMethod } from '../methods/wrapped-method.js';
 import { connectionsOf } from '../module/connections.js';
 import { declareAtStartup } from '../module/declared-names.js';
 import { scopeOptionsIn } from '../module/named-scopes.js';
-import { clockOf, logger } from '../module/started-client.js';
+import { logger } from '../module/logger.js';
+import { clockOf } from '../module/started-client.js';
 import { applicationOf } from '../shutdown/application.js';
 import { counted } from './counted-run.js';
-import { type CronOptions, scheduleMethod, zoneOf } from './cron-options.js';
+import { cronNames, type CronOptions, scheduleMethod, zoneOf } from './cron-options.js';
 import { latestDue } from './due-time.js';
 import { addJob } from './job-feature.js';
 import { type RunOutcome, type ScheduledJobs } from './scheduled-jobs.js';
+import { checkOptions } from '../module/option-checks.js';
 
 /** A running marker must survive a failover of the store, even if claims are short-lived. */
 const markerTtlMinMs = 15_000;
@@ -38,6 +42,14 @@ export interface CronOnceOptions extends CronOptions, MigrationOptions {
   readonly connection?: string;
 }
 
+const optionNames = namesOf<CronOnceOptions>()({
+  ...cronNames,
+  ...migrationNames,
+  name: true,
+  ttl: true,
+  connection: true,
+});
+
 /**
  * A cron job that runs in one instance per due time: the first one that claims it. A run is identified by the
  * due time of the schedule, not by the clock of an instance. The job fails closed: it does not run when the
@@ -52,6 +64,7 @@ export interface CronOnceOptions extends CronOptions, MigrationOptions {
  * and for a method that returns no promise.
  */
 export function CronOnce(expression: string, options: CronOnceOptions) {
+  checkOptions('@CronOnce', options, optionNames);
   const { ttl = '1m', connection, scope: _scope, migrateFrom: _migrateFrom, ...cron } = options;
   const scoping = scopeOptionsIn(options);
   leaseTimes({ ttl });

@@ -1,3 +1,4 @@
+import { namesOf } from '../../base/unknown-options.js';
 import { schedulePackage } from './scheduled-jobs.js';
 
 /**
@@ -19,6 +20,16 @@ export interface CronOptions {
   /** Milliseconds from application startup until the schedule begins. Default: 0. */
   readonly initialDelay?: number;
 }
+
+export const cronNames = namesOf<CronOptions>()({
+  timeZone: true,
+  utcOffset: true,
+  waitForCompletion: true,
+  disabled: true,
+  unrefTimeout: true,
+  threshold: true,
+  initialDelay: true,
+});
 
 type Cron = (
   expression: string,

@@ -1,3 +1,4 @@
+import { namesOf } from '../../base/unknown-options.js';
 import { joinElection } from '../leadership/join-election.js';
 import { underLeadership } from '../leadership/leader-only.js';
 import { type AsyncMethod, type Skippable, wrapMethod } from '../methods/wrapped-method.js';
@@ -5,10 +6,11 @@ import { type Connections, connectionsOf } from '../module/connections.js';
 import { registerFeature } from '../module/explorer.js';
 import { clockOf } from '../module/started-client.js';
 import { applicationOf } from '../shutdown/application.js';
-import { type CronOptions, scheduleMethod, zoneOf } from './cron-options.js';
+import { cronNames, type CronOptions, scheduleMethod, zoneOf } from './cron-options.js';
 import { DuplicateTicks } from './duplicate-ticks.js';
 import { addJob } from './job-feature.js';
 import { counted } from './counted-run.js';
+import { checkOptions } from '../module/option-checks.js';
 
 export interface LeaderCronOptions extends CronOptions {
   /** The election whose leader runs the job. */
@@ -18,6 +20,13 @@ export interface LeaderCronOptions extends CronOptions {
   /** The name of the connection; default `default`. */
   readonly connection?: string;
 }
+
+const optionNames = namesOf<LeaderCronOptions>()({
+  ...cronNames,
+  election: true,
+  name: true,
+  connection: true,
+});
 
 /**
  * A cron job that runs only in the leader. On other instances a due time is skipped and counted. When a run
@@ -34,6 +43,7 @@ export interface LeaderCronOptions extends CronOptions {
  * returns no promise.
  */
 export function LeaderCron(expression: string, options: LeaderCronOptions) {
+  checkOptions('@LeaderCron', options, optionNames);
   const { election, connection, ...cron } = options;
   return <M extends AsyncMethod>(
     target: object,

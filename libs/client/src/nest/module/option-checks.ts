@@ -1,0 +1,36 @@
+import { type Names, namesOf, OptionWarnings, type Remedies } from '../../base/unknown-options.js';
+import { configNames, connectionNames, migrationNames } from '../../option-names.js';
+import { toLog } from './logger.js';
+import { type ConclaveModuleOptions, type ConnectionChoice } from './options.js';
+import { defaultConnection } from './tokens.js';
+
+export const moduleNames = namesOf<ConclaveModuleOptions>()({
+  ...connectionNames,
+  ...configNames,
+  name: true,
+  isGlobal: true,
+  shutdown: { drain: true },
+  elections: { ttl: true, cooldown: true, advertiseUrl: true },
+  scopes: { locks: { '*': migrationNames }, elections: { '*': migrationNames } },
+  configService: { namespaces: true },
+  metrics: { registry: true },
+  clientFactory: true,
+});
+
+export const choiceNames = namesOf<ConnectionChoice>()({ connection: true, name: true });
+
+/** Decorators run before any connection exists, so their warnings go to Nest's logger. */
+export const nestOptionWarnings = new OptionWarnings(toLog);
+
+const nameRemedy: Remedies = { name: "use 'connection' to select a connection" };
+
+export function checkOptions(place: string, options: unknown, names: Names, remedies = nameRemedy): void {
+  nestOptionWarnings.check(place, options, names, remedies);
+}
+
+/** The connection of options that also accept its deprecated alias. */
+export function chosenConnection(place: string, { connection, name }: ConnectionChoice): string {
+  if (connection !== undefined && name !== undefined && name !== connection)
+    nestOptionWarnings.report(place, 'name', () => "'connection' takes precedence, so remove 'name'");
+  return connection ?? name ?? defaultConnection;
+}
