@@ -4,6 +4,7 @@ import { expect, it } from 'vitest';
 import { flagTable } from '../../apps/server/src/options/flag-table.js';
 import { repositoryRoot } from '../members/member-process.js';
 import { apiTables } from './api-tables.js';
+import { exportTables } from './export-tables.js';
 import { commandSections, flagSections } from './help-pages.js';
 import { readPage } from './markdown.js';
 import { optionTables } from './option-tables.js';
@@ -15,6 +16,7 @@ it.each<[string, () => string | Promise<string>]>([
   ['docs/reference/api.md', apiTables],
   ['docs/reference/cli.md', commandSections],
   ['docs/reference/http-api.md', routeTables],
+  ['docs/reference/sdk-api.md', exportTables],
   ['docs/reference/sdk-options.md', optionTables],
   ['docs/reference/server-flags.md', flagSections],
 ])('%s matches the code', { timeout: 360_000 }, async (path, generate) => {

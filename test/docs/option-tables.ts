@@ -1,8 +1,6 @@
-import { join } from 'node:path';
 import ts from 'typescript';
-import { repositoryRoot } from '../members/member-process.js';
 import { anchorOf, code, table } from './markdown.js';
-import { programOf } from './response-schemas.js';
+import { deprecationOf, sdkEntries } from './sdk-entries.js';
 
 /** The exported option types by section, each with the place where an application passes it. */
 const sections: Readonly<Record<string, Readonly<Record<string, string>>>> = {
@@ -39,6 +37,8 @@ const sections: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   },
   'NestJS decorators': {
     DecoratedClassOptions: '`@ConfigClass`',
+    InjectConfigOptions: '`@InjectConfig`',
+    InjectOptions: '`@InjectConclave`, `@InjectLock` and `@InjectElection`',
     OnConfigChangeOptions: '`@OnConfigChange`',
     RolloutHealthCheckOptions: '`@RolloutHealthCheck`',
     WithLockOptions: '`@WithLock`',
@@ -55,12 +55,8 @@ const titles = new Map(Object.values(sections).flatMap((types) => Object.entries
 
 /** Renders the SDK's options from their types and doc comments. */
 export function optionTables(): string {
-  const entries = ['index.ts', 'nest/index.ts'].map((path) => join(repositoryRoot, 'libs/client/src', path));
-  const program = programOf(entries);
-  const checker = program.getTypeChecker();
-  const exported = entries.flatMap((path) =>
-    checker.getExportsOfModule(checker.getSymbolAtLocation(program.getSourceFile(path)!)!),
-  );
+  const { checker, exports } = sdkEntries();
+  const exported = [...exports.values()].flat();
   const typeOf = (name: string): ts.Type => {
     const symbol = exported.find((each) => each.name === name);
     if (symbol === undefined) throw new Error(`the SDK does not export ${name}; update option-tables.ts`);
@@ -75,7 +71,7 @@ export function optionTables(): string {
     const isDirect = (each: ts.Symbol): number =>
       Number(checker.getTypeAtLocation(declarationOf(each).parent) === type);
     const own = options
-      .filter((each) => !inherited.includes(declarationOf(each)))
+      .filter((each) => !inherited.includes(declarationOf(each)) && deprecationOf(each) === undefined)
       .sort((a, b) => isDirect(a) - isDirect(b));
     const links = bases.map((base) => baseLink(base, typeOf(base).getProperties(), options));
     return [

@@ -51,7 +51,8 @@ describe('the guide', () => {
       'Locks',
       'Fencing',
       'Elections',
-      'Services, topics, schedules',
+      'Schedules',
+      'Services and topics',
     ]);
   });
 
