@@ -1,5 +1,5 @@
 import { type Coordination } from '@conclave/config-model';
-import { filter, of, Subscription, take } from 'rxjs';
+import { filter, Subscription, take } from 'rxjs';
 import { type OnConfigWarning } from '../../base/config-warning.js';
 import { type Holder } from '../../base/process-hold.js';
 import { type Leases } from '../../lease/leases.js';

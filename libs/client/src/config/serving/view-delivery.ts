@@ -1,4 +1,4 @@
-import { type Observable, of, Subject } from 'rxjs';
+import { type Observable, Subject } from 'rxjs';
 import { type OnConfigWarning } from '../../base/config-warning.js';
 import { type Telemetry } from '../../base/telemetry.js';
 import { cacheWarning } from './cache-warning.js';
