@@ -15,6 +15,7 @@ export {
   type ClientWarning,
   type ConnectionWarning,
   type HoldingWarning,
+  type OptionWarning,
   type ScopeWarning,
   type SemaphoreWarning,
   type WatchWarning,
@@ -65,6 +66,7 @@ export {
   type ConclaveClient,
   createClient,
   type RetryOptions,
+  /** @deprecated Internal to Conclave. Use `createClient()`. */
   StoreClient,
 } from './client.js';
 export { type AcquireOptions } from './concurrency/acquisition.js';
@@ -120,10 +122,11 @@ export {
   type ConfigClassRef,
   type ConfigPropertyOptions,
   type ConfigValidation,
-} from './config/config-class.js';
-export { type ConfigIdentity, type ConfigOptions, type StartMode } from './config/config-options.js';
-export { type ConfigChange, type ConfigRef } from './config/config-ref.js';
-export { type ConfigValidator, type ValidationContext, type ValidatorOptions } from './config/validators.js';
+} from './config/model/config-class.js';
+export { type ConfigIdentity, type ConfigOptions, type StartMode } from './config/model/config-options.js';
+export { type ConfigChange, type ConfigRef } from './config/serving/config-ref.js';
+export { type ConfigValidator, type ValidationContext } from './config/model/config-validator.js';
+export { type ValidatorOptions } from './config/admitting/validators.js';
 export { type Configs, type LiveOptions } from './config/configs.js';
 export {
   type ConfigFreshness,
@@ -131,7 +134,7 @@ export {
   type DocumentView,
   type NamespaceStatus,
   type ValueOrigin,
-} from './config/document-view.js';
+} from './config/model/document-view.js';
 export { type DeleteResult, type Kv, type PutResult, type RangeResult } from './kv/kv.js';
 export {
   compare,
@@ -157,7 +160,11 @@ export {
   type MemberStatus,
 } from './remote/cluster/cluster.js';
 export { type SnapshotChunk } from './remote/cluster/snapshot-stream.js';
-export { grpcTransport, grpcTransportOver } from './remote/grpc-transport.js';
+export {
+  grpcTransport,
+  /** @deprecated Internal to Conclave. Use `grpcTransport`. */
+  grpcTransportOver,
+} from './remote/grpc-transport.js';
 export { type NetworkOptions } from './remote/remote-network.js';
 export { type TlsFiles } from './remote/tls/tls-options.js';
 export { type ServiceInstance } from './services/instance.js';
@@ -180,5 +187,11 @@ export {
   type WatchOptions,
   type WatchSurroundings,
 } from './watch/watches.js';
-export { type HealthCheck } from './config/health-checks.js';
-export { decryptSealed, encryptSealed, type NamedKey } from './config/secret-keys.js';
+export { type HealthCheck } from './config/reporting/health-checks.js';
+export {
+  /** @deprecated Internal to Conclave. The SDK decrypts secrets with the `appKey` option. */
+  decryptSealed,
+  /** @deprecated Internal to Conclave. Encrypt secrets in the config center. */
+  encryptSealed,
+  type NamedKey,
+} from './config/model/secret-keys.js';

@@ -18,18 +18,27 @@ export { HeldLock, LeaderSignal, StopSignal } from './methods/marked-parameters.
 export { ConclaveMetrics, type ScrapedRegistry } from './metrics/conclave-metrics.js';
 export { type MetricsOptions } from './metrics/metrics-options.js';
 export { ConclaveModule } from './module/conclave.module.js';
-export { type NamedConnection, Connections, connectionsOf } from './module/connections.js';
+export {
+  type NamedConnection,
+  /** @deprecated Internal to Conclave. Use `@InjectConclave()`. */
+  Connections,
+  /** @deprecated Internal to Conclave. Use `@InjectConclave()`. */
+  connectionsOf,
+} from './module/connections.js';
 export {
   InjectConclave,
   InjectConfig,
+  type InjectConfigOptions,
   type InjectDecorator,
   InjectElection,
   InjectLock,
+  type InjectOptions,
 } from './module/inject.js';
 export {
   type ConclaveModuleAsyncOptions,
   type ConclaveModuleOptions,
   type ConfigServiceOptions,
+  type ConnectionChoice,
   type FeatureOptions,
   type NamedScopes,
   type RoleOptions,

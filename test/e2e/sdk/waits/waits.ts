@@ -124,7 +124,6 @@ const calls: Readonly<Record<string, Wait>> = {
     await leadership.resign();
   }),
   'Leadership.resign': whileAway(elected, (leadership) => leadership.resign()),
-  'Leadership.close': whileAway(elected, (leadership) => leadership.close()),
   'Schedules.claim': call(({ client, mark }) => client.schedules.claim(mark, new Date(0))),
   'Schedules.markRunning': call(async ({ client, mark }) =>
     (await client.schedules.markRunning(mark))?.revoke(),
@@ -223,6 +222,7 @@ export const follows: Readonly<Record<string, Wait>> = {
     (value) => value !== '',
   ),
   'Configs.status$': subscribed(({ client }) => client.config.status$),
+  'Configs.current$': subscribed(({ client }) => client.config.current$('absent')),
   'Configs.document$': subscribed(({ client }) => client.config.document$('absent')),
   'Configs.snapshot$': subscribed(({ client }) => client.config.snapshot$()),
   'ConfigRef.changes$': refThat((ref) => subscribed(() => ref.changes$)),
@@ -260,11 +260,6 @@ export const others: Readonly<Record<string, string>> = {
   'StoreClient.close': twice,
   'StoreClient.connection$': twice,
   'StoreClient.[Symbol.asyncDispose]': twice,
-  'Held.[Symbol.asyncDispose]': twice,
-  'Leadership.[Symbol.asyncDispose]': twice,
-  'Lease.[Symbol.asyncDispose]': twice,
-  'Registration.[Symbol.asyncDispose]': twice,
-  'Session.[Symbol.asyncDispose]': twice,
   'Registration.begin': 'the second half of Services.register',
   'Connections.abandon': 'closes the clients of an application whose start failed',
   'ClientNetwork.connection$': theirs,
