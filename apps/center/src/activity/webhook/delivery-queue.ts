@@ -5,6 +5,7 @@ import { type Term } from '../../platform/jobs/job.js';
 import { type CenterClock, type DefectLog, type StoreClient } from '../../platform/runtime/runtime.js';
 import { type StoreWriter } from '../../platform/store/store-writer.js';
 import { type AuditFeed, type FeedPage } from './audit-feed.js';
+import { type ChatPacer, withAttemptTime } from './chat-pacer.js';
 import { filtered, messageOf } from './payload.js';
 import { goneStatus, retryDelayMs } from './retry-policy.js';
 import {
@@ -22,6 +23,7 @@ export interface DeliveryContext {
   readonly writer: StoreWriter;
   readonly clock: CenterClock;
   readonly sender: WebhookSender;
+  readonly pacer: ChatPacer;
   readonly feed: AuditFeed;
   readonly changes: Changes;
   readonly log: DefectLog;
@@ -132,24 +134,32 @@ export class DeliveryQueue {
 
   /** Sends the page's first entry, and keeps it there if it is to be sent again. */
   private async deliver(progress: Progress, payload: WebhookPayload, page: FeedPage): Promise<number> {
-    const { sender, clock, term } = this.context;
+    const { sender, pacer, clock, term } = this.context;
+    const gone = this.goneAttempt(progress);
+    const pauseMs = gone === undefined ? await pacer.claim(this.row, progress.attemptTimes) : 0;
+    if (pauseMs > 0) return pauseMs;
     const [{ revision, key }, ...rest] = page.entries;
     const signal = AbortSignal.any([this.stopped.signal, term.signal]);
-    const lastAttempt =
-      this.goneAttempt(progress) ?? (await sender.send(this.row, messageOf(this.row, key, payload), signal));
+    const lastAttempt = gone ?? (await sender.send(this.row, messageOf(this.row, key, payload), signal));
     if (signal.aborted) return 0;
     if (!lastAttempt.delivered) this.logFailure(lastAttempt);
+    const attemptTimes = withAttemptTime(this.row, progress.attemptTimes, lastAttempt.at);
     const failures = (progress.retry?.failures ?? 0) + 1;
     const ageMs = clock.wall() - Date.parse(payload.timestamp);
     const isFinal = lastAttempt.delivered || lastAttempt.status === goneStatus;
     const delayMs = isFinal ? undefined : retryDelayMs(failures, ageMs, lastAttempt.retryAfterMs);
     if (delayMs !== undefined) {
-      await this.save({ ...progress, lastAttempt, retry: { failures, at: clock.wall() + delayMs } });
+      await this.save({
+        ...progress,
+        lastAttempt,
+        attemptTimes,
+        retry: { failures, at: clock.wall() + delayMs },
+      });
       return delayMs;
     }
     this.page = { ...page, entries: rest };
     const counter = lastAttempt.delivered ? 'delivered' : 'dropped';
-    const done = { cursor: { revision, key }, lastAttempt, retry: undefined };
+    const done = { cursor: { revision, key }, lastAttempt, attemptTimes, retry: undefined };
     await this.save({ ...progress, ...done, [counter]: progress[counter] + 1 });
     return 0;
   }

@@ -1,17 +1,22 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { type CreateWebhook } from '@conclave/center-api';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { auditKey } from '@conclave/config-model';
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { KeyringService } from '../../editing/secret/keyring.service.js';
+import { CenterClock } from '../../platform/runtime/runtime.js';
 import { billing, root, SecretWorld } from '../../testing/secret-world.js';
+import { type TestCenter } from '../../testing/test-center.js';
 import { WebhookReceiver } from '../../testing/webhook-receiver.js';
+import { ChatPacer } from './chat-pacer.js';
 import { signatureHeaders } from './signature.js';
 import { WebhookService } from './webhook.service.js';
 
 let world: SecretWorld;
 let receiver: WebhookReceiver;
-beforeEach(
-  async () => void ([world, receiver] = await Promise.all([SecretWorld.open(), WebhookReceiver.start()])),
-);
+beforeEach(async () => {
+  [world, receiver] = await Promise.all([SecretWorld.open(), WebhookReceiver.start()]);
+  followSimulatedClock(world.center);
+});
 afterEach(async () => {
   receiver.close();
   await world.close();
@@ -20,6 +25,7 @@ afterEach(async () => {
 const service = () => world.center.app.get(WebhookService);
 const create = (options: Partial<CreateWebhook>) =>
   service().create(root, { name: 'chat', url: `${receiver.url}?key=hunter1`, ...options });
+const now = () => Math.floor(world.conclave.clock.wall());
 const sendTest = (name = 'chat') => service().test(root, name);
 const delivery = () =>
   expect.poll(
@@ -29,6 +35,14 @@ const delivery = () =>
     },
     { interval: 5, timeout: 20_000 },
   );
+
+function followSimulatedClock({ app }: TestCenter): void {
+  const { clock } = world.conclave;
+  Object.assign(app.get(CenterClock), {
+    wall: now,
+    setTimer: clock.setTimer.bind(clock),
+  });
+}
 
 function respond(body: string): void {
   receiver.response = (response) => void response.end(body);
@@ -99,6 +113,50 @@ it('cannot use credentials under another name, or after their key was deleted', 
   await service().delete(root, 'chat');
   await create({ kind: 'slack' });
   expect(await sendTest()).toMatchObject({ delivered: true });
+});
+
+it('paces the webhooks of one bot together, also across a failover', async () => {
+  respond('{"errcode":0}');
+  for (const [name, bot] of Object.entries({ chat: 'a', twin: 'a', other: 'b' }))
+    await create({ name, kind: 'wecom', url: `${receiver.url}?${bot}` });
+  const delivered = () =>
+    expect.poll(
+      async () => {
+        await world.conclave.settle();
+        const [chat, other, twin] = (await service().list(root)).map((each) => each.delivery.delivered);
+        return { a: chat + twin, b: other };
+      },
+      { interval: 5, timeout: 20_000 },
+    );
+  const request = (subject: string) => {
+    const row = { version: 1, at: now(), by: root.actor, action: 'approval-requested', env: 'prod', subject };
+    return world.client.kv.put(
+      auditKey(now(), subject),
+      JSON.stringify({ ...row, drafts: ['shop/billing'] }),
+    );
+  };
+  const startedAt = now();
+  for (let count = 0; count < 18; count += 1) await request(`first-${count}`);
+  await delivered().toEqual({ a: 18, b: 18 });
+
+  const next = await world.openCenter(world.keyring);
+  followSimulatedClock(next);
+  const claims = vi.spyOn(ChatPacer.prototype, 'claim');
+  onTestFinished(() => claims.mockRestore());
+  await world.center.close();
+  world.center = next;
+  await service().delete(root, 'twin');
+  await request('last');
+  // The clock must not pass the window before the new driver has decided to wait.
+  const decided = () =>
+    claims.mock.settledResults.filter((_, at) => claims.mock.calls[at][0].name === 'other');
+  await expect
+    .poll(() => world.conclave.advance('10ms').then(decided), { interval: 5, timeout: 20_000 })
+    .toMatchObject([{ type: 'fulfilled' }]);
+  await world.conclave.advance(`${startedAt + 62_500 - now()}ms`);
+  const other = async () => (await world.conclave.settle().then(() => service().list(root)))[1].delivery;
+  await expect.poll(other, { interval: 5, timeout: 20_000 }).toMatchObject({ delivered: 19 });
+  expect((await other()).lastAttempt?.at).toBeGreaterThanOrEqual(startedAt + 60_000);
 });
 
 it('recognizes a chat URL, and rejects the kind of another service', async () => {

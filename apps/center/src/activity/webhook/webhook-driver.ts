@@ -7,6 +7,8 @@ import { Jobs } from '../../platform/jobs/jobs.js';
 import { CenterClock, DefectLog, StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { AuditFeed } from './audit-feed.js';
+import { ChatPacer } from './chat-pacer.js';
+import { CredentialCipher } from './credential-cipher.js';
 import { type DeliveryContext, DeliveryQueue } from './delivery-queue.js';
 import { decodeWebhook, webhookRoot, type WebhookRow } from './webhook-rows.js';
 import { WebhookSender } from './webhook-sender.js';
@@ -28,6 +30,7 @@ export class WebhookDriver implements OnModuleInit {
     private readonly clock: CenterClock,
     private readonly changes: Changes,
     private readonly log: DefectLog,
+    private readonly cipher: CredentialCipher,
   ) {
     const codec = { decode: (value: Uint8Array) => decodeWebhook(new TextDecoder().decode(value)) };
     this.webhooks$ = client.watch.state(webhookRoot, { codec });
@@ -46,7 +49,8 @@ export class WebhookDriver implements OnModuleInit {
   private async contextOf(term: Term): Promise<DeliveryContext> {
     const { client, writer, clock, sender, changes, log } = this;
     const { revision } = await client.kv.range(webhookRoot, { countOnly: true, signal: term.signal });
-    return { client, writer, clock, sender, changes, log, term, feed: new AuditFeed(client, revision) };
+    const [feed, pacer] = [new AuditFeed(client, revision), new ChatPacer(clock, this.cipher)];
+    return { client, writer, clock, sender, changes, log, term, feed, pacer };
   }
 
   /** A queue that waits to repeat a delivery is not due, whatever arrives meanwhile. */

@@ -62,6 +62,8 @@ export interface Progress {
   readonly delivered: number;
   readonly dropped: number;
   readonly lastAttempt?: WebhookAttempt;
+  /** The times of a chat webhook's latest attempts, so that pacing continues after a failover. */
+  readonly attemptTimes?: readonly number[] | undefined;
   /** Set while the next event is being retried. */
   readonly retry?: { readonly failures: number; readonly at: number } | undefined;
 }
