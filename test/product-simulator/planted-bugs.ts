@@ -14,7 +14,17 @@ import { RestorePlanner } from '../../apps/center/src/release/restore/restore-pl
 import { ReleaseRows } from '../../apps/center/src/release/timeline/release-rows.js';
 import { FrozenDrafts } from '../../apps/center/src/release/rollout/frozen-drafts.js';
 import { RolloutEndings } from '../../apps/center/src/release/rollout/rollout-endings.js';
+import {
+  decodeRequest,
+  requestKey,
+  type Terms,
+} from '../../apps/center/src/pipeline/protection/request-row.js';
+import { type Candidate } from '../../apps/center/src/pipeline/publishing/candidate.js';
+import { EffectiveSecrets } from '../../apps/center/src/release/restore/effective-secrets.js';
+import { type RolloutRequest, RolloutStarts } from '../../apps/center/src/release/rollout/rollout-starts.js';
+import { type TestCenter } from '../../apps/center/src/testing/test-center.js';
 import { type Invariant } from './checks/invariants.js';
+import { nameOf } from './world/cast.js';
 import { type Plant } from './world/world.js';
 
 export interface PlantedBug extends Plant {
@@ -49,6 +59,37 @@ interface StartupValues {
 
 function startupOf(config: object): StartupValues {
   return Reflect.get(config, 'startup') as StartupValues;
+}
+
+interface RowBuilder {
+  rowOf(request: RolloutRequest, heads: readonly object[]): object;
+}
+
+interface RequestFinder {
+  find(candidate: Candidate, terms: Terms): Promise<object>;
+}
+
+/** The first step selects one instance more than its count, and the stored plan does not show that. */
+function selectAnotherCanary({ app }: TestCenter): void {
+  const starts = app.get<unknown, Pick<RolloutStarts, 'start'> & RowBuilder>(RolloutStarts);
+  const shifted = (request: RolloutRequest, by: number): RolloutRequest => {
+    const [first, ...rest] = request.plan.steps;
+    const steps = [first.endsWith('%') ? first : String(Number(first) + by), ...rest];
+    return { ...request, plan: { ...request.plan, steps } };
+  };
+  wrap(starts, 'start', (start, request, admit) => start(shifted(request, 1), admit));
+  wrap(starts, 'rowOf', (rowOf, request, heads) => rowOf(shifted(request, -1), heads));
+}
+
+/** A restore then keeps only the secrets of each namespace's own document. */
+function ignoreInheritedSecrets({ app }: TestCenter): void {
+  const { prototype } = EffectiveSecrets;
+  const originals = Object.getOwnPropertyDescriptors(prototype);
+  wrap(app.get(RestorePlanner), 'plan', (plan, ...args) => {
+    // The planner creates these objects itself, and other runs share their class.
+    Object.assign(prototype, { changedBy: () => Promise.resolve([]), isReplacedBy: () => false });
+    return plan(...args).finally(() => Object.defineProperties(prototype, originals));
+  });
 }
 
 /** At least one bug for each invariant. */
@@ -101,11 +142,39 @@ export const plantedBugs: readonly PlantedBug[] = [
     client: ({ config }) => wrap(config, 'addHealthCheck', (add) => add(() => true)),
   },
   {
+    name: 'one-canary-too-many',
+    signature: 'harm/cohort-too-large',
+    seed: 1,
+    operations: 200,
+    center: selectAnotherCanary,
+  },
+  {
     name: 'gate-approves-everything',
     signature: 'two-people/unapproved-change',
     seed: 80,
     operations: 7,
     center: ({ app }) => wrap(app.get(ApprovalGate), 'clear', () => Promise.resolve({ operations: [] })),
+  },
+  {
+    name: 'approval-ignores-content',
+    signature: 'two-people/content-not-approved',
+    seed: 1,
+    operations: 200,
+    center: ({ app }, world) =>
+      wrap(app.get<unknown, RequestFinder>(ApprovalGate), 'find', async (find, candidate, terms) => {
+        const names = candidate.proposal.documents.map(({ id }) => nameOf(id)).join();
+        for (const { id } of world.approvals) {
+          const entry = await candidate.reads.get(requestKey({ env: terms.env, id }));
+          const row = decodeRequest(entry?.text, 0);
+          if (
+            row?.state === 'approved' &&
+            row.kind === terms.kind &&
+            row.documents.map(nameOf).join() === names
+          )
+            return { id, row, revision: entry!.modRevision };
+        }
+        return find(candidate, terms);
+      }),
   },
   {
     name: 'secret-saved-before-encryption',
@@ -189,6 +258,20 @@ export const plantedBugs: readonly PlantedBug[] = [
         const planned = await plan(...args);
         return { ...planned, changed: planned.changed.slice(1) };
       }),
+  },
+  {
+    name: 'restore-drops-inherited-secret',
+    signature: 'past/secret-dropped',
+    seed: 1,
+    operations: 200,
+    center: ignoreInheritedSecrets,
+  },
+  {
+    name: 'restore-revives-inherited-secret',
+    signature: 'emergency/older-secret',
+    seed: 1,
+    operations: 200,
+    center: ignoreInheritedSecrets,
   },
   {
     name: 'timeline-omits-inherited-changes',

@@ -41,7 +41,8 @@ export interface RunResult {
 export async function run(options: RunOptions): Promise<RunResult> {
   // Starting a center is a large part of a short run, so the second one runs only where the first can fail.
   const centers = options.operations.some(({ kind }) => kind.endsWith('-center')) ? 2 : 1;
-  const world = await World.open({ ...options, centers });
+  const members = options.operations.some(({ kind }) => kind === 'change-leader') ? 3 : 1;
+  const world = await World.open({ ...options, centers, members });
   const violations = new Map<string, Violation>();
   const routes = new Map<string, boolean>();
   const progress = { step: 0, isStopped: false };
@@ -58,8 +59,8 @@ export async function run(options: RunOptions): Promise<RunResult> {
   });
   try {
     await setUp(world);
-    const checkers = Object.entries(invariants).map(
-      ([name, Type]): Checker => new Type(world, (kind, message) => report(`${name}/${kind}`, message)),
+    const checkers = Object.entries(invariants).flatMap(([name, types]) =>
+      types.map((Type): Checker => new Type(world, (kind, message) => report(`${name}/${kind}`, message))),
     );
     world.observers.push(...checkers);
     for (const operation of options.operations) {

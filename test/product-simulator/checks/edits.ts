@@ -22,9 +22,16 @@ export interface Edit extends Place {
   touches(place: Place, path: string): boolean;
 }
 
-export function editOf({ route, params = {}, body }: Request): Edit | undefined {
-  if (route !== `PATCH ${ns}/draft` && route !== `POST ${ns}/secrets`) return undefined;
-  const { set = {}, remove = [], secrets = [], encrypt = [], cleartext = false } = body as EditBody;
+export function editOf({ route, params = {}, body, meaning }: Request): Edit | undefined {
+  if (meaning === undefined && route !== `PATCH ${ns}/draft` && route !== `POST ${ns}/secrets`)
+    return undefined;
+  const {
+    set = {},
+    remove = [],
+    secrets = [],
+    encrypt = [],
+    cleartext = false,
+  } = (meaning ?? body) as EditBody;
   const { env, app, namespace } = params;
   const name = nameOf({ app, namespace });
   const entries = [...Object.entries(set), ...secrets.map(({ path, value }) => [path, value] as const)];

@@ -62,8 +62,13 @@ export class EmergenciesAreBounded extends Checker {
           this.report('undone-release', `${entry.by.name} alone returned to an undone release of ${layer}`);
     }
     for (const name of namespaces.filter((each) => appOf(each) === appOf(released[0].name)))
-      if (changedSecrets(before, after, entry.env!, name).length > 0)
-        this.report('older-secret', `${entry.by.name} alone changed a secret of ${name}`);
+      for (const change of changedSecrets(before, after, entry.env!, name))
+        this.report(
+          change.before === undefined || change.after === undefined
+            ? 'secret-added-or-dropped'
+            : 'older-secret',
+          `${entry.by.name} alone changed the effective value of ${name} ${change.path}`,
+        );
   }
 
   private checkReview({ subject = '', by }: AuditEntry): void {

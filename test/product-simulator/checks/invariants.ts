@@ -1,6 +1,7 @@
 import { type World } from '../world/world.js';
 import { AccessIsBounded } from './access-is-bounded.js';
 import { type Checker, type Report } from './checker.js';
+import { CohortSizes } from './cohort-sizes.js';
 import { EmergenciesAreBounded } from './emergencies-are-bounded.js';
 import { EnforcedMeansChecked } from './enforced-means-checked.js';
 import { HarmStaysInCohort } from './harm-stays-in-cohort.js';
@@ -13,24 +14,25 @@ import { SecretsStaySecret } from './secrets-stay-secret.js';
 import { StatusIsTrue } from './status-is-true.js';
 import { TeamsAreIndependent } from './teams-are-independent.js';
 import { TwoPeople } from './two-people.js';
+import { WebhookMessages } from './webhook-messages.js';
 import { WorkEnds } from './work-ends.js';
 
-/** The checker of each invariant, by the name that begins its signatures. */
+/** The checkers of each invariant, by the name that begins its signatures. */
 export const invariants = {
-  values: OnlyReleasesChangeValues,
-  start: NewInstanceCanStart,
-  review: ReviewIsTheChange,
-  enforced: EnforcedMeansChecked,
-  harm: HarmStaysInCohort,
-  'two-people': TwoPeople,
-  secrets: SecretsStaySecret,
-  teams: TeamsAreIndependent,
-  status: StatusIsTrue,
-  edits: NoEditIsLost,
-  work: WorkEnds,
-  past: PastIsTrue,
-  emergency: EmergenciesAreBounded,
-  access: AccessIsBounded,
-} satisfies Record<string, new (world: World, report: Report) => Checker>;
+  values: [OnlyReleasesChangeValues],
+  start: [NewInstanceCanStart],
+  review: [ReviewIsTheChange, WebhookMessages],
+  enforced: [EnforcedMeansChecked],
+  harm: [HarmStaysInCohort, CohortSizes],
+  'two-people': [TwoPeople],
+  secrets: [SecretsStaySecret],
+  teams: [TeamsAreIndependent],
+  status: [StatusIsTrue],
+  edits: [NoEditIsLost],
+  work: [WorkEnds],
+  past: [PastIsTrue],
+  emergency: [EmergenciesAreBounded],
+  access: [AccessIsBounded],
+} satisfies Record<string, readonly (new (world: World, report: Report) => Checker)[]>;
 
 export type Invariant = keyof typeof invariants;

@@ -5,7 +5,7 @@ import {
   type Timeline,
 } from '@conclave/center-api';
 import { type Commit, entryOf, type PastCommit } from '../model/model.js';
-import { changedSecrets, type Gray } from '../model/published.js';
+import { changedSecrets, type Gray, reviewedDifferences } from '../model/published.js';
 import { differences, Secret, valuePathOf, visibleDifferences } from '../model/values.js';
 import { appRoute, type Exchange, ns, type Request } from '../world/api.js';
 import { appOf, common, hasRoleIn, nameOf, namespaces } from '../world/cast.js';
@@ -121,7 +121,7 @@ export class PastIsTrue extends Checker {
     const shown = rows
       .flatMap((row) => (row.kind === 'release' && row.at === at ? row.effective : []))
       .flatMap((each) => (nameOf(each) === name ? each.changes : []));
-    const expected = differences(before.effective(env, name), after.effective(env, name));
+    const expected = reviewedDifferences(before, after, env, name);
     // Other teams do not see the earlier cleartext of a path that the owner has encrypted since.
     const isWithheld = (path: string): boolean =>
       !hasRoleIn(user, common) &&

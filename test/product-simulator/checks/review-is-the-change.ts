@@ -1,14 +1,9 @@
-import {
-  type ReleaseDetail,
-  type ReleaseOutcome,
-  type Rollout,
-  type WebhookPayload,
-} from '@conclave/center-api';
-import { type Commit, entryOf } from '../model/model.js';
-import { type Published } from '../model/published.js';
+import { type ReleaseDetail, type ReleaseOutcome, type Rollout } from '@conclave/center-api';
+import { type Commit } from '../model/model.js';
+import { type Published, reviewedDifferences } from '../model/published.js';
 import { type Difference, differences, valuePathOf } from '../model/values.js';
 import { type Exchange, ns } from '../world/api.js';
-import { appOf, hasRoleIn, nameOf, namespaces } from '../world/cast.js';
+import { hasRoleIn, nameOf, namespaces } from '../world/cast.js';
 import { Checker } from './checker.js';
 import { flawOf, phantomIn, type Review, shownBy } from './shown-changes.js';
 
@@ -31,11 +26,8 @@ export class ReviewIsTheChange extends Checker {
   private readonly releases = new Map<string, Commit>();
   private readonly approvals = new Map<string, Seen>();
   private preview: (Seen & { readonly request: string }) | undefined;
-  /** By the app that a webhook filters for: the releases that it has not been notified of. */
-  private readonly unannounced = new Map<string, number>();
 
   override onCommit(commit: Commit): void {
-    this.followWebhooks(commit);
     if (commit.released.length === 0) return;
     this.releases.set(commit.revision, commit);
     const seen = this.approvals.get(this.model.usedApproval(commit) ?? '');
@@ -58,42 +50,13 @@ export class ReviewIsTheChange extends Checker {
     if (this.preview?.request === request) this.compare(this.preview, transitionOf(commit));
   }
 
-  onWebhook(name: string, body: string): void {
-    const { type } = JSON.parse(body) as Partial<WebhookPayload>;
-    const isRelease = type?.startsWith('release.') === true || body.includes('Conclave: release ');
-    if (this.unannounced.has(name) && isRelease) this.unannounced.set(name, 0);
-  }
-
   override afterStep(): void {
     this.preview = undefined;
-    if (!this.isSettled) return;
-    for (const [app] of [...this.unannounced].filter(([, count]) => count > 0))
-      this.report(
-        'webhook-misses-change',
-        `a release changed the values of ${app}, and its webhook got no message`,
-      );
-  }
-
-  override atEnd(): void {
-    this.afterStep();
   }
 
   /** An outdated request has no diffs. */
   private rememberApproval(id: string, seen: Seen): void {
     if (seen.review.diffs?.length !== 0) this.approvals.set(id, seen);
-  }
-
-  private followWebhooks(commit: Commit): void {
-    for (const { action, subject = '' } of commit.audit) {
-      if (action === 'webhook-created') this.unannounced.set(subject, 0);
-      if (action === 'webhook-deleted') this.unannounced.delete(subject);
-    }
-    if (commit.released.length === 0 || entryOf(commit, 'rollout-promoted') !== undefined) return;
-    for (const [app, count] of this.unannounced) {
-      const own = namespaces.filter((name) => appOf(name) === app);
-      if (own.some((name) => effectiveDifferences(transitionOf(commit), name).length > 0))
-        this.unannounced.set(app, count + 1);
-    }
   }
 
   private checkRollout(seen: Seen, { id, env, endedAt }: Rollout): void {
@@ -130,7 +93,7 @@ export class ReviewIsTheChange extends Checker {
     const shown = shownBy(review);
     for (const name of namespaces.filter((each) => hasRoleIn(user, each))) {
       const changes = shown.changes.get(name) ?? [];
-      const expected = effectiveDifferences(transition, name);
+      const expected = reviewedDifferences(transition.before, transition.after, transition.env, name);
       for (const difference of expected) {
         const origins = [transition.before, transition.after].flatMap(
           (state) => state.origin(transition.env, name, valuePathOf(difference.path)) ?? [],
@@ -159,10 +122,6 @@ export class ReviewIsTheChange extends Checker {
 
 function transitionOf({ released, before, after }: Commit): Transition {
   return { env: released[0].env, before, after };
-}
-
-function effectiveDifferences({ env, before, after }: Transition, name: string): readonly Difference[] {
-  return differences(before.effective(env, name), after.effective(env, name));
 }
 
 function describe({ path, before, after }: Difference): string {

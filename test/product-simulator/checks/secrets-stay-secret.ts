@@ -12,6 +12,8 @@ const plantedSecret = /secret~[a-z]+~[a-z]+~\d+~/;
 export class SecretsStaySecret extends Checker {
   /** The plain values of the current request that replace secrets without asking for cleartext. */
   private replacements: readonly string[] = [];
+  /** The paths of the secrets that the namespace had before the current import. */
+  private keptPaths: readonly string[] = [];
 
   onRequest(request: Request): void {
     const edit = editOf(request);
@@ -19,6 +21,8 @@ export class SecretsStaySecret extends Checker {
     if (edit === undefined || edit.isSecret || edit.asksForCleartext) return;
     const draft = this.model.draft(edit);
     const current = this.model.published.document(edit.env, edit.name);
+    const before = [...((draft ?? current)?.values ?? [])];
+    this.keptPaths = before.flatMap(([path, value]) => (value instanceof Secret ? path : []));
     // A draft may be older than the current release, so only paths that both encrypt are certain.
     const documents = [draft ?? current, current].map((document) => leavesOf(document?.values ?? new Map()));
     const replaced = [...edit.leaves].filter(([path]) =>
@@ -27,13 +31,14 @@ export class SecretsStaySecret extends Checker {
     this.replacements = replaced.map(([, value]) => String(value));
   }
 
-  onExchange({ route, params = {}, text, result }: Exchange): void {
+  onExchange({ route, params = {}, text, result, meaning }: Exchange): void {
     if (route !== `POST ${ns}/secrets/reveal`) this.scan(text, 'response', route);
     if (result === undefined) return;
     const place = {
       env: params['env'],
       name: nameOf({ app: params['app'], namespace: params['namespace'] }),
     };
+    if (meaning !== undefined) this.checkImport(place);
     if (route === `POST ${ns}/secrets/purge`) this.checkPurge(place, result as PurgedCleartext);
     if (route === `POST ${ns}/keys/retire` && this.model.dataKeys(place).length > 1 && text.includes('[]'))
       this.report(
@@ -58,6 +63,12 @@ export class SecretsStaySecret extends Checker {
 
   private scan(text: string, medium: string, where: string): void {
     if (plantedSecret.test(text)) this.report(`cleartext-in-${medium}`, `${where} contains a secret`);
+  }
+
+  private checkImport(place: Place): void {
+    const { values } = this.model.draft(place) ?? this.model.published.document(place.env, place.name)!;
+    for (const path of this.keptPaths.filter((each) => !(values.get(each) instanceof Secret)))
+      this.report('import-drops-secret', `an import left ${place.name} without its secret ${path}`);
   }
 
   private checkRollback({ before, after }: Commit, place: Place): void {

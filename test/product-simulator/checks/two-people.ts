@@ -1,6 +1,9 @@
 import { type ApprovalReview } from '@conclave/center-api';
-import { type Commit, entryOf } from '../model/model.js';
+import { type Document } from '../model/documents.js';
+import { type AuditEntry, type Commit, entryOf } from '../model/model.js';
+import { differences } from '../model/values.js';
 import { type Exchange, type Request } from '../world/api.js';
+import { namespaces } from '../world/cast.js';
 import { Checker } from './checker.js';
 import { UsedOverrides } from './overrides.js';
 
@@ -15,6 +18,8 @@ interface Approval {
 export class TwoPeople extends Checker {
   private readonly reviews = new Map<string, ApprovalReview>();
   private readonly requesters = new Map<string, string>();
+  /** By request and namespace: the drafts when the request was created. */
+  private readonly drafts = new Map<string, ReadonlyMap<string, Document | undefined>>();
   /** The approvals that have been neither used nor revoked. */
   private readonly approvals = new Map<string, Approval>();
   /** The namespaces, as `env/app/namespace`, whose current release is an undo that needed no approval. */
@@ -43,6 +48,7 @@ export class TwoPeople extends Checker {
     // A rollout is approved at its start.
     if (!this.model.isProtected(change.env!) || entryOf(commit, 'rollout-promoted') !== undefined) return;
     const id = this.model.usedApproval(commit);
+    if (id !== undefined && change.action !== 'rolled-back') this.checkContent(id, commit, change);
     if (id !== undefined) return this.checkApproval(id);
     if (entryOf(commit, 'emergency-restored') !== undefined) return;
     if (change.action !== 'rolled-back' || change.restoredTo !== undefined || !this.isUndo(commit))
@@ -61,14 +67,39 @@ export class TwoPeople extends Checker {
   }
 
   private followApprovals({ audit }: Commit): void {
-    for (const { action, subject = '', by } of audit) {
-      if (action === 'approval-requested') this.requesters.set(subject, by.name);
+    for (const { action, subject = '', by, env = '' } of audit) {
+      if (action === 'approval-requested') {
+        this.requesters.set(subject, by.name);
+        this.drafts.set(subject, new Map(namespaces.map((name) => [name, this.model.draft({ env, name })])));
+      }
       if (action === 'approval-granted')
         this.approvals.set(subject, { by: by.name, review: this.reviews.get(subject), hasLostRole: false });
       if (action === 'approval-rejected' || action === 'approval-withdrawn') this.approvals.delete(subject);
       if (action !== 'role-revoked' && action !== 'role-granted') continue;
       for (const approval of this.approvals.values())
         if (approval.by === subject) approval.hasLostRole = action === 'role-revoked';
+    }
+  }
+
+  /** A release can leave out some of a draft's changes, but every change that it has must be the requested one. */
+  private checkContent(id: string, commit: Commit, { env = '', action, detail }: AuditEntry): void {
+    const { before, after, released } = commit;
+    const published = [
+      ...released.map(({ name }) => ({ name, document: after.document(env, name)! })),
+      ...this.model.frozen(env).filter(({ rollout }) => action === 'rollout-started' && rollout === detail),
+      ...[...after.grays]
+        .filter(([key, gray]) => gray.rollout === undefined && gray !== before.grays.get(key))
+        .map(([, document]) => ({ name: document.location.slice(env.length + 1), document })),
+    ];
+    for (const { name, document } of published) {
+      const current = before.document(env, name)!;
+      const requested = this.drafts.get(id)?.get(name) ?? current;
+      const [changed, deviating] = [current, requested].map(({ values, bases }) => [
+        ...differences(values, document.values).map(({ path }) => path),
+        ...(bases.join() === document.bases.join() ? [] : ['its bases']),
+      ]);
+      for (const path of changed.filter((each) => deviating.includes(each)))
+        this.report('content-not-approved', `${action} changed ${name} at ${path} after its approval`);
     }
   }
 

@@ -137,6 +137,10 @@ export class Model {
     return [...writes.keys()].some((key) => key.startsWith(`/conclave/config/${env}/${app}/_center/keys/`));
   }
 
+  changesRollouts({ writes }: Commit): boolean {
+    return [...writes.keys()].some((key) => key.startsWith('/conclave/rollouts/'));
+  }
+
   reportKey(env: string, app: string, instance: string): string {
     return `/conclave/instances/${env}/${app}/${instance}`;
   }

@@ -1,5 +1,13 @@
 import { type Document } from './documents.js';
-import { type Difference, Secret, type Values, visibleDifferences } from './values.js';
+import {
+  type Difference,
+  differences,
+  leavesOf,
+  Secret,
+  valuePathOf,
+  type Values,
+  visibleDifferences,
+} from './values.js';
 
 /** A document that a trial or a rollout gives to some instances. */
 export interface Gray extends Document {
@@ -57,6 +65,29 @@ export class Published {
   with(documents: Iterable<readonly [string, Document]>): Published {
     return new Published(new Map([...this.current, ...documents]), this.grays);
   }
+}
+
+/**
+ * What a diff must show of a namespace. That includes a secret that moves to another document with the same value:
+ * otherwise an editor of one document could test guesses of the other's secret.
+ */
+export function reviewedDifferences(
+  before: Published,
+  after: Published,
+  env: string,
+  name: string,
+): readonly Difference[] {
+  const [old, next] = [before, after].map((state) => leavesOf(state.effective(env, name)));
+  const moved = [...old]
+    .map(([path, leaf]) => ({ path, before: leaf, after: next.get(path) }))
+    .filter(
+      ({ path, before: a, after: b }) =>
+        a instanceof Secret &&
+        b instanceof Secret &&
+        a.cleartext === b.cleartext &&
+        before.origin(env, name, valuePathOf(path)) !== after.origin(env, name, valuePathOf(path)),
+    );
+  return [...differences(old, next), ...moved];
 }
 
 /** The secrets that a namespace's readers gain, lose or get with another value, whichever document has them. */

@@ -13,7 +13,7 @@ interface Edit {
   readonly value: unknown;
 }
 
-function patch(world: World, place: Place, body: object): Promise<unknown> {
+export function patch(world: World, place: Place, body: object): Promise<unknown> {
   return world.api.call(userOf(place.name, 'editor'), `PATCH ${ns}/draft`, paramsOf(place), body);
 }
 
@@ -41,7 +41,7 @@ async function read(world: World, place: Place): Promise<NamespaceState | undefi
     .result;
 }
 
-async function setSecret(
+export async function setSecret(
   world: World,
   place: Target,
   secret: { path: string; value?: string },
@@ -50,6 +50,13 @@ async function setSecret(
   return world.api.call(userOf(place.name, 'editor'), `POST ${ns}/secrets`, paramsOf(place), {
     secrets: [secret],
   });
+}
+
+export async function setBases(world: World, place: Place, bases: readonly string[]): Promise<void> {
+  const state = await read(world, place);
+  const { content = '' } = state?.draft ?? state?.current ?? {};
+  const body = { content, extends: bases, seen: state?.draft?.revision ?? '0' };
+  await world.api.call(userOf(place.name, 'editor'), `PUT ${ns}/draft`, paramsOf(place), body);
 }
 
 /** The path is named after the namespace, so that no other namespace overrides the harmful value. */
@@ -114,12 +121,7 @@ export const draftKinds: Kinds = {
       const [own, foreign] = [appOf(name), otherApp(appOf(name))].map((app) => `${app}/db`);
       return { bases: draw.pick([[], [common], [common], [own], [common, own], [foreign]]) };
     },
-    run: async (world, each) => {
-      const state = await read(world, each);
-      const { content = '' } = state?.draft ?? state?.current ?? {};
-      const body = { content, extends: each.bases, seen: state?.draft?.revision ?? '0' };
-      await world.api.call(userOf(each.name, 'editor'), `PUT ${ns}/draft`, paramsOf(each), body);
-    },
+    run: (world, each) => setBases(world, each, each.bases),
   }),
   discard: kind({
     weight: 3,

@@ -117,7 +117,7 @@ export const eventKinds: Kinds = {
     run: async (world, { env, name, serial, text }) => {
       const app = appOf(name);
       const [username, password] = world.fleet.deployment(env, app).token.split(':');
-      const connection = new Connection(world.engine, new Process(world.time));
+      const connection = new Connection(world.store.nextMember(), new Process(world.time));
       const client = connection.client(world.newRandom('reporter'), { auth: { username, password } });
       world.notify('onMalformedReport', app);
       await world.time.complete(client.kv.put(world.model.reportKey(env, app, `${app}-odd-${serial}`), text));

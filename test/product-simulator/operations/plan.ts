@@ -8,6 +8,7 @@ import { incidentKinds } from './incidents.js';
 import { keyKinds } from './keys.js';
 import { type Kinds, type Operation, type Target } from './operation.js';
 import { releaseKinds } from './releases.js';
+import { leaderKinds, scenarioKinds } from './scenarios.js';
 
 const routineKinds: Kinds = {
   ...draftKinds,
@@ -17,10 +18,18 @@ const routineKinds: Kinds = {
   ...eventKinds,
 };
 
-export const kinds: Kinds = { ...routineKinds, ...incidentKinds, ...accessKinds };
+export const kinds: Kinds = {
+  ...routineKinds,
+  ...incidentKinds,
+  ...accessKinds,
+  ...scenarioKinds,
+  ...leaderKinds,
+};
 
 /** Before this many operations there is little to restore. */
 const firstIncident = 12;
+/** Beyond the serials of all other operations, so that values stay unique. */
+const firstScenarioSerial = 100_000;
 
 /** Without these, little else has an effect. */
 const alwaysEnabled = ['release', 'start', 'wait', 'discard'];
@@ -30,10 +39,44 @@ const alwaysEnabled = ['release', 'start', 'wait', 'discard'];
  * testing), so that features which are rare on average meet each other often in some seeds.
  */
 export function planOf(seed: number, count: number): readonly Operation[] {
+  const fate = new Fate(seed);
+  const routine = routineOf(seed, count);
+  const operations = withAccess(withIncidents(routine, fate.draw('incidents')), fate.draw('access'));
+  return withLeaderChanges(withScenarios(operations, fate.draw('scenarios')), fate.draw('leaders'));
+}
+
+/** The operations of a seed without those that come in addition. */
+export function routineOf(seed: number, count: number): readonly Operation[] {
   const planner = new Planner(new Fate(seed).draw('plan'));
   while (planner.operations.length < count) planner.addChain();
-  const operations = withIncidents(planner.operations.slice(0, count), new Fate(seed).draw('incidents'));
-  return withAccess(operations, new Fate(seed).draw('access'));
+  return planner.operations.slice(0, count);
+}
+
+/** Half of the seeds change the store's leader. */
+function withLeaderChanges(others: readonly Operation[], draw: Draw): readonly Operation[] {
+  if (draw.chance(0.5)) return others;
+  return others.flatMap((operation) => {
+    const { env, name, serial } = operation;
+    if (serial <= firstIncident || !draw.chance(0.04)) return operation;
+    return [operation, drawn(draw, 'change-leader', { env, name, serial })];
+  });
+}
+
+function withScenarios(others: readonly Operation[], draw: Draw): readonly Operation[] {
+  const rate = draw.pick([0.02, 0.05]);
+  const weights = new Map(Object.entries(scenarioKinds).map(([name, { weight }]) => [name, weight]));
+  let serial = firstScenarioSerial;
+  return others.flatMap((operation) => {
+    if (operation.serial <= firstIncident || !draw.chance(rate)) return operation;
+    const { env, name } = operation;
+    const chain = [operation];
+    for (let kind: string | undefined = weighted(draw, weights); kind !== undefined;) {
+      chain.push(drawn(draw, kind, { env, name, serial: serial++ }));
+      const next: readonly string[] = scenarioKinds[kind]?.next ?? [];
+      kind = next.length > 0 && draw.chance(0.85) ? draw.pick(next) : undefined;
+    }
+    return chain;
+  });
 }
 
 /** Half of the seeds have single sign-on, pipelines and delegation. */

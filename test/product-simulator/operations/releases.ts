@@ -43,7 +43,7 @@ export function overrideFields({ name, override, acknowledge, allowMissingKeys }
   };
 }
 
-function proposal(route: string, each: Place & Publishing, fields: object = {}): Request {
+export function proposal(route: string, each: Place & Publishing, fields: object = {}): Request {
   const documents = [each.name, each.also].flatMap((name) => (name === undefined ? [] : [refOf(name)]));
   const body = { env: each.env, documents, ...overrideFields(each), ...fields };
   return { user: userOf(each.name, 'releaser'), route, body };

@@ -15,6 +15,8 @@ export interface Request {
   /** The path's parameters. For GET, all others form the query. */
   readonly params?: Readonly<Record<string, string>>;
   readonly body?: object;
+  /** For an import, which saves a whole draft: the edit that its user expects. It is not sent. */
+  readonly meaning?: { readonly set: object; readonly remove: readonly string[] } | undefined;
 }
 
 export interface Exchange<Body = unknown> extends Request {

@@ -18,12 +18,13 @@ import { openTestCenter, type TestCenter } from '../../../apps/center/src/testin
 import { trackSignInWork } from '../../identity/real-work.js';
 import { masterKeys } from './cast.js';
 import { Connection } from './connection.js';
+import { type LeaderChange } from './store.js';
 import { Process } from './time.js';
 import { type World } from './world.js';
 
 /** A fault that occurs when the store has applied a later write of a center. */
 export interface PendingFault {
-  readonly kind: 'lose-response' | 'kill';
+  readonly kind: 'lose-response' | 'kill' | LeaderChange;
   /** The number of writes that succeed before. */
   writes: number;
 }
@@ -48,7 +49,7 @@ export class Center {
   private constructor(private readonly world: World) {
     this.process = new Process(world.time);
     this.killed = new Promise((resolve) => (this.onKilled = () => resolve(undefined)));
-    this.connection = new Connection(world.engine, this.process, {
+    this.connection = new Connection(world.store.nextMember(), this.process, {
       isOwn: true,
       losesResponse: (path, request) => this.losesResponse(path, request),
     });
@@ -92,10 +93,12 @@ export class Center {
 
   private member(): Member {
     const call: Member['call'] = async (path, request) => {
-      if (path === clusterSourcePaths.observe) return Buffer.from(JSON.stringify(cluster));
+      if (path === clusterSourcePaths.observe) {
+        const leaderId = String(this.world.store.leader?.state.memberId ?? 0);
+        return Buffer.from(JSON.stringify({ ...cluster, leaderId }));
+      }
       if (path === memberKeyringsPath) return Buffer.from('[]');
-      if (path === loginRejectionsPath)
-        return Buffer.from(JSON.stringify(this.world.engine.state.rejectedLogins()));
+      if (path === loginRejectionsPath) return Buffer.from(JSON.stringify(this.world.store.rejectedLogins()));
       try {
         return await this.connection.unary(path, request, { metadata: {}, timeoutMs: 8_000 });
       } catch (error) {
@@ -110,6 +113,10 @@ export class Center {
     const { pendingFault: fault } = this.world;
     if (fault === undefined || !isWrite(path, request) || fault.writes-- > 0) return false;
     this.world.pendingFault = undefined;
+    if (fault.kind === 'election' || fault.kind === 'transfer') {
+      this.world.changeLeader(fault.kind);
+      return false;
+    }
     this.world.faultedAt = this.world.time.now;
     this.world.disturb(`fault: ${fault.kind}`);
     if (fault.kind === 'kill') this.kill();

@@ -13,8 +13,9 @@ import { GrpcStatus, joined, type ProtocolError } from '@conclave/protocol';
 import { type Engine } from '../../../apps/server/src/engine/engine.js';
 import { type RequestCaller } from '../../../apps/server/src/engine/requests/method.js';
 import { type Draw } from '../../simulator/world/fate.js';
-import { endpoint } from './store.js';
 import { type Process } from './time.js';
+
+export const endpoint = 'http://member:2379';
 
 export interface ConnectionOptions {
   /** True for a connection that needs no credentials, like that of a member's own center. */
@@ -113,7 +114,7 @@ export class Connection implements Transport {
       isOwn: this.options.isOwn ?? false,
       address: '127.0.0.1',
       connection: this.state,
-      requireLeader: false,
+      requireLeader: metadata['hasleader'] === 'true',
       onCancel: undefined,
     };
   }

@@ -76,7 +76,7 @@ export class Instance {
     const { env, app, id, build, token, appKey, isProbe = false } = options;
     this.startedAt = world.time.now;
     this.process = new Process(world.time);
-    this.connection = new Connection(world.engine, this.process);
+    this.connection = new Connection(world.store.nextMember(), this.process);
     const [username, password] = token.split(':');
     this.client = this.connection.client(world.newRandom(isProbe ? 'probe' : id), {
       auth: { username, password },

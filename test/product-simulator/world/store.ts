@@ -1,37 +1,121 @@
+import { etcdserverpb as pb } from '@conclave/protocol';
+import { newestCommandFormat } from '../../../apps/server/src/engine/apply/command.js';
 import { quickPasswords } from '../../../apps/server/src/engine/auth/testing/quick-passwords.js';
 import { MemoryBackend } from '../../../apps/server/src/engine/backend/memory-backend.js';
 import { type EngineOptions } from '../../../apps/server/src/engine/engine-options.js';
 import { createEngine, type Engine } from '../../../apps/server/src/engine/engine.js';
 import { type Clock } from '../../../apps/server/src/engine/platform/clock.js';
 import { SimulatedDisk } from '../../../apps/server/src/engine/platform/simulated-disk.js';
-import { NoPeers } from '../../../apps/server/src/engine/replica/peer-transport.js';
+import { type PeerMessage } from '../../../apps/server/src/engine/replica/peer-message.js';
+import { NoPeers, type PeerTransport } from '../../../apps/server/src/engine/replica/peer-transport.js';
 import { type Draw } from '../../simulator/world/fate.js';
 import { silentLogger as logger, silentMeter as meter } from '../../simulator/world/silence.js';
-import { epochMs, type Time } from './time.js';
+import { Connection, endpoint } from './connection.js';
+import { epochMs, Process, type Time } from './time.js';
 
-export const endpoint = 'http://member:2379';
-const peerUrls = ['http://member:2380'];
+export type LeaderChange = 'election' | 'transfer';
 
-const options: EngineOptions = {
+const commonOptions = {
   directory: '/data',
-  name: 'member',
   clusterId: 0xc1n,
-  memberId: 1n,
-  foundingMembers: [{ id: 1n, name: 'member', peerUrls }],
-  peerUrls,
-  clientUrls: [endpoint],
-  // A single member needs no heartbeats, and they would be most of the events.
-  heartbeatMs: 1_000,
-  electionMs: 5_000,
   limits: { maxRequestBytes: 1_572_864, maxTxnOps: 128, quotaBackendBytes: 0, minLeaseTtlSeconds: 1 },
   autoCompaction: { mode: 'periodic', retention: 0 },
   watchProgressIntervalMs: 600_000,
   walSegmentBytes: 262_144,
   walBatchBytes: 262_144,
-};
+} as const;
 
-/** Starts the production engine as a single member whose disk takes no time and never fails. */
-export async function startEngine(time: Time, random: Draw): Promise<Engine> {
+/** The members of the production engine. Their disks and their network take no time. */
+export class Store {
+  private members: readonly Engine[] = [];
+  private readonly transports: PeerTransport[] = [];
+  /** A leader whose messages are lost until the others have replaced it. */
+  private muted: bigint | undefined;
+  private connections = 0;
+
+  private constructor(private readonly time: Time) {}
+
+  static async start(time: Time, count: number, newRandom: () => Draw): Promise<Store> {
+    const store = new Store(time);
+    const starting = Array.from({ length: count }, (_, at) =>
+      startEngine(optionsOf(at, count), time, newRandom(), store.addTransport()),
+    );
+    const members = await time.complete(Promise.all(starting));
+    if (members === undefined) throw new Error('the store did not start');
+    store.members = members;
+    return store;
+  }
+
+  get leader(): Engine | undefined {
+    return this.members.find(({ state }) => state.leader() === state.memberId);
+  }
+
+  /** Spreads connections over the members, so that both leaders and followers have clients. */
+  nextMember(): Engine {
+    return this.members[this.connections++ % this.members.length];
+  }
+
+  rejectedLogins(): readonly object[] {
+    return this.members.flatMap(({ state }) => state.rejectedLogins());
+  }
+
+  changeLeader(by: LeaderChange): void {
+    const { leader, members } = this;
+    if (leader === undefined || members.length === 1 || this.muted !== undefined) return;
+    if (by === 'election') return void (this.muted = leader.state.memberId);
+    const targetID = members[(members.indexOf(leader) + 1) % members.length].state.memberId;
+    const request = pb.MoveLeaderRequest.encode({ targetID }).finish();
+    void new Connection(leader, new Process(this.time), { isOwn: true })
+      .unary('/etcdserverpb.Maintenance/MoveLeader', request, { metadata: {}, timeoutMs: 8_000 })
+      // An election can overtake it.
+      .catch(() => undefined);
+  }
+
+  private addTransport(): PeerTransport {
+    const transport = Object.assign(new NoPeers(), {
+      commandFormatOf: () => newestCommandFormat,
+      send: (messages: readonly PeerMessage[]) => messages.forEach((message) => this.deliver(message)),
+    });
+    this.transports.push(transport);
+    return transport;
+  }
+
+  /** A muted member still receives, so no member lags, and the model learns of every commit first. */
+  private deliver(message: PeerMessage): void {
+    if (this.members.some(({ state }) => ![0n, this.muted].includes(state.leader()))) this.muted = undefined;
+    if (message.from === this.muted) return;
+    // Members must share no memory.
+    const copy = structuredCopy(message);
+    this.time.after(0, () => this.transports[Number(message.to) - 1].onMessage?.(copy));
+  }
+}
+
+function structuredCopy<T>(value: T): T {
+  if (value instanceof Uint8Array) return Buffer.from(value) as T;
+  if (Array.isArray(value)) return value.map(structuredCopy) as T;
+  if (typeof value !== 'object' || value === null) return value;
+  return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, structuredCopy(each)])) as T;
+}
+
+function optionsOf(at: number, count: number): EngineOptions {
+  const foundingMembers = Array.from({ length: count }, (_, each) => ({
+    id: BigInt(each + 1),
+    name: `member-${each + 1}`,
+    peerUrls: [`http://member-${each + 1}:2380`],
+  }));
+  const { id: memberId, name, peerUrls } = foundingMembers[at];
+  // A single member needs no heartbeats, and they would be most of the events.
+  const timing =
+    count === 1 ? { heartbeatMs: 1_000, electionMs: 5_000 } : { heartbeatMs: 200, electionMs: 1_000 };
+  return { ...commonOptions, ...timing, memberId, name, peerUrls, foundingMembers, clientUrls: [endpoint] };
+}
+
+async function startEngine(
+  options: EngineOptions,
+  time: Time,
+  random: Draw,
+  transport: PeerTransport,
+): Promise<Engine> {
   const clock: Clock = {
     now: () => time.now,
     wall: () => epochMs + time.now,
@@ -43,7 +127,7 @@ export async function startEngine(time: Time, random: Draw): Promise<Engine> {
     random,
     now: () => time.now,
   });
-  const opening = createEngine(
+  const engine = await createEngine(
     options,
     {
       ...{ clock, disk, random, logger, meter },
@@ -54,9 +138,8 @@ export async function startEngine(time: Time, random: Draw): Promise<Engine> {
         ),
       lockDirectory: () => Promise.resolve({ release: () => Promise.resolve() }),
     },
-    new NoPeers(),
+    transport,
   );
-  const engine = await time.complete(opening.then((opened) => opened.ready.then(() => opened)));
-  if (engine === undefined) throw new Error('the engine did not start');
+  await engine.ready;
   return engine;
 }

@@ -1,6 +1,5 @@
 import { type ConclaveClient } from '@conclave/client';
 import { type TestCenter } from '../../../apps/center/src/testing/test-center.js';
-import { type Engine } from '../../../apps/server/src/engine/engine.js';
 import { type Draw, Fate } from '../../simulator/world/fate.js';
 import { Trace } from '../../simulator/world/trace.js';
 import { type Observer } from '../checks/checker.js';
@@ -10,8 +9,11 @@ import { Center, type PendingFault } from './center.js';
 import { Connection } from './connection.js';
 import { Fleet } from './fleet.js';
 import { Identities } from './identities.js';
-import { startEngine } from './store.js';
+import { type LeaderChange, Store } from './store.js';
 import { Process, Time } from './time.js';
+
+/** Two election timeouts at their longest. */
+const electionMaxMs = 4_000;
 
 /** A bug that a test adds to each center or SDK client. */
 export interface Plant {
@@ -24,6 +26,8 @@ export interface WorldOptions {
   readonly plant?: Plant | undefined;
   /** Default 2. */
   readonly centers?: number;
+  /** Default 1. */
+  readonly members?: number;
   /** Receives each line of the trace. */
   readonly print?: ((line: string) => void) | undefined;
 }
@@ -40,11 +44,11 @@ export class World {
   /** The approval requests that users have created, each with the call that applies it. */
   readonly approvals: { readonly env: string; readonly id: string; readonly request: Request }[] = [];
   readonly plant: Plant | undefined;
-  engine!: Engine;
+  store!: Store;
   /** A privileged client that has no faults. */
   root!: ConclaveClient;
   pendingFault: PendingFault | undefined;
-  /** When a center last lost a response. */
+  /** When a center last lost a response, or when the last leader change has ended. */
   faultedAt = -Infinity;
   /** The end of the last fault, release or change of the fleet. It is in the future during a freeze. */
   disturbedUntil = 0;
@@ -61,9 +65,12 @@ export class World {
   static async open(options: WorldOptions): Promise<World> {
     const world = new World(options);
     const { time } = world;
-    world.engine = await startEngine(time, world.newRandom('engine'));
+    world.store = await Store.start(time, options.members ?? 1, () => world.newRandom('engine'));
     // Without latency, the checks learn of a commit before any instance does.
-    const connection = new Connection(world.engine, new Process(time), { isOwn: true, latencyMs: 0 });
+    const connection = new Connection(world.store.nextMember(), new Process(time), {
+      isOwn: true,
+      latencyMs: 0,
+    });
     world.root = connection.client(world.newRandom('root'));
     world.follow();
     await time.advance(10);
@@ -94,6 +101,12 @@ export class World {
     if (running().length === 0) await this.startCenters();
     if (running().length === 0) await this.time.runUntil(() => running().length > 0, 600_000);
     return running();
+  }
+
+  changeLeader(by: LeaderChange): void {
+    this.store.changeLeader(by);
+    this.faultedAt = this.time.now + electionMaxMs;
+    this.disturb(`member ${this.store.leader?.state.memberId} loses its leadership (${by})`, electionMaxMs);
   }
 
   notify<Hook extends keyof Observer>(hook: Hook, ...args: Parameters<Required<Observer>[Hook]>): void {
