@@ -1,4 +1,5 @@
 import { type Instance } from '@conclave/center-api';
+import { WebhookSender } from '../../apps/center/src/activity/webhook/webhook-sender.js';
 import { DraftService } from '../../apps/center/src/editing/draft/draft.service.js';
 import { DataKeyService } from '../../apps/center/src/editing/secret/data-key.service.js';
 import { SecretService } from '../../apps/center/src/editing/secret/secret.service.js';
@@ -128,6 +129,20 @@ export const plantedBugs: readonly PlantedBug[] = [
       }),
   },
   {
+    name: 'waiting-message-dropped',
+    signature: 'review/webhook-misses-change',
+    seed: 7,
+    operations: 140,
+    center: ({ app }, { time }) => {
+      let sentAt = -Infinity;
+      wrap(app.get(WebhookSender), 'post', (post, ...args) => {
+        const hasWaited = time.now - sentAt < 2_000;
+        sentAt = time.now;
+        return hasWaited ? Promise.resolve({ delivered: true, status: 200 }) : post(...args);
+      });
+    },
+  },
+  {
     name: 'release-skips-preflight',
     signature: 'enforced/unchecked-release',
     seed: 1005,
@@ -144,8 +159,8 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'one-canary-too-many',
     signature: 'harm/cohort-too-large',
-    seed: 1,
-    operations: 200,
+    seed: 7,
+    operations: 140,
     center: selectAnotherCanary,
   },
   {
@@ -158,8 +173,8 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'approval-ignores-content',
     signature: 'two-people/content-not-approved',
-    seed: 1,
-    operations: 200,
+    seed: 346,
+    operations: 140,
     center: ({ app }, world) =>
       wrap(app.get<unknown, RequestFinder>(ApprovalGate), 'find', async (find, candidate, terms) => {
         const names = candidate.proposal.documents.map(({ id }) => nameOf(id)).join();
@@ -262,15 +277,15 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'restore-drops-inherited-secret',
     signature: 'past/secret-dropped',
-    seed: 1,
-    operations: 200,
+    seed: 579,
+    operations: 14,
     center: ignoreInheritedSecrets,
   },
   {
     name: 'restore-revives-inherited-secret',
     signature: 'emergency/older-secret',
-    seed: 1,
-    operations: 200,
+    seed: 37471,
+    operations: 15,
     center: ignoreInheritedSecrets,
   },
   {

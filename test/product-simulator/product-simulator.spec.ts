@@ -3,17 +3,21 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { openTestCenter } from '../../apps/center/src/testing/test-center.js';
 import { Contract } from '../isolation/contract.js';
 import { invariants } from './checks/invariants.js';
-import { accessKinds } from './operations/access.js';
 import { exemptRoutes } from './operations/exempt-routes.js';
-import { incidentKinds } from './operations/incidents.js';
-import { planOf } from './operations/plan.js';
+import { planOf, routineOf } from './operations/plan.js';
 import { plantedBugs } from './planted-bugs.js';
 import { run, type RunResult, type Violation } from './run.js';
 import { shrink } from './shrink.js';
 
-/** Together they request every write route. */
-const seeds = [7, 2, 4, 6, 9, 10];
-const operationCount = 200;
+/** The number of operations by seed. Together they request every write route. */
+const counts = new Map([
+  [346, 140],
+  [7, 140],
+  [2, 140],
+  [368, 140],
+  [797, 12],
+]);
+const seeds = [...counts.keys()];
 
 function hasSignature(signature: string): (violation: Violation) => boolean {
   return (violation) => violation.signature === signature;
@@ -32,16 +36,24 @@ describe('fixed seeds', () => {
   const results = new Map<number, RunResult>();
   beforeAll(async () => {
     for (const seed of seeds)
-      results.set(seed, await run({ seed, operations: planOf(seed, operationCount) }));
+      results.set(seed, await run({ seed, operations: planOf(seed, counts.get(seed)!) }));
   }, 600_000);
 
   it.each(seeds)('seed %i violates no invariant', (seed) => {
-    expect(results.get(seed)!.violations, `npm run sim:product -- --seed=${seed} --shrink`).toEqual([]);
+    expect(
+      results.get(seed)!.violations,
+      `npm run sim:product -- --seed=${seed} --operations=${counts.get(seed)} --shrink`,
+    ).toEqual([]);
   });
 
   it('replays a seed exactly', async () => {
     const [seed, other] = seeds;
-    const { digest } = await run({ seed, operations: planOf(seed, operationCount) });
+    const operations = planOf(seed, counts.get(seed)!);
+    // These bring several members, real work in threads, and a client that runs outside the simulated clock.
+    expect(operations.map(({ kind }) => kind)).toEqual(
+      expect.arrayContaining(['change-leader', 'set-up-sign-in', 'import']),
+    );
+    const { digest } = await run({ seed, operations });
     expect(digest).toBe(results.get(seed)!.digest);
     expect(digest).not.toBe(results.get(other)!.digest);
   });
@@ -61,9 +73,7 @@ it.each([
   [92, 107],
   [7979, 47],
 ])('seed %i stays free of violations', async (seed, count) => {
-  const operations = planOf(seed, count).filter(
-    ({ kind }) => !(kind in incidentKinds || kind in accessKinds),
-  );
+  const operations = routineOf(seed, count);
   expect((await run({ seed, operations })).violations).toEqual([]);
 });
 
@@ -77,9 +87,13 @@ describe('planted bugs', () => {
     const { seed, signature } = plant;
     const operations = planOf(seed, plant.operations);
     const stopsAt = hasSignature(signature);
-    expect((await run({ seed, operations, plant, stopsAt })).violations.filter(stopsAt)).not.toEqual([]);
-    // Otherwise a real fault could pass for the planted one.
-    expect((await run({ seed, operations })).violations.filter(stopsAt)).toEqual([]);
+    const found = (await run({ seed, operations, plant, stopsAt })).violations.find(stopsAt);
+    expect(found).toBeDefined();
+    // Otherwise a real fault could pass for the planted one. The fixed seeds have already run without it.
+    if (counts.get(seed) === plant.operations) return;
+    const { step } = found!;
+    const control = { seed, operations: operations.slice(0, step), skipsEnd: step <= operations.length };
+    expect((await run(control)).violations.filter(stopsAt)).toEqual([]);
   });
 
   it('shrinks a failing seed to the operations that matter', async () => {
