@@ -158,6 +158,8 @@ async function rejectInCenter(search: SecretSearch): Promise<void> {
   const invalid = { code: 'invalid' };
   const texts = [
     ['yaml', `password: "${secret}`],
+    ['yaml', `password: *${secret}`],
+    ['yaml', `password: |${secret}`],
     ['json', `{"password": ${secret}}`],
   ] as const;
   for (const [format, content] of texts) {

@@ -34,7 +34,7 @@ const rewrites: Readonly<Record<DocumentFormat, readonly [(text: string) => stri
 };
 
 /** Errors of the strict parsers that their formats' general parsers do not report. */
-const ambiguity = /^line \d+, column \d+: (?:duplicate key|the alias \*|the merge key)/;
+const ambiguity = /^line \d+, column \d+: (?:duplicate key|the alias |the merge key)/;
 
 /**
  * @param wasReleased true for an export. Its readers saw keys, so it never becomes text.

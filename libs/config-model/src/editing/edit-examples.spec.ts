@@ -102,7 +102,7 @@ it.each<Example>([
   ['', { 'a.b': 1, 'a\\.b': 2 }, "also sets it as 'a.b'"],
   ['', { a: { 'b.c': 1, b: { c: 2 } } }, 'is defined twice'],
   ['', { a: 2 ** 60 }, 'cannot be stored exactly'],
-  ['a: &n 1\nb: *n', { a: undefined }, 'the alias *n has no anchor'],
+  ['a: &n 1\nb: *n', { a: undefined }, 'the alias has no anchor'],
   ['a: &n [1, 2]\nb: *n', { 'b.0': 3 }, 'comes from a YAML alias'],
 ])('%j rejects %o', (text, edits, message) => {
   expect(() => edited('yaml', text, edits)).toThrow(message);

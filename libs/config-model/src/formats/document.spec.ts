@@ -143,7 +143,11 @@ describe('JSON and YAML', () => {
     ],
     ['yaml', 'a: .inf', 'line 1, column 4: Infinity is not a finite number; write it in quotes'],
     ['yaml', '- 1', 'line 1, column 1: the root of a YAML document must be a map, not a list'],
-    ['yaml', 'a: !!js/function x', 'line 1, column 4: Unresolved tag: tag:yaml.org,2002:js/function'],
+    [
+      'yaml',
+      'a: !!js/function x',
+      'line 1, column 4: Unresolved tag; if this is a string, write it in single quotes',
+    ],
     ['yaml', 'a: &x [*x]', 'line 1, column 8: the alias *x is inside its own anchor'],
     ['properties', 'a=1\n\na=2', "line 3, column 1: duplicate key 'a'"],
     ['properties', '  b=\\u12', 'line 1, column 3: \\u must be followed by four hexadecimal digits'],
@@ -191,3 +195,11 @@ describe('properties', () => {
     );
   });
 });
+
+it.each(['*%', '!%', '!!%', '!e!%', '!<%', '!%!', '|%', '>%', '"\\U%"', '"a"\n]%'])(
+  'does not quote a password that YAML reads as syntax, as in %j',
+  (template) => {
+    const parse = () => parseDocument('yaml', `password: ${template.replace('%', 'hunter2')}`);
+    expect(parse).toThrow(/^line \d, column \d+: (?!.*hunter)/);
+  },
+);

@@ -93,7 +93,7 @@ describe('YAML', () => {
   });
 
   it.each([
-    ['a: *none', 'line 1, column 4: the alias *none has no anchor before it'],
+    ['a: *none', 'line 1, column 4: the alias has no anchor before it'],
     [
       'a: &a 1\nb: { <<: *a }',
       'line 2, column 10: the merge key << requires a map, an alias of a map, or a list of these',

@@ -82,7 +82,12 @@ export class YamlReader {
 
   private alias(node: Alias, depth: number): ConfigValue {
     const anchored = this.anchors.get(node.source);
-    if (anchored === undefined) throw this.wrong(`the alias *${node.source} has no anchor before it`, node);
+    // The name is left out, because it can be an unquoted password that starts with an asterisk.
+    if (anchored === undefined)
+      throw this.wrong(
+        'the alias has no anchor before it; if this is a string, write it in single quotes',
+        node,
+      );
     if (anchored === 'open') throw this.wrong(`the alias *${node.source} is inside its own anchor`, node);
     this.reach(depth + anchored.levels, node);
     this.values += anchored.size;

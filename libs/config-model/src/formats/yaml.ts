@@ -39,16 +39,27 @@ export function* parseYaml(text: string, object: Objection = refuse, note?: Memb
   const document = yield* composed(withLineFeeds(text), lines, at);
   yield;
   const [error] = document.errors;
-  if (error !== undefined) throw new ConfigModelError('invalid-document', error.message, at(error.pos[0]));
+  if (error !== undefined)
+    throw new ConfigModelError('invalid-document', withoutSource(error.message), at(error.pos[0]));
   for (const { message, pos } of document.warnings) {
     const tag = /^Unresolved tag: tag:yaml\.org,2002:(binary|omap|pairs|set|timestamp)$/.exec(message)?.[1];
-    if (tag === undefined) throw new ConfigModelError('invalid-document', message, at(pos[0]));
+    if (tag === undefined) throw new ConfigModelError('invalid-document', withoutSource(message), at(pos[0]));
     object({
       message: `the tag !!${tag} is not supported; ${remedies[tag] ?? ''}`,
       position: at(pos[0]),
     });
   }
   return new YamlReader(object, at, note).read(document.contents);
+}
+
+/** The parser's messages that continue with a part of the text. */
+const quotingMessage =
+  /^(?:Unresolved tag|Could not resolve tag|Not a valid tag|Not a YAML token|Block scalar header includes extra characters|Invalid escape sequence|Unexpected \S+ token in YAML (?:stream|document)|Verbatim tags aren't resolved)|tag has no suffix$/;
+
+/** An unquoted password that starts with a character such as `!` or `|` must not reach a log. The position finds it. */
+function withoutSource(message: string): string {
+  const [summary] = quotingMessage.exec(message) ?? [];
+  return summary === undefined ? message : `${summary}; if this is a string, write it in single quotes`;
 }
 
 const remedies: Readonly<Record<string, string>> = {
