@@ -84,6 +84,16 @@ export function additions(
     }));
 }
 
+/** Those of the step's additions that can prove that they are alive. Older SDKs would delay every step. */
+export function candidatesToProbe(
+  step: string,
+  cohort: readonly Canary[],
+  readers: readonly Reader[],
+): readonly Reader[] {
+  const names = new Set(additions(step, cohort, readers).map(nameOf));
+  return readers.filter((reader) => reader.takesProbes && names.has(nameOf(reader)));
+}
+
 /** @param reader the last report under the canary's name. */
 export function stateOf(canary: Canary, reader: Reader | undefined): RolloutCanary['state'] {
   if (reader === undefined || reader.startedAt !== canary.startedAt) return 'absent';

@@ -7,7 +7,7 @@ import { type CenterClock } from '../../platform/runtime/runtime.js';
 import { type LiveRow } from '../../platform/store/live-rows.js';
 import { type Readership } from '../../platform/store/readership.js';
 import { type Observation } from './assessment.js';
-import { nameOf, processOf } from './cohort.js';
+import { candidatesToProbe, nameOf, processOf, withoutRestartOnly } from './cohort.js';
 import { decide, type Decision, type DriverMemory, initialMemory } from './decision.js';
 import { type FleetWatch } from './fleet-watch.js';
 import { type Reader, Readers } from './readers.js';
@@ -82,7 +82,7 @@ export class DrivenRollout {
       : this.decide(row, { now, readers, surroundings: digest, isConfirmed }, unlinked(reports, readers));
     // The confirmation lasts until the end of the bake is written, so that a rejected write is repeated at once.
     if (decision.kind === 'continue' && !(isConfirmed && endsBake(row, decision.progress)))
-      this.confirm(row.env, decision.progress, readers);
+      this.confirm(row, decision.progress, readers);
     const isSame =
       decision.kind === 'continue' &&
       JSON.stringify(decision.progress) === JSON.stringify(stored.row.progress);
@@ -111,16 +111,21 @@ export class DrivenRollout {
     return isConfirmed;
   }
 
-  private confirm(env: string, { cohort, isConfirming }: RolloutProgress, readers: readonly Reader[]): void {
+  /** It includes the next step's canaries, because the report of a crashed one would abort the rollout. */
+  private confirm(
+    { env, plan }: RolloutRow,
+    { cohort, isConfirming, step, restartApps }: RolloutProgress,
+    readers: readonly Reader[],
+  ): void {
     if (isConfirming !== true) this.confirmation = undefined;
     if (isConfirming !== true || this.confirmation !== undefined) return;
     const { signs, term } = this.context;
     const selected = new Set(cohort.map(nameOf));
-    const result = signs.confirm(
-      env,
-      readers.filter((reader) => selected.has(nameOf(reader))),
-      term.signal,
-    );
+    const canaries = readers.filter((reader) => selected.has(nameOf(reader)));
+    const next = plan.steps[step + 1];
+    const candidates =
+      next === undefined ? [] : candidatesToProbe(next, cohort, withoutRestartOnly(readers, restartApps));
+    const result = signs.confirm(env, [...canaries, ...candidates], term.signal);
     const confirmation: Confirmation = (this.confirmation = { result, isSettled: false });
     void Promise.allSettled([result]).then(() => (confirmation.isSettled = true));
   }

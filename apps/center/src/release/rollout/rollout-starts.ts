@@ -23,12 +23,19 @@ import { type StoredNamespace } from '../../platform/namespace/stored-namespace.
 import { CenterRandom } from '../../platform/runtime/random.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
-import { additions, withoutRestartOnly } from './cohort.js';
+import { additions, candidatesToProbe, withoutRestartOnly } from './cohort.js';
 import { CohortWrites } from './cohort-writes.js';
 import { fitsTransaction, rowsOf, transactionBytesMax } from './gray-rows.js';
 import { type Reader, Readers } from './readers.js';
 import { auditOfRollout } from './rollout-audit.js';
-import { frozenPrefix, idPrefixAt, type RolloutDocument, type RolloutRow } from './rollout-row.js';
+import {
+  type Canary,
+  frozenPrefix,
+  idPrefixAt,
+  type RolloutDocument,
+  type RolloutRow,
+} from './rollout-row.js';
+import { SignsOfLife } from './signs-of-life.js';
 
 const pathsMax = 50;
 
@@ -56,6 +63,7 @@ export class RolloutStarts {
     private readonly clock: CenterClock,
     private readonly random: CenterRandom,
     private readonly cohorts: CohortWrites,
+    private readonly signs: SignsOfLife,
   ) {}
 
   /** @throws CenterError `conflict` (rejects) when one of the namespaces is in a rollout. */
@@ -86,12 +94,7 @@ export class RolloutStarts {
     checkSize(empty, heads, frozen, readers.of(await this.instances.readers(request.env, empty.documents)));
     const { conditions, operations, approval, preflight } = await admit();
     const restartApps = restartAppsOf(preflight);
-    // The checks can take seconds, so the cohort comes from later reports.
-    const cohort = additions(
-      request.plan.steps[0]!,
-      [],
-      withoutRestartOnly(readers.of(await this.instances.readers(request.env, empty.documents)), restartApps),
-    );
+    const cohort = await this.firstCohort(empty, readers, restartApps);
     const row = {
       ...empty,
       approval,
@@ -110,6 +113,20 @@ export class RolloutStarts {
       ...writes,
     ]);
     return revision === undefined ? undefined : row;
+  }
+
+  /** A crashed process would abort the rollout, so its report has to expire before the selection. */
+  private async firstCohort(
+    { env, documents, plan }: RolloutRow,
+    readers: Readers,
+    restartApps: readonly string[] | undefined,
+  ): Promise<readonly Canary[]> {
+    const current = async (): Promise<readonly Reader[]> =>
+      withoutRestartOnly(readers.of(await this.instances.readers(env, documents)), restartApps);
+    const step = plan.steps[0]!;
+    const candidates = candidatesToProbe(step, [], await current());
+    if (candidates.length > 0) await this.signs.confirm(env, candidates, new AbortController().signal);
+    return additions(step, [], await current());
   }
 
   private async headsOf(documents: readonly DocumentToRelease[]): Promise<readonly DocumentHead[]> {

@@ -1,7 +1,7 @@
 import { type Rollout } from '@conclave/center-api';
 import { op } from '@conclave/client';
 import { decodeInstance, encodeInstance, grayKey, instanceKey } from '@conclave/config-model';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { DeletionService } from '../../editing/lifecycle/deletion.service.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { interceptWrites } from '../../testing/intercepted-writes.js';
@@ -10,6 +10,7 @@ import { userWith } from '../../testing/test-center.js';
 import { RolloutEndings } from './rollout-endings.js';
 import { decodeRollout, encodeRollout, endedKey } from './rollout-row.js';
 import { RolloutRows } from './rollout-rows.js';
+import { SignsOfLife } from './signs-of-life.js';
 
 const staged = { steps: ['1', '50%', '100%'], bakeMs: 20_000 };
 const gray = { steps: ['1'], bakeMs: 20_000, manual: true };
@@ -94,10 +95,24 @@ describe('a staged rollout', () => {
     const { clock } = world.instances.get('pod-1')!;
     clock.suspend();
     await starting;
+    // As for an SDK without probes.
+    vi.spyOn(world.any.center.app.get(SignsOfLife), 'confirm').mockResolvedValueOnce(true);
     const rollout = await world.rollOut(staged);
     expect(rollout.canaries).toMatchObject([{ instance: 'pod-1' }]);
     clock.resume();
     expect(await after('120s', rollout)).toMatchObject({ state: 'promoted' });
+  });
+
+  it.each([
+    ['first', 'pod-1'],
+    ['next', 'pod-2'],
+  ])('selects no process for the %s step that has crashed and returned under another ID', async (_, id) => {
+    world = await RolloutWorld.open(3);
+    world.instances.get(id)!.clock.suspend();
+    await world.instances.get(id)!.client.close({ crashed: true });
+    await world.startInstance('pod-4');
+    const rollout = await world.rollOut({ steps: ['1', '100%'], bakeMs: 1_000 });
+    expect(await after('60s', rollout)).toMatchObject({ state: 'promoted' });
   });
 
   it('replaces a canary that stops with a new instance, and aborts at the third without a survivor', async () => {

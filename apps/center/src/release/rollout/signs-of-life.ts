@@ -12,7 +12,7 @@ const probeMs = 11_000;
 /** The TTL of a report's lease, and time for the store to expire it. */
 const outlivedMs = 17_000;
 
-/** Finds out whether canaries were still alive after the end of a bake. */
+/** Finds out whether canaries are alive: before their selection, and after the end of a bake. */
 @Injectable()
 export class SignsOfLife {
   constructor(
