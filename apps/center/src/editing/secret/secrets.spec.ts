@@ -144,6 +144,14 @@ describe('a plain value at an encrypted path', () => {
     expect((await edit({ a: 2 })).encrypted).toBeUndefined();
   });
 
+  it("is encrypted while only the draft of its app's own base has the secret", async () => {
+    await world.save(shared, 'a: 0\n');
+    await world.release(shared);
+    await world.save(billing, 'a: 1\n', ['shop/shared']);
+    await world.set(shared, 'p', 'one');
+    expect((await edit({ p: 'hunter2' })).encrypted).toEqual(['p']);
+  });
+
   it('is encrypted while only a running rollout has the secret', async () => {
     await world.set(billing, 'p', 'one');
     const plan = { steps: ['1'], manual: true };

@@ -56,15 +56,17 @@ export class DocumentSecrets {
     return [isUnchanged(keys)];
   }
 
-  /** The namespace's running rollout and the current releases of its bases, as far as they have secrets. */
+  /**
+   * The namespace's running rollout, the current releases of its bases and the drafts of its app's own bases, as far as
+   * they have secrets. Another app's draft is private, so it must have no effect.
+   */
   async nearbyWithSecrets(id: NamespaceId, bases: readonly NamespaceRef[]): Promise<readonly DocumentText[]> {
-    const documents = await Promise.all([
+    const [inRollout, ...stored] = await Promise.all([
       this.inRollout(id),
-      ...bases.map(async (base) =>
-        currentText(await readNamespace(this.client, { ...base, env: id.env }, { includesDeleted: true })),
-      ),
+      ...bases.map((base) => readNamespace(this.client, { ...base, env: id.env }, { includesDeleted: true })),
     ]);
-    return documents.flatMap((each) =>
+    const drafts = stored.map((base) => (base.id.app === id.app ? base.draft?.row : undefined));
+    return [inRollout, ...stored.map(currentText), ...drafts].flatMap((each) =>
       each !== undefined && dataKeyIdsIn(each.content).length > 0 ? each : [],
     );
   }
