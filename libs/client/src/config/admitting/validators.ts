@@ -75,11 +75,15 @@ export class Validators {
         Promise.resolve(validate(documents, { purpose, signal })),
         signal,
       );
-      if (Array.isArray(result)) return redactMessages(result.map(String), this.secretsFor(views));
+      if (Array.isArray(result)) return redactMessages(result.map(String), this.secretsFor(views), views);
       return ['the validator must return a list of violations, which is empty for valid documents'];
     } catch (error) {
       if (signal.aborted) return [`the validator did not finish within ${timeoutMs} ms`];
-      return redactMessages([error instanceof Error ? error.message : String(error)], this.secretsFor(views));
+      return redactMessages(
+        [error instanceof Error ? error.message : String(error)],
+        this.secretsFor(views),
+        views,
+      );
     } finally {
       timer.cancel();
       outer.removeEventListener('abort', abort);

@@ -82,10 +82,22 @@ export function redactVariableViolations(
   return [...new Set(redacted)];
 }
 
-/** Removes decrypted values from the messages of a validator, of which it is unknown which paths it reads. */
-export function redactMessages(messages: readonly string[], secrets: readonly Secret[]): readonly string[] {
+/**
+ * Removes decrypted values from the messages of a validator, of which it is unknown which paths it reads.
+ *
+ * @param views a hidden message keeps its first word if that is one of their paths.
+ */
+export function redactMessages(
+  messages: readonly string[],
+  secrets: readonly Secret[],
+  views: readonly DocumentView[] = [],
+): readonly string[] {
   return messages.map((message) =>
-    redactText(message, secrets, (paths) => withheld('the configuration is invalid', paths)),
+    redactText(message, secrets, (paths) => {
+      const [, first = ''] = /^"?([^\s":]+)/.exec(message) ?? [];
+      const isPath = views.some(({ values }) => values.has(first));
+      return withheld(isPath ? `${first}: is invalid` : 'the configuration is invalid', paths);
+    }),
   );
 }
 
