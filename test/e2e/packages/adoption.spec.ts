@@ -111,11 +111,20 @@ describe('an application that has moved from .env', () => {
     expect((await check('--schema', 'missing.js').exits(2)).output).toContain('missing.js does not exist');
     writeFileSync(app.path('quoting.js'), 'throw new Error(`bad ${process.env.JWT_SECRET}`);');
     expect((await check('--schema', schema, 'quoting.js').exits(1)).output).toContain('bad [secret]');
+    expect((await check('quoting.js').exits(2)).output).toContain('also pass --schema');
     const fromEnv = ['node', 'node_modules/.bin/conclave-check', '--from-env', '--schema', schema];
     expect((await app.start(fromEnv, { PORT: '70000' }).exits(1)).stdout).toContain(
       '"PORT" must be a valid port',
     );
     expect(await reports()).toEqual([]);
+  });
+
+  it('does not start from an invalid release that a process without the schema has cached', async () => {
+    const app = await fixture.adopt('cached');
+    await app.release({ PORT: '70000' });
+    await app.preloaded('print.js').exits(0);
+    const { output } = await app.preloaded('dist/main.js', { CONCLAVE_SCHEMA: schema }).exits(1);
+    expect(output).toMatch(/^conclave: the application was not started: .*valid port.*roll back/);
   });
 
   it('explains that node -r cannot wait for the store', async () => {

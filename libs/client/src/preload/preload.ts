@@ -1,5 +1,5 @@
 import { type ConnectionUrl } from '@conclave/config-model';
-import { isConclaveError } from '../base/errors.js';
+import { ConfigInvalidError, isConclaveError } from '../base/errors.js';
 import { type ClientWarning } from '../base/host.js';
 import { nodeRuntime } from '../base/runtime.js';
 import { fileCache } from '../cache/file-cache.js';
@@ -10,6 +10,7 @@ import { firstDocuments, processVariables, setting, startTimeout, warn } from '.
 import { PreloadedInstance } from './instance.js';
 import { removeInherited } from './marks.js';
 import { Rejections } from './rejections.js';
+import { type Documents, type Variables } from './variables.js';
 
 type Role = 'instance' | 'job';
 
@@ -50,6 +51,7 @@ async function load(url: ConnectionUrl, role: Role): Promise<void> {
   const client = createClient({ onWarning, config: { app, env, cache, start: { timeout: startTimeout() } } });
   try {
     const documents = await firstDocuments(client, variables.plan).finally(() => variables.checkSchema());
+    await checkCached(variables, documents);
     await variables.apply(documents);
     if ([...documents.values()].some(({ freshness }) => freshness.kind === 'live'))
       await instance.saveCache();
@@ -61,6 +63,18 @@ async function load(url: ConnectionUrl, role: Role): Promise<void> {
   if (role === 'instance') return void (keepAtExit = closeAtExit(close));
   setPreloaded(undefined);
   await close();
+}
+
+/**
+ * A process without the schema may have written the cache, so the fallback for a rejected release can be invalid too.
+ * The application would then fail with a message that quotes its secrets.
+ */
+async function checkCached(variables: Variables, documents: Documents): Promise<void> {
+  if ([...documents.values()].every(({ freshness }) => freshness.kind !== 'cached')) return;
+  const violations = await variables.validate(documents);
+  if (violations.length === 0) return;
+  const remedy = 'the cache has no valid release either, so roll back or release valid values';
+  throw new ConfigInvalidError(variables.plan.namespaces.join(', '), 0n, [...violations, remedy]);
 }
 
 /** Holds warnings back until the start has succeeded. Otherwise its error says the same. */
