@@ -18,6 +18,12 @@ const counts = new Map([
   [797, 12],
 ]);
 const seeds = [...counts.keys()];
+const results = new Map<number, RunResult>();
+
+async function runFixed(seed: number): Promise<RunResult> {
+  if (!results.has(seed)) results.set(seed, await run({ seed, operations: planOf(seed, counts.get(seed)!) }));
+  return results.get(seed)!;
+}
 
 function hasSignature(signature: string): (violation: Violation) => boolean {
   return (violation) => violation.signature === signature;
@@ -33,10 +39,8 @@ async function writeRoutes(): Promise<readonly string[]> {
 }
 
 describe('fixed seeds', () => {
-  const results = new Map<number, RunResult>();
   beforeAll(async () => {
-    for (const seed of seeds)
-      results.set(seed, await run({ seed, operations: planOf(seed, counts.get(seed)!) }));
+    for (const seed of seeds) await runFixed(seed);
   }, 600_000);
 
   it.each(seeds)('seed %i violates no invariant', (seed) => {
@@ -89,11 +93,13 @@ describe('planted bugs', () => {
     const stopsAt = hasSignature(signature);
     const found = (await run({ seed, operations, plant, stopsAt })).violations.find(stopsAt);
     expect(found).toBeDefined();
-    // Otherwise a real fault could pass for the planted one. The fixed seeds have already run without it.
-    if (counts.get(seed) === plant.operations) return;
+    // Otherwise a real fault could pass for the planted one.
     const { step } = found!;
-    const control = { seed, operations: operations.slice(0, step), skipsEnd: step <= operations.length };
-    expect((await run(control)).violations.filter(stopsAt)).toEqual([]);
+    const { violations } =
+      counts.get(seed) === plant.operations
+        ? await runFixed(seed)
+        : await run({ seed, operations: operations.slice(0, step), skipsEnd: step <= operations.length });
+    expect(violations.filter(stopsAt)).toEqual([]);
   });
 
   it('shrinks a failing seed to the operations that matter', async () => {

@@ -1,4 +1,5 @@
 // Runs one instance for each kind of check, so that no rejection hides another. Its arguments name them.
+import { inspect } from 'node:util';
 import { type ConclaveClient, createClient, type DocumentView } from '@conclave/client';
 import * as classes from './classes.js';
 import { accepted, check, quote } from './quote.js';
@@ -38,10 +39,14 @@ const hooks: Readonly<Record<string, (config: Configs) => void>> = {
   },
 };
 
+/** As an application would, it logs the whole error with its causes. */
+function logError(error: unknown): void {
+  process.stderr.write(`${inspect(error, { depth: null })}\n`);
+}
+
 setInterval(() => undefined, 60_000);
 for (const name of process.argv.slice(2)) {
   const { config } = createClient({ config: { app: 'shop', env: 'dev', instanceId: name, build: name } });
   if (name in hooks) hooks[name](config);
-  // As an application would, it logs the whole error with its causes.
-  else config.ref<object>(classes[name as keyof typeof classes]).catch(console.error);
+  else config.ref<object>(classes[name as keyof typeof classes]).catch(logError);
 }
