@@ -175,7 +175,7 @@ export const methodOptions = {
     mutex: lock,
     semaphore: { ...lock, limit: true },
     rwlock: lock,
-    session: { ttl: true, margin: true, signal: true },
+    session: { ttl: true, margin: true, ...call },
   }),
   lock: methodsOf<DistributedMutex>('lock', { ttl: 'pass it to mutex(), semaphore() or rwlock()' })({
     acquire,
@@ -193,7 +193,7 @@ export const methodOptions = {
     leader: reading,
     candidates: call,
     participate: { ...participate, eligible$: true },
-    resume: { margin: true, signal: true },
+    resume: { margin: true, ...call },
     runAsLeader: { ...participate, onLost: true, signal: true },
   }),
   services: methodsOf<Services>('services')({

@@ -39,6 +39,8 @@ export interface CampaignOptions extends AcquireOptions {
 export interface ResumeOptions {
   readonly margin?: Duration;
   readonly signal?: AbortSignal;
+  /** The time limit for taking over the lease, in milliseconds. Default: the client's request timeout. */
+  readonly timeoutMs?: number;
 }
 
 /** A leader, or a candidate that stands in the queue. */
@@ -140,7 +142,11 @@ export class Election {
     // lease alive.
     const found = await this.context.kv.get(key, { signal: stop });
     if (found?.createRevision !== token || found.lease !== leaseId) throw this.gone(key);
-    const session = await this.adopted(record, { margin: options.margin, signal: stop });
+    const session = await this.adopted(record, {
+      margin: options.margin,
+      timeoutMs: options.timeoutMs,
+      signal: stop,
+    });
     try {
       const keys = claimKeys(location, { prefix, blockers, key, cession });
       const claim = await Claim.resumed(this.context, session, keys, token, stop);

@@ -90,8 +90,11 @@ export class Locks {
    * Opens a session for the caller. Locks bound to it are lost together, and released together when it
    * closes.
    */
-  async session({ ttl, margin, signal }: SessionOptions = {}): Promise<Session> {
-    return this.context.log.opened(new LiveSession(await this.context.leases.grant({ ttl, margin, signal })));
+  async session(options: SessionOptions = {}): Promise<Session> {
+    // An unknown option has already caused a warning, which `grant` would repeat.
+    const { ttl, margin, signal, timeoutMs } = options;
+    const lease = await this.context.leases.grant({ ttl, margin, signal, timeoutMs });
+    return this.context.log.opened(new LiveSession(lease));
   }
 }
 
@@ -102,6 +105,8 @@ export interface SessionOptions {
   readonly margin?: Duration;
   /** Cancels opening the session. Default: none. */
   readonly signal?: AbortSignal;
+  /** The time limit for opening it, in milliseconds. Default: the client's request timeout. */
+  readonly timeoutMs?: number;
 }
 
 /** Elections by name. */
