@@ -1,4 +1,5 @@
-import { createClient, grpcTransportOver } from '@conclave/client';
+import { createClient } from '@conclave/client';
+import { grpcTransportOver } from '@conclave/client/internal';
 import { GrpcChannel, GrpcError, nodeRuntime } from '@conclave/grpc';
 import { etcdserverpb as pb } from '@conclave/protocol';
 import { clusterSourcePaths } from '../../apps/center/src/fleet/cluster/cluster-source.js';

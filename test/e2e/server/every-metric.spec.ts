@@ -1,7 +1,8 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type ConclaveClient, createClient, grpcTransportOver } from '@conclave/client';
+import { type ConclaveClient, createClient } from '@conclave/client';
+import { grpcTransportOver } from '@conclave/client/internal';
 import { GrpcChannel, nodeRuntime } from '@conclave/grpc';
 import { etcdserverpb as pb } from '@conclave/protocol';
 import { afterAll, expect, it } from 'vitest';

@@ -1,5 +1,6 @@
 import { stat } from 'node:fs/promises';
-import { createClient, grpcTransportOver } from '@conclave/client';
+import { createClient } from '@conclave/client';
+import { grpcTransportOver } from '@conclave/client/internal';
 import { checkedName, ConfigModelError } from '@conclave/config-model';
 import { nodeRuntime } from '@conclave/grpc';
 import { type EmbeddedMember, ListenError, startEmbedded } from '../embed.js';

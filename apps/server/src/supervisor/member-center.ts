@@ -1,7 +1,8 @@
 // The process of a member's config center. It ends when the member does.
 import { constants, setPriority } from 'node:os';
 import { MemberCalls, serveCenter } from '@conclave/center';
-import { createClient, grpcTransportOver } from '@conclave/client';
+import { createClient } from '@conclave/client';
+import { grpcTransportOver } from '@conclave/client/internal';
 import { nodeRuntime } from '@conclave/grpc';
 import { openCenterSockets } from './center-folder.js';
 import { placeVariable, type RunningCenter, type CenterReport } from './running-center.js';

@@ -1,4 +1,5 @@
-import { compare, decryptSealed, encryptSealed, type NamedKey, op, type Operation } from '@conclave/client';
+import { compare, op, type Operation } from '@conclave/client';
+import { decryptSealed, encryptSealed, type NamedKey } from '@conclave/client/internal';
 import {
   type AppId,
   decodeReaderKey,

@@ -1,13 +1,6 @@
 import { CenterError } from '@conclave/center-api';
-import {
-  compare,
-  type Comparison,
-  decryptSealed,
-  encryptSealed,
-  type NamedKey,
-  op,
-  type Revision,
-} from '@conclave/client';
+import { compare, type Comparison, op, type Revision } from '@conclave/client';
+import { decryptSealed, encryptSealed, type NamedKey } from '@conclave/client/internal';
 import {
   type AppId,
   dataKeyPrefix,

@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { CenterError } from '@conclave/center-api';
-import { decryptSealed, encryptSealed, type NamedKey } from '@conclave/client';
+import { decryptSealed, encryptSealed, type NamedKey } from '@conclave/client/internal';
 import {
   type ConfigValue,
   dataKeyIdOf,

@@ -1,4 +1,5 @@
-import { compare, decryptSealed, encryptSealed, type NamedKey, op } from '@conclave/client';
+import { compare, op } from '@conclave/client';
+import { decryptSealed, encryptSealed, type NamedKey } from '@conclave/client/internal';
 import { dataKeyPrefix, decodeKeysRow, encodeKeysRow, keysRoot } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { StoreClient } from '../../platform/runtime/runtime.js';
