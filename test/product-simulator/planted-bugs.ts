@@ -22,7 +22,8 @@ import {
 } from '../../apps/center/src/pipeline/protection/request-row.js';
 import { type Candidate } from '../../apps/center/src/pipeline/publishing/candidate.js';
 import { EffectiveSecrets } from '../../apps/center/src/release/restore/effective-secrets.js';
-import { type RolloutRequest, RolloutStarts } from '../../apps/center/src/release/rollout/rollout-starts.js';
+import { type RolloutRow } from '../../apps/center/src/release/rollout/rollout-row.js';
+import { RolloutStarts } from '../../apps/center/src/release/rollout/rollout-starts.js';
 import { type TestCenter } from '../../apps/center/src/testing/test-center.js';
 import { type Invariant } from './checks/invariants.js';
 import { nameOf } from './world/cast.js';
@@ -62,8 +63,8 @@ function startupOf(config: object): StartupValues {
   return Reflect.get(config, 'startup') as StartupValues;
 }
 
-interface RowBuilder {
-  rowOf(request: RolloutRequest, heads: readonly object[]): object;
+interface CohortSelector {
+  firstCohort(row: RolloutRow, ...others: unknown[]): Promise<unknown>;
 }
 
 interface RequestFinder {
@@ -72,14 +73,11 @@ interface RequestFinder {
 
 /** The first step selects one instance more than its count, and the stored plan does not show that. */
 function selectAnotherCanary({ app }: TestCenter): void {
-  const starts = app.get<unknown, Pick<RolloutStarts, 'start'> & RowBuilder>(RolloutStarts);
-  const shifted = (request: RolloutRequest, by: number): RolloutRequest => {
-    const [first, ...rest] = request.plan.steps;
-    const steps = [first.endsWith('%') ? first : String(Number(first) + by), ...rest];
-    return { ...request, plan: { ...request.plan, steps } };
-  };
-  wrap(starts, 'start', (start, request, admit) => start(shifted(request, 1), admit));
-  wrap(starts, 'rowOf', (rowOf, request, heads) => rowOf(shifted(request, -1), heads));
+  wrap(app.get<unknown, CohortSelector>(RolloutStarts), 'firstCohort', (firstCohort, row, ...others) => {
+    const [first, ...rest] = row.plan.steps;
+    const steps = [first.endsWith('%') ? first : String(Number(first) + 1), ...rest];
+    return firstCohort({ ...row, plan: { ...row.plan, steps } }, ...others);
+  });
 }
 
 /** A restore then keeps only the secrets of each namespace's own document. */
