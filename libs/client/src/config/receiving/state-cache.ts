@@ -46,6 +46,8 @@ export class StateCache {
   private loaded: CachedState | undefined;
   private rows = new Map<string, Map<string, StoredRow>>();
   private readonly read = new Map<string, CachedNamespace | undefined>();
+  /** The newest revision of each namespace that this process has saved. */
+  private written = new Map<string, bigint>();
   private clusterId = 0n;
   private isDue = false;
   private timer: Timer | undefined;
@@ -143,7 +145,8 @@ export class StateCache {
 
   private async write(): Promise<void> {
     const { store, id, clock, collect } = this.context;
-    const namespaces = withUnused(collect(), (await this.saved()) ?? this.rows);
+    const used = collect();
+    const namespaces = withUnused(used, this.withoutWithdrawn((await this.saved()) ?? this.rows, used));
     const entries = [...namespaces.values()].flatMap((rows) => [...rows.values()]);
     const revision = entries.reduce(
       (newest, row) => (row.modRevision > newest ? row.modRevision : newest),
@@ -152,11 +155,23 @@ export class StateCache {
     const state: CachedState = { clusterId: this.clusterId, revision, savedAt: clock.wall(), entries };
     try {
       await store.save(id, state);
+      this.written = new Map([...used].map(([name, rows]) => [name, newestOf(rows)]));
       this.check?.cancel();
       this.check = clock.setTimer(checkAfterMs, () => void this.checkSaved());
     } catch (error) {
       this.warn('cache-not-written', `the configuration could not be cached: ${messageOf(error)}`);
     }
+  }
+
+  /** A config class that starts late can reject a release that this process has saved. The one from its start returns. */
+  private withoutWithdrawn(saved: Namespaces, used: Namespaces): Namespaces {
+    const all = new Map(saved);
+    for (const [name, revision] of this.written) {
+      const atStart = this.rows.get(name);
+      if (atStart !== undefined && !used.has(name) && newestOf(saved.get(name)) === revision)
+        all.set(name, atStart);
+    }
+    return all;
   }
 
   /** Reads the saved namespaces; undefined when the cache has none of this store. */

@@ -50,6 +50,22 @@ describe('current$', () => {
     expect(accepted).toEqual([1, 2, 'end']);
   });
 
+  it('keeps the last good release in the cache when a later config class rejects the current one', async () => {
+    const center = new FakeCenter();
+    const start = async (isSubscribed: boolean): Promise<unknown> => {
+      const client = center.client();
+      if (isSubscribed) client.config.current$('billing').subscribe();
+      await center.clock.advance(2_000);
+      const { value } = await client.config.ref(Billing);
+      await client.close();
+      return value;
+    };
+    await release(center, 1);
+    await start(false);
+    await release(center, 99);
+    expect([await start(true), await start(false)]).toEqual([{ max: 1 }, { max: 1 }]);
+  });
+
   it.each([
     [1, [1, 2]],
     [99, [2]],
