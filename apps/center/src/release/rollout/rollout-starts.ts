@@ -124,8 +124,7 @@ export class RolloutStarts {
     const current = async (): Promise<readonly Reader[]> =>
       withoutRestartOnly(readers.of(await this.instances.readers(env, documents)), restartApps);
     const step = plan.steps[0]!;
-    const candidates = candidatesToProbe(step, [], await current());
-    if (candidates.length > 0) await this.signs.confirm(env, candidates, new AbortController().signal);
+    await this.signs.outwaitCrashed(env, candidatesToProbe(step, [], await current()));
     return additions(step, [], await current());
   }
 

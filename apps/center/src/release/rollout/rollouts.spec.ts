@@ -96,7 +96,7 @@ describe('a staged rollout', () => {
     clock.suspend();
     await starting;
     // As for an SDK without probes.
-    vi.spyOn(world.any.center.app.get(SignsOfLife), 'confirm').mockResolvedValueOnce(true);
+    vi.spyOn(world.any.center.app.get(SignsOfLife), 'outwaitCrashed').mockResolvedValueOnce();
     const rollout = await world.rollOut(staged);
     expect(rollout.canaries).toMatchObject([{ instance: 'pod-1' }]);
     clock.resume();

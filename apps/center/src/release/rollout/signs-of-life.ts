@@ -1,5 +1,5 @@
 import { Injectable } from '@nestjs/common';
-import { firstValueFrom, fromEvent, merge } from 'rxjs';
+import { firstValueFrom, fromEvent, merge, type Observable } from 'rxjs';
 import { CheckExchange } from '../../pipeline/preflight/check-exchange.js';
 import { append } from '../../platform/namespace/link-graph.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
@@ -28,14 +28,24 @@ export class SignsOfLife {
   async confirm(env: string, canaries: readonly Reader[], signal: AbortSignal): Promise<boolean> {
     const term = await this.raftTerm();
     const until = this.clock.wall() + outlivedMs;
-    if (canaries.every(({ takesProbes }) => takesProbes) && (await this.respond(env, canaries))) return true;
+    if (canaries.every(({ takesProbes }) => takesProbes) && (await this.probe(env, canaries)) === 'alive')
+      return true;
     if (signal.aborted) return false;
-    const waited$ = after(this.clock, Math.max(0, until - this.clock.wall()));
-    await firstValueFrom(merge(waited$, fromEvent(signal, 'abort')));
+    await firstValueFrom(merge(this.at(until), fromEvent(signal, 'abort')));
     return !signal.aborted && (await this.raftTerm()) === term;
   }
 
-  private async respond(env: string, canaries: readonly Reader[]): Promise<boolean> {
+  /** Waits until the reports of those that have crashed have expired. A failure of the store does not delay the caller. */
+  async outwaitCrashed(env: string, candidates: readonly Reader[]): Promise<void> {
+    const until = this.clock.wall() + outlivedMs;
+    if ((await this.probe(env, candidates)) === 'silent') await firstValueFrom(this.at(until));
+  }
+
+  private at(time: number): Observable<unknown> {
+    return after(this.clock, Math.max(0, time - this.clock.wall()));
+  }
+
+  private async probe(env: string, canaries: readonly Reader[]): Promise<'alive' | 'silent' | 'failed'> {
     const byApp = new Map<string, Reader[]>();
     for (const canary of canaries) append(byApp, canary.app, canary);
     const results = [...byApp].map(async ([app, readers]) => {
@@ -49,12 +59,13 @@ export class SignsOfLife {
         candidates: [],
         first: { targets, waitMs: probeMs },
       });
+      if (verdicts === undefined) return undefined;
       // A process that has replaced a crashed canary can respond under the same name.
-      return readers.every(
-        ({ instance, startedAt = -1 }) => verdicts?.get(instance)?.startedAt === startedAt,
-      );
+      return readers.every(({ instance, startedAt = -1 }) => verdicts.get(instance)?.startedAt === startedAt);
     });
-    return (await Promise.all(results)).every(Boolean);
+    const responded = await Promise.all(results);
+    if (responded.includes(false)) return 'silent';
+    return responded.includes(undefined) ? 'failed' : 'alive';
   }
 
   private async raftTerm(): Promise<bigint | undefined> {
