@@ -27,7 +27,7 @@ interface RestoreOptions extends PublishOptions {
 const reasons: Readonly<Record<NotRestored['reason'], string>> = {
   secret: 'the secret keeps its current value',
   'inherited-secret':
-    "another app's secret is never copied, so the key follows its base's current secret; ask the base's owner to roll that back",
+    "another app's secret is never copied, so the key gets its base's current secret, also in place of your own; ask the base's owner to roll that back",
   hidden: 'its base was private then, or is no longer shared',
   'cannot-remove': 'the format cannot hide an inherited key',
   'new-namespace': 'it had no release at that time',

@@ -18,7 +18,7 @@ export const appRestoreEn = {
   restoreKept: 'Not restored',
   restoreKept_secret: 'Secrets keep their current value.',
   'restoreKept_inherited-secret':
-    'An inherited secret is never copied, so the key follows the current secret of its base. Ask its owner to roll it back.',
+    'Its earlier value belongs to another app and is never copied. The key gets the current secret of its base, also in place of your own. Ask the owner to roll that back.',
   restoreKept_hidden: 'The base was not public, or is no longer shared.',
   'restoreKept_cannot-remove': 'This format cannot hide an inherited key.',
   'restoreKept_new-namespace': 'This namespace had no release at that time.',
@@ -71,7 +71,7 @@ export const appRestoreZh: Readonly<Record<keyof typeof appRestoreEn, string>> =
   restoreKept: '不会恢复的内容',
   restoreKept_secret: '密文保持当前值。',
   'restoreKept_inherited-secret':
-    '继承的密文不会被复制，该配置项将沿用关联命名空间的当前密文。请联系其所有者回滚。',
+    '原值属于其他应用，不会被复制。该配置项将使用关联命名空间的当前密文，并取代本应用自己的密文。请联系其所有者回滚。',
   restoreKept_hidden: '关联命名空间当时未公开，或已不再共享。',
   'restoreKept_cannot-remove': '此格式无法屏蔽继承的配置项。',
   'restoreKept_new-namespace': '此命名空间在该时刻尚未发布。',
