@@ -71,7 +71,8 @@ export class World {
       isOwn: true,
       latencyMs: 0,
     });
-    world.root = connection.client(world.newRandom('root'));
+    // A long election would otherwise end the model's watch, which would then lag during its backoff.
+    world.root = connection.client(world.newRandom('root'), { requireLeader: false });
     world.follow();
     await time.advance(10);
     await world.startCenters();
