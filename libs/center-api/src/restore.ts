@@ -41,6 +41,7 @@ export interface NotRestored {
    * `secret`: a secret that you did not select; without a path, the whole namespace stays to keep one. `hidden`: the base was not public, or is no
    * longer shared. `cannot-remove`: the format cannot hide an inherited key. `new-namespace`: it had no release then. `other-app`: instances read
    * another app's namespace directly. `rollout`, `trial`: it continues, because it began earlier or includes another app's namespace.
+   * `deleted`: the namespace is deleted.
    */
   readonly reason:
     | 'secret'
@@ -48,6 +49,7 @@ export interface NotRestored {
     | 'hidden'
     | 'cannot-remove'
     | 'new-namespace'
+    | 'deleted'
     | 'other-app'
     | 'rollout'
     | 'trial';

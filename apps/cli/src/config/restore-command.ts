@@ -31,6 +31,7 @@ const reasons: Readonly<Record<NotRestored['reason'], string>> = {
   hidden: 'its base was private then, or is no longer shared',
   'cannot-remove': 'the format cannot hide an inherited key',
   'new-namespace': 'it had no release at that time',
+  deleted: 'it is deleted; to include it, run `conclave config namespace restore` first',
   'other-app': 'it belongs to another app, and instances read it directly',
   rollout: 'its active rollout continues; to end it, run `conclave config rollout abort`',
   trial: 'its trial continues; to end it, cancel it in the console',

@@ -22,6 +22,7 @@ export const appRestoreEn = {
   restoreKept_hidden: 'The base was not public, or is no longer shared.',
   'restoreKept_cannot-remove': 'This format cannot hide an inherited key.',
   'restoreKept_new-namespace': 'This namespace had no release at that time.',
+  restoreKept_deleted: 'This namespace is deleted. To include it, restore the namespace first.',
   'restoreKept_other-app':
     'Instances read this namespace of another app directly. Ask its owner to roll it back.',
   restoreKept_rollout: 'Its active rollout continues. To undo it, abort the rollout.',
@@ -75,6 +76,7 @@ export const appRestoreZh: Readonly<Record<keyof typeof appRestoreEn, string>> =
   restoreKept_hidden: '关联命名空间当时未公开，或已不再共享。',
   'restoreKept_cannot-remove': '此格式无法屏蔽继承的配置项。',
   'restoreKept_new-namespace': '此命名空间在该时刻尚未发布。',
+  restoreKept_deleted: '此命名空间已删除。如需包含它，请先恢复该命名空间。',
   'restoreKept_other-app': '实例直接读取其他应用的这个命名空间，请联系其所有者回滚。',
   restoreKept_rollout: '其灰度发布仍会继续。如需撤销，请中止该灰度。',
   restoreKept_trial: '其试运行仍会继续。如需撤销，请结束该试运行。',

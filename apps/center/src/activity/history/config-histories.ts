@@ -25,13 +25,16 @@ export class ConfigHistories {
   ) {}
 
   /** The namespaces of an app that have a release, and are not deleted. */
-  async namespacesOf({ env, app }: AppId): Promise<readonly NamespaceId[]> {
+  async namespacesOf(
+    { env, app }: AppId,
+    state: 'existing' | 'deleted' = 'existing',
+  ): Promise<readonly NamespaceId[]> {
     const prefix = `/conclave/config/${encodeSegment(env, 'env')}/${encodeSegment(app, 'app')}/`;
     const { entries } = await this.client.kv.range(prefix, { prefix: true, keysOnly: true });
     const deletions = await this.tombstones.read();
     return entries.flatMap((entry) => {
       const key = parseKey(entry.key);
-      return key?.kind === 'current' && !deletions.hides(key.id) ? [key.id] : [];
+      return key?.kind === 'current' && deletions.hides(key.id) === (state === 'deleted') ? [key.id] : [];
     });
   }
 

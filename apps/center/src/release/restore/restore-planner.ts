@@ -66,6 +66,7 @@ export class RestorePlanner {
       canExtend: async (base) => !deletions.hides(base) && isSharedWith(reads, { ...base, env }, app),
     });
     checkSelection(app, selected, restored);
+    const deleted = await this.histories.namespacesOf({ env, app }, 'deleted');
     const changed = (await Promise.all([...restored.values()].map((each) => this.changeOf(each, at)))).flat();
     return {
       history,
@@ -75,11 +76,14 @@ export class RestorePlanner {
       overrides: changed.flatMap(({ stored: { id } }) =>
         restored.get(formatRef(id))!.overrides.map((path) => ({ namespace: id.namespace, path })),
       ),
-      notRestored: history.subjects.flatMap(({ namespace }) => {
-        const { remaining = [{ reason: 'new-namespace' } as const] } =
-          restored.get(formatRef({ app, namespace })) ?? {};
-        return remaining.map((each) => ({ app, namespace, ...each }));
-      }),
+      notRestored: [
+        ...history.subjects.flatMap(({ namespace }) => {
+          const { remaining = [{ reason: 'new-namespace' } as const] } =
+            restored.get(formatRef({ app, namespace })) ?? {};
+          return remaining.map((each) => ({ app, namespace, ...each }));
+        }),
+        ...deleted.map(({ namespace }) => ({ app, namespace, reason: 'deleted' as const })),
+      ],
     };
   }
 

@@ -1,6 +1,7 @@
 import { type CenterError } from '@conclave/center-api';
 import { releaseKey } from '@conclave/config-model';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { DeletionService } from '../../editing/lifecycle/deletion.service.js';
 import { encodeFlags, secretFlagsKey } from '../../fleet/declared/secret-flags.js';
 import { ReleasePipeline } from '../../pipeline/publishing/release-pipeline.js';
 import { IncidentWorld, lead, onBase, responder, shop } from '../../testing/incident-world.js';
@@ -67,6 +68,15 @@ describe('a restore to a time', () => {
       [],
     );
     expect(await world.reveal(main, 'key')).toBe('old');
+  });
+
+  it('lists a deleted namespace, which it leaves as it is', async () => {
+    await world.publish('shop/base', 'a: 1\n');
+    await world.center.app
+      .get(DeletionService)
+      .delete(root, { kind: 'namespace', app: 'shop', namespace: 'base' });
+    const { notRestored } = await world.restore(good, { dryRun: true });
+    expect(notRestored).toEqual([{ app: 'shop', namespace: 'base', reason: 'deleted' }]);
   });
 
   it('copies no secret of a base, whether it is encrypted, declared or encrypted later', async () => {
