@@ -1,6 +1,6 @@
 import { type PurgedCleartext } from '@conclave/center-api';
 import { type Commit, entryOf } from '../model/model.js';
-import { differences, leavesOf, Secret, type Values } from '../model/values.js';
+import { decrypted, differences, leavesOf, Secret, type Values } from '../model/values.js';
 import { type Exchange, ns, type Request } from '../world/api.js';
 import { nameOf, type Place } from '../world/cast.js';
 import { Checker } from './checker.js';
@@ -22,7 +22,13 @@ export class SecretsStaySecret extends Checker {
     const draft = this.model.draft(edit);
     const current = this.model.published.document(edit.env, edit.name);
     const before = [...((draft ?? current)?.values ?? [])];
-    this.keptPaths = before.flatMap(([path, value]) => (value instanceof Secret ? path : []));
+    const base = this.model.releases(edit).find(({ release }) => release === draft?.basedOn);
+    // A later release removes a secret from the draft too, unless the draft has changed it.
+    const isRemoved = (path: string, { cleartext }: Secret): boolean =>
+      !(current?.values.get(path) instanceof Secret) && decrypted(base?.values.get(path)) === cleartext;
+    this.keptPaths = before.flatMap(([path, value]) =>
+      value instanceof Secret && !isRemoved(path, value) ? path : [],
+    );
     // A draft may be older than the current release, so only paths that both encrypt are certain.
     const documents = [draft ?? current, current].map((document) => leavesOf(document?.values ?? new Map()));
     const replaced = [...edit.leaves].filter(([path]) =>

@@ -7,6 +7,8 @@ import { flatten, Secret, type Values } from './values.js';
 export interface Document {
   /** Empty for a draft. */
   readonly release: string;
+  /** The release that a draft was last saved on. */
+  readonly basedOn?: string | undefined;
   readonly values: Values;
   readonly bases: readonly string[];
 }
@@ -14,6 +16,7 @@ export interface Document {
 interface DocumentRow {
   readonly release?: string;
   readonly number?: string;
+  readonly basedOn?: string;
   readonly format: string;
   readonly content: string;
   readonly extends?: readonly string[];
@@ -44,7 +47,7 @@ export class Documents {
       const values = [...flatten(tree)].map(
         ([path, value]) => [path, this.withSecrets([...location.split('/'), path], value)] as const,
       );
-      this.parsed.set(cacheKey, { release, values: new Map(values), bases });
+      this.parsed.set(cacheKey, { release, basedOn: row.basedOn, values: new Map(values), bases });
     }
     return this.parsed.get(cacheKey)!;
   }
