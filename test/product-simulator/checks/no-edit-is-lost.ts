@@ -1,6 +1,6 @@
 import { type Document } from '../model/documents.js';
 import { type Commit, entryOf } from '../model/model.js';
-import { decrypted, differences, leavesOf, valuePathOf } from '../model/values.js';
+import { decrypted, differences, leavesOf, overlap, valuePathOf } from '../model/values.js';
 import { type Exchange, ns, type Request } from '../world/api.js';
 import { nameOf, type Place } from '../world/cast.js';
 import { Checker } from './checker.js';
@@ -49,7 +49,8 @@ export class NoEditIsLost extends Checker {
         valuePathOf(path),
       );
       const isReplaced = (each: Acknowledged): boolean =>
-        changed.includes(valuePathOf(each.path)) && (isRollback || this.isFrozen(each, false));
+        changed.some((path) => overlap(path, valuePathOf(each.path))) &&
+        (isRollback || this.isFrozen(each, false));
       this.forget((each) => isIn(each, place) && (has(after, each) || isReplaced(each)));
     }
   }

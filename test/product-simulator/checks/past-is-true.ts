@@ -6,7 +6,7 @@ import {
 } from '@conclave/center-api';
 import { type Commit, entryOf, type PastCommit } from '../model/model.js';
 import { changedSecrets, type Gray, reviewedDifferences } from '../model/published.js';
-import { differences, Secret, valuePathOf, visibleDifferences } from '../model/values.js';
+import { differences, overlap, Secret, valuePathOf, visibleDifferences } from '../model/values.js';
 import { appRoute, type Exchange, ns, type Request } from '../world/api.js';
 import { appOf, common, hasRoleIn, nameOf, namespaces } from '../world/cast.js';
 import { Checker } from './checker.js';
@@ -141,8 +141,4 @@ export class PastIsTrue extends Checker {
     if (phantom !== undefined)
       this.report('phantom-change', `the timeline invents a change of ${name} ${phantom.path}`);
   }
-}
-
-function overlap(a: string, b: string): boolean {
-  return `${a}.`.startsWith(`${b}.`) || `${b}.`.startsWith(`${a}.`);
 }

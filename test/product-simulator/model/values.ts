@@ -68,3 +68,8 @@ export function visibleDifferences(before: Values, after: Values): readonly Diff
 export function areSame(a: Values, b: Values): boolean {
   return visibleDifferences(a, b).length === 0;
 }
+
+/** True if the paths are equal or one contains the other, so that a value at one replaces that at the other. */
+export function overlap(a: string, b: string): boolean {
+  return `${a}.`.startsWith(`${b}.`) || `${b}.`.startsWith(`${a}.`);
+}
