@@ -143,7 +143,11 @@ export class DeliveryQueue {
     const lastAttempt = gone ?? (await sender.send(this.row, messageOf(this.row, key, payload), signal));
     if (signal.aborted) return 0;
     if (!lastAttempt.delivered) this.logFailure(lastAttempt);
-    const attemptTimes = withAttemptTime(this.row, progress.attemptTimes, lastAttempt.at);
+    // Without the keyring, nothing has reached the service.
+    const attemptTimes =
+      lastAttempt.error === 'no-master-key'
+        ? progress.attemptTimes
+        : withAttemptTime(this.row, progress.attemptTimes, lastAttempt.at);
     const failures = (progress.retry?.failures ?? 0) + 1;
     const ageMs = clock.wall() - Date.parse(payload.timestamp);
     const isFinal = lastAttempt.delivered || lastAttempt.status === goneStatus;
