@@ -20,7 +20,7 @@ const planted = [
   ['export const MAX_SIZE = 1;', 'camelCase'],
   ["it('a', () => { if (a) return; });", 'An early return hides a skip'],
   ["it.each([])('a', () => { if (a) { return; } });", 'An early return hides a skip'],
-  ["if (hasProgram('a')) { it('a', f); }", 'This condition hides a skip'],
+  ["if (hasProgram(name)) { it('a', f); }", 'This condition hides a skip'],
 ];
 const injected = "import { A } from './a.js'; @Injectable() export class B { constructor(readonly a: A) {} }";
 
