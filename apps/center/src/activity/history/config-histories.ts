@@ -24,7 +24,7 @@ export class ConfigHistories {
     private readonly tombstones: Tombstones,
   ) {}
 
-  /** The namespaces of an app that have a release, and are not deleted. */
+  /** The namespaces of an app that have a release: by default those that exist, or else the deleted ones. */
   async namespacesOf(
     { env, app }: AppId,
     state: 'existing' | 'deleted' = 'existing',
