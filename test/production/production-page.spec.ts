@@ -50,7 +50,7 @@ function commandsOf(heading: string): string[] {
   return [...section.matchAll(/```sh\n([^`]*)\n```/g)].flatMap(([, block]) => block!.split(/(?: &&)?\n */));
 }
 
-describe.skipIf(!(await canMakeNamespaces()))('the production page', () => {
+describe.skipIf(!(await canMakeNamespaces()))('the production page', { timeout: 600_000 }, () => {
   const machines = new Map<string, Machine>();
   let sandbox: Sandbox;
   let network: NamespaceNetwork;

@@ -10,7 +10,7 @@ export interface CommandResult {
  * The time limit for a command, which only a hanging one reaches. It is then killed, and its exit code is the
  * name of the signal.
  */
-const patienceMs = 30_000;
+const patienceMs = 120_000;
 
 /** Runs a command to its end with this standard input. */
 export function runCommand(

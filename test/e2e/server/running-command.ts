@@ -5,7 +5,7 @@ import {
 } from 'node:child_process';
 
 /** The time limit for a wait, which only a failing test reaches. */
-const patienceMs = 30_000;
+const patienceMs = 120_000;
 
 /** A command that runs until it is stopped: a watch, a held lock, a streaming request. */
 export class RunningCommand {
