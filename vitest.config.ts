@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { defineConfig } from 'vitest/config';
+import { directExports } from './scripts/direct-exports.mjs';
 import { findSpecs, tierOf, tiers } from './scripts/test-tiers.mjs';
 
 // Sources are imported directly (condition `conclave-source`); only worker threads load from `dist`,
@@ -11,6 +12,7 @@ const specs = findSpecs(import.meta.dirname);
 delete process.env['CONCLAVE_CONTEXT'];
 
 export default defineConfig({
+  plugins: [directExports],
   resolve: { conditions },
   // These are given to Node, which adds `import` or `require` itself: with both, CommonJS packages would get ES modules.
   ssr: { resolve: { conditions: serverConditions, externalConditions: serverConditions } },
@@ -33,6 +35,8 @@ export default defineConfig({
         include: specs.filter((spec) => tierOf(spec) === name),
         // Without isolation the specs of a worker share their modules, which take longer to load than most specs to run.
         isolate: name === 'faults',
+        // By default, a worker spends a tenth of its time collecting garbage. Some system specs bound the heap's growth.
+        execArgv: name === 'quick' || name === 'extended' ? ['--max-semi-space-size=64'] : [],
         globalSetup: name === 'upgrade' ? ['test/members/build-previous-release.ts'] : [],
       },
     })),
