@@ -1,7 +1,7 @@
 // Runs test tiers and ends with the line `N passed, M failed`. CONTRIBUTING.md describes the options.
 //   node scripts/test.mjs [--tier=NAME …] [--full] [--strict] [Vitest filters and options …]
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, mkdtempSync, rmSync, statfsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expectedSkips } from './expected-skips.mjs';
 import { slowestFiles } from './file-times.mjs';
@@ -66,6 +66,20 @@ function runVitest(selection, environment = {}, workers = 2) {
 /** Node 20 parses these certificates at every start, which doubles its start time. Only full runs and the upgrade tier use a registry. */
 const offline = isFull ? {} : { NODE_EXTRA_CA_CERTS: undefined };
 
+/** Returns a new folder in shared memory, unless that is as small as in a default container. */
+function createMemoryFolder() {
+  if (!existsSync('/dev/shm')) return undefined;
+  const { bavail, bsize } = statfsSync('/dev/shm');
+  if (bavail * bsize < 8 * 2 ** 30) return undefined;
+  const path = mkdtempSync('/dev/shm/conclave-test-');
+  // Some members run as another user.
+  chmodSync(path, 0o1777);
+  return path;
+}
+
+/** The `faults` tier and full runs keep the members' data on the disk. */
+const inMemory = { MEMBER_DATA_ROOT: isFull ? undefined : createMemoryFolder() };
+
 /** @type {NodeJS.ProcessEnv | undefined} */
 let packedEnvironment = process.env['CONCLAVE_PACKAGES'] === undefined ? undefined : {};
 
@@ -83,7 +97,7 @@ function runSystemTier() {
   const missing = missingPackages();
   for (const name of missing) summary.addMissingPackage(name);
   // These specs mostly wait for other processes, so three workers fit on two cores.
-  runVitest(['--project=system'], { ...packed(), ...offline }, 3);
+  runVitest(['--project=system'], { ...packed(), ...offline, ...inMemory }, 3);
   if (missing.includes(systemTools.nginx)) return;
   const proxied = isFull ? ['test/e2e/sdk', 'test/e2e/client'] : ['test/e2e/sdk/failures/loss.spec.ts'];
   runVitest(proxied, { ...packed(), ...offline, CONCLAVE_THROUGH: 'nginx' });
@@ -95,8 +109,8 @@ const runners = {
   system: runSystemTier,
   faults: () => runVitest(['--project=faults'], { ...packed(), ...offline }),
   mutants: () => runVitest(['--project=mutants'], offline),
-  upgrade: () => runVitest(['--project=upgrade'], packed(), 3),
-  extended: () => runVitest(['--project=extended'], { ...packed(), ...offline }, 3),
+  upgrade: () => runVitest(['--project=upgrade'], { ...packed(), ...inMemory }, 3),
+  extended: () => runVitest(['--project=extended'], { ...packed(), ...offline, ...inMemory }, 3),
 };
 
 try {
@@ -107,7 +121,8 @@ try {
   else for (const tier of chosen) runners[tier]();
   for (const line of slowestFiles(fileTimes)) console.log(line);
 } finally {
-  rmSync(folder, { recursive: true, force: true });
+  for (const path of [folder, inMemory.MEMBER_DATA_ROOT])
+    if (path !== undefined) rmSync(path, { recursive: true, force: true });
 }
 console.log(summary.lines().join('\n'));
 process.exitCode = summary.failed === 0 && summary.passed > 0 ? 0 : 1;

@@ -1,8 +1,8 @@
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { createDataFolder } from './data-folder.js';
 import { freePorts } from './free-ports.js';
 import { NginxProcess } from './nginx-process.js';
 
@@ -103,7 +103,7 @@ export class MemberProcess {
     const { place } = options;
     const [clientPort, peerPort] =
       place === undefined ? await freePorts(2) : [place.clientPort, place.peerPort];
-    const directory = options.directory ?? mkdtempSync(join(tmpdir(), `${kind}-member-`));
+    const directory = options.directory ?? createDataFolder(`${kind}-member-`);
     const isPlain = options.clientScheme !== 'https' && place?.host === undefined;
     const [ownPort] = isProxied && isPlain ? await freePorts(1) : [clientPort];
     return new MemberProcess(kind, clientPort, peerPort, directory, options, ownPort);

@@ -1,6 +1,6 @@
-import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { appendFileSync, existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { createDataFolder } from '../members/data-folder.js';
 import { conclaveProgram, type MemberProcess } from '../members/member-process.js';
 import { type ClusterCredentials, readCredentials } from './credentials.js';
 import { initMembers } from './init-members.js';
@@ -25,7 +25,7 @@ export class ProductionCluster {
 
   /** Creates the files and chooses ports. `start` starts the members. */
   static async create({ program = conclaveProgram, flags = [] }: ClusterOptions): Promise<ProductionCluster> {
-    const folder = mkdtempSync(join(tmpdir(), 'conclave-fixture-'));
+    const folder = createDataFolder('conclave-fixture-');
     const members = await initMembers(program, folder, flags).catch((error: unknown) => {
       rmSync(folder, { recursive: true });
       throw error;
