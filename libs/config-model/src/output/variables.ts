@@ -10,8 +10,16 @@ export interface VariableOptions {
   readonly prefix?: string | undefined;
   /** Only the variables with these names, prefix included. Other values are ignored and cause no error. */
   readonly only?: readonly string[] | undefined;
-  /** A key that is a permitted name already, as after the import of a `.env` file, is neither converted nor prefixed. */
+  /**
+   * A key that is a permitted name already, as after the import of a `.env` file, is neither converted nor prefixed.
+   * Without this option, it has both names, unless another key is converted to its own.
+   */
   readonly keepsNames?: boolean;
+}
+
+export interface Variable extends NamedValue {
+  /** True for the unconverted name of a key. */
+  readonly isAlias?: boolean;
 }
 
 const validName = /^[A-Za-z_][A-Za-z0-9_]*$/;
@@ -68,16 +76,30 @@ export function renderVariables(tree: ConfigTree, options: VariableOptions = {})
 export function variablesOf(
   tree: ConfigTree,
   options: VariableOptions,
-): { variables: NamedValue[]; problems: OutputProblem[] } {
+): { variables: Variable[]; problems: OutputProblem[] } {
   checkVariableOptions(options);
   const { nameOf, permits } = variableNaming(options);
-  const variables = namedValues(tree, nameOf).filter(({ name }) => permits(name));
+  const all = namedValues(tree, nameOf);
+  const isSelected = options.prefix !== undefined || options.only !== undefined;
+  const variables = isSelected ? withOwnNames(all, permits) : all;
   const problems = collisionsOf(variables);
   for (const variable of variables) {
     const reason = problemOf(variable);
     if (reason !== undefined) problems.push({ paths: [variable.path], reason });
   }
   return { variables, problems };
+}
+
+/** The permitted variables. A converted name takes precedence, because earlier versions delivered it. */
+function withOwnNames(all: readonly NamedValue[], permits: (name: string) => boolean): Variable[] {
+  const renamed = all.filter(({ name, path }) => name !== path && validName.test(path) && permits(path));
+  const unchanged = new Set(all.filter(({ name, path }) => name === path).map(({ name }) => name));
+  // `http_proxy` does not collide with `HTTP_PROXY` if it can have its own name.
+  const displaced = new Set(renamed.filter(({ name }) => unchanged.has(name)));
+  const converted = all.filter((variable) => permits(variable.name) && !displaced.has(variable));
+  const taken = new Set(converted.map(({ name }) => name));
+  const aliases = renamed.filter(({ path }) => !taken.has(path));
+  return [...converted, ...aliases.map((variable) => ({ ...variable, name: variable.path, isAlias: true }))];
 }
 
 function problemOf({ name, text }: NamedValue): string | undefined {

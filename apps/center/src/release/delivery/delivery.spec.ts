@@ -73,6 +73,12 @@ describe('the configuration endpoint', () => {
     expect((await get(`namespace=main${query}`)).body).toBe(body);
   });
 
+  it('delivers a variable under its imported name and under its converted one', async () => {
+    await teams.publish('shop/extra', 'I18N_LOCALE: de\n');
+    for (const name of ['I18N_LOCALE', 'I18_N_LOCALE'])
+      expect((await get(`namespace=extra&format=dotenv&variable=${name}`)).body).toBe(`${name}='de'\n`);
+  });
+
   it('merges several namespaces, and the first takes precedence', async () => {
     await teams.publish('shop/extra', 'retry.max=7\nown=é\n', { format: 'properties' });
     const merged = async (query: string): Promise<unknown> => (await get(query)).json();
