@@ -7,9 +7,6 @@ import {
   renderVariables,
   rolloutOfRule,
   secretVariablesMark,
-  variableName,
-  variableNaming,
-  type VariableOptions,
 } from '@conclave/config-model';
 import { isDeepStrictEqual } from 'node:util';
 import { type RunPlan } from './run-plan.js';
@@ -93,7 +90,6 @@ function variablesOf(
 ): Rendering['variables'] {
   if (options === undefined) return {};
   const variables = renderVariables(tree, options);
-  if (options.keepsNames !== true) addImportedNames(variables, tree, options);
   const unset = required.filter((name) => !variables.has(name) && environment[name] === undefined);
   if (unset.length > 0)
     throw new Error(`no value for ${unset.join(', ')}; add the key, or set a default in the environment`);
@@ -102,16 +98,6 @@ function variablesOf(
     if (Buffer.byteLength(`${name}=${value}`) > variableMaxBytes)
       throw new Error(`${name} exceeds the limit of 128 KiB for a variable; shorten it, or use --file`);
   return Object.fromEntries(variables);
-}
-
-/** Adds the keys that have the prefix already under their own names, as the preload sets them. */
-function addImportedNames(variables: Map<string, string>, tree: ConfigTree, options: VariableOptions): void {
-  const { permits } = variableNaming(options);
-  for (const key of Object.keys(tree)) {
-    const value = variables.get(variableName(key, options.prefix));
-    if (value !== undefined && /^\w+$/.test(key) && permits(key) && !variables.has(key))
-      variables.set(key, value);
-  }
 }
 
 function secretsOf({ origins, values }: DocumentView): string[] {

@@ -101,7 +101,7 @@ export function planOf(
 
 function variablesOf({ prefix, vars, varsFile }: RunFlags): VariableOptions | undefined {
   if ((prefix ?? vars ?? varsFile) === undefined) return undefined;
-  // Existing commands read a key with the prefix under a name that has it twice, so `rendering.ts` sets both names.
+  // Existing commands read a key with the prefix under a name that has it twice, so both names are set.
   if (varsFile === undefined)
     return { ...asUsage(() => variableOptionsOf({ prefix, vars })), keepsNames: vars !== undefined };
   try {
