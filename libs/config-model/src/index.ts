@@ -139,6 +139,13 @@ export { byteLength, checkDepth, documentBytesMax, LimitError } from './limits.j
 export { merge, mergeTrees } from './merge.js';
 export { type EffectiveDocument, overlay, type OverlayLayer } from './overlay.js';
 export { type EnvFile, parseEnvFile } from './pasted/env-file.js';
+export { checkNoDotenvxCiphertext } from './pasted/dotenvx.js';
+export {
+  type ExpandedValues,
+  expandReferences,
+  type References,
+  variablesIncluding,
+} from './pasted/env-references.js';
 export { envFileName, isEnvFile } from './pasted/env-file-name.js';
 export { likelySecrets } from './pasted/likely-secrets.js';
 export { kindOfPasted, type PastedKind, pastedKinds, readPasted } from './pasted/pasted-values.js';
@@ -255,6 +262,8 @@ export { mergeKeys } from './declared/merge-keys.js';
 export { secretMask, SecretPaths } from './declared/secret-paths.js';
 export { editDistance, nearest } from './nearest.js';
 export { type OutputFormat, outputFormats, renderOutput } from './output/render-output.js';
+export { type EnvExport, renderEnvExport } from './output/env-export.js';
+export { isJsonContainer, keepsJsonAsText, mayBeVariableJson } from './editing/variable-text.js';
 export { UnrepresentableError } from './output/unrepresentable.js';
 export {
   checkVariableOptions,

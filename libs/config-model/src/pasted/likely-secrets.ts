@@ -14,6 +14,10 @@ const secretValues = [
 /** A shorter secret occurs in other values by coincidence. */
 const distinctiveLength = 8;
 
+export function isSecretName(name: string): boolean {
+  return secretName.test(name);
+}
+
 /**
  * The names that are not chosen for encryption, but probably should be: the name or the value looks like a
  * credential, or the value contains a chosen one.
@@ -23,7 +27,7 @@ export function likelySecrets(values: ReadonlyMap<string, string>, chosen: reado
     .map((name) => values.get(name) ?? '')
     .filter(({ length }) => length >= distinctiveLength);
   const isLikely = (name: string, value: string): boolean =>
-    secretName.test(name) ||
+    isSecretName(name) ||
     secretValues.some((pattern) => pattern.test(value)) ||
     secrets.some((secret) => value.includes(secret));
   return [...values]

@@ -2,6 +2,7 @@ import { parseDocument } from '../formats/document.js';
 import { typedValue } from '../formats/typed-value.js';
 import { byteLength, documentBytesMax, LimitError } from '../limits.js';
 import { type ConfigValue } from '../value.js';
+import { checkNoDotenvxCiphertext } from './dotenvx.js';
 import { parseEnvFile } from './env-file.js';
 
 /** The kinds of text that a user may paste. */
@@ -46,7 +47,11 @@ export function readPasted(kind: PastedKind, text: string): ReadonlyMap<string, 
       `the text exceeds the limit of ${documentBytesMax} bytes; split it into several namespaces`,
     );
   }
-  if (kind === 'env') return parseEnvFile(text).values;
+  if (kind === 'env') {
+    const variables = parseEnvFile(text).values;
+    checkNoDotenvxCiphertext(variables);
+    return variables;
+  }
   const { values } = parseDocument(kind, text);
   if (kind !== 'properties') return values;
   return new Map([...values].map(([path, value]) => [path, plainValue(String(value))]));
