@@ -15,6 +15,8 @@ import {
   differenceOf,
   editDocument,
   formatRef,
+  keepsJsonAsText,
+  mayBeVariableJson,
   parseReleased,
 } from '@conclave/config-model';
 import { editAndSave } from '../editor.js';
@@ -33,7 +35,7 @@ import { valueIn } from './get-command.js';
 import { requireEnv } from './known-names.js';
 import { readSecret, saveSecrets } from './secret-commands.js';
 import { type ConfigSession } from './session.js';
-import { assignmentOf, namespaceOf } from './words.js';
+import { assignedValue, assignmentOf, namespaceOf } from './words.js';
 
 interface SetOptions {
   readonly unset?: readonly string[];
@@ -66,7 +68,7 @@ export async function set(
   const secrets = secret === undefined ? [] : [await readSecret(session.terminal, secret)];
   const name = namespaceOf(ref, session.env);
   const edit = {
-    set: Object.fromEntries(words.map(assignmentOf)) as Record<string, ConfigValue>,
+    set: await valuesToSet(session, name, words),
     remove: unset,
     ...cleartextField(cleartext),
   };
@@ -87,6 +89,28 @@ export async function set(
   });
   showDraft(session, ref, draft);
   await warnOfSet(session, name, edit.set);
+}
+
+/** The config center keeps a variable's JSON as text too, but only the typed text has its exact spelling. */
+async function valuesToSet(
+  { center }: ConfigSession,
+  name: NamespaceName,
+  words: readonly string[],
+): Promise<Record<string, ConfigValue>> {
+  const assignments = words.map(assignmentOf);
+  const empty = { format: 'yaml', content: '' } as const;
+  const document = assignments.some(([path, text]) => mayBeVariableJson(path, text))
+    ? await center.effective(name, 'draft').catch((error: unknown) => {
+        // The edit reports these itself, unless --create adds the namespace.
+        if (error instanceof CenterError && ['invalid', 'not-found', 'forbidden'].includes(error.code))
+          return empty;
+        throw error;
+      })
+    : empty;
+  const isText = keepsJsonAsText(name.namespace, document);
+  return Object.fromEntries(
+    assignments.map(([path, text]) => [path, isText(path, text) ? text : assignedValue(path, text)]),
+  );
 }
 
 /** `--unset` consumes all following words, so an assignment after it would be ignored as a missing path. */

@@ -1,5 +1,5 @@
 import { type NamespaceName } from '@conclave/center-api';
-import { type ConfigValue, parseRef, typedValue } from '@conclave/config-model';
+import { type ConfigValue, isJsonContainer, parseRef, typedValue } from '@conclave/config-model';
 import { UsageError } from '../exit-codes.js';
 
 /** Parses the output of `refText`. @throws ConfigModelError when the text is not app/namespace. */
@@ -10,11 +10,15 @@ export function namespaceOf(text: string, env: string): NamespaceName {
   return { env, app, namespace };
 }
 
-/** Parses `path=value`. A value that is valid JSON is used as JSON, any other as text. @throws UsageError. */
-export function assignmentOf(word: string): readonly [string, ConfigValue] {
+/** Splits `path=value`. @throws UsageError. */
+export function assignmentOf(word: string): readonly [path: string, text: string] {
   const at = word.indexOf('=');
   if (at < 1) throw new UsageError(`'${word}' is not an assignment; use path=value, such as retry.max=5`);
-  const [path, text] = [word.slice(0, at), word.slice(at + 1)];
+  return [word.slice(0, at), word.slice(at + 1)];
+}
+
+/** A value that is valid JSON is used as JSON, any other as text. @throws UsageError. */
+export function assignedValue(path: string, text: string): ConfigValue {
   const value = typedValue(text);
   if (typeof value === 'string' && isJsonContainer(text)) {
     throw new UsageError(
@@ -22,15 +26,7 @@ export function assignmentOf(word: string): readonly [string, ConfigValue] {
         'nothing was changed; remove the duplicate, or quote the number',
     );
   }
-  return [path, value];
-}
-
-function isJsonContainer(text: string): boolean {
-  try {
-    return typeof JSON.parse(text) === 'object';
-  } catch {
-    return false;
-  }
+  return value;
 }
 
 /** Parses `95%` into 0.95. @throws UsageError. */

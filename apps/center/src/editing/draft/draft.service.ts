@@ -56,6 +56,7 @@ import { checkBaseCount, checkLimits, checkSize } from './draft-limits.js';
 import { effectiveDraft, type EffectiveDraft } from './effective-draft.js';
 import { encryptReplacedSecrets, withEncryptedPaths } from './replaced-secrets.js';
 import { formatOf, problemOf, publicState, shownCurrent, shownDraft } from './shown-namespace.js';
+import { withVariableText } from './variable-edits.js';
 
 export type TextChange = (
   before: DocumentText & Pick<DraftRow, 'extends'> & Partial<Pick<EffectiveDraft, 'conflicts'>>,
@@ -207,7 +208,10 @@ export class DraftService {
     const change: TextChange = async (before, stored) => {
       checkChoices(edit, stored, before.conflicts ?? []);
       const resolved = withReleasedValues(before, stored, edit.takeRelease ?? []);
-      const next = { format: before.format, content: editDocument(before.format, resolved, edits) };
+      const values = await withVariableText(id.namespace, edits, () =>
+        this.withInherited(principal, id, { ...before, content: resolved }),
+      );
+      const next = { format: before.format, content: editDocument(before.format, resolved, values) };
       const text = await encryptReplacedSecrets(this.secrets, {
         ...request,
         stored,
@@ -221,6 +225,20 @@ export class DraftService {
     const chosenPaths = new Set([...setPaths, ...(edit.takeRelease ?? [])]);
     const draft = await this.rewrite(principal, id, change, { chosenPaths });
     return withEncryptedPaths(draft, encrypted);
+  }
+
+  /** An edit must remain possible while a base cannot be merged, so this then returns the document alone. */
+  private async withInherited(
+    principal: Principal,
+    { env }: NamespaceId,
+    document: DocumentText & Pick<DraftRow, 'extends'>,
+  ): Promise<DocumentText> {
+    if (document.extends.length === 0) return document;
+    const bases = await viewableBases(this.client, principal, env, document.extends);
+    return mergeBases(this.client, env, document, bases).catch((error: unknown) => {
+      if (error instanceof ConfigModelError) return document;
+      throw error;
+    });
   }
 
   /**
