@@ -7,7 +7,7 @@ import { addApprovals } from './approval-commands.js';
 import { check } from './check-command.js';
 import { declared } from './declared-command.js';
 import { diff, discard, edit, extend, set } from './edit-commands.js';
-import { exportArguments, exportFolder } from './export-command.js';
+import { exportArguments, exportReleases } from './export-command.js';
 import { errorLines, exitCodeOf } from './failures.js';
 import { get } from './get-command.js';
 import { importArguments, importFiles } from './import-command.js';
@@ -155,7 +155,9 @@ function addReading(make: MakeCommand): void {
     .addOption(
       new Option('--rejected-logins', 'list the rejected logins of app tokens instead').conflicts('missing'),
     );
-  exportArguments(make('export', 'write the current releases to a folder', exportFolder));
+  exportArguments(
+    make('export', 'write the current releases to a folder, or one to a .env file', exportReleases),
+  );
   make('watch', 'print each release of a namespace and its progress', watch).argument(
     '<namespace>',
     namespaceHelp,
@@ -165,7 +167,10 @@ function addReading(make: MakeCommand): void {
 function addEditing(make: MakeCommand): void {
   make('set', 'change values in the draft; `release` publishes them', set)
     .argument('<namespace>', namespaceHelp)
-    .argument('[path=value...]', 'values to set; parsed as JSON if valid, otherwise strings')
+    .argument(
+      '[path=value...]',
+      'values to set; parsed as JSON if valid, otherwise strings; the JSON of an environment variable stays text',
+    )
     .option('--secret <path>', 'encrypt the value from stdin and set it at this path')
     .option(...cleartextFlag)
     .option('--unset <path...>', 'delete these values, maps or list items')

@@ -1,21 +1,48 @@
 import { exportFiles, readExport } from '@conclave/center-api/archive';
-import { type Command } from 'commander';
+import { isEnvFile } from '@conclave/config-model';
+import { type Command, Option } from 'commander';
+import { UsageError } from '../exit-codes.js';
 import { visible } from '../table.js';
 import { counted } from './changes.js';
+import { exportEnvFile } from './export-env-file.js';
 import { ExportFolder } from './export-folder.js';
 import { progressLines } from './progress.js';
 import { type ConfigSession } from './session.js';
 
-export function exportArguments(command: Command): void {
-  command.argument('<folder>', 'target folder').argument('[app]', 'export only this app');
+interface ExportFlags {
+  readonly format?: 'dotenv';
+  readonly effective?: boolean;
 }
 
-/** `conclave config export`: writes the current releases as files that `conclave dev` and `import` read. */
-export async function exportFolder(
+export function exportArguments(command: Command): void {
+  command
+    .argument('<target>', 'a folder; for dotenv, a new file, or - for stdout')
+    .argument('[app]', 'export only this app; for dotenv, one namespace as app/namespace')
+    .addOption(
+      new Option(
+        '--format <format>',
+        'write one file; implied by a target such as .env with a namespace',
+      ).choices(['dotenv']),
+    )
+    .option('--effective', 'include inherited values in a .env file');
+}
+
+/** `conclave config export` */
+export async function exportReleases(
   session: ConfigSession,
-  folder: string,
+  target: string,
   app: string | undefined,
+  { format, effective = false }: ExportFlags,
 ): Promise<void> {
+  if (format === 'dotenv' || ((target === '-' || isEnvFile(target)) && app?.includes('/') === true))
+    return exportEnvFile(session, target, app, effective);
+  if (effective)
+    throw new UsageError('--effective applies only to a .env file; add --format dotenv, or remove it');
+  return exportFolder(session, target, app);
+}
+
+/** Writes the current releases as files that `conclave dev` and `import` read. */
+async function exportFolder(session: ConfigSession, folder: string, app: string | undefined): Promise<void> {
   const { center, env, terminal } = session;
   const target = new ExportFolder(folder);
   const previous = await target.readManifest();

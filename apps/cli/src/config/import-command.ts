@@ -31,6 +31,7 @@ interface ImportFlags {
   readonly app?: string;
   readonly namespace?: string;
   readonly secret?: readonly string[];
+  readonly expand?: boolean;
   readonly layout?: Layout;
   readonly encoding?: string;
   readonly forceEncoding?: boolean;
@@ -55,6 +56,7 @@ export function importArguments(command: Command): void {
     .option('--app <app>', 'app of a single file, or of the files at the top of a folder')
     .option('--namespace <name>', 'namespace of a .env file (default: env, or billing for billing.env)')
     .option('--secret <name...>', 'variables of a .env file to encrypt before they are stored')
+    .option('--expand', 'replace ${NAME} in a .env file with its value from that file, never from the shell')
     .option('--encoding <name>', 'encoding of files that are not UTF-8, such as gbk or windows-1252')
     .option('--force-encoding', 'also apply --encoding to files that are valid UTF-8')
     .addOption(new Option('--layout <layout>', 'layout of the source; detected by default').choices(layouts));
@@ -143,6 +145,7 @@ async function readAndPlan(
     app,
     namespace,
     secrets: flags.secret?.flatMap((names) => names.split(',')),
+    expand: flags.expand,
     layout,
     encoding,
     forceEncoding,

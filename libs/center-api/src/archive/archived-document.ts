@@ -1,4 +1,4 @@
-import { type DocumentFormat } from '@conclave/config-model';
+import { type DocumentFormat, type References } from '@conclave/config-model';
 
 /** One document of an archive, with its original names. */
 export interface ArchivedDocument {
@@ -21,6 +21,8 @@ export interface ArchivedDocument {
   readonly exported?: { readonly isProduction?: boolean; readonly appDescription?: string };
   /** Present for a `.env` file: its values by name. The import renders them in the format of the namespace. */
   readonly variables?: ReadonlyMap<string, string>;
+  /** Present when the references of a `.env` file were expanded. */
+  readonly references?: References;
   /** The paths that the config center encrypts before it stores the draft. */
   readonly encrypt?: readonly string[];
   /** The paths that are probably secrets, but are not encrypted. */

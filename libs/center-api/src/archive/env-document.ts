@@ -1,10 +1,13 @@
 import {
+  checkNoDotenvxCiphertext,
   ConfigModelError,
   type DocumentFormat,
   editDocument,
   encodeFileName,
   type EnvFile,
   envFileName,
+  type ExpandedValues,
+  expandReferences,
   isSealed,
   likelySecrets,
   parseEnvFile,
@@ -22,7 +25,11 @@ export interface EnvFileOptions {
   readonly namespace?: string | undefined;
   /** The variables of a `.env` file that are encrypted before they are stored. */
   readonly secrets?: readonly string[] | undefined;
+  /** Replaces `${NAME}` in a `.env` file with the value that the same file gives it. */
+  readonly expand?: boolean | undefined;
 }
+
+type ParsedFile = EnvFile & Partial<ExpandedValues>;
 
 const defaultNamespace = 'env';
 
@@ -37,7 +44,7 @@ export function readEnvDocument(
     // The files of all environments belong in one namespace.
     const named = /^(?:\.|$)/.test(stem) || isEnvName(stem, [options.env]) ? defaultNamespace : stem;
     const id = placeOfEnvFile(file, options);
-    const parsed = parse(text);
+    const parsed = parse(text, options.expand === true);
     const chosen = [...new Set(options.secrets)];
     checkChosen(parsed.values, chosen);
     return {
@@ -47,6 +54,7 @@ export function readEnvDocument(
       format: 'yaml',
       content: render('yaml', parsed.values),
       variables: parsed.values,
+      ...(parsed.references && { references: parsed.references }),
       encrypt: chosen.filter((name) => !isSealed(parsed.values.get(name)!)),
       cleartextSecrets: likelySecrets(parsed.values, chosen),
       notices: [...envNotices([stem, ...suffix.split('.')], id.env), ...valueNotices(parsed, chosen)],
@@ -77,9 +85,13 @@ function placeOfEnvFile(file: string, { app, env, onlyEnv }: FolderOptions): { e
   return place.id;
 }
 
-function parse(text: string): EnvFile {
+function parse(text: string, expand: boolean): ParsedFile {
   checkNoNul(text);
-  return rejecting(() => parseEnvFile(text));
+  return rejecting(() => {
+    const file = parseEnvFile(text);
+    checkNoDotenvxCiphertext(file.values);
+    return expand ? { ...file, ...expandReferences(file.values) } : file;
+  });
 }
 
 function render(format: DocumentFormat, values: ReadonlyMap<string, string>): string {
@@ -120,14 +132,17 @@ function envNotices(nameParts: readonly string[], env: string): string[] {
   ];
 }
 
-function valueNotices({ values, repeated, truncated }: EnvFile, chosen: readonly string[]): string[] {
+function valueNotices(file: ParsedFile, chosen: readonly string[]): string[] {
+  const { values, repeated, truncated, references, unbraced = [] } = file;
   const notices: readonly (readonly [string, readonly string[]])[] = [
     ['repeated names keep their last value', repeated],
     ["an unquoted '#' starts a comment; if it belongs to the value, add quotes", truncated],
     [
-      'references to other variables stay text',
-      [...values.keys()].filter((name) => /\$\{\w/.test(values.get(name)!)),
+      'without expansion (--expand), references to other variables stay text',
+      [...values.keys()].filter((name) => references === undefined && /\$\{\w/.test(values.get(name)!)),
     ],
+    ['expands the references once, so these do not follow later changes', [...(references?.keys() ?? [])]],
+    ['$NAME without braces stays text; to expand it, write ${NAME}', unbraced],
     ['empty values are not encrypted', chosen.filter((name) => values.get(name) === '')],
   ];
   return notices.flatMap(([text, names]) => (names.length === 0 ? [] : [`${text}: ${names.join(', ')}`]));

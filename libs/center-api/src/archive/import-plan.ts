@@ -19,6 +19,7 @@ import { type ArchivedDocument, DocumentRejection, type ListedFile } from './arc
 import { type ConvertedDocument, convertDocument } from './convert-document.js';
 import { inFormat } from './env-document.js';
 import { ExistingNames } from './existing-names.js';
+import { withIncludedSecrets } from './included-secrets.js';
 import { checkRole } from './permissions.js';
 import { keptSecretsNotice, pathsNotice, withSecrets } from './planned-secrets.js';
 import { type Comparison, StoredComparison } from './stored-comparison.js';
@@ -183,7 +184,8 @@ async function planDocument(planning: Planning, given: Located): Promise<Planned
   const summary = await names.find(env, given);
   const state = (await names.has(given)) ? await center.namespace({ env, app, namespace }) : undefined;
   const bases = (state?.draft ?? state?.current)?.extends ?? [];
-  const document = inFormat(withKeptBases(given, bases), state?.format ?? summary?.format);
+  const formatted = inFormat(withKeptBases(given, bases), state?.format ?? summary?.format);
+  const document = await withIncludedSecrets(center, formatted, state, planning.cleartext);
   const stored = new StoredComparison(center, grants, state, planning.cleartext);
   const planned = await planDraft(planning, document, { summary, state, stored });
   if (!planning.compareReleases) return planned;

@@ -27,6 +27,7 @@ export {
   readExport,
   writeArchive,
 } from './export-documents.js';
+export { type EnvFileExport, readEnvExport } from './export-env-file.js';
 export { ExistingNames } from './existing-names.js';
 export { importDocuments, type ImportOptions, outcomeOf, writeImport } from './import-documents.js';
 export {

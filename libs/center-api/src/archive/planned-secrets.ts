@@ -1,6 +1,7 @@
 import {
   type DocumentText,
   exposedValues,
+  likelySecrets,
   plainPath,
   valuesOf,
   valuesToEncrypt,
@@ -8,6 +9,7 @@ import {
 import { secretPathsOf } from '../declared.js';
 import { type NamespaceState } from '../namespace.js';
 import { type ArchivedDocument } from './archived-document.js';
+import { includersOf } from './included-secrets.js';
 import { withOmittedSecrets } from './omitted-secrets.js';
 
 export interface PlannedSecrets extends DocumentText {
@@ -30,10 +32,11 @@ export const keptSecretsNotice = 'keeps the secrets that the file omits';
  */
 export async function withSecrets(
   file: DocumentText,
-  { encrypt = [], cleartextSecrets = [] }: ArchivedDocument,
+  document: ArchivedDocument,
   state: NamespaceState | undefined,
   { cleartext, canEncrypt }: { readonly cleartext: boolean; readonly canEncrypt: () => Promise<boolean> },
 ): Promise<PlannedSecrets> {
+  const { encrypt = [], cleartextSecrets = [] } = document;
   const current = state?.current ?? undefined;
   const before = state?.draft?.problem === undefined ? (state?.draft ?? current) : current;
   const { content, kept, removed } = withOmittedSecrets(file, before);
@@ -46,16 +49,20 @@ export async function withSecrets(
   const encrypted = new Set([...chosen, ...(cleartext ? [] : replaced)].map(plainPath));
   const declared =
     state?.secretPaths === undefined ? [] : secretPathsOf(state).cleartextIn(valuesOf(text) ?? []);
-  const exposed = [...cleartextSecrets, ...declared].filter((path) => !encrypted.has(plainPath(path)));
+  const exposed = withContainers(document, [...cleartextSecrets, ...declared], encrypted).filter(
+    (path) => !encrypted.has(plainPath(path)),
+  );
   const isNew = newKeys(before, current);
   const wanted = cleartext
     ? []
     : [...new Map(exposed.map((path) => [plainPath(path), path])).values()].filter(isNew);
   const recognized = wanted.length > 0 && (await canEncrypt()) ? wanted : [];
   for (const path of recognized) encrypted.add(plainPath(path));
+  const including = includersOf(document, encrypted);
+  for (const name of including) encrypted.add(name);
   return {
     ...text,
-    ...(recognized.length === 0 ? {} : { encrypt: [...encrypt, ...recognized] }),
+    ...(recognized.length + including.length > 0 && { encrypt: [...encrypt, ...recognized, ...including] }),
     ...(kept.length === 0 ? {} : { keptSecrets: kept }),
     ...(cleartext ? { cleartext } : {}),
     cleartextSecrets: [...new Set(exposed.map(plainPath))].filter((path) => !encrypted.has(path)),
@@ -65,6 +72,7 @@ export async function withSecrets(
       ...pathsNotice('removes list items with their secrets', removed),
       ...pathsNotice('encrypts', chosen),
       ...pathsNotice('encrypts new values that look like secrets', recognized.map(plainPath)),
+      ...pathsNotice('encrypts values that include those secrets', including),
       ...pathsNotice(
         'the config center has no usable keyring, or is too old, so it does not encrypt',
         recognized === wanted ? [] : wanted.map(plainPath),
@@ -79,6 +87,17 @@ export async function withSecrets(
       ),
     ],
   };
+}
+
+/** Adds the variables of a `.env` file that contain a suspected or encrypted value, by reference or literally. */
+function withContainers(
+  document: ArchivedDocument,
+  suspected: readonly string[],
+  encrypted: ReadonlySet<string>,
+): readonly string[] {
+  if (document.variables === undefined) return suspected;
+  const secrets = [...suspected.map(plainPath), ...encrypted];
+  return [...suspected, ...includersOf(document, secrets), ...likelySecrets(document.variables, secrets)];
 }
 
 /** A list is one value, so an item of an existing list is not new. */

@@ -1,0 +1,57 @@
+import { type DocumentText, isSealed, plainPath, valuesOf, variablesIncluding } from '@conclave/config-model';
+import { type CenterClient } from '../center-client.js';
+import { type NamespaceState } from '../namespace.js';
+import { type ArchivedDocument, DocumentRejection } from './archived-document.js';
+
+/** The variables that the expansion filled with one of these secrets. An empty secret reveals nothing. */
+export function includersOf(
+  { variables, references }: ArchivedDocument,
+  secrets: Iterable<string>,
+): string[] {
+  if (references === undefined) return [];
+  return variablesIncluding(
+    references,
+    [...secrets].filter((name) => variables?.get(name) !== ''),
+  );
+}
+
+/**
+ * Also encrypts the variables that include a chosen or stored secret, even if they are stored in cleartext today.
+ *
+ * @param cleartext true when plain values replace the stored secrets without being encrypted.
+ * @throws DocumentRejection (rejects) for a reference to a stored secret that the file leaves empty.
+ */
+export async function withIncludedSecrets<Document extends ArchivedDocument>(
+  center: CenterClient,
+  document: Document,
+  state: NamespaceState | undefined,
+  cleartext: boolean,
+): Promise<Document> {
+  const { references, variables, encrypt = [] } = document;
+  if (references === undefined || references.size === 0) return document;
+  const stored = state === undefined ? [] : await storedSecrets(center, state);
+  for (const name of stored.filter((each) => variables?.get(each) === '')) {
+    const [user] = variablesIncluding(references, [name]);
+    if (user === undefined) continue;
+    throw new DocumentRejection(
+      `${user} refers to the secret ${name}, which the file leaves empty; put its value in the file, or omit ${user}`,
+    );
+  }
+  const included = includersOf(document, [...encrypt, ...(cleartext ? [] : stored)]);
+  return { ...document, encrypt: [...encrypt, ...included] };
+}
+
+/** The config center also encrypts a value that overrides an inherited secret. */
+async function storedSecrets(center: CenterClient, state: NamespaceState): Promise<readonly string[]> {
+  const { draft, current } = state;
+  const side = draft !== null && draft.problem === undefined ? 'draft' : 'current';
+  const inherits = (state[side]?.extends ?? []).length > 0;
+  const documents: readonly (DocumentText | null)[] = [
+    draft,
+    current,
+    inherits ? await center.effective(state, side) : null,
+  ];
+  return documents
+    .flatMap((document) => [...((document && valuesOf(document)) ?? [])])
+    .flatMap(([path, value]) => (typeof value === 'string' && isSealed(value) ? [plainPath(path)] : []));
+}

@@ -1,0 +1,162 @@
+import { readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { CenterClient } from '@conclave/center-api';
+import {
+  planImport,
+  readEnvExport,
+  readSource,
+  singleFile,
+  type SourceOptions,
+  writeImport,
+} from '@conclave/center-api/archive';
+import { isSealed, type NamespaceId, valuesOf } from '@conclave/config-model';
+import dotenv from 'dotenv';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { ImportFixture } from '../center/import-fixture.js';
+
+let fixture: ImportFixture;
+
+beforeAll(async () => {
+  fixture = await ImportFixture.start();
+  await fixture.api.createEnv({ name: 'dev' });
+});
+afterAll(() => fixture.end());
+
+const idOf = (app: string, namespace = 'env'): NamespaceId => ({ env: 'dev', app, namespace });
+
+async function importText(app: string, text: string, options: Partial<SourceOptions> = {}) {
+  const { api } = fixture;
+  const files = [singleFile('.env', new Blob([text]))];
+  const source = await readSource(api, files, { env: 'dev', app, isSingleFile: true, ...options });
+  const plan = await writeImport(api, await planImport(api, source.documents, { env: 'dev', create: true }));
+  return [...source.rejected, ...plan.rejected].map(({ reason }) => reason);
+}
+
+async function drafted(id: NamespaceId): Promise<Record<string, unknown>> {
+  return Object.fromEntries(valuesOf((await fixture.api.namespace(id)).draft!)!);
+}
+
+async function secretsOf(id: NamespaceId): Promise<readonly string[]> {
+  return Object.entries(await drafted(id)).flatMap(([name, value]) =>
+    isSealed(String(value)) ? [name] : [],
+  );
+}
+
+async function extend(app: string, namespace: string): Promise<void> {
+  await fixture.api.release({ env: 'dev', documents: [{ app, namespace: 'env' }] });
+  await fixture.api.createNamespace(app, { name: namespace });
+  await fixture.api.saveDraft(idOf(app, namespace), { content: '', extends: [`${app}/env`], seen: '0' });
+}
+
+describe("a variable's JSON", () => {
+  it('stays text through config set and the API, also over an inherited value or a secret', async () => {
+    await importText('json', 'A={"id":1}\nB=\nKEY=x', { secrets: ['KEY'] });
+    const text = '{"id": 12345678901234567890}';
+    await fixture.center.config('set', 'json/env', `A=${text}`, 'NEW={"a": 1}', 'KEY={"k":1}');
+    await fixture.api.editDraft(idOf('json'), { set: { B: { id: 2 } } });
+    expect(await drafted(idOf('json'))).toMatchObject({ A: text, NEW: '{"a": 1}', B: '{"id":2}' });
+    const key = await fixture.api.secrets.reveal(idOf('json'), { path: 'KEY', from: 'draft' });
+    expect(key.value).toBe('{"k":1}');
+    await extend('json', 'child');
+    await fixture.api.editDraft(idOf('json', 'child'), { set: { A: { id: 3 }, db: { host: 'h' } } });
+    expect(await drafted(idOf('json', 'child'))).toEqual({ A: '{"id":3}', 'db.host': 'h' });
+  });
+});
+
+describe('import --expand', () => {
+  it('encrypts every value that includes a secret, and finds no drift afterwards', async () => {
+    const text = 'PIN=12\nA=a${PIN}\nB=b${A}\nAPI_TOKEN=34\nC=c${API_TOKEN}\nHOST=db\nD=${HOST}$';
+    const file = join(fixture.folder({ '.env': text }), '.env');
+    const flags = ['--app', 'expand', '--expand', '--secret', 'PIN'];
+    expect(await fixture.import(file, '--create', ...flags)).toMatchObject({ code: 0 });
+    expect(await secretsOf(idOf('expand'))).toEqual(['PIN', 'A', 'B', 'API_TOKEN', 'C']);
+    expect(await drafted(idOf('expand'))).toMatchObject({ D: 'db$' });
+    await fixture.releaseAll();
+    expect(await fixture.api.secrets.reveal(idOf('expand'), { path: 'B' })).toEqual({ value: 'ba12' });
+    expect(await fixture.import(file, '--fail-on-drift', ...flags)).toMatchObject({ code: 0 });
+  });
+
+  it('encrypts a cleartext key once it includes a stored, inherited or recognized secret', async () => {
+    await importText('later', 'PIN=12\nA=a12\nB=b', { secrets: ['PIN'] });
+    await importText('later', 'PIN=12\nA=a${PIN}\nB=b', { expand: true });
+    expect(await secretsOf(idOf('later'))).toEqual(['PIN', 'A']);
+    await importText('later', 'B=${API_TOKEN}\nAPI_TOKEN=long-enough\nC=Bearer long-enough', {
+      expand: true,
+    });
+    expect(await secretsOf(idOf('later'))).toEqual(['B', 'API_TOKEN', 'C', 'PIN', 'A']);
+    await extend('later', 'child');
+    await importText('later', 'PIN=56\nE=e${PIN}', { expand: true, namespace: 'child' });
+    expect(await secretsOf(idOf('later', 'child'))).toEqual(['PIN', 'E']);
+  });
+
+  it('rejects a reference to a secret that the file leaves empty, and dotenvx ciphertext', async () => {
+    await importText('empty', 'PIN=12', { secrets: ['PIN'] });
+    expect(await importText('empty', 'PIN=\nA=a${PIN}', { expand: true })).toEqual([
+      expect.stringContaining('A refers to the secret PIN, which the file leaves empty'),
+    ]);
+    expect(await importText('empty', `A=encrypted:${'B'.repeat(132)}`)).toEqual([
+      expect.stringContaining('dotenvx decrypt'),
+    ]);
+  });
+});
+
+describe('export as .env', () => {
+  it('writes a new private file that dotenv and the import read unchanged, with secrets encrypted', async () => {
+    const plain = 'I18N=de\nno_proxy=a\nQ=`it\'s "$1"`\nPEM="a\\nb"\nDIR=C:\\\nEMPTY=\n';
+    await importText('out', `${plain}PIN=hunter2`, { secrets: ['PIN'] });
+    await expect(readEnvExport(fixture.api, idOf('out'))).rejects.toThrow('has no release');
+    await fixture.releaseAll();
+    const file = join(fixture.folder(), '.env');
+    const { stderr } = await fixture.center.config('export', file, 'out/env');
+    expect(stderr).toMatch(/secrets stay encrypted: PIN\n.*a shell could misread or execute these: Q, DIR\n/);
+    const content = readFileSync(file, 'utf8');
+    expect(dotenv.parse(content)).toEqual({ ...dotenv.parse(plain), PIN: expect.stringMatching(/^enc:v1:/) });
+    expect(statSync(file).mode & 0o777).toBe(0o600);
+    expect(await importText('out', content)).toEqual([]);
+    expect((await fixture.api.namespace(idOf('out'))).draft).toBeNull();
+    const again = await fixture.center.config('export', file, 'out/env');
+    expect(again).toMatchObject({ code: 2, stderr: expect.stringContaining('already exists') });
+  });
+
+  it('includes inherited values only on request', async () => {
+    await importText('base', 'A=1');
+    await extend('base', 'child');
+    await fixture.api.editDraft(idOf('base', 'child'), { set: { B: 2 } });
+    await fixture.releaseAll();
+    const own = await readEnvExport(fixture.api, idOf('base', 'child'));
+    expect(own).toMatchObject({ content: "B='2'\n", missingBases: ['base/env'] });
+    const { stdout } = await fixture.center.config(
+      'export',
+      '-',
+      'base/child',
+      '--format=dotenv',
+      '--effective',
+    );
+    expect(stdout.toString()).toBe("A='1'\nB='2'\n");
+  });
+
+  // This enables authentication, so it is the last test.
+  it("needs the role viewer, even for another team's public namespace", async () => {
+    await importText('mine', 'A=1');
+    await fixture.api.createNamespace('mine', { name: 'open', isPublic: true });
+    await fixture.api.editDraft(idOf('mine', 'open'), { set: { A: 1 } });
+    await fixture.releaseAll();
+    const { url } = fixture.center;
+    const [password, role] = ['a-password-for-tests', 'config:viewer:dev/mine/env'];
+    const post = (path: string, body: object): Promise<Response> =>
+      fetch(`${url}/v3/auth/${path}`, { method: 'POST', body: JSON.stringify(body) });
+    await post('role/add', { name: role });
+    for (const [name, granted] of Object.entries({ root: 'root', ann: role })) {
+      await post('user/add', { name, password });
+      await post('user/grant', { user: name, role: granted });
+    }
+    expect((await post('enable', {})).status).toBe(200);
+    const ann = new CenterClient({
+      url,
+      author: { kind: 'person', name: 'ann' },
+      user: { name: 'ann', password },
+    });
+    expect(await readEnvExport(ann, idOf('mine'))).toMatchObject({ content: "A='1'\n" });
+    await expect(readEnvExport(ann, idOf('mine', 'open'))).rejects.toMatchObject({ code: 'forbidden' });
+  });
+});
