@@ -1,7 +1,6 @@
-import { type ConfigValue, type KeyChecker } from '@conclave/config-model';
+import { type KeyChecker } from '@conclave/config-model';
 import { type FormEvent, useId, useState } from 'react';
 import { KeyOptions } from '../declared/key-options.js';
-import { valueOf } from '../parts/values.js';
 import { WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
 
@@ -12,7 +11,7 @@ export function AddKey({
   onClose,
 }: {
   readonly checker: KeyChecker;
-  readonly add: (path: string, value: ConfigValue) => Promise<unknown>;
+  readonly add: (path: string, text: string) => Promise<unknown>;
   readonly onClose: () => void;
 }) {
   const { say } = useTexts();
@@ -21,7 +20,7 @@ export function AddKey({
   const options = useId();
   const submit = (event: FormEvent): void => {
     event.preventDefault();
-    add(path, valueOf(value, undefined)).then(
+    add(path, value).then(
       () => {
         setPath('');
         setValue('');

@@ -2,6 +2,7 @@ import { type NamespaceSummary } from '@conclave/center-api';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { Link, useNavigate, useParams, useSearch } from '@tanstack/react-router';
 import { center, read } from '../center.js';
+import { download } from '../parts/download.js';
 import { Failure, Skeleton } from '../parts/failure.js';
 import { WriteButton } from '../parts/write-button.js';
 import { useTexts } from '../texts/texts.js';
@@ -20,7 +21,7 @@ export function CataloguePage() {
   const navigate = useNavigate();
   const go = (search: CatalogueSearch): void => void navigate({ to: '.', search, replace: true });
   const setOpened = (open: CatalogueSearch['open']): void => go(catalogueSearch({ filter, open }));
-  const exporting = useMutation({ mutationFn: () => download(env) });
+  const exporting = useMutation({ mutationFn: () => downloadArchive(env) });
   const namespaces = useQuery(read.namespaces(env));
   const { data: apps = [] } = useQuery(read.apps());
   const byApp = new Map<string, NamespaceSummary[]>(apps.map(({ name }) => [name, []]));
@@ -132,12 +133,9 @@ function AppCard({
   );
 }
 
-/** Downloads the documents in force as a zip archive that can be imported. */
-async function download(env: string): Promise<void> {
+/** Downloads the current releases as a zip archive that can be imported. */
+async function downloadArchive(env: string): Promise<void> {
   const { exportFiles, readExport, writeArchive } = await import('@conclave/center-api/archive');
   const bytes = writeArchive(exportFiles(await readExport(center(), { env })));
-  const address = URL.createObjectURL(new Blob([new Uint8Array(bytes)], { type: 'application/zip' }));
-  const link = Object.assign(document.createElement('a'), { href: address, download: `conclave-${env}.zip` });
-  link.click();
-  URL.revokeObjectURL(address);
+  download(`conclave-${env}.zip`, new Blob([new Uint8Array(bytes)], { type: 'application/zip' }));
 }

@@ -28,7 +28,7 @@ async function preview(
   const options = {
     ...settings,
     // These fields are hidden for other files.
-    ...(isEnvFile(file.name) ? {} : { namespace: undefined, secrets: undefined }),
+    ...(isEnvFile(file.name) ? {} : { namespace: undefined, secrets: undefined, expand: undefined }),
     env,
     envs,
     name: file.name,

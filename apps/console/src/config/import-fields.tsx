@@ -6,6 +6,7 @@ export interface ImportSettings {
   readonly app?: string | undefined;
   readonly namespace?: string | undefined;
   readonly secrets?: readonly string[] | undefined;
+  readonly expand?: boolean | undefined;
   readonly encoding?: string | undefined;
   readonly forceEncoding?: boolean | undefined;
   readonly layout?: Layout | undefined;
@@ -84,8 +85,9 @@ export function ImportFields({ settings, disabled, onChange }: Props) {
   );
 }
 
-/** The console's counterparts of `--namespace` and `--secret`. */
-export function EnvFileFields({ settings: { namespace = '', secrets = [] }, disabled, onChange }: Props) {
+/** The console's counterparts of `--namespace`, `--secret` and `--expand`. */
+export function EnvFileFields({ settings, disabled, onChange }: Props) {
+  const { namespace = '', secrets = [], expand = false } = settings;
   const { say } = useTexts();
   return (
     <div className="row" style={{ flexWrap: 'wrap', gap: '8px 20px', margin: '12px 0' }}>
@@ -104,6 +106,15 @@ export function EnvFileFields({ settings: { namespace = '', secrets = [] }, disa
         isWide
         onChange={(names) => onChange({ secrets: names.split(/[\s,，]+/).filter((name) => name !== '') })}
       />
+      <label className="row">
+        <input
+          type="checkbox"
+          checked={expand}
+          disabled={disabled}
+          onChange={({ target }) => onChange({ expand: target.checked })}
+        />
+        {say('importExpand')}
+      </label>
     </div>
   );
 }

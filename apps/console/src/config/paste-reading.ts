@@ -5,6 +5,8 @@ import {
   type DocumentText,
   editDocument,
   type EnvFile,
+  type ExpandedValues,
+  expandReferences,
   isSealed,
   likelySecrets,
   parseEnvFile,
@@ -12,17 +14,21 @@ import {
   type PastedKind,
   plainPath,
   readPasted,
+  type References,
   type SecretPaths,
+  variablesIncluding,
 } from '@conclave/config-model';
 
 /** A pasted value that can be encrypted. */
 export interface PastedKey {
   readonly path: string;
-  /** `secret`: it replaces a secret, so it is always encrypted. `likely`: it is not chosen, but probably should be. */
+  /** `secret`: it replaces or includes a secret, so it is always encrypted. `likely`: it is not chosen, but probably should be. */
   readonly state: 'plain' | 'likely' | 'chosen' | 'secret';
 }
 
-export interface PasteReading extends Partial<Pick<EnvFile, 'repeated' | 'truncated'>> {
+export interface PasteReading extends Partial<
+  Pick<EnvFile & ExpandedValues, 'repeated' | 'truncated' | 'unbraced'>
+> {
   readonly edit: EditDraft;
   readonly changes: readonly ChangedValue[];
   readonly keys: readonly PastedKey[];
@@ -34,8 +40,11 @@ export interface Pasted {
   readonly text: string;
   /** The paths that the user chose to encrypt. Those that the text no longer has are ignored. */
   readonly chosen: readonly string[];
+  /** Expands the references in `.env` text. */
+  readonly expand?: boolean;
 }
 
+export type Inherited = readonly { readonly path: string; readonly value: ConfigValue }[];
 type Values = ReadonlyMap<string, ConfigValue>;
 
 const nothing: PasteReading = { edit: {}, changes: [], keys: [] };
@@ -44,15 +53,21 @@ const ciphertext = 'enc:v0:';
 
 /** The preview comes from the edit itself, so it also lists the keys that a pasted value replaces. */
 export function readPaste(
-  { kind, text, chosen }: Pasted,
+  { kind, text, chosen, expand = false }: Pasted,
   { format, content }: DocumentText,
   declared: SecretPaths,
+  inherited: Inherited = [],
 ): PasteReading {
   if (text.trim() === '') return nothing;
   try {
     const present = parseStored(format, content).values;
-    const pasted = readPasted(kind, text);
-    const keys = keysOf(pasted, present, chosen, declared);
+    const given = readPasted(kind, text);
+    const file = kind === 'env' ? parseEnvFile(text) : undefined;
+    const expanded = file !== undefined && expand ? expandReferences(file.values) : undefined;
+    const pasted = expanded?.values ?? given;
+    const ownKeys = keysOf(pasted, present, chosen, declared);
+    const keys =
+      expanded === undefined ? ownKeys : withIncludedSecrets(ownKeys, expanded.references, inherited);
     const encrypt = keys
       .filter(({ state }) => state === 'chosen' || state === 'secret')
       .map(({ path }) => path);
@@ -62,8 +77,13 @@ export function readPaste(
     );
     const edited = editDocument(format, content, new Map(paths.map((path) => [path, shown.get(path)])));
     const set = Object.fromEntries(paths.map((path) => [path, pasted.get(path)!]));
-    const named = keys.filter(({ state }) => state === 'chosen').map(({ path }) => path);
-    const { repeated = [], truncated = [] } = kind === 'env' ? parseEnvFile(text) : {};
+    // The config center knows which values replace a secret, but not which include one.
+    const named = keys
+      .filter(
+        ({ state }, at) => state === 'chosen' || (state === 'secret' && ownKeys[at]!.state !== 'secret'),
+      )
+      .map(({ path }) => path);
+    const { repeated = [], truncated = [] } = file ?? {};
     return {
       edit: { set, ...(named.length > 0 && { encrypt: named }) },
       changes: differenceOf(present, parseStored(format, edited).values).map((each) =>
@@ -72,10 +92,32 @@ export function readPaste(
       keys,
       repeated,
       truncated,
+      ...(expanded && { unbraced: expanded.unbraced }),
     };
   } catch (error) {
     return { ...nothing, error };
   }
+}
+
+/** Keeps the order of the keys. The config center also encrypts a value that overrides an inherited secret. */
+function withIncludedSecrets(
+  keys: readonly PastedKey[],
+  references: References,
+  inherited: Inherited,
+): PastedKey[] {
+  const pathsOf = (wanted: PastedKey['state']): string[] =>
+    keys.filter(({ state }) => state === wanted).map(({ path }) => path);
+  const overridden = inherited
+    .filter(({ value }) => typeof value === 'string' && isSealed(value))
+    .map(({ path }) => plainPath(path));
+  const secret = new Set(
+    variablesIncluding(references, [...pathsOf('chosen'), ...pathsOf('secret'), ...overridden]),
+  );
+  const likely = new Set(variablesIncluding(references, pathsOf('likely')));
+  return keys.map(({ path, state }) => {
+    if (secret.has(path)) return { path, state: 'secret' };
+    return { path, state: state === 'plain' && likely.has(path) ? 'likely' : state };
+  });
 }
 
 function keysOf(

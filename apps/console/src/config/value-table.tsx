@@ -5,7 +5,13 @@ import {
   type NamespaceState,
   secretPathsOf,
 } from '@conclave/center-api';
-import { type ConfigValue, type KeyChecker, refText } from '@conclave/config-model';
+import {
+  type ConfigValue,
+  type KeyChecker,
+  refText,
+  keepsJsonAsText,
+  typedValue,
+} from '@conclave/config-model';
 import { useQuery } from '@tanstack/react-query';
 import { useNavigate, useSearch } from '@tanstack/react-router';
 import { useMemo, useRef, useState } from 'react';
@@ -30,14 +36,13 @@ import { ValueLine } from './value-line.js';
 import { inheritedRows, type ValueRow, valueRows } from './value-rows.js';
 import { useVirtualRows, VirtualRows } from './virtual-rows.js';
 
-/** A table of the values of a namespace, in which each can be edited. Only visible lines are rendered. */
-export function ValueTable({
-  name,
-  state,
-}: {
+interface ValueTableProps {
   readonly name: NamespaceName;
   readonly state: NamespaceState;
-}) {
+}
+
+/** A table of the values of a namespace, in which each can be edited. Only visible lines are rendered. */
+export function ValueTable({ name, state }: ValueTableProps) {
   const { say } = useTexts();
   const { filter = '' } = useSearch({ strict: false });
   const [isChangedOnly, setIsChangedOnly] = useState(false);
@@ -49,6 +54,7 @@ export function ValueTable({
   const checker = useKeyChecker(state);
   const { edit, typed, isSaving, isWaiting, refusal, encrypted, storeCleartext } = useTableEdits(name);
   const violationsAt = useViolationsAt(name.env, state);
+  const document = state.draft ?? state.current ?? { format: state.format, content: '' };
   const shown = rows.filter(
     (row) => (!isChangedOnly || row.change !== undefined) && isMatch(row, filter.toLowerCase()),
   );
@@ -73,13 +79,17 @@ export function ValueTable({
         <AddKey
           checker={checker}
           onClose={() => setOpened(undefined)}
-          add={(path, value) => edit({ set: { [path]: value } })}
+          add={(path, text) => {
+            const isText = keepsJsonAsText(name.namespace, effective ?? document)(path, text);
+            return edit({ set: { [path]: isText ? text : typedValue(text) } });
+          }}
         />
       )}
       {opened === 'paste' && (
         <PasteValues
           secrets={secretPathsOf(state)}
-          document={state.draft ?? state.current ?? { format: state.format, content: '' }}
+          document={document}
+          inherited={effective?.inherited}
           onClose={() => setOpened(undefined)}
           take={edit}
         />

@@ -14,6 +14,7 @@ import { SecretsPanel } from '../secrets/secrets-panel.js';
 import { MakePublicDialog } from '../sharing/make-public-dialog.js';
 import { usePrivateLinks } from '../sharing/private-links.js';
 import { useTexts } from '../texts/texts.js';
+import { EnvExportPanel } from './env-export.js';
 import { ExtendsList } from './extends-list.js';
 import { converted, FormatChoice } from './format-choice.js';
 
@@ -82,6 +83,7 @@ export default function SettingsView({
           <FormatChoice format={state.format} choose={(format) => saving.mutate({ format })} />
         </fieldset>
       </fieldset>
+      <EnvExportPanel name={name} state={state} />
       <SecretsPanel name={name} />
       <ObjectPanel env={name.env} object={{ kind: 'namespace', app: name.app, namespace: name.namespace }} />
     </fieldset>

@@ -13,6 +13,7 @@ export const importEn = {
   importNamespace: 'Namespace',
   importNamespaceHint: 'From the file name',
   importSecrets: 'Variables to encrypt',
+  importExpand: 'Expand references to other variables',
   importChecking: 'Checking files: {{done}} of {{total}}',
   importSaving: 'Saving drafts: {{done}} of {{total}}',
   importEmpty: 'No documents were found. For a single file, enter its app.',
@@ -33,6 +34,13 @@ export const importEn = {
   import_skipped: 'Skipped',
   import_rejected: 'Rejected',
   export: 'Export',
+  exportEnv: 'Download .env',
+  exportEnvText:
+    'Download the current release as a .env file. The draft is not included, and secrets stay encrypted.',
+  exportEnvEffective: 'Include inherited values',
+  exportEnvMissingBases: 'The file does not include the values inherited from {{names}}.',
+  exportEnvUnportable:
+    'Load the file with dotenv. A shell could misread or execute these variables: {{names}}',
 } as const;
 
 export const importZh: Readonly<Record<keyof typeof importEn, string>> = {
@@ -49,6 +57,7 @@ export const importZh: Readonly<Record<keyof typeof importEn, string>> = {
   importNamespace: '命名空间',
   importNamespaceHint: '默认取自文件名',
   importSecrets: '要加密的变量',
+  importExpand: '展开对其他变量的引用',
   importChecking: '正在检查文件：{{done}} / {{total}}',
   importSaving: '正在保存草稿：{{done}} / {{total}}',
   importEmpty: '没有找到配置。导入单个文件时，请填写所属应用。',
@@ -69,4 +78,9 @@ export const importZh: Readonly<Record<keyof typeof importEn, string>> = {
   import_skipped: '已跳过',
   import_rejected: '无法导入',
   export: '导出',
+  exportEnv: '下载 .env',
+  exportEnvText: '将当前发布的版本下载为 .env 文件。不包含草稿，敏感信息保持加密。',
+  exportEnvEffective: '包含继承的值',
+  exportEnvMissingBases: '文件不包含继承自 {{names}} 的值。',
+  exportEnvUnportable: '请使用 dotenv 加载此文件。Shell 可能误读或执行以下变量：{{names}}',
 };
