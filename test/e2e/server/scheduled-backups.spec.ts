@@ -1,5 +1,5 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { getPriority, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { MemberCluster } from '../../members/member-cluster.js';
@@ -52,4 +52,19 @@ it('reports that backups are off, and warns about a schedule without a directory
   await member.start();
   for (const name of [enabled, lastSuccess, failures]) expect(await metric(member, name)).toBe(0);
   expect(member.output).toContain('--backup-interval has no effect: set --backup-dir');
+});
+
+it('starts and backs up with a low priority, which its threads may not raise', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'backups-'));
+  const unprivileged = process.getuid?.() === 0 ? ['setpriv', '--bounding-set=-sys_nice'] : [];
+  const member = await MemberProcess.create('conclave', {
+    wrapper: ['nice', '-n', String(Math.max(0, 11 - getPriority())), ...unprivileged],
+    flags: [`--backup-dir=${folder}`, '--backup-interval=1s'],
+  });
+  onTestFinished(async () => {
+    await member.remove();
+    rmSync(folder, { recursive: true });
+  });
+  await member.start();
+  await expect.poll(() => readdirSync(folder).filter((file) => file.endsWith('.db'))).not.toEqual([]);
 });

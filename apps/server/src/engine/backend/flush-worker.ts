@@ -12,7 +12,11 @@ const port = parentPort;
 // Lowers the priority of flushes, because answering requests is more urgent when all processors are busy. On
 // Linux this applies to the thread alone; elsewhere it would apply to the process, so it is not set there.
 const niceness = 5;
-if (process.platform === 'linux') setPriority(0, niceness);
+try {
+  if (process.platform === 'linux') setPriority(0, niceness);
+} catch {
+  // The inherited priority is already lower, and the process may not raise it.
+}
 
 function answer(message: FlushAnswer): void {
   port.postMessage(message);
