@@ -41,15 +41,16 @@ const fileTimes = join(folder, 'file-times');
  * @param {readonly string[]} selection
  * @param {NodeJS.ProcessEnv} environment
  */
-function runVitest(selection, environment = {}, workers = 2) {
+function runVitest(selection, environment = {}, { workers = 2, niceness = 0 } = {}) {
   const report = join(folder, 'report.json');
   rmSync(report, { force: true });
   const reporters = ['default', 'json', './scripts/file-times.mjs'].map((name) => `--reporter=${name}`);
   const options = [...reporters, `--outputFile.json=${report}`, ...forwarded];
   if (!forwarded.some((arg) => arg.startsWith('--maxWorkers'))) options.push(`--maxWorkers=${workers}`);
+  const vitest = ['node_modules/vitest/vitest.mjs', 'run', ...selection, ...options];
   const { status } = spawnSync(
-    process.execPath,
-    ['node_modules/vitest/vitest.mjs', 'run', ...selection, ...options],
+    niceness === 0 ? process.execPath : 'nice',
+    niceness === 0 ? vitest : ['-n', String(niceness), process.execPath, ...vitest],
     {
       stdio: 'inherit',
       env: {
@@ -93,11 +94,16 @@ function packed() {
   return packedEnvironment;
 }
 
+/**
+ * These specs mostly wait for other processes, so three workers fit on two cores. A member's config center lowers
+ * its own priority to this niceness, and would starve next to other processes with a higher one.
+ */
+const crowded = { workers: 3, niceness: 10 };
+
 function runSystemTier() {
   const missing = missingPackages();
   for (const name of missing) summary.addMissingPackage(name);
-  // These specs mostly wait for other processes, so three workers fit on two cores.
-  runVitest(['--project=system'], { ...packed(), ...offline, ...inMemory }, 3);
+  runVitest(['--project=system'], { ...packed(), ...offline, ...inMemory }, crowded);
   if (missing.includes(systemTools.nginx)) return;
   const proxied = isFull ? ['test/e2e/sdk', 'test/e2e/client'] : ['test/e2e/sdk/failures/loss.spec.ts'];
   runVitest(proxied, { ...packed(), ...offline, CONCLAVE_THROUGH: 'nginx' });
@@ -109,8 +115,9 @@ const runners = {
   system: runSystemTier,
   faults: () => runVitest(['--project=faults'], { ...packed(), ...offline }),
   mutants: () => runVitest(['--project=mutants'], offline),
-  upgrade: () => runVitest(['--project=upgrade'], { ...packed(), ...inMemory }, 3),
-  extended: () => runVitest(['--project=extended'], { ...packed(), ...offline, ...inMemory }, 3),
+  // With a higher niceness, members of 0.2.0 start only as root.
+  upgrade: () => runVitest(['--project=upgrade'], { ...packed(), ...inMemory }, { ...crowded, niceness: 5 }),
+  extended: () => runVitest(['--project=extended'], { ...packed(), ...offline, ...inMemory }, crowded),
 };
 
 try {

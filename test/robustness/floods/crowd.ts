@@ -1,4 +1,4 @@
-import { setPriority } from 'node:os';
+import { getPriority, setPriority } from 'node:os';
 import { etcdserverpb as pb } from '@conclave/protocol';
 import { Attacker, Frame, frame, integers, preface, request } from '../../e2e/grpc-interop/attacker.js';
 
@@ -173,5 +173,5 @@ function run(): void {
 }
 
 // Crowds come from other machines. Here they take what the member and its other clients leave of this one.
-setPriority(5);
+setPriority(Math.min(19, getPriority() + 5));
 run();
