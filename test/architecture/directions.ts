@@ -41,6 +41,8 @@ const sdkDirections: readonly Direction[] = [
     mayImport: sdkFolders('base', 'telemetry'),
     packages: [protocol, grpc, 'rxjs', 'node:fs/promises', 'node:tls', 'node:util', buffer],
   },
+  { folder: `${sdk}/process`, mayImport: sdkFolders('base'), packages: [model, 'node:'] },
+  { folder: `${sdk}/memory`, mayImport: sdkFolders('base'), packages: [protocol, 'rxjs', buffer] },
   { folder: `${sdk}/cache`, mayImport: sdkFolders('base'), packages: [model, 'node:'] },
   { folder: `${sdk}/kv`, mayImport: sdkFolders('base'), packages: [protocol, buffer] },
   { folder: `${sdk}/lease`, mayImport: sdkFolders('base'), packages: [protocol, 'rxjs'] },
@@ -63,7 +65,7 @@ const sdkDirections: readonly Direction[] = [
   ...configDirections,
   {
     folder: `${sdk}/preload`,
-    mayImport: sdkFolders('base', 'cache', 'config', 'client.ts', 'url-options.ts'),
+    mayImport: sdkFolders('base', 'process', 'cache', 'config', 'client.ts', 'url-options.ts'),
     packages: [model, 'rxjs', 'node:'],
   },
   { folder: `${sdk}/admin`, mayImport: [], packages: ['@conclave/center-api', model] },
@@ -72,6 +74,8 @@ const sdkDirections: readonly Direction[] = [
     mayImport: sdkFolders(
       'base',
       'telemetry',
+      'process',
+      'memory',
       'lease',
       'config',
       'concurrency',
@@ -84,7 +88,7 @@ const sdkDirections: readonly Direction[] = [
   },
   {
     folder: `${sdk}/testing`,
-    mayImport: sdkFolders('base', 'remote', 'kv', 'config', 'nest', 'client.ts', 'index.ts'),
+    mayImport: sdkFolders('base', 'remote', 'memory', 'kv', 'config', 'nest', 'client.ts', 'index.ts'),
     packages: [protocol, grpc, model, 'rxjs', '@nestjs/common', 'node:crypto', 'node:module', buffer],
   },
 ];

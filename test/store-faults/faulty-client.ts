@@ -5,7 +5,7 @@ import { maybeApplied, toConclaveError } from '../../libs/client/src/base/error-
 import { type KvStore } from '../../libs/client/src/base/kv-store.js';
 import { TransportError } from '../../libs/client/src/base/transport.js';
 import { type FakeWorld } from '../../libs/client/src/testing/fake-client.js';
-import { type FakeStore } from '../../libs/client/src/testing/fake-store.js';
+import { type FakeStore } from '../../libs/client/src/memory/fake-store.js';
 import { type Call, type Fault } from './faults.js';
 import { type Injector } from './injector.js';
 

@@ -1,8 +1,8 @@
 import { Buffer } from 'node:buffer';
 import { etcdserverpb as pb, type mvccpb } from '@conclave/protocol';
-import { type FakeEvent } from '../../libs/client/src/testing/fake-mvcc.js';
-import { covers } from '../../libs/client/src/testing/fake-requests.js';
-import { type FakeStore } from '../../libs/client/src/testing/fake-store.js';
+import { type FakeEvent } from '../../libs/client/src/memory/fake-mvcc.js';
+import { covers } from '../../libs/client/src/memory/fake-requests.js';
+import { type FakeStore } from '../../libs/client/src/memory/fake-store.js';
 
 /** Reports, elections and the purge's checkpoint. Running clients rewrite these rows, also after a restore. */
 const ownedByClients = /^\/conclave\/(instances\/|drivers\/|instances-checked$)/;

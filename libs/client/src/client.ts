@@ -148,8 +148,13 @@ export function optionWarningsOf(options: ClientOptions): OptionWarnings {
   return new OptionWarnings((warning) => hostOf(options).warn(warning));
 }
 
+export type Connect = (...parts: Parameters<typeof remoteNetwork>) => {
+  readonly store: KvStore;
+  readonly network: ClientNetwork;
+};
+
 /** Like {@link createClient}, for a caller that has checked the names of the options. */
-export function assembleClient(given: ClientOptions): ConclaveClient {
+export function assembleClient(given: ClientOptions, connect: Connect = remoteNetwork): ConclaveClient {
   const options = { ...given, ...resolveOptions(given) };
   const runtime: Runtime = {
     clock: simulatedClockOf(options) ?? backgroundClock,
@@ -158,7 +163,7 @@ export function assembleClient(given: ClientOptions): ConclaveClient {
   const backoff = backoffOf(options.retry ?? {});
   const host = hostOf(options);
   const leaseRemainingMs = (): number => client.leaseRemainingMs();
-  const { store, network } = remoteNetwork(options, runtime, backoff, host, leaseRemainingMs);
+  const { store, network } = connect(options, runtime, backoff, host, leaseRemainingMs);
   const { keyPrefix = '', config } = options;
   const client = new StoreClient(store, runtime, backoff, keyPrefix, network, host, config, options);
   return client;
@@ -168,7 +173,7 @@ function simulatedClockOf({ clock }: ClientOptions): Clock | undefined {
   return clock === nodeRuntime.clock ? undefined : clock;
 }
 
-function hostOf(options: ClientOptions): Host {
+export function hostOf(options: ClientOptions): Host {
   // With a logger, warnings become log lines and are not emitted by the process.
   const unheard = options.telemetry?.logger === undefined ? nodeHost.warn : () => undefined;
   // On a simulated clock nothing keeps the process running: it might wait forever for time that does not

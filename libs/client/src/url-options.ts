@@ -1,7 +1,8 @@
-import { appKeyFor, type ConnectionUrl, parseConnectionUrl, type ScopeKind } from '@conclave/config-model';
+import { appKeyFor, type ConnectionUrl, type ScopeKind } from '@conclave/config-model';
 import { InvalidArgumentError } from './base/errors.js';
 import { type ConfigOptions, internal, type InternalConfigOptions } from './config/model/config-options.js';
 import { currentPreloaded } from './config/model/preloaded.js';
+import { urlOf, whyNoUrl } from './process/process-url.js';
 import { credentialsIn, environment } from './remote/auth/credentials.js';
 import { type NetworkOptions, type RemoteOptions } from './remote/remote-network.js';
 
@@ -24,12 +25,7 @@ interface ResolvedOptions extends Pick<RemoteOptions, 'endpoints' | 'auth' | 'de
  * @throws InvalidArgumentError
  */
 export function connectionUrlOf({ endpoints }: Pick<GivenOptions, 'endpoints'>): ConnectionUrl | undefined {
-  if (endpoints !== undefined) return undefined;
-  try {
-    return parseConnectionUrl(environment()['CONCLAVE_URL']);
-  } catch (error) {
-    throw new InvalidArgumentError((error as Error).message);
-  }
+  return endpoints === undefined ? urlOf(environment()) : undefined;
 }
 
 /** A key prefix applies only to global names, so it overrides the URL's scope. */
@@ -44,7 +40,7 @@ export function resolveOptions(given: GivenOptions): ResolvedOptions {
   const endpoints = given.endpoints ?? url?.endpoints;
   if (endpoints === undefined) {
     throw new InvalidArgumentError(
-      'endpoints: is missing, and CONCLAVE_URL is not set; pass endpoints, or set the variable to the output of `conclave tokens create APP --url` (the commands of `conclave run` and `conclave lock` do not inherit it)',
+      `endpoints: is missing, and ${whyNoUrl(environment())}; pass endpoints, or set the variable to the output of \`conclave tokens create APP --url\` (the commands of \`conclave run\` and \`conclave lock\` inherit it only with --pass-credentials)`,
     );
   }
   const auth = given.auth ?? (url?.token === undefined ? undefined : credentialsIn(url.token));

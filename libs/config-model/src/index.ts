@@ -280,3 +280,4 @@ export {
   formatConnectionUrl,
   parseConnectionUrl,
 } from './connection/connection-url.js';
+export { type NameChoice, objectionToFlags, objectionToUrl } from './connection/name-choice.js';

@@ -111,7 +111,7 @@ describe('an application that has moved from .env', () => {
     expect((await check('--schema', 'missing.js').exits(2)).output).toContain('missing.js does not exist');
     writeFileSync(app.path('quoting.js'), 'throw new Error(`bad ${process.env.JWT_SECRET}`);');
     expect((await check('--schema', schema, 'quoting.js').exits(1)).output).toContain('bad [secret]');
-    expect((await check('quoting.js').exits(2)).output).toContain('also pass --schema');
+    expect((await check('quoting.js').exits(2)).output).toContain('bad [secret]');
     const fromEnv = ['node', 'node_modules/.bin/conclave-check', '--from-env', '--schema', schema];
     expect((await app.start(fromEnv, { PORT: '70000' }).exits(1)).stdout).toContain(
       '"PORT" must be a valid port',

@@ -4,7 +4,7 @@ import { etcdserverpb as pb } from '@conclave/protocol';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { FakeWorld } from '../../../libs/client/src/testing/fake-client.js';
-import { covers } from '../../../libs/client/src/testing/fake-requests.js';
+import { covers } from '../../../libs/client/src/memory/fake-requests.js';
 
 /**
  * One call that is made on both stores. Revisions are offsets from the newest one, so that they stay near it.

@@ -1,8 +1,7 @@
 import { type NewAppToken, revealKeyForUrl, tokenUrl, type TokenUrlOptions } from '@conclave/center-api';
-import { certificatesIn, formatConnectionUrl } from '@conclave/config-model';
+import { certificatesIn, formatConnectionUrl, objectionToFlags } from '@conclave/config-model';
 import { type ConfigSession } from '../config/session.js';
 import { UsageError } from '../exit-codes.js';
-import { checkVariablePolicy } from '../run/variable-policy.js';
 
 export interface UrlFlags {
   readonly url?: boolean;
@@ -55,7 +54,8 @@ function checkedChoices(
   flags: UrlFlags,
   protocol: string,
 ): Pick<TokenUrlOptions, 'endpoints' | 'namespaces' | 'prefix' | 'vars' | 'varsFile'> {
-  checkVariablePolicy(flags);
+  const objection = objectionToFlags(flags);
+  if (objection !== undefined) throw new UsageError(objection);
   const endpoints = flags.endpoints?.map((one) => (one.includes('://') ? one : `${protocol}//${one}`));
   const namespaces = flags.namespaces?.map((name) => (name.includes('/') ? name : `${app}/${name}`));
   const { prefix, vars, varsFile } = flags;

@@ -3,10 +3,17 @@ import {
   type ClientWarning,
   type ConclaveClient,
   type DocumentView,
-  fileCache,
 } from '@conclave/client';
+import {
+  InstanceChannel,
+  instanceVariable,
+  internal,
+  type InternalConfigOptions,
+  type SharedInstance,
+} from '@conclave/client/internal';
 import { appKeyFor, type ConnectionUrl, formatRef, parseRef } from '@conclave/config-model';
 import { createHash } from 'node:crypto';
+import { hostname } from 'node:os';
 import { basename } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type SharedFlags } from '../connection/options.js';
@@ -23,6 +30,7 @@ import { Installation } from './installation.js';
 import { ReleaseFollower } from './release-follower.js';
 import { render, type Rendering } from './rendering.js';
 import { RestartTurns } from './restart-turns.js';
+import { runCache } from './run-cache.js';
 import { type RunFlags } from './run-flags.js';
 import { planOf, type RunPlan } from './run-plan.js';
 
@@ -42,6 +50,8 @@ export class ConfiguredRun {
   private readonly diagnostics: Diagnostics;
   private readonly log = (message: string): void => this.diagnostics.log(message);
   private hasCrashed = false;
+  /** Receives the reports of SDKs in the command. */
+  private channel: InstanceChannel | undefined;
 
   /** @throws UsageError */
   constructor(
@@ -58,38 +68,68 @@ export class ConfiguredRun {
   }
 
   clientOptions(): Partial<ClientOptions> {
-    const { app, env, command, variables, format, check } = this.plan;
-    const { instanceId, label: labels = {}, cacheDir: directory, startTimeout: timeout = '5s' } = this.flags;
+    const { cacheDir, startTimeout: timeout = '5s' } = this.flags;
     const onWarning = (warning: ClientWarning): void => this.diagnostics.warn(warning);
-    const cache = fileCache({ onWarning, ...(directory === undefined ? {} : { directory }) });
-    // Preflight asks two instances per build, so instances that validate differently need different builds.
-    const setup = createHash('sha256').update(
-      JSON.stringify([basename(command[0]), variables, format, check, this.plan.restarts]),
-    );
-    const build = `run-${setup.digest('hex').slice(0, 8)}`;
-    const identity = { app, env, labels, build, ...(instanceId === undefined ? {} : { instanceId }) };
+    const cache = runCache(cacheDir, onWarning);
+    const identity = this.identity();
+    const { app, env } = identity;
+    if (this.flags.passCredentials === true && this.url !== undefined) this.openChannel();
     const { environment } = this.terminal;
     const appKey = this.url && appKeyFor(this.url, { app, env });
     const key = appKey === undefined ? {} : { appKey };
-    return {
-      scope: 'app',
-      onWarning,
-      config: {
-        ...identity,
-        ...key,
-        cache,
-        environment,
-        start: { timeout },
-        report: true,
-        restartsApplication: this.plan.restarts,
-      },
+    const config: InternalConfigOptions = {
+      ...identity,
+      ...key,
+      cache,
+      environment,
+      start: { timeout },
+      report: true,
+      restartsApplication: this.plan.restarts,
+      ...(this.channel && { [internal]: { members: this.channel } }),
     };
+    return { scope: 'app', onWarning, config };
+  }
+
+  private identity(): Omit<SharedInstance, 'namespaces' | 'socket'> {
+    const { app, env, command, variables, format, check, restarts } = this.plan;
+    const { instanceId = `${hostname()}-${process.pid}`, label: labels = {} } = this.flags;
+    // Preflight asks two instances per build, so instances that validate differently need different builds.
+    const setup = createHash('sha256').update(
+      JSON.stringify([basename(command[0]), variables, format, check, restarts]),
+    );
+    return { app, env, instanceId, labels, build: `run-${setup.digest('hex').slice(0, 8)}` };
+  }
+
+  private openChannel(): void {
+    const failed = ({ message }: Error): void =>
+      this.log(
+        `warning: an SDK in the command will be a second instance (${message}); set TMPDIR to a writable folder`,
+      );
+    try {
+      const channel = (this.channel = new InstanceChannel(failed));
+      // The client may fail to start, and then `run` is not called.
+      process.once('exit', () => channel.close());
+    } catch (error) {
+      failed(error as Error);
+    }
+  }
+
+  /** The plan, with the variable that makes an SDK in the command a part of this instance. */
+  private launchPlan(): RunPlan {
+    const { plan, channel } = this;
+    if (channel === undefined) return plan;
+    const shared: SharedInstance = {
+      ...this.identity(),
+      namespaces: plan.namespaces,
+      socket: channel.socket,
+    };
+    return { ...plan, credentials: { ...plan.credentials, [instanceVariable]: JSON.stringify(shared) } };
   }
 
   /** Returns the exit code. */
   async run(client: ConclaveClient): Promise<number> {
     const { plan, checks, log } = this;
-    const installation = new Installation(plan, this.file, () => follower.reconcileSoon());
+    const installation = new Installation(this.launchPlan(), this.file, () => follower.reconcileSoon());
     const follower = new ReleaseFollower({ plan, installation, checks, log, turns: this.turns(client) });
     installation.stopping.addEventListener('abort', () => {
       client.config.announceStop();
@@ -108,6 +148,7 @@ export class ConfiguredRun {
     } finally {
       checks.close();
       this.file?.close();
+      this.channel?.close();
       stopForwarding();
       allowSuspending();
       await client.close({ drain: closeMs, crashed: this.hasCrashed });

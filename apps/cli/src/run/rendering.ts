@@ -1,4 +1,5 @@
 import { type DocumentView } from '@conclave/client';
+import { variablesToSet } from '@conclave/client/internal';
 import {
   type ConfigTree,
   type ConfigValue,
@@ -87,16 +88,13 @@ function contentOf(plan: RunPlan, views: readonly DocumentView[], tree: ConfigTr
   return renderOutput(plan.format ?? first?.format ?? 'json', tree, plan.variables);
 }
 
-function variablesOf(
-  { variables: options, required, environment, format }: RunPlan,
-  tree: ConfigTree,
-): Rendering['variables'] {
+function variablesOf(plan: RunPlan, tree: ConfigTree): Rendering['variables'] {
+  const { variables: options, environment, format } = plan;
   if (options === undefined) return {};
-  const variables = renderVariables(tree, options);
-  if (options.keepsNames !== true) addImportedNames(variables, tree, options);
-  const unset = required.filter((name) => !variables.has(name) && environment[name] === undefined);
-  if (unset.length > 0)
-    throw new Error(`no value for ${unset.join(', ')}; add the key, or set a default in the environment`);
+  const released = renderVariables(tree, options);
+  // Existing commands read a key with the prefix under a name that has it twice, so both names are set.
+  if (options.keepsNames !== true) addImportedNames(released, tree, options);
+  const variables = variablesToSet(plan, released, (name) => environment[name] !== undefined);
   if (format === 'dotenv') return {};
   for (const [name, value] of variables)
     if (Buffer.byteLength(`${name}=${value}`) > variableMaxBytes)

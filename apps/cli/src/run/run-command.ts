@@ -14,7 +14,8 @@ Pass --prefix, --vars, --vars-file or --file. Earlier namespaces take precedence
 Secrets are decrypted with CONCLAVE_SECRET_KEY. --check receives the candidate's
 variables, and the path of the candidate file in CONCLAVE_CONFIG_FILE.
 CONCLAVE_URL supplies the connection, the app key, and defaults for the
-namespaces, --env, --app, --prefix, --vars and --vars-file.
+namespaces, --env, --app, --prefix, --vars and --vars-file. Without
+them, the namespace is APP/env, and the names are those in .env.example.
 
 Exit codes:
   the command's own status, or
@@ -28,9 +29,8 @@ export function addRunCommand(program: Command, define: DefineCommand): void {
   const prepare = async (terminal: Terminal, url?: ConnectionUrl): Promise<Partial<ClientOptions>> => {
     if (!canSupervise) throw new UsageError('conclave run needs POSIX process groups; on Windows, use WSL');
     const [file, ...words] = wordsAfterSeparator(program) ?? [];
-    const named = run.args.slice(0, -1 - words.length);
-    const namespaces = named.length > 0 ? named : (url?.namespaces ?? []);
-    if (!file || namespaces.length === 0)
+    const namespaces = run.args.slice(0, -1 - words.length);
+    if (!file)
       throw new UsageError('pass namespaces, then -- and the command: conclave run APP/NAMESPACE -- COMMAND');
     if (run.opts<RunFlags>().restart && /(^|[\s/])conclave lock /.test([file, ...words].join(' ')))
       terminal.tell(

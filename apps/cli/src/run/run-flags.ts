@@ -59,7 +59,7 @@ export function addRunOptions(command: Command): Command {
     .option('--health <command>', 'shell command that checks the running command, for rollouts')
     .option(
       '--pass-credentials',
-      'let the command inherit CONCLAVE_URL and the credential variables, for a nested conclave',
+      'let the command inherit CONCLAVE_URL and the credential variables, for an SDK or a nested conclave',
     )
     .option('--instance-id <id>', 'name of this instance (default: host name and process ID)')
     .option('--label <name=value>', 'label for gray rules and rollouts; repeatable', addLabel)

@@ -39,7 +39,13 @@ export interface ConnectionWarning {
     /** A server, or a proxy, wants fewer HTTP/2 pings than `keepalive.time` gives; from now on it gets half as many. */
     | 'too-many-pings'
     /** No member can be reached; told once, until there is a connection again. */
-    | 'store-away';
+    | 'store-away'
+    /** `ConclaveModule` has no URL, and uses local values. */
+    | 'started-without-url'
+    /** A test connects through `CONCLAVE_URL`. */
+    | 'test-connected'
+    /** A client in the command of `conclave run` differs from the instance that it belongs to. */
+    | 'instance-not-shared';
   readonly message: string;
 }
 

@@ -1,17 +1,28 @@
-import { type ConnectionUrl } from '@conclave/config-model';
-import { readFileSync } from 'node:fs';
-import { resolve } from 'node:path';
 import { firstValueFrom } from 'rxjs';
 import { type Duration } from '../base/duration.js';
-import { ConfigInvalidError, ConfigUnavailableError } from '../base/errors.js';
+import { ConfigInvalidError, ConfigUnavailableError, InvalidArgumentError } from '../base/errors.js';
 import { type ConclaveClient } from '../client.js';
 import { shownName } from '../config/model/config-options.js';
-import { planOf, type PreloadPlan, type ReadFile } from './preload-plan.js';
+import { envFileValues, filesIn } from '../process/application-files.js';
+import { defaultVarsFile, type ProcessPlan } from '../process/process-plan.js';
 import { loadSchema } from './schema.js';
 import { type Documents, Variables } from './variables.js';
 
+let output: ((text: string) => void) | undefined;
+
+/** @param write undefined for stderr. */
+export function printTo(write: typeof output): void {
+  output = write;
+}
+
+export function print(message: string): void {
+  const line = `conclave: ${message}\n`;
+  if (output === undefined) process.stderr.write(line);
+  else output(line);
+}
+
 export function warn(message: string): void {
-  process.stderr.write(`conclave: warning: ${withOwnRemedies(message)}\n`);
+  print(`warning: ${withOwnRemedies(message)}`);
 }
 
 /** The SDK's remedies name options that the preload does not have. */
@@ -30,33 +41,23 @@ export function setting(name: string): string | undefined {
   return process.env[name]?.trim() || undefined;
 }
 
-export function filesIn(root: string): ReadFile {
-  return (path) => {
-    try {
-      return decoded(readFileSync(resolve(root, path)));
-    } catch (error) {
-      // A Python environment is often a folder named `.env`.
-      if (['ENOENT', 'EISDIR'].includes((error as { code?: string }).code ?? '')) return undefined;
-      throw error;
-    }
-  };
-}
-
-/** Windows PowerShell writes UTF-16. */
-function decoded(bytes: Uint8Array): string {
-  const encoding = bytes[0] === 0xff && bytes[1] === 0xfe ? 'utf-16le' : 'utf-8';
-  return new TextDecoder(encoding).decode(bytes);
-}
-
 /** The variables of this process. @throws InvalidArgumentError */
-export function processVariables(url: ConnectionUrl, root: string, schema: string | undefined): Variables {
-  const load = schema === undefined ? undefined : () => loadSchema(schema, root);
-  return new Variables(planOf(url, filesIn(root)), {
-    environment: process.env,
-    root,
-    loadSchema: load,
-    warn,
-  });
+export function processVariables(plan: ProcessPlan, root: string, schema: string | undefined): Variables {
+  const { variables } = plan;
+  if (variables === undefined)
+    throw new InvalidArgumentError(
+      `${defaultVarsFile} does not exist, so no variable is permitted; deploy a file that lists them as NAME=, or add &prefix=APP to CONCLAVE_URL`,
+    );
+  return new Variables(
+    { ...plan, variables },
+    {
+      environment: process.env,
+      root,
+      fileValues: envFileValues(filesIn(root)),
+      loadSchema: schema === undefined ? undefined : () => loadSchema(schema, root),
+      warn,
+    },
+  );
 }
 
 /**
@@ -66,7 +67,7 @@ export function processVariables(url: ConnectionUrl, root: string, schema: strin
  */
 export async function firstDocuments(
   { config, connection$ }: ConclaveClient,
-  plan: PreloadPlan,
+  plan: ProcessPlan,
 ): Promise<Documents> {
   const documents = await firstValueFrom(config.snapshot$());
   const missing = plan.namespaces.find((name) => !documents.has(shownName(plan, name)));

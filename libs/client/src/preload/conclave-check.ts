@@ -1,6 +1,5 @@
 #!/usr/bin/env node
 import { parseArgs } from 'node:util';
-import { isConclaveError } from '../base/errors.js';
 import { setting } from './application.js';
 import { checkBuild, checkEnvironment, redacted } from './deploy-check.js';
 
@@ -20,7 +19,6 @@ Exit codes: 0 valid, 1 violations, 2 the check could not be completed
 `;
 
 let hasViolations = false;
-let hasSchema = true;
 
 async function main(): Promise<number> {
   const options = {
@@ -34,7 +32,6 @@ async function main(): Promise<number> {
     return 0;
   }
   const schema = values.schema ?? setting('CONCLAVE_SCHEMA');
-  hasSchema = schema !== undefined;
   const results = values['from-env'] === true ? checkEnvironment(schema) : checkBuild(positionals, schema);
   for await (const { subject, violations } of results) {
     hasViolations ||= violations.length > 0;
@@ -51,10 +48,6 @@ function failed(error: unknown): number {
   // A module that validates its variables while it loads can quote them.
   const [message] = redacted([error instanceof Error ? error.message : String(error)]);
   process.stderr.write(`conclave-check: ${message}\n`);
-  if (!hasSchema && !isConclaveError(error))
-    process.stderr.write(
-      'if the module needs the variables that the preload sets, also pass --schema FILE\n',
-    );
   return hasViolations ? 1 : 2;
 }
 

@@ -6,10 +6,12 @@ import { type ConfigClassRef } from '../config/model/config-class.js';
 import { internal, type InternalConfigOptions } from '../config/model/config-options.js';
 import { KnownSecrets } from '../config/model/known-secrets.js';
 import { redactMessages } from '../config/model/redaction.js';
+import { envFileValues, filesIn } from '../process/application-files.js';
+import { stopIgnoringUrl } from '../process/marks.js';
+import { planOf, type ProcessPlan } from '../process/process-plan.js';
 import { connectionUrlOf } from '../url-options.js';
-import { filesIn, firstDocuments, processVariables, startTimeout, warn } from './application.js';
+import { firstDocuments, processVariables, startTimeout, warn } from './application.js';
 import { type ConnectionOptions, declaredClasses, defaultConnection } from './declared-classes.js';
-import { hasVariables, valuesIn } from './preload-plan.js';
 import { importExports, loadSchema, redactedViolations } from './schema.js';
 
 const secrets = new KnownSecrets();
@@ -28,6 +30,7 @@ export async function* checkBuild(
   modules: readonly string[],
   schema: string | undefined,
 ): AsyncGenerator<CheckResult> {
+  stopIgnoringUrl(process.env);
   const url = connectionUrlOf({});
   if (schema === undefined && modules.length === 0)
     throw new InvalidArgumentError(
@@ -35,8 +38,7 @@ export async function* checkBuild(
     );
   if (schema !== undefined && url === undefined)
     throw new InvalidArgumentError('CONCLAVE_URL is not set; set it to the URL of the environment to check');
-  if (url !== undefined && (schema !== undefined || hasVariables(url, filesIn('.'))))
-    yield* checkVariables(url, schema);
+  if (url !== undefined) yield* checkVariablesOf(url, schema);
   const exported: unknown[] = [];
   for (const path of modules) exported.push(...Object.values(await importExports(resolve(path))));
   const connections = [...(await declaredClasses(exported))].filter(([, { classes }]) => classes.size > 0);
@@ -57,7 +59,7 @@ export async function* checkBuild(
 export async function* checkEnvironment(schema: string | undefined): AsyncGenerator<CheckResult> {
   if (schema === undefined) throw new InvalidArgumentError('--from-env needs --schema or CONCLAVE_SCHEMA');
   const check = await loadSchema(schema, process.cwd());
-  const variables = { ...valuesIn(filesIn('.')('.env')), ...process.env };
+  const variables = { ...envFileValues(filesIn('.')), ...process.env };
   // An earlier `conclave run` does not list its secret variables.
   const suspected = likelySecrets(
     new Map(Object.entries(variables).map(([name, value]) => [name, value ?? ''])),
@@ -66,15 +68,35 @@ export async function* checkEnvironment(schema: string | undefined): AsyncGenera
   yield { subject: schema, violations: await redactedViolations(check, variables, suspected) };
 }
 
-/** It also sets the variables, because modules read them while they load. */
-async function* checkVariables(url: ConnectionUrl, schema: string | undefined): AsyncGenerator<CheckResult> {
-  const variables = processVariables(url, process.cwd(), schema);
+/** Without a schema, the application may not use the preload, and then has no variables to check. */
+async function* checkVariablesOf(
+  url: ConnectionUrl,
+  schema: string | undefined,
+): AsyncGenerator<CheckResult> {
+  if ((schema ?? url.namespaces ?? url.app) === undefined) return;
+  const plan = planOf('preload', { url, read: filesIn('.') });
+  if (schema === undefined && plan.variables === undefined) return;
+  yield* checkVariables(plan, schema, (schema ?? url.namespaces) === undefined);
+}
+
+/**
+ * It also sets the variables, because modules read them while they load.
+ *
+ * @param isOptional a default namespace without a release is no error.
+ */
+async function* checkVariables(
+  plan: ProcessPlan,
+  schema: string | undefined,
+  isOptional: boolean,
+): AsyncGenerator<CheckResult> {
+  const variables = processVariables(plan, process.cwd(), schema);
   const { app, env, namespaces } = variables.plan;
   const client = readingClient({ app, env });
   const subject = `${schema ?? 'variables'} (${namespaces.join(', ')} in '${env}')`;
   try {
     for (const name of namespaces) client.config.document$(name).subscribe();
     const documents = await firstDocuments(client, variables.plan);
+    if (isOptional && [...documents.values()].every(({ exists }) => !exists)) return;
     secrets.remember(documents.values(), 'candidate');
     const violations = await variables.validate(documents);
     await variables.apply(documents);

@@ -1,6 +1,6 @@
 import { shownName } from '../config/model/config-options.js';
 import { type DocumentView } from '../config/model/document-view.js';
-import { type Predecessor, type Preloaded, type Reporter } from '../config/model/preloaded.js';
+import { type OwnRow, type Predecessor, type Preloaded, type Reporter } from '../config/model/preloaded.js';
 import { type Rejections } from './rejections.js';
 import { type Documents, type Variables } from './variables.js';
 
@@ -22,8 +22,9 @@ export class PreloadedInstance implements Preloaded {
   readonly namespaces: readonly string[];
   readonly signature: string;
   readonly hasSchema: boolean;
-  private own: Reporter | undefined;
-  private isReplaced = false;
+  isTool = false;
+  /** The first is the preload's own. */
+  private readonly reporters: Reporter[] = [];
 
   constructor(
     private readonly variables: Variables,
@@ -71,10 +72,10 @@ export class PreloadedInstance implements Preloaded {
   }
 
   attach(reporter: Reporter): Predecessor | undefined {
-    const { own, context } = this;
-    this.own ??= reporter;
-    if (own === undefined || this.isReplaced) return undefined;
-    this.isReplaced = true;
+    const { reporters, context } = this;
+    const [own] = reporters;
+    reporters.push(reporter);
+    if (own === undefined || reporters.length > 2 || this.isTool) return undefined;
     own.pause();
     context.replaced();
     return { startedAt: own.startedAt, close: context.close };
@@ -82,6 +83,11 @@ export class PreloadedInstance implements Preloaded {
 
   /** The application may exit at once, as a migration does, and the next start may meet an outage. */
   async saveCache(): Promise<void> {
-    await this.own?.saveCache();
+    await this.reporters[0]?.saveCache();
+  }
+
+  /** The reports that would look like a crash if the process exited now. */
+  openRows(): readonly OwnRow[] {
+    return this.reporters.flatMap((reporter) => reporter.openRow?.() ?? []);
   }
 }

@@ -1,39 +1,70 @@
-import { type ConnectionUrl } from '@conclave/config-model';
+import { type ConnectionUrl, variableNaming } from '@conclave/config-model';
 import { ConfigInvalidError, isConclaveError } from '../base/errors.js';
 import { type ClientWarning } from '../base/host.js';
-import { nodeRuntime } from '../base/runtime.js';
 import { fileCache } from '../cache/file-cache.js';
 import { createClient } from '../client.js';
+import { internal, type InternalConfigOptions } from '../config/model/config-options.js';
 import { setPreloaded } from '../config/model/preloaded.js';
-import { connectionUrlOf } from '../url-options.js';
-import { firstDocuments, processVariables, setting, startTimeout, warn } from './application.js';
+import { filesIn } from '../process/application-files.js';
+import { removeInherited, stopIgnoringUrl } from '../process/marks.js';
+import { planOf } from '../process/process-plan.js';
+import { urlOf } from '../process/process-url.js';
+import {
+  firstDocuments,
+  print,
+  printTo,
+  processVariables,
+  setting,
+  startTimeout,
+  warn,
+} from './application.js';
+import { closeAtExit, removeReportsOnSuccess } from './exit.js';
 import { PreloadedInstance } from './instance.js';
-import { removeInherited } from './marks.js';
+import { type Pm2Worker } from './pm2.js';
 import { Rejections } from './rejections.js';
 import { type Documents, type Variables } from './variables.js';
 
-type Role = 'instance' | 'job';
+export interface PreloadedProcess {
+  readonly role: 'instance' | 'tool';
+  /** True for `node -e`. */
+  readonly isInline: boolean;
+  readonly pm2: Pm2Worker | undefined;
+}
 
 /** An unreachable store must not delay an exit. The report then expires by itself. */
 const closeMs = 1_000;
+/** Inline code is usually a probe, so it becomes an instance only if it runs this long. */
+const probeMs = 3_000;
+/** The longest timer. */
+const neverMs = 2 ** 31 - 1;
 
 /** Fills `process.env`, or ends the process: without its configuration, the application would run on defaults. */
-export async function preload(role: Role): Promise<void> {
+export async function preload(facts: PreloadedProcess): Promise<void> {
+  stopIgnoringUrl(process.env);
+  printTo(facts.pm2?.log);
   try {
-    const url = connectionUrlOf({});
+    const url = urlOf(process.env);
     if (url === undefined)
       warn('CONCLAVE_URL is not set, so no variables were loaded; set it, or set CONCLAVE_PRELOAD=off');
-    else await load(url, role);
+    else await load(variablesFor(url, facts), facts);
   } catch (error) {
     if (!isConclaveError(error)) throw error;
-    process.stderr.write(`conclave: the application was not started: ${error.message}\n`);
+    print(`the application was not started: ${error.message}`);
     process.exit(1);
   }
+  printTo(undefined);
 }
 
-async function load(url: ConnectionUrl, role: Role): Promise<void> {
-  const schema = setting('CONCLAVE_SCHEMA');
-  const variables = processVariables(url, removeInherited(process.env) ?? process.cwd(), schema);
+function variablesFor(url: ConnectionUrl, { pm2 }: PreloadedProcess): Variables {
+  const root = removeInherited(process.env) ?? process.cwd();
+  const plan = planOf('preload', { url, read: filesIn(root) });
+  const naming = plan.variables && variableNaming(plan.variables);
+  // They would count as local overrides, but belong to another application.
+  for (const name of pm2?.foreign ?? []) if (naming?.permits(name)) Reflect.deleteProperty(process.env, name);
+  return processVariables(plan, root, setting('CONCLAVE_SCHEMA'));
+}
+
+async function load(variables: Variables, { role, isInline }: PreloadedProcess): Promise<void> {
   const { app, env } = variables.plan;
   const { onWarning, printWarnings } = heldWarnings();
   const cache = fileCache({ onWarning });
@@ -42,13 +73,16 @@ async function load(url: ConnectionUrl, role: Role): Promise<void> {
   const close = (): Promise<void> => client.close({ drain: closeMs });
   let keepAtExit = (): void => undefined;
   const instance = new PreloadedInstance(variables, {
-    schema,
+    schema: setting('CONCLAVE_SCHEMA'),
     rejections,
     replaced: () => keepAtExit(),
     close: () => void close(),
   });
   setPreloaded(instance);
-  const client = createClient({ onWarning, config: { app, env, cache, start: { timeout: startTimeout() } } });
+  const quietMs = role === 'tool' ? neverMs : isInline ? probeMs : 0;
+  const start = { timeout: startTimeout() };
+  const config: InternalConfigOptions = { app, env, cache, start, [internal]: { quietMs } };
+  const client = createClient({ onWarning, config });
   try {
     const documents = await firstDocuments(client, variables.plan).finally(() => variables.checkSchema());
     await checkCached(variables, documents);
@@ -60,8 +94,13 @@ async function load(url: ConnectionUrl, role: Role): Promise<void> {
     throw error;
   }
   printWarnings();
-  if (role === 'instance') return void (keepAtExit = closeAtExit(close));
-  setPreloaded(undefined);
+  if (role === 'instance') {
+    keepAtExit = closeAtExit(close);
+    return removeReportsOnSuccess(() => instance.openRows());
+  }
+  // A client in a known tool, such as a migration's, reports the locks that it holds.
+  if (setting('CONCLAVE_PRELOAD') === 'tool') instance.isTool = true;
+  else setPreloaded(undefined);
   await close();
 }
 
@@ -90,21 +129,4 @@ function heldWarnings(): {
       held = undefined;
     },
   };
-}
-
-/** A report that is left behind looks like a crash. The result ends this behavior. */
-function closeAtExit(close: () => Promise<void>): () => void {
-  // The extra turn of the event loop delivers a signal that the application has just repeated.
-  const onIdle = (): void => void close().then(() => nodeRuntime.clock.setTimer(5, () => undefined, true));
-  const onTerminate = (signal: NodeJS.Signals): void => {
-    // Any listener disables the default, so the signal is repeated unless the application handles it.
-    const isHandled = process.listenerCount(signal) > 0;
-    // Nest's shutdown hooks end by repeating it too, which must not interrupt the closing.
-    if (isHandled) process.nextTick(() => process.prependOnceListener(signal, onTerminate));
-    void close().then(() => isHandled || process.kill(process.pid, signal));
-  };
-  process.once('beforeExit', onIdle);
-  // These are removed before the others run. Some of them exit only if they are the last listener.
-  process.prependOnceListener('SIGTERM', onTerminate).prependOnceListener('SIGINT', onTerminate);
-  return () => void process.off('beforeExit', onIdle).off('SIGTERM', onTerminate).off('SIGINT', onTerminate);
 }

@@ -1,6 +1,25 @@
 // `node --import @conclave/client/register`. Node evaluates the application only after this has finished.
-import { decideRole } from './process-role.js';
+import { isMainThread, workerData } from 'node:worker_threads';
+import { ignoreUrl, removeInherited } from '../process/marks.js';
+import { processFacts, roleOf } from '../process/process-role.js';
+import { keepRequireHooks, pinSpecifier } from './node-flags.js';
+import { enterPm2Worker } from './pm2.js';
+import { type ThreadData } from './thread.js';
 
-const role = decideRole();
-// Threads, tools and tests do not wait for the SDK to load.
-if (role !== 'none') await (await import('./preload.js')).preload(role);
+if (isMainThread) {
+  const pm2 = enterPm2Worker();
+  const facts = processFacts();
+  const role = roleOf(facts);
+  keepRequireHooks(facts.script);
+  if (role !== 'none') pinSpecifier(import.meta.url);
+  if (role === 'test') {
+    removeInherited(process.env);
+    ignoreUrl(process.env);
+  } else if (role !== 'none') {
+    // Launchers and tests do not wait for the SDK to load.
+    await (await import('./preload.js')).preload({ role, isInline: facts.script === '', pm2 });
+  }
+  pm2?.leave();
+} else if ((workerData as Partial<ThreadData> | null | undefined)?.conclaveTask !== undefined) {
+  await (await import('./thread-tasks.js')).runTask(workerData as ThreadData);
+}

@@ -1,7 +1,7 @@
 import { type CacheStore } from '../cache/cache-store.js';
 import { type DocumentView } from '../config/model/document-view.js';
 
-type Release = Pick<DocumentView, 'release' | 'sha256'>;
+type Release = Pick<DocumentView, 'release' | 'sha256' | 'revision' | 'origins'>;
 
 /**
  * Remembers the releases that the application's config classes have rejected. The preload runs before they exist, so it
@@ -22,14 +22,14 @@ export class Rejections {
   }
 
   has(name: string, view: Release | undefined): boolean {
-    return view !== undefined && this.known.get(name) === textOf(view);
+    return view !== undefined && this.known.get(name) === textOf(name, view);
   }
 
   /** @param rejected undefined when the classes accept the newest release. */
   note(name: string, rejected: Release | undefined): void {
-    if (this.known.get(name) === (rejected && textOf(rejected))) return;
+    if (this.known.get(name) === (rejected && textOf(name, rejected))) return;
     if (rejected === undefined) this.known.delete(name);
-    else this.known.set(name, textOf(rejected));
+    else this.known.set(name, textOf(name, rejected));
     const entries = [...this.known].map(([key, text]) => ({
       key,
       value: new TextEncoder().encode(text),
@@ -40,6 +40,8 @@ export class Rejections {
   }
 }
 
-function textOf({ release, sha256 }: Release): string {
-  return `${release} ${sha256}`;
+/** Inherited values change without a release of the namespace itself, but not without a new revision. */
+function textOf(name: string, { release, sha256, revision, origins }: Release): string {
+  const inherits = [...origins.values()].some(({ namespace = name }) => namespace !== name);
+  return inherits ? `${release} ${sha256} ${revision}` : `${release} ${sha256}`;
 }

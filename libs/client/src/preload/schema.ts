@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url';
 import { InvalidArgumentError } from '../base/errors.js';
 import { redactVariableViolations } from '../config/model/redaction.js';
 import { maskedEnvironment, variableSecrets } from '../config/model/variable-secrets.js';
-import { type Environment } from './marks.js';
+import { type Environment } from '../process/marks.js';
 
 /** Returns the violations. */
 export type SchemaCheck = (variables: Environment) => Promise<readonly string[]>;

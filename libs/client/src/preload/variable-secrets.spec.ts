@@ -8,9 +8,9 @@ import { sealSecret } from '../config/model/secret-keys.js';
 import { FakeCenter } from '../config/testing/fake-center.js';
 import { firstDocuments } from './application.js';
 import { checkEnvironment } from './deploy-check.js';
-import { type Environment } from './marks.js';
-import { planOf } from './preload-plan.js';
-import { Variables } from './variables.js';
+import { type Environment } from '../process/marks.js';
+import { planOf } from '../process/process-plan.js';
+import { type PreloadPlan, Variables } from './variables.js';
 
 const key = Buffer.alloc(32, 7);
 const password = 'Zq7wK2pX';
@@ -33,16 +33,15 @@ async function preloaded() {
     secret,
   );
   center.publish({ env: { content: `DB: "${sealed}"\nport: x` }, main: { content: 'port: x' } });
-  const plan = planOf(
-    parseConnectionUrl('conclave://localhost?app=shop&env=dev&vars=DB,port')!,
-    () => undefined,
-  );
+  const url = parseConnectionUrl('conclave://localhost?app=shop&env=dev&vars=DB,port');
+  const plan = planOf('preload', { url, read: () => undefined }) as PreloadPlan;
   const environment: Environment = {};
   const schema = (all: Environment) =>
     Promise.resolve([unrelated, ...quotes(all['DB']).map((text) => `DB: ${text}`)]);
   const variables = new Variables(plan, {
     environment,
     root: '/',
+    fileValues: {},
     loadSchema: () => Promise.resolve(schema),
     warn() {},
   });

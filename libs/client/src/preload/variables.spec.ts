@@ -7,11 +7,12 @@ import { internal, type InternalConfigOptions } from '../config/model/config-opt
 import { FakeCenter } from '../config/testing/fake-center.js';
 import { firstDocuments } from './application.js';
 import { PreloadedInstance } from './instance.js';
-import { type Environment } from './marks.js';
-import { planOf } from './preload-plan.js';
+import { envFileValues } from '../process/application-files.js';
+import { type Environment } from '../process/marks.js';
+import { planOf } from '../process/process-plan.js';
 import { Rejections } from './rejections.js';
 import { schemaIn } from './schema.js';
-import { Variables } from './variables.js';
+import { type PreloadPlan, Variables } from './variables.js';
 
 const key = instanceKey({ env: 'dev', app: 'shop', instance: 'pod-1' });
 const schema = Joi.object({ PORT: Joi.number().port().required() });
@@ -30,7 +31,8 @@ beforeEach(() => {
 });
 
 function plan(query: string) {
-  return planOf(parseConnectionUrl(`conclave://localhost?app=shop&${query}`)!, (path) => files[path]);
+  const url = parseConnectionUrl(`conclave://localhost?app=shop&${query}`);
+  return planOf('preload', { url, read: (path) => files[path] }) as PreloadPlan;
 }
 
 async function preload(environment: Environment = {}, { query = 'env=dev', hasSchema = false } = {}) {
@@ -38,6 +40,7 @@ async function preload(environment: Environment = {}, { query = 'env=dev', hasSc
   const variables = new Variables(plan(query), {
     environment,
     root: '/app',
+    fileValues: envFileValues((path) => files[path]),
     loadSchema,
     warn: (text) => warnings.push(text),
   });

@@ -4,21 +4,26 @@ import {
   renderVariables,
   secretVariablesMark,
   variableNaming,
+  type VariableOptions,
 } from '@conclave/config-model';
 import { InvalidArgumentError } from '../base/errors.js';
 import { shownName } from '../config/model/config-options.js';
 import { type DocumentView } from '../config/model/document-view.js';
 import { stringsIn } from '../config/model/redaction.js';
-import { type Environment, setMarked } from './marks.js';
-import { type PreloadPlan } from './preload-plan.js';
+import { type Environment, setMarked } from '../process/marks.js';
+import { type ProcessPlan, variablesToSet } from '../process/process-plan.js';
 import { redactedViolations, type SchemaCheck } from './schema.js';
 
 /** By the names that the SDK shows, which omit the own app. */
 export type Documents = ReadonlyMap<string, DocumentView>;
 
+export type PreloadPlan = ProcessPlan & { readonly variables: VariableOptions };
+
 export interface VariablesContext {
   readonly environment: Environment;
   readonly root: string;
+  /** The values in `.env`. */
+  readonly fileValues: Readonly<Record<string, string>>;
   /** Undefined without a schema. */
   readonly loadSchema: (() => Promise<SchemaCheck>) | undefined;
   readonly warn: (message: string) => void;
@@ -57,7 +62,7 @@ export class Variables {
     const variables = this.render(documents);
     const check = await this.schemaWith(variables);
     const others = Object.entries(this.context.environment).filter(([name]) => !this.applied.has(name));
-    const all = { ...this.plan.fileValues, ...Object.fromEntries([...others, ...variables]) };
+    const all = { ...this.context.fileValues, ...Object.fromEntries([...others, ...variables]) };
     return check === undefined
       ? []
       : redactedViolations(check, { ...all, ...this.secretMark(documents, variables) });
@@ -124,15 +129,9 @@ export class Variables {
 
   /** The variables that the next start would set. */
   private render(documents: Documents): ReadonlyMap<string, string> {
-    const { variables: options, required } = this.plan;
     const tree = mergeNamespaces([...this.viewsOf(documents).values()].map((view) => view.tree));
-    const variables = renderVariables(tree, options);
-    const unset = required.filter((name) => !variables.has(name) && !this.preset.has(name));
-    if (unset.length > 0)
-      throw new InvalidArgumentError(
-        `no value for ${unset.join(', ')}; add the key, or set a default in the environment`,
-      );
-    return new Map([...variables].filter(([name]) => !this.preset.has(name)));
+    const released = renderVariables(tree, this.plan.variables);
+    return variablesToSet(this.plan, released, (name) => this.preset.has(name));
   }
 
   private secretMark(documents: Documents, variables: ReadonlyMap<string, string>): Environment {

@@ -6,7 +6,7 @@ import { type Clock, type Runtime } from '../base/runtime.js';
 import { StoreClient } from '../client.js';
 import { type MigrationOptions } from '../index.js';
 import { type ConfigOptions } from '../config/model/config-options.js';
-import { FakeStore } from './fake-store.js';
+import { FakeStore } from '../memory/fake-store.js';
 import { VirtualClock } from './virtual-clock.js';
 
 /** A store in memory, its clock, and clients of it. */

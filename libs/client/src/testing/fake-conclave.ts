@@ -7,7 +7,7 @@ import { type ConclaveClient } from '../client.js';
 import { type ConfigOptions } from '../config/model/config-options.js';
 import { type MigrationOptions } from '../index.js';
 import { FakeWorld } from './fake-client.js';
-import { type PartitionDirection } from './fake-store.js';
+import { type PartitionDirection } from '../memory/fake-store.js';
 
 export interface FakeClientOptions extends MigrationOptions {
   readonly keyPrefix?: string;

@@ -1,4 +1,4 @@
-import { type FakeStore } from './fake-store.js';
+import { type FakeStore } from '../memory/fake-store.js';
 
 /** Makes the streams of the store drop all events on these keys, like a faulty server. */
 export function loseEvents(store: FakeStore, keys: ReadonlySet<string>): void {

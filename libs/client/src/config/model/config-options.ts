@@ -9,6 +9,7 @@ import { hostname, networkInterfaces } from 'node:os';
 import { type OnConfigWarning } from '../../base/config-warning.js';
 import { type Duration, durationMs } from '../../base/duration.js';
 import { InvalidArgumentError } from '../../base/errors.js';
+import { type ReportLink, type ReportMembers } from '../../base/shared-report.js';
 import { type CacheFiles, nodeCacheFiles } from '../../cache/cache-files.js';
 import { type CacheStore } from '../../cache/cache-store.js';
 import { fileCache } from '../../cache/file-cache.js';
@@ -101,11 +102,23 @@ export interface ConfigOptions extends ConfigIdentity {
 export const internal = Symbol('internal config options');
 
 export interface InternalConfigOptions extends ConfigOptions {
-  readonly [internal]?: {
+  readonly [internal]?: ProcessWiring & {
     readonly preloaded?: Preloaded;
     /** Reads current releases although a gray rule matches. */
     readonly ignoresGray?: boolean;
   };
+}
+
+/** What follows from the role of the process. */
+export interface ProcessWiring {
+  /** The value of a variable that takes precedence over a released path of an `app/namespace`. */
+  readonly localValue?: (name: string, path: string) => string | undefined;
+  /** How long the first report waits. */
+  readonly quietMs?: number;
+  /** Clients in other processes that belong to this instance. */
+  readonly members?: ReportMembers;
+  /** The instance that this client belongs to, instead of being one. */
+  readonly link?: ReportLink;
 }
 
 export interface ReaderTraits extends InstanceTraits {
@@ -133,6 +146,7 @@ export interface ConfigSettings {
   readonly restartOnly: readonly string[];
   readonly restartsApplication: boolean;
   readonly preloaded: Preloaded | undefined;
+  readonly wiring: ProcessWiring;
   readonly warn: OnConfigWarning;
 }
 
@@ -163,7 +177,7 @@ export function settingsOf(options: InternalConfigOptions, warn: OnConfigWarning
     files: options.files ?? nodeCacheFiles,
     moduleValue: options.moduleValues ?? (() => undefined),
     environment,
-    report: options.report ?? true,
+    report: options.report ?? options[internal]?.preloaded?.isTool !== true,
     reportLocalValues:
       (options.reportLocalValues ?? environment['CONCLAVE_REPORT_LOCAL_VALUES'] === 'on') === true,
     // Deployments often pass an unset variable as an empty string.
@@ -176,6 +190,7 @@ export function settingsOf(options: InternalConfigOptions, warn: OnConfigWarning
     restartOnly: checkedPaths(options.restartOnly ?? []),
     restartsApplication: options.restartsApplication ?? false,
     preloaded: options[internal]?.preloaded,
+    wiring: options[internal] ?? {},
     warn,
   };
 }

@@ -1,6 +1,12 @@
 import { type DocumentView } from './document-view.js';
 import { type ConfigValidator } from './config-validator.js';
 
+/** A report in the store. */
+export interface OwnRow {
+  readonly key: string;
+  readonly lease: bigint;
+}
+
 /** The client that reports the process as an instance. */
 export interface Reporter {
   readonly startedAt: number;
@@ -8,6 +14,8 @@ export interface Reporter {
   pause(): void;
   /** Resolves when the accepted configuration is in the cache. */
   saveCache(): Promise<void>;
+  /** Its report, unless that has announced a stop. Absent in earlier versions. */
+  openRow?(): OwnRow | undefined;
 }
 
 /** The preload's client, which an application's client replaces. */
@@ -32,6 +40,8 @@ export interface Preloaded {
   readonly validate: ConfigValidator;
   /** Without a schema, `validate` checks only that the values can be variables. */
   readonly hasSchema: boolean;
+  /** True when the application's clients do not report by default. Absent in earlier versions. */
+  readonly isTool?: boolean;
   /** The document that the variables came from; undefined while the preload waits for it. */
   startupView(name: string): DocumentView | undefined;
   /** True when the path gives a variable that the preload may set. */

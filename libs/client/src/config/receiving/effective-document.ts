@@ -36,6 +36,8 @@ export interface DocumentLayers {
   readonly pinned: { readonly document: ParsedDocument; readonly text: string } | undefined;
   /** The values of the override file by path. They take precedence over everything. */
   readonly override: ReadonlyMap<string, ConfigValue> | undefined;
+  /** The value of a variable that takes precedence over a released path. */
+  readonly localValue?: ((name: string, path: string) => string | undefined) | undefined;
   readonly source: ConfigSource;
   readonly freshness: ConfigFreshness;
   /** Opens sealed values. */
@@ -55,6 +57,7 @@ export function inputsOf(view: DocumentView | undefined): DocumentLayers | undef
 export function effectiveDocument(parts: DocumentLayers): DocumentView {
   const { namespace, release, pinned, override, freshness } = parts;
   const layers = layersOf(parts);
+  layers.push(...variableLayers(layers, parts));
   const only = layers.length === 1 && override === undefined;
   if (override !== undefined) layers.push(overrideLayer(override, layers.at(-1)?.document.format ?? 'json'));
   if (layers.length === 0) layers.push({ document: empty, origin: { source: parts.source } });
@@ -115,6 +118,21 @@ function layersOf({ name, release, below, pinned, source }: DocumentLayers): Ove
       ...(layer.release.gray === undefined ? {} : { gray: layer.release.gray }),
     },
   }));
+}
+
+/** Empty unless a variable takes precedence over one of the paths. */
+function variableLayers(
+  layers: readonly OverlayLayer<ValueOrigin>[],
+  { name, localValue }: DocumentLayers,
+): OverlayLayer<ValueOrigin>[] {
+  const format = layers.at(-1)?.document.format ?? 'text';
+  if (localValue === undefined || format === 'text') return [];
+  const values = new Map<string, ConfigValue>();
+  for (const path of layers.flatMap(({ document }) => [...document.values.keys()])) {
+    const value = localValue(name, path);
+    if (value !== undefined) values.set(path, value);
+  }
+  return values.size === 0 ? [] : [{ ...overrideLayer(values, format), origin: { source: 'environment' } }];
 }
 
 /** Turns the override values into a document of the same format, so that they can be merged over it. */

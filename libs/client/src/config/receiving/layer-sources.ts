@@ -48,12 +48,13 @@ export class LayerSources {
   commonParts(name: string): Omit<DocumentLayers, 'freshness'> {
     const namespace = shownName(this.settings, name);
     const override = this.files.overrides.get(name);
-    const { env, secretKeys: keys } = this.settings;
+    const { env, secretKeys: keys, wiring } = this.settings;
     return {
       secrets: { env, keys, name },
       namespace,
       name,
       override,
+      localValue: wiring.localValue,
       release: undefined,
       below: [],
       pinned: undefined,

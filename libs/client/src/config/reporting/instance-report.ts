@@ -3,6 +3,8 @@ import {
   type Coordination,
   encodeInstance,
   type InstanceHealth,
+  instanceKey,
+  type InstanceRow,
   preflightCapability,
   probeCapability,
   shardsCapability,
@@ -17,10 +19,11 @@ import { type Clock, type Timer } from '../../base/runtime.js';
 import { type Lease } from '../../lease/lease.js';
 import { type Leases } from '../../lease/leases.js';
 import { capabilities } from './capabilities.js';
+import { combinedRow, linkedPlacement } from './combined-report.js';
 import { DeclarationReport } from './declaration-report.js';
 import { type Declarations } from '../serving/declarations.js';
-import { type Predecessor } from '../model/preloaded.js';
-import { type PlacementDependencies, RowPlacement } from './row-placement.js';
+import { type OwnRow, type Predecessor } from '../model/preloaded.js';
+import { type Placement, type PlacementDependencies, RowPlacement } from './row-placement.js';
 import { sdkVersion } from '../../base/sdk-version.js';
 
 export interface ReportDependencies extends PlacementDependencies {
@@ -58,7 +61,7 @@ const resumedMs = 5_000;
  * Invariant: at most one write is under way. Changes during a write are reported by another one after it.
  */
 export class InstanceReport {
-  private readonly placement: RowPlacement;
+  private readonly placement: Placement;
   private readonly declared: DeclarationReport;
   private readonly stopping = new AbortController();
   private lease: Lease | undefined;
@@ -68,6 +71,8 @@ export class InstanceReport {
   private isRunning = false;
   private hasWarned = false;
   private isStopAnnounced = false;
+  /** True after an attempt to write the stop, so that an unreachable store delays an exit only once. */
+  private hasReportedStop = false;
   /** Set while the process is expected to exit for lack of work. */
   private idle: Timer | undefined;
   private readonly removeIdleListener: (() => void) | undefined;
@@ -75,17 +80,32 @@ export class InstanceReport {
   /** Identifies this process among those that have had the instance's name. */
   startedAt: number;
   private predecessor: Predecessor | undefined;
+  private readonly quietUntil: number;
 
   constructor(private readonly context: ReportDependencies) {
     this.startedAt = Math.round(context.clock.wall());
     this.declared = new DeclarationReport(context);
-    this.placement = new RowPlacement(context, () => this.due());
+    const { wiring, traits } = context.settings;
+    this.placement =
+      wiring.link === undefined
+        ? new RowPlacement(context, () => this.due())
+        : linkedPlacement(wiring.link, traits.instanceId);
+    this.quietUntil = context.clock.monotonic() + (wiring.quietMs ?? 0);
+    wiring.members?.onChange(() => this.due());
     this.removeIdleListener = context.onIdle?.(() => this.onIdle());
   }
 
   /** The name in the key of the report. */
   get instance(): string {
     return this.placement.name;
+  }
+
+  /** The row, unless it has announced a stop. */
+  openRow(): OwnRow | undefined {
+    const { lease, instance } = this;
+    if (lease?.isAlive() !== true || this.hasReportedStop) return undefined;
+    const { env, app } = this.context.settings;
+    return { key: instanceKey({ env, app, instance }), lease: lease.id };
   }
 
   /** Continues the report of another client of this process. Its row stays until this one has replaced it. */
@@ -137,6 +157,7 @@ export class InstanceReport {
     if (this.idle !== undefined) return;
     this.idle = this.context.clock.setTimer(resumedMs, () => {
       this.idle = undefined;
+      this.hasReportedStop = false;
       this.due();
     });
     this.closePredecessor();
@@ -153,6 +174,7 @@ export class InstanceReport {
     };
     // A change of leader can leave the first outcome unknown.
     await settledWithin(this.context.clock, limitMs, attempt().catch(attempt));
+    this.hasReportedStop = true;
   }
 
   private closePredecessor(): void {
@@ -167,7 +189,7 @@ export class InstanceReport {
     while (this.isDue) {
       await pause(clock, gatherMs, signal);
       // The delay is read after the first pause, because only then the release that determines it has arrived.
-      const delay = delayMs();
+      const delay = Math.max(delayMs(), this.quietUntil - clock.monotonic());
       if (delay > 0) await pause(clock, delay, signal);
       this.isDue = false;
       try {
@@ -204,7 +226,7 @@ export class InstanceReport {
     await this.declared.write(build, lease.id, this.stopping.signal);
     const { instanceId, alias } = settings.traits;
     const shared = alias === undefined ? {} : { sharedId: { instanceId, alias } };
-    const row = encodeInstance({
+    const own: InstanceRow = {
       sdk: sdkVersion,
       labels,
       address,
@@ -217,7 +239,8 @@ export class InstanceReport {
       keyIds: settings.secretKeys.ids,
       build,
       ...shared,
-    });
+    };
+    const row = encodeInstance(combinedRow(own, settings.wiring.members?.all ?? []));
     if (row === this.told && this.placement.isSettled) return;
     const { signal } = this.stopping;
     await this.placement.write(row, lease.id, signal);

@@ -132,6 +132,7 @@ export class InstanceReporter {
     const predecessor = preloaded.attach({
       startedAt: report.startedAt,
       saveCache: () => reader.saveCache(),
+      openRow: () => report.openRow(),
       pause: () => {
         report.pause();
         this.responder?.close();
@@ -157,11 +158,13 @@ export class InstanceReporter {
     this.subscriptions.add(
       reader.releaseChanges$.subscribe(({ before, after }) => pacing.changed(before, after)),
     );
+    const { link } = settings.wiring;
+    const setup = settings.preloaded?.signature ?? link?.build;
     const build = new BuildId(settings, () =>
-      settings.preloaded === undefined
-        ? declarations.signature
-        : [declarations.signature, settings.preloaded.signature],
+      setup === undefined ? declarations.signature : [declarations.signature, setup],
     );
+    // The command reads them as variables, so none of their keys is unknown.
+    for (const name of link?.namespaces ?? []) declarations.addOpaque(name);
     const report = new InstanceReport({
       ...context,
       settings,
@@ -176,9 +179,10 @@ export class InstanceReporter {
     this.subscriptions.add(reader.news$.subscribe(() => this.healthChecks.refresh()));
     this.subscriptions.add(delivery().changes$.subscribe(() => this.healthChecks.valuesChanged()));
     this.subscriptions.add(reader.news$.subscribe(() => report.due()));
+    if (link !== undefined) this.startResponding(reader, report);
     // A client that reads no configuration needs no watch for checks.
     const firstRequest$ = reader.news$.pipe(
-      filter(() => reader.asked.length > 0),
+      filter(() => reader.asked.length > 0 && link === undefined),
       take(1),
     );
     this.subscriptions.add(firstRequest$.subscribe(() => this.startResponding(reader, report)));

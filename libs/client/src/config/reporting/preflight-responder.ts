@@ -9,7 +9,7 @@ import {
   verdictKey,
 } from '@conclave/config-model';
 import { createHash } from 'node:crypto';
-import { firstValueFrom, type Subscription } from 'rxjs';
+import { firstValueFrom, Subscription } from 'rxjs';
 import { abortable } from '../../base/cancellation.js';
 import { type Clock } from '../../base/runtime.js';
 import { SlicedWork, type Steps } from '../../base/sliced-work.js';
@@ -22,6 +22,7 @@ import {
   type Verdict,
 } from '../admitting/candidate-check.js';
 import { type ConfigReader } from '../admitting/config-reader.js';
+import { combinedVerdict } from './combined-report.js';
 import { type InstanceReport } from './instance-report.js';
 import { textOf } from '../receiving/release-choice.js';
 import { type PlacementDependencies } from './row-placement.js';
@@ -50,6 +51,12 @@ export class PreflightResponder {
     const { env, app, traits } = context.settings;
     this.prefix = checksPrefix(env, app, traits.instanceId);
     this.parsing = new SlicedWork(context.clock);
+    const { link } = context.settings.wiring;
+    if (link !== undefined) {
+      this.subscription = new Subscription();
+      link.serve((check, value) => this.respondAsMember(check, value));
+      return;
+    }
     this.subscription = context.watches.open(this.prefix, { prefix: true, initial: true }).subscribe({
       next: (signal) => {
         if (signal.kind === 'batch') for (const change of signal.batch.changes) this.onChange(change);
@@ -89,15 +96,44 @@ export class PreflightResponder {
       const text = encodeVerdict({ hash: row.hash, ...verdict });
       await kv.put(verdictKey(id, instance), text, { lease: row.verdictLease, signal });
     };
-    if (row.candidates === 0) {
-      if (await this.context.passesHealthCheck()) await send({ validators: 0, violations: [], startedAt });
-      return;
+    const requests = (settings.wiring.members?.all ?? []).map((member) =>
+      member.request(check, textOf(value)),
+    );
+    const own = await this.verdictOn(id, row, signal, row.revisions && send);
+    const others = requests.length === 0 ? [] : await abortable(Promise.all(requests), signal);
+    if (own === undefined || others.includes(undefined)) return;
+    const verdicts = others.map((text = '') => JSON.parse(text) as Verdict);
+    const verdict = verdicts.length === 0 ? own : combinedVerdict([own, ...verdicts]);
+    await send(row.candidates === 0 ? { ...verdict, startedAt } : verdict);
+  }
+
+  /** The client that reports the instance has received the check, and sends the verdict. */
+  private async respondAsMember(check: string, value: string): Promise<string | undefined> {
+    const { env, app } = this.context.settings;
+    const stop = new AbortController();
+    this.running.set(check, stop);
+    try {
+      const verdict = await this.verdictOn({ env, app, check }, decodeCheck(value), stop.signal);
+      return verdict && JSON.stringify(verdict);
+    } finally {
+      this.running.delete(check);
     }
+  }
+
+  /** Undefined for a failed probe, and for a check that has ended. */
+  private async verdictOn(
+    id: CheckId,
+    row: CheckRow,
+    signal: AbortSignal,
+    sendEarly?: (verdict: Verdict) => Promise<void>,
+  ): Promise<Verdict | undefined> {
+    if (row.candidates === 0)
+      return (await this.context.passesHealthCheck()) ? { validators: 0, violations: [] } : undefined;
     const texts = await this.readCandidates(id, row, signal);
-    if (texts === undefined) return;
+    if (texts === undefined) return undefined;
     const candidates = await abortable(this.parsed(texts), signal);
     await this.catchUp(row, signal);
-    await send(await checkCandidates(candidates, this.context, signal, row.revisions && send));
+    return checkCandidates(candidates, this.context, signal, sendEarly);
   }
 
   /** A verdict that is based on an older release would let two releases pass that are invalid together. */

@@ -13,6 +13,9 @@ export interface PlacementDependencies {
   readonly settings: ConfigSettings;
 }
 
+/** Where the rows of a report go. */
+export type Placement = Pick<RowPlacement, 'key' | 'name' | 'isSettled' | 'write' | 'markIfOwn' | 'close'>;
+
 /** A name has at most 255 bytes, and the suffix of an alias up to 17. */
 const aliasStemBytesMax = 238;
 
@@ -80,13 +83,8 @@ export class RowPlacement {
   }
 
   /** Marks the row as stopping, unless a successor has replaced it. */
-  async markIfOwn(row: string, lease: LeaseId): Promise<void> {
-    const key = this.keyOf(this.name);
-    await this.context.kv
-      .txn()
-      .if(compare.lease(key).equals(lease))
-      .do(op.put(key, asStopping(row), { lease }))
-      .commit();
+  markIfOwn(row: string, lease: LeaseId): Promise<void> {
+    return markStopping(this.context.kv, this.keyOf(this.name), row, lease);
   }
 
   close(): void {
@@ -119,6 +117,15 @@ export class RowPlacement {
     const { env, app } = this.context.settings;
     return instanceKey({ env, app, instance });
   }
+}
+
+/** Does nothing unless the key is attached to the lease. */
+export async function markStopping(kv: Kv, key: string, row: string, lease: LeaseId): Promise<void> {
+  await kv
+    .txn()
+    .if(compare.lease(key).equals(lease))
+    .do(op.put(key, asStopping(row), { lease }))
+    .commit();
 }
 
 function asStopping(row: string): string {

@@ -2,13 +2,19 @@ import { type ConfigValue, mergeNamespaces } from '@conclave/config-model';
 import { type ModulesContainer } from '@nestjs/core';
 import { firstValueFrom, Subscription } from 'rxjs';
 import { ConfigUnavailableError } from '../../base/errors.js';
-import { assembleClient, type ConclaveClient } from '../../client.js';
+import { type ConclaveClient } from '../../client.js';
 import { definitionOf } from '../../config/model/config-class.js';
 import { namesOf } from '../../base/unknown-options.js';
 import { refsOf } from '../config/load-refs.js';
 import { type ConclaveModuleOptions } from '../module/options.js';
-import { fixedOptionsOf, namespaceClassesOf, type ProviderWrapper } from '../module/registrations.js';
-import { clientOptionsOf } from '../module/started-client.js';
+import { withProcessOptions } from '../module/process-options.js';
+import {
+  fixedOptionsOf,
+  namespaceClassesOf,
+  type ProviderWrapper,
+  replacementOf,
+} from '../module/registrations.js';
+import { clientOf, withUrlIdentity } from '../module/started-client.js';
 import { loadOf, registerLoad } from './config-host.js';
 import { type ConfigServiceBridge } from './config-service-bridge.js';
 import { LiveLayer, readDocuments } from './live-layer.js';
@@ -61,7 +67,9 @@ async function loadValidated(
   modules: ModulesContainer,
 ): Promise<void> {
   const moduleValues = (path: string): ConfigValue | undefined => bridge.classFallback(path);
-  await loadLayers({ moduleValues, ...options }, async (client, layers) => {
+  const given = { moduleValues, ...options };
+  const replaced = await replacementOf(modules, options.name)?.(given);
+  await loadLayers({ ...(replaced ?? given), namespaces: options.namespaces }, async (client, layers) => {
     bridge.values.addLoaded(layers);
     const classes = namespaceClassesOf(modules, options.name).filter((configClass) => {
       const definition = definitionOf(configClass);
@@ -92,8 +100,8 @@ async function loadLayers(
   validate?: (client: ConclaveClient, layers: readonly LiveLayer[]) => Promise<void>,
 ): Promise<readonly LiveLayer[]> {
   // This client must not report, because the application's own client does.
-  const all: ConclaveModuleOptions = { ...connection, report: false };
-  const client = (all.clientFactory ?? ((given) => assembleClient(clientOptionsOf(given))))(all);
+  const all = await withProcessOptions(withUrlIdentity({ ...connection, report: false }), 'loader');
+  const client = clientOf(all);
   const reading = new Subscription();
   try {
     const layers = namespaces.map((namespace) => new LiveLayer(client, namespace, all.environment));

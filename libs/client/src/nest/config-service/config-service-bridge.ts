@@ -52,6 +52,7 @@ function extend(service: ConfigServiceLike): ConfigServiceBridge {
       if (typeof path !== 'string' || variables?.permits(path) === true) return own(path, ...rest);
       const stored = values.get(path);
       startupReads.served(path, stored, rest);
+      if (stored !== undefined && values.isLocal(path)) return own(path) ?? stored;
       return stored === undefined || isTree(stored) ? merge(own(path, ...rest), stored) : stored;
     },
   });

@@ -46,6 +46,11 @@ export class LiveLayer {
     return shown.values.get(path) ?? (isPath(path) ? valueAt(shown.tree, path) : undefined) ?? undefined;
   }
 
+  /** True when a variable of this process has replaced the released value. */
+  isLocal(path: string): boolean {
+    return this.view?.origins.get(path)?.source === 'environment';
+  }
+
   /** True when the client means this layer's document by that name. */
   matches(client: ConclaveClient, namespace: string): boolean {
     const [own, other] = [this.client.config.identity, client.config.identity];

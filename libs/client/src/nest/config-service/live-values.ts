@@ -59,6 +59,11 @@ export class LiveValues {
     return valueIn(this.layers, path);
   }
 
+  /** True when the path has its value from a variable of this process. */
+  isLocal(path: string): boolean {
+    return this.layers.find((layer) => layer.get(path) !== undefined)?.isLocal(path) === true;
+  }
+
   /** Config classes fall back to loaded namespaces, but not to their own: a removed key must not return. */
   loadedFallback(path: string): ConfigValue | undefined {
     return valueIn(

@@ -20,12 +20,19 @@ export interface NamedFeature {
   readonly name: string;
 }
 
+/** The client that the application's connection and its stand-in both provide. */
+interface ReplacedConnection {
+  readonly client: Promise<ConclaveClient>;
+  readonly resolve: (client: ConclaveClient) => void;
+}
+
 /**
  * The connections of one Nest application by name, with everything that belongs to the application as a
  * whole.
  */
 export class Connections {
   private readonly byName = new Map<string, NamedConnection>();
+  private readonly replacements = new Map<string, ReplacedConnection>();
   private readonly named: NamedFeature[] = [];
   readonly configs = new ConfigRefs();
   /** The values of the store for ConfigService. Those of the service replace them before a connection starts. */
@@ -54,6 +61,14 @@ export class Connections {
       );
     }
     this.byName.set(name, { name, client, options });
+  }
+
+  replaced(name: string): ReplacedConnection {
+    let resolve: ReplacedConnection['resolve'] = () => undefined;
+    const client = new Promise<ConclaveClient>((given) => (resolve = given));
+    const replaced = this.replacements.get(name) ?? { client, resolve };
+    this.replacements.set(name, replaced);
+    return replaced;
   }
 
   all(): readonly NamedConnection[] {

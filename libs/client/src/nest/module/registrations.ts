@@ -3,15 +3,22 @@ import { type DiscoveryService, type ModulesContainer } from '@nestjs/core';
 import { type ConfigClassRef, definitionOf } from '../../config/model/config-class.js';
 import { registrationToken } from '../../config/model/registration-token.js';
 import { type ConclaveModuleOptions } from './options.js';
-import { defaultConnection } from './tokens.js';
+import { defaultConnection, getStartedToken } from './tokens.js';
 
 export type ProviderWrapper = ReturnType<DiscoveryService['getProviders']>[number];
+
+/** Turns the options of a connection into those of a test's store. */
+export type Replacement = (options: ConclaveModuleOptions) => Promise<ConclaveModuleOptions>;
+
+/** Marks the connection of `TestConclaveModule`, which starts only if the application has none of that name. */
+export const standIn = Symbol.for('@conclave/client/nest/stand-in');
 
 /** What one call of `forRoot` or `forFeature` has declared for a connection. */
 interface Registration {
   readonly name: string;
   readonly classes?: readonly ConfigClassRef<object>[];
   readonly options?: ConclaveModuleOptions | undefined;
+  readonly replacement?: Replacement;
 }
 
 /**
@@ -41,6 +48,20 @@ export function fixedOptionsOf(
   name = defaultConnection,
 ): ConclaveModuleOptions | undefined {
   return registrationsOf(modules, name).find(({ options }) => options !== undefined)?.options;
+}
+
+export function replacementOf(modules: ModulesContainer, name = defaultConnection): Replacement | undefined {
+  return registrationsOf(modules, name).find(({ replacement }) => replacement !== undefined)?.replacement;
+}
+
+export function isStandIn(options: ConclaveModuleOptions): boolean {
+  return standIn in options;
+}
+
+/** True when the application has a connection of this name in addition to the stand-ins. */
+export function hasSeveralConnections(modules: ModulesContainer, name: string): boolean {
+  const standIns = registrationsOf(modules, name).filter(({ replacement }) => replacement !== undefined);
+  return providersOf(modules).filter(({ token }) => token === getStartedToken(name)).length > standIns.length;
 }
 
 function registrationsOf(modules: ModulesContainer, name: string): readonly Registration[] {

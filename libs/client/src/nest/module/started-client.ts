@@ -4,7 +4,7 @@ import { durationMs } from '../../base/duration.js';
 import { ConfigUnavailableError, InvalidArgumentError } from '../../base/errors.js';
 import { type Clock, nodeRuntime } from '../../base/runtime.js';
 import { type ClientOptions, type ConclaveClient, assembleClient, optionWarningsOf } from '../../client.js';
-import { type ConfigOptions } from '../../config/model/config-options.js';
+import { type ConfigOptions, internal } from '../../config/model/config-options.js';
 import { configNames } from '../../option-names.js';
 import { connectionUrlOf, scopeOptionOf } from '../../url-options.js';
 import { FollowedNamespaces } from '../config-service/followed-namespaces.js';
@@ -13,7 +13,8 @@ import { type Connections } from './connections.js';
 import { toLog } from './logger.js';
 import { moduleNames } from './option-checks.js';
 import { type ConclaveModuleOptions } from './options.js';
-import { namespaceClassesOf } from './registrations.js';
+import { connector, type ProcessOptions, withProcessOptions } from './process-options.js';
+import { hasSeveralConnections, isStandIn, namespaceClassesOf, replacementOf } from './registrations.js';
 import { defaultConnection } from './tokens.js';
 
 export function clockOf(options: ConclaveModuleOptions): Clock {
@@ -31,15 +32,31 @@ export async function startedClient(
   connections: Connections,
   modules: ModulesContainer,
 ): Promise<ConclaveClient> {
+  const name = given.name ?? defaultConnection;
+  const replacement = replacementOf(modules, name);
+  if (replacement === undefined) return start(given, connections, modules);
+  const shared = connections.replaced(name);
+  if (isStandIn(given) && hasSeveralConnections(modules, name)) return shared.client;
+  const client = await start(await replacement(given), connections, modules);
+  shared.resolve(client);
+  return client;
+}
+
+async function start(
+  given: ConclaveModuleOptions,
+  connections: Connections,
+  modules: ModulesContainer,
+): Promise<ConclaveClient> {
   const telemetry = meteredTelemetry(given.telemetry, given.metrics);
-  const options: ConclaveModuleOptions = {
-    ...withUrlIdentity(given),
+  const completed: ConclaveModuleOptions = {
+    ...given,
     ...(telemetry === undefined ? {} : { telemetry }),
     ...(telemetry?.logger === undefined ? { onWarning: given.onWarning ?? toLog } : {}),
     moduleValues: given.moduleValues ?? ((path) => connections.configs.applicationValue(path)),
   };
-  checkModuleOptions(options);
-  const client = (options.clientFactory ?? ((all) => assembleClient(clientOptionsOf(all))))(options);
+  checkModuleOptions(withUrlIdentity(completed));
+  const options = await withProcessOptions(withUrlIdentity(completed), 'connection');
+  const client = clientOf(options);
   connections.add(options.name ?? defaultConnection, client, options);
   if (options.start?.mode === 'require-live') await reached(client, options, connections);
   try {
@@ -51,6 +68,11 @@ export async function startedClient(
     throw error;
   }
   return client;
+}
+
+/** @throws InvalidArgumentError for options that cannot work. */
+export function clientOf(options: ProcessOptions): ConclaveClient {
+  return options.clientFactory?.(options) ?? assembleClient(clientOptionsOf(options), options[connector]);
 }
 
 function checkModuleOptions(options: ConclaveModuleOptions): void {
@@ -67,7 +89,7 @@ function checkModuleOptions(options: ConclaveModuleOptions): void {
  * under `config`.
  */
 export function clientOptionsOf(
-  options: ConclaveModuleOptions,
+  options: ProcessOptions,
 ): ClientOptions & { readonly config?: ConfigOptions } {
   const {
     name: _name,
@@ -77,8 +99,11 @@ export function clientOptionsOf(
     elections: _elections,
     scopes: _scopes,
     metrics: _metrics,
+    localCoordination: _localCoordination,
+    [connector]: _connector,
+    [internal]: wiring,
     ...rest
-  } = withUrlIdentity(options);
+  }: ProcessOptions = withUrlIdentity(options);
   const { app, env, instanceId, labels, address, build, clientFactory: _clientFactory, ...others } = rest;
   const { appKey, secretKeys, restartOnly, restartsApplication, reportLocalValues, ...unkeyed } = others;
   const { start, cache, overrideFile, moduleValues, environment, report, holdRelease, files, ...client } =
@@ -107,7 +132,7 @@ export function clientOptionsOf(
     restartOnly,
     restartsApplication,
   });
-  const config: ConfigOptions = { app, ...identity, ...reading };
+  const config: ConfigOptions = { app, ...identity, ...reading, ...(wiring && { [internal]: wiring }) };
   return { ...client, config };
 }
 
@@ -115,7 +140,7 @@ export function clientOptionsOf(
  * Adds the app, environment and scope of `CONCLAVE_URL`, which decorators and health checks read from the options.
  * The credentials stay out of them, because providers can inject and log options.
  */
-function withUrlIdentity(given: ConclaveModuleOptions): ConclaveModuleOptions {
+export function withUrlIdentity(given: ConclaveModuleOptions): ConclaveModuleOptions {
   const url = connectionUrlOf(given);
   const app = given.app ?? url?.app;
   const identity = app === undefined ? {} : defined({ app, env: given.env ?? url?.env });

@@ -92,7 +92,7 @@ export function CronOnce(expression: string, options: CronOnceOptions) {
         }),
       );
     });
-    addJob(method);
+    addJob(method, cron.name);
     declareAtStartup(method, connection, 'schedules', schedule.name, scoping);
     // The scheduler would skip due times without a message, and so hide a run that hangs.
     scheduleMethod(expression, { ...cron, waitForCompletion: false }, target, key, descriptor);
@@ -122,7 +122,8 @@ class RunClaim {
 
   async take(): Promise<'mine' | Extract<RunOutcome, 'taken' | 'missed' | 'unavailable'>> {
     const { name, zone, ttlMs, scoping } = this.schedule;
-    const dueMs = latestDue(this.jobs.timesOf(name), this.clock.wall(), this.latestMs, zone);
+    const [times, nowMs] = [this.jobs.timesOf(name), this.clock.wall()];
+    const dueMs = this.jobs.firedDue(name, nowMs, zone) ?? latestDue(times, nowMs, this.latestMs, zone);
     if (dueMs === undefined) {
       logger.warn(`${this.title()} was not run: this process was more than ${this.latestMs} ms late`);
       return 'missed';

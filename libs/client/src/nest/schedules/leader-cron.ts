@@ -66,7 +66,7 @@ export function LeaderCron(expression: string, options: LeaderCronOptions) {
     });
     Reflect.defineMetadata(ticksKey, ticks, method);
     joinElection({ election, connection }, method);
-    addJob(method);
+    addJob(method, cron.name);
     // The context identifies the timers of this method, whose names may be random.
     scheduleMethod(expression, { ...cron, context: ticks }, target, key, descriptor);
   };

@@ -1,6 +1,6 @@
 import { type ModuleRef } from '@nestjs/core';
 import { InvalidArgumentError } from '../../base/errors.js';
-import { nextTurn } from '../../base/runtime.js';
+import { dateAt, nextTurn } from '../../base/runtime.js';
 import { optionalPeer } from '../module/optional-peer.js';
 
 /** The part of the package cron's CronTime that is used. */
@@ -38,11 +38,21 @@ export type RunOutcome =
   /** The application shuts down. */
   | 'stopping';
 
+export interface Job {
+  /** `Class.method`. */
+  readonly title: string;
+  readonly name: string | undefined;
+  readonly run: () => Promise<unknown>;
+}
+
 /** The `@LeaderCron` and `@CronOnce` jobs of one application. */
 export class ScheduledJobs {
   /** The `@CronOnce` jobs with `waitForCompletion` that have a run in progress in this application. */
   readonly running = new Set<string>();
-  private readonly titles: string[] = [];
+  private readonly jobs: Job[] = [];
+  /** The jobs that a test has fired, until they have taken their due time. */
+  private readonly firing = new Set<string | undefined>();
+  private readonly firedDues = new Map<string, number>();
   private readonly counts = new Map<string, Map<RunOutcome, number>>();
   private registry: Registry | undefined;
   /** One for each `ScheduleModule.forRoot()`. */
@@ -57,16 +67,41 @@ export class ScheduledJobs {
     this.settle = resolve;
   });
 
-  /** @param title `Class.method`. */
-  add(title: string): void {
-    this.titles.push(title);
+  add(job: Job): void {
+    this.jobs.push(job);
+  }
+
+  /** Runs a job as if its next due time had come. @throws InvalidArgumentError for an unknown job (rejects). */
+  async fire(asked: string): Promise<unknown> {
+    const job = this.jobs.find(({ name, title }) => name === asked || title === asked);
+    if (job === undefined) {
+      const known = this.jobs.map(({ name, title }) => `'${name ?? title}'`).join(', ') || 'none';
+      throw new InvalidArgumentError(
+        `there is no @CronOnce or @LeaderCron job '${asked}' (existing: ${known}); check the name, and call init() first`,
+      );
+    }
+    this.firing.add(job.name);
+    try {
+      return await job.run();
+    } finally {
+      this.firing.delete(job.name);
+    }
+  }
+
+  /** The due time of a run that {@link fire} has started. Each is later than the previous one, so it can be claimed. */
+  firedDue(name: string, nowMs: number, zone: string): number | undefined {
+    if (!this.firing.delete(name)) return undefined;
+    const after = dateAt(Math.max(nowMs, this.firedDues.get(name) ?? 0));
+    const dueMs = this.timesOf(name).getNextDateFrom(after, zone).toMillis();
+    this.firedDues.set(name, dueMs);
+    return dueMs;
   }
 
   /** @throws InvalidArgumentError when there are jobs and nothing would run them. */
   start(moduleRef: ModuleRef): void {
     // The ScheduleModule registers the jobs in the same turn of the event loop, before or after this call.
     void nextTurn().then(this.settle);
-    const [title] = this.titles;
+    const title = this.jobs[0]?.title;
     if (title === undefined) return;
     const { SchedulerRegistry } = schedulePackage<{ SchedulerRegistry: new () => Registry }>();
     try {

@@ -1,6 +1,10 @@
 import { type ScopeKind } from '@conclave/config-model';
 import { type DynamicModule, Module } from '@nestjs/common';
 import { ConclaveModule } from '../../nest/module/conclave.module.js';
+import { Connections } from '../../nest/module/connections.js';
+import { registrationProvider, type Replacement, standIn } from '../../nest/module/registrations.js';
+import { defaultConnection } from '../../nest/module/tokens.js';
+import { applicationOf } from '../../nest/shutdown/application.js';
 import { type FakeConclave, fakeConclave } from '../fake-conclave.js';
 import { TestConclave } from './test-conclave.js';
 import { type TestValues } from './test-documents.js';
@@ -15,7 +19,7 @@ export interface TestConclaveOptions {
   readonly app?: string;
   /** The environment; default `dev`. */
   readonly env?: string;
-  /** The scope of locks, elections, topics, services and schedules; default `global`. */
+  /** The scope of locks, elections, topics, services and schedules; default: that of the replaced connection, or `global`. */
   readonly scope?: ScopeKind;
   /** The name of the connection that is replaced; default `default`. */
   readonly name?: string;
@@ -24,7 +28,7 @@ export interface TestConclaveOptions {
 }
 
 /**
- * Replaces `ConclaveModule.forRoot` in unit tests. Config classes, ConfigService, locks and elections work on
+ * Replaces `ConclaveModule.forRoot` in tests, also inside an imported `AppModule`. Config classes, ConfigService, locks and elections work on
  * a store in memory, without a server.
  *
  * ```ts
@@ -37,21 +41,40 @@ export interface TestConclaveOptions {
 @Module({})
 export class TestConclaveModule {
   static with(options: TestConclaveOptions = {}): DynamicModule {
-    const { config = {}, app = 'test', env = 'dev', scope = 'global', name, fake = fakeConclave() } = options;
-    const control = new TestConclave(fake, app, env);
+    const {
+      config = {},
+      app = 'test',
+      env = 'dev',
+      name = defaultConnection,
+      fake = fakeConclave(),
+    } = options;
+    let connections: Connections | undefined;
+    const control = new TestConclave(fake, app, env, (job) => applicationOf(connections!).jobs.fire(job));
+    let published: Promise<void> | undefined;
+    const replacement: Replacement = async (own) => {
+      // A loader and the connection both need the first release.
+      if (Object.keys(config).length > 0) await (published ??= control.publishAll(config));
+      const { configService = { namespaces: Object.keys(config) }, migrateFrom: _migrateFrom, ...kept } = own;
+      const scope = options.scope ?? own.scope ?? 'global';
+      return { ...kept, ...fake.connection, app, env, scope, configService, cache: false };
+    };
     const connection = ConclaveModule.forRootAsync({
-      ...(name === undefined ? {} : { name }),
+      name,
       isGlobal: true,
-      useFactory: async () => {
-        if (Object.keys(config).length > 0) await control.publishAll(config);
-        return { ...fake.connection, app, env, scope, configService: { namespaces: Object.keys(config) } };
-      },
+      useFactory: () => ({ [standIn]: true, name }),
     });
+    const provide = (given: Connections): TestConclave => {
+      connections = given;
+      return control;
+    };
     return {
       module: TestConclaveModule,
       global: true,
       imports: [connection],
-      providers: [{ provide: TestConclave, useValue: control }],
+      providers: [
+        { provide: TestConclave, inject: [Connections], useFactory: provide },
+        registrationProvider({ name, replacement }),
+      ],
       exports: [TestConclave],
     };
   }

@@ -7,6 +7,7 @@ import {
   type PublishedDocument,
 } from '@conclave/config-model';
 import { createHash } from 'node:crypto';
+import { InvalidArgumentError } from '../../base/errors.js';
 import { type ConclaveClient } from '../../client.js';
 import { op } from '../../kv/operations.js';
 import { type FakeConclave } from '../fake-conclave.js';
@@ -23,6 +24,7 @@ export class TestConclave {
     readonly fake: FakeConclave,
     readonly app: string,
     readonly env: string,
+    private readonly fire?: (job: string) => Promise<unknown>,
   ) {
     this.publisher = fake.client();
   }
@@ -48,6 +50,21 @@ export class TestConclave {
       .do(...rows.map(({ key, value }) => op.put(key, value)))
       .commit();
     await this.fake.settle();
+  }
+
+  /**
+   * Runs a `@CronOnce` or `@LeaderCron` job as if its next due time had come, without moving the clock. It settles
+   * like the method, and resolves to undefined if another application of the same fake has the run.
+   *
+   * @param job the job's `name`, or `Class.method`.
+   * @throws InvalidArgumentError (rejects) for an unknown job.
+   */
+  async fireCron(job: string): Promise<unknown> {
+    if (this.fire === undefined)
+      throw new InvalidArgumentError('fireCron() needs an application; use module.get(TestConclave)');
+    // The application may still be campaigning.
+    await this.fake.settle();
+    return this.fire(job);
   }
 
   private next(namespace: string, changes: TestValues): PublishedDocument {

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 export type Environment = Record<string, string | undefined>;
 
 const marksVariable = 'CONCLAVE_PRELOADED';
+const ignoredVariable = 'CONCLAVE_IGNORED_URL';
 
 interface Marks {
   /** The folder that relative paths in the settings refer to. */
@@ -29,6 +30,30 @@ export function removeInherited(environment: Environment): string | undefined {
   for (const [name, hash] of Object.entries(values))
     if (hashOf(environment[name] ?? '') === hash) Reflect.deleteProperty(environment, name);
   return typeof root === 'string' ? root : undefined;
+}
+
+/** True when the variable has the value that a preload has given it. */
+export function isReleased(environment: Readonly<Environment>, name: string): boolean {
+  return marksIn(environment[marksVariable]).values?.[name] === hashOf(environment[name] ?? '');
+}
+
+/**
+ * Hides the current `CONCLAVE_URL` from the clients of a test and of its children. The variable stays, or a `.env`
+ * file could set it again. The test can still set the URL of its own server.
+ */
+export function ignoreUrl(environment: Environment): void {
+  const url = environment['CONCLAVE_URL']?.trim();
+  // A test runner's worker has the URL that the test's setup has chosen.
+  if (url) environment[ignoredVariable] ??= hashOf(url);
+}
+
+export function stopIgnoringUrl(environment: Environment): void {
+  Reflect.deleteProperty(environment, ignoredVariable);
+}
+
+export function isUrlIgnored(environment: Readonly<Environment>): boolean {
+  const { [ignoredVariable]: ignored, CONCLAVE_URL: url = '', CONCLAVE_PRELOAD: mode } = environment;
+  return ignored !== undefined && mode !== 'on' && ignored === hashOf(url.trim());
 }
 
 function marksIn(text = '{}'): Partial<Marks> {

@@ -1,0 +1,38 @@
+import { NEVER, of } from 'rxjs';
+import { InvalidArgumentError } from '../../base/errors.js';
+import { type KvStore, type RequestStream, type StreamObserver } from '../../base/kv-store.js';
+import { type Connect } from '../../client.js';
+import { FakeStore } from '../../memory/fake-store.js';
+
+/** An empty store that only this client uses. */
+export const memoryConnection: Connect = (_options, { clock }) => ({
+  store: new FakeStore(clock),
+  network: {
+    connection$: of({ kind: 'connected', endpoint: 'memory', clusterId: 1n, revision: 1n, raftTerm: 1n }),
+    ready: () => Promise.resolve(),
+    close: () => undefined,
+  },
+});
+
+/** Every call fails at once and is not retried, so a process that lacks its URL never holds a lock or leads. */
+export function missingConnection(reason: string): Connect {
+  const failure = (): InvalidArgumentError =>
+    new InvalidArgumentError(
+      `there is no store, because ${reason}; connect one, use TestConclaveModule in a test, or pass localCoordination: 'memory' for a single process`,
+    );
+  const call = (): Promise<never> => Promise.reject(failure());
+  const stream = (observer: StreamObserver<never>): RequestStream<unknown> => {
+    let isOpen = true;
+    void Promise.resolve().then(() => isOpen && observer.error(failure()));
+    return { send: () => undefined, cancel: () => void (isOpen = false) };
+  };
+  const store: KvStore = {
+    ...{ range: call, put: call, deleteRange: call, txn: call, compact: call },
+    ...{ leaseGrant: call, leaseRevoke: call, leaseTimeToLive: call, leaseLeases: call },
+    ...{ watch: stream, leaseKeepAlive: stream, replaced$: NEVER },
+  };
+  return () => ({
+    store,
+    network: { connection$: of({ kind: 'idle' }), ready: call, close: () => undefined },
+  });
+}

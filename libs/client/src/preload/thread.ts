@@ -1,0 +1,23 @@
+import { Worker } from 'node:worker_threads';
+import { type OwnRow } from '../config/model/preloaded.js';
+import { type Environment } from '../process/marks.js';
+
+export interface ExitTask {
+  readonly kind: 'exit';
+  readonly rows: readonly OwnRow[];
+  /** The thread sets it to 1 when it has finished. */
+  readonly done: Int32Array;
+}
+
+export interface ThreadData {
+  readonly conclaveTask: ExitTask;
+}
+
+/** Runs a task of `thread-tasks.ts` with its own copy of the variables. Its output is discarded, as it can quote secrets. */
+export function startThread(task: ThreadData['conclaveTask'], environment: Readonly<Environment>): Worker {
+  // The application's own preloads must not run again.
+  const { NODE_OPTIONS: _flags, ...env } = environment;
+  const workerData: ThreadData = { conclaveTask: task };
+  const entry = new URL('./register.js', import.meta.url);
+  return new Worker(entry, { workerData, env, execArgv: [], stdout: true, stderr: true });
+}

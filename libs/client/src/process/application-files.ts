@@ -1,0 +1,37 @@
+import { parseEnvFile } from '@conclave/config-model';
+import { readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
+
+/** Reads a file of the application. Undefined if it does not exist. */
+export type ReadFile = (path: string) => string | undefined;
+
+export function filesIn(root: string): ReadFile {
+  return (path) => {
+    try {
+      return decoded(readFileSync(resolve(root, path)));
+    } catch (error) {
+      // A Python environment is often a folder named `.env`.
+      if (['ENOENT', 'EISDIR'].includes((error as { code?: string }).code ?? '')) return undefined;
+      throw error;
+    }
+  };
+}
+
+/** Windows PowerShell writes UTF-16. */
+function decoded(bytes: Uint8Array): string {
+  const encoding = bytes[0] === 0xff && bytes[1] === 0xfe ? 'utf-16le' : 'utf-8';
+  return new TextDecoder(encoding).decode(bytes);
+}
+
+/**
+ * The values in `.env`, which ConfigModule uses for variables that are not set. The application reads this file with
+ * its own parser, so a malformed one is not ours to reject.
+ */
+export function envFileValues(read: ReadFile): Readonly<Record<string, string>> {
+  const text = read('.env') ?? '';
+  try {
+    return Object.fromEntries(parseEnvFile(text).values);
+  } catch {
+    return {};
+  }
+}

@@ -1,0 +1,143 @@
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { connect, createServer, type Server, type Socket } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import {
+  type CheckHandler,
+  type ReportLink,
+  type ReportMember,
+  type ReportMembers,
+} from '../base/shared-report.js';
+import { type Environment } from './marks.js';
+
+/** Tells an SDK in the command of `conclave run` which instance it belongs to. */
+export const instanceVariable = 'CONCLAVE_RUN_INSTANCE';
+
+/** The command can have another version of the SDK, so later versions may only add to this and to the messages. */
+export interface SharedInstance {
+  readonly app: string;
+  readonly env: string;
+  readonly instanceId: string;
+  readonly labels: Readonly<Record<string, string>>;
+  readonly build: string;
+  readonly namespaces: readonly string[];
+  readonly socket: string;
+}
+
+/** One JSON line: a member's row, a request with `check`, or the response with the same `id`. */
+interface Message {
+  readonly row?: string;
+  readonly id?: number;
+  readonly check?: string;
+  readonly value?: string;
+  readonly verdict?: string | undefined;
+}
+
+/** The side of `conclave run`. Its socket is in a folder that only this user can enter. */
+export class InstanceChannel implements ReportMembers {
+  readonly socket: string;
+  private readonly folder = mkdtempSync(join(tmpdir(), 'conclave-run-'));
+  private readonly connected = new Set<Member>();
+  private readonly server: Server = createServer((socket) => this.add(socket));
+  private changed: () => void = () => undefined;
+
+  /** @param failed is called when the socket cannot be opened. Members then report by themselves. */
+  constructor(failed: (error: Error) => void) {
+    this.socket = join(this.folder, 'socket');
+    this.server.on('error', failed).listen(this.socket).unref();
+  }
+
+  get all(): readonly ReportMember[] {
+    return [...this.connected].filter(({ row }) => row !== undefined);
+  }
+
+  onChange(listener: () => void): void {
+    this.changed = listener;
+  }
+
+  close(): void {
+    this.server.close();
+    rmSync(this.folder, { recursive: true, force: true });
+  }
+
+  private add(socket: Socket): void {
+    const member = new Member(socket, () => this.changed());
+    this.connected.add(member);
+    socket.once('close', () => {
+      this.connected.delete(member);
+      this.changed();
+    });
+  }
+}
+
+class Member implements ReportMember {
+  row: string | undefined;
+  private readonly pending = new Map<number | undefined, (verdict: string | undefined) => void>();
+  private requests = 0;
+
+  constructor(
+    private readonly socket: Socket,
+    changed: () => void,
+  ) {
+    onMessages(socket, ({ row, id, verdict }) => {
+      if (row === undefined) return this.pending.get(id)?.(verdict);
+      this.row = row;
+      changed();
+    });
+    socket.once('close', () => {
+      for (const resolve of this.pending.values()) resolve(undefined);
+    });
+  }
+
+  request(check: string, value: string): Promise<string | undefined> {
+    const id = (this.requests += 1);
+    const response = new Promise<string | undefined>((resolve) => this.pending.set(id, resolve));
+    send(this.socket, { id, check, value });
+    return response.finally(() => this.pending.delete(id));
+  }
+}
+
+/** Undefined outside of `conclave run --pass-credentials`. */
+export function sharedInstanceIn(environment: Readonly<Environment>): SharedInstance | undefined {
+  return parsed(environment[instanceVariable] ?? '') as SharedInstance | undefined;
+}
+
+/** The side of the command. @throws when the socket cannot be reached (rejects). */
+export async function joinInstance({ socket: path, build, namespaces }: SharedInstance): Promise<ReportLink> {
+  const socket = connect(path);
+  await once(socket, 'connect');
+  let handler: CheckHandler | undefined;
+  onMessages(socket, ({ id = 0, check = '', value = '' }) => {
+    const verdict = handler?.(check, value).catch(() => undefined);
+    void Promise.resolve(verdict).then((text) => send(socket, { id, verdict: text }));
+  });
+  return {
+    build,
+    namespaces,
+    send: (row) => send(socket, { row }),
+    serve: (given) => void (handler = given),
+    close: () => void socket.destroy(),
+  };
+}
+
+/** The socket keeps neither process running. An error closes it, which both sides handle. */
+function onMessages(socket: Socket, listener: (message: Message) => void): void {
+  socket.unref().on('error', () => undefined);
+  createInterface({ input: socket })
+    .on('error', () => undefined)
+    .on('line', (line) => listener(parsed(line) ?? {}));
+}
+
+function send(socket: Socket, message: Message): void {
+  socket.write(`${JSON.stringify(message)}\n`);
+}
+
+function parsed(text: string): object | undefined {
+  try {
+    return (JSON.parse(text) as object | null) ?? undefined;
+  } catch {
+    return undefined;
+  }
+}
