@@ -206,7 +206,7 @@ export class ConfiguredRun {
       if (view === undefined) throw new Error(`the command also needs ${name}, which is unavailable`);
       return view;
     });
-    return render(this.plan, views);
+    return { ...render(this.plan, views), live: this.channel?.liveVariables ?? [] };
   }
 
   private turns(client: ConclaveClient): RestartTurns {

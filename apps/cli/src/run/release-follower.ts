@@ -1,4 +1,5 @@
 import { setImmediate, setTimeout as delay } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
 import { type Checks } from './checks.js';
 import { FileWriteError } from './config-file.js';
 import { type Installation } from './installation.js';
@@ -80,7 +81,11 @@ export class ReleaseFollower {
     if (await this.isOver()) return 'pending';
     if (isSame(candidate, installation.current)) {
       this.context.turns.reset();
-      return this.verdictOn(candidate);
+      // Only live variables differ. The command needs no change, but its next start gets them.
+      const violations = isDeepStrictEqual(candidate.variables, installation.current?.variables)
+        ? []
+        : await this.context.checks.validate(candidate, installation.current, superseded);
+      return violations.length > 0 ? violations : this.verdictOn(candidate);
     }
     const exited = installation.isRunning && installation.child ? [installation.child.exited] : [];
     const signal = AbortSignal.any([superseded, installation.stopping, ...exited]);

@@ -18,6 +18,8 @@ import { type RunPlan } from './run-plan.js';
 /** The configuration in the form that the command receives. */
 export interface Rendering {
   readonly variables: Readonly<Record<string, string>>;
+  /** The variables that an SDK in the command applies without a restart. */
+  readonly live?: readonly string[];
   /** Undefined without `--file`. */
   readonly content: string | undefined;
   /** The decrypted values. */
@@ -65,8 +67,16 @@ export function environmentWith(
   };
 }
 
+/** @param a the new configuration. */
 export function sameVariables(a: Rendering, b: Rendering): boolean {
-  return isDeepStrictEqual(a.variables, b.variables);
+  const live = new Set([...(a.live ?? []), ...(b.live ?? [])]);
+  // Without its key, a live variable needs a restart too.
+  const fixed = ({ variables }: Rendering): object =>
+    Object.fromEntries(Object.entries(variables).filter(([name]) => !live.has(name)));
+  const isRemoved = [...live].some(
+    (name) => a.variables[name] === undefined && b.variables[name] !== undefined,
+  );
+  return !isRemoved && isDeepStrictEqual(fixed(a), fixed(b));
 }
 
 /** True if the command cannot tell the two apart. */

@@ -44,6 +44,8 @@ export interface ConnectionWarning {
     | 'started-without-url'
     /** A test connects through `CONCLAVE_URL`. */
     | 'test-connected'
+    /** `liveVariables` has a name that no release may set. */
+    | 'variable-not-permitted'
     /** A client in the command of `conclave run` differs from the instance that it belongs to. */
     | 'instance-not-shared';
   readonly message: string;

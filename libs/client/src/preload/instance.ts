@@ -67,6 +67,14 @@ export class PreloadedInstance implements Preloaded {
     return this.variables.naming.nameOf(path);
   }
 
+  isOverridden(variable: string): boolean {
+    return this.variables.isOverridden(variable);
+  }
+
+  converted(variable: string, text: string): unknown {
+    return this.variables.converted(variable, text);
+  }
+
   overriddenPaths(name: string, view: DocumentView): readonly string[] {
     return this.variables.overriddenPaths(name, view);
   }

@@ -7,8 +7,11 @@ import { redactVariableViolations } from '../config/model/redaction.js';
 import { maskedEnvironment, variableSecrets } from '../config/model/variable-secrets.js';
 import { type Environment } from '../process/marks.js';
 
-/** Returns the violations. */
-export type SchemaCheck = (variables: Environment) => Promise<readonly string[]>;
+/** Returns the violations. @param onValid receives the converted values of valid variables. */
+export type SchemaCheck = (
+  variables: Environment,
+  onValid?: (values: Exports) => void,
+) => Promise<readonly string[]>;
 
 export type Exports = Readonly<Record<string, unknown>>;
 
@@ -23,11 +26,17 @@ interface Schema {
   validate(
     value: unknown,
     options: object,
-  ): { readonly error?: Error & { readonly details?: readonly Issue[] } };
+  ): { readonly value?: unknown; readonly error?: Error & { readonly details?: readonly Issue[] } };
   readonly '~standard'?: {
-    validate(value: unknown, options: unknown): Promise<{ readonly issues?: readonly Issue[] }>;
+    validate(
+      value: unknown,
+      options: unknown,
+    ): Promise<{ readonly value?: unknown; readonly issues?: readonly Issue[] }>;
   };
-  safeParse?(value: unknown): { readonly error?: { readonly issues: readonly Issue[] } };
+  safeParse?(value: unknown): {
+    readonly data?: unknown;
+    readonly error?: { readonly issues: readonly Issue[] };
+  };
 }
 
 const usualNames = ['validate', 'validationSchema', 'schema', 'default'];
@@ -93,7 +102,15 @@ export function schemaIn(exports: Exports, chosen?: string): SchemaCheck {
     );
   }
   const options = exports['validationOptions'] as { readonly libraryOptions?: object } | undefined;
-  return (variables) => violationsOf(exports[name], { ...variables }, options).catch(messagesOf);
+  return async (variables, onValid) => {
+    try {
+      const { violations, value } = await resultOf(exports[name], { ...variables }, options);
+      if (violations.length === 0 && typeof value === 'object' && value !== null) onValid?.(value as Exports);
+      return violations;
+    } catch (error) {
+      return messagesOf(error);
+    }
+  };
 }
 
 function isSchema(value: unknown): value is Schema {
@@ -106,26 +123,29 @@ function isSchema(value: unknown): value is Schema {
 }
 
 /** Calls it as ConfigModule does: with all variables, and Joi with unknown names allowed and every violation. */
-async function violationsOf(
+async function resultOf(
   schema: unknown,
   variables: Environment,
   options: { readonly libraryOptions?: object } | undefined,
-): Promise<readonly string[]> {
-  if (!isSchema(schema)) {
-    await (schema as (all: Environment) => unknown)(variables);
-    return [];
-  }
+): Promise<{ readonly violations: readonly string[]; readonly value: unknown }> {
+  if (!isSchema(schema))
+    return { violations: [], value: await (schema as (all: Environment) => unknown)(variables) };
   if (schema.$_root !== undefined) {
-    const { error } = schema.validate(variables, {
+    const { error, value } = schema.validate(variables, {
       abortEarly: false,
       allowUnknown: true,
       ...(options?.libraryOptions ?? options),
     });
-    return error === undefined ? [] : (error.details ?? [error]).map(({ message }) => message);
+    return {
+      violations: error === undefined ? [] : (error.details ?? [error]).map(({ message }) => message),
+      value,
+    };
   }
-  const result =
-    (await schema['~standard']?.validate(variables, options)) ?? schema.safeParse?.(variables).error;
-  return (result?.issues ?? []).map(sentence);
+  const standard = await schema['~standard']?.validate(variables, options);
+  if (standard !== undefined)
+    return { violations: (standard.issues ?? []).map(sentence), value: standard.value };
+  const { error, data } = schema.safeParse?.(variables) ?? {};
+  return { violations: (error?.issues ?? []).map(sentence), value: data };
 }
 
 function messagesOf(error: unknown): readonly string[] {

@@ -11,7 +11,7 @@ import { shownName } from '../config/model/config-options.js';
 import { type DocumentView } from '../config/model/document-view.js';
 import { stringsIn } from '../config/model/redaction.js';
 import { type Environment, setMarked } from '../process/marks.js';
-import { type ProcessPlan, variablesToSet } from '../process/process-plan.js';
+import { type ProcessPlan, variablesToSet, variableText } from '../process/process-plan.js';
 import { redactedViolations, type SchemaCheck } from './schema.js';
 
 /** By the names that the SDK shows, which omit the own app. */
@@ -43,6 +43,9 @@ export class Variables {
   private views: ReadonlyMap<string, DocumentView> = new Map();
   private schema: Promise<SchemaCheck> | undefined;
   private readonly warned = new Set<string>();
+  private readonly namedLines = new Set<string>();
+  /** The schema's results that differ from their input, by `NAME=value`. */
+  private readonly conversions = new Map<string, unknown>();
 
   constructor(
     readonly plan: PreloadPlan,
@@ -63,9 +66,17 @@ export class Variables {
     const check = await this.schemaWith(variables);
     const others = Object.entries(this.context.environment).filter(([name]) => !this.applied.has(name));
     const all = { ...this.context.fileValues, ...Object.fromEntries([...others, ...variables]) };
-    return check === undefined
-      ? []
-      : redactedViolations(check, { ...all, ...this.secretMark(documents, variables) });
+    if (check === undefined) return [];
+    const recording: SchemaCheck = (input) =>
+      check(input, (output) => {
+        for (const name of variables.keys())
+          if (output[name] !== input[name]) this.conversions.set(`${name}=${input[name]}`, output[name]);
+      });
+    return redactedViolations(recording, { ...all, ...this.secretMark(documents, variables) });
+  }
+
+  converted(variable: string, text: string): unknown {
+    return this.conversions.get(`${variable}=${text}`);
   }
 
   /** Sets the variables. @throws as {@link validate} does (rejects). */
@@ -99,7 +110,24 @@ export class Variables {
       (path) => this.covers(name, path) && this.isOverridden(this.naming.nameOf(path)),
     );
     for (const path of paths) this.warnOf(this.naming.nameOf(path));
+    this.warnOfLeftovers(name, view);
     return paths.map(plainPath);
+  }
+
+  /** A user who edits such a line expects an effect. */
+  private warnOfLeftovers(name: string, { values }: DocumentView): void {
+    const lost = [...values].flatMap(([path, value]) => {
+      const variable = this.naming.nameOf(path);
+      const line = this.context.fileValues[variable];
+      const isLost =
+        line !== undefined && value !== null && line !== variableText(value) && this.covers(name, path);
+      return isLost && !this.isOverridden(variable) && !this.namedLines.has(variable) ? variable : [];
+    });
+    for (const variable of lost) this.namedLines.add(variable);
+    if (lost.length > 0)
+      this.context.warn(
+        `the release takes precedence over ${lost.join(', ')} in .env; remove each line, or set the variable in the environment to override the release`,
+      );
   }
 
   private warnOfIgnored(name: string, { values }: DocumentView): void {
@@ -112,7 +140,7 @@ export class Variables {
     );
   }
 
-  private isOverridden(variable: string): boolean {
+  isOverridden(variable: string): boolean {
     const applied = this.applied.get(variable);
     return applied === undefined ? this.preset.has(variable) : this.context.environment[variable] !== applied;
   }

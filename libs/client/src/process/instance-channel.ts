@@ -26,8 +26,9 @@ export interface SharedInstance {
   readonly socket: string;
 }
 
-/** One JSON line: a member's row, a request with `check`, or the response with the same `id`. */
+/** One JSON line: a member's live variables or row, a request with `check`, or the response with the same `id`. */
 interface Message {
+  readonly live?: readonly string[];
   readonly row?: string;
   readonly id?: number;
   readonly check?: string;
@@ -38,6 +39,8 @@ interface Message {
 /** The side of `conclave run`. Its socket is in a folder that only this user can enter. */
 export class InstanceChannel implements ReportMembers {
   readonly socket: string;
+  /** The variables that the command applies without a restart. They are kept while it restarts. */
+  liveVariables: readonly string[] = [];
   private readonly folder = mkdtempSync(join(tmpdir(), 'conclave-run-'));
   private readonly connected = new Set<Member>();
   private readonly server: Server = createServer((socket) => this.add(socket));
@@ -63,7 +66,10 @@ export class InstanceChannel implements ReportMembers {
   }
 
   private add(socket: Socket): void {
-    const member = new Member(socket, () => this.changed());
+    const member = new Member(socket, ({ live }) => {
+      this.liveVariables = live ?? this.liveVariables;
+      this.changed();
+    });
     this.connected.add(member);
     socket.once('close', () => {
       this.connected.delete(member);
@@ -74,17 +80,17 @@ export class InstanceChannel implements ReportMembers {
 
 class Member implements ReportMember {
   row: string | undefined;
-  private readonly pending = new Map<number | undefined, (verdict: string | undefined) => void>();
+  private readonly pending = new Map<number, (verdict: string | undefined) => void>();
   private requests = 0;
 
   constructor(
     private readonly socket: Socket,
-    changed: () => void,
+    changed: (message: Message) => void,
   ) {
-    onMessages(socket, ({ row, id, verdict }) => {
-      if (row === undefined) return this.pending.get(id)?.(verdict);
-      this.row = row;
-      changed();
+    onMessages(socket, (message) => {
+      if (message.id !== undefined) return this.pending.get(message.id)?.(message.verdict);
+      this.row = message.row ?? this.row;
+      changed(message);
     });
     socket.once('close', () => {
       for (const resolve of this.pending.values()) resolve(undefined);
@@ -105,9 +111,13 @@ export function sharedInstanceIn(environment: Readonly<Environment>): SharedInst
 }
 
 /** The side of the command. @throws when the socket cannot be reached (rejects). */
-export async function joinInstance({ socket: path, build, namespaces }: SharedInstance): Promise<ReportLink> {
+export async function joinInstance(
+  { socket: path, build, namespaces }: SharedInstance,
+  live: readonly string[] = [],
+): Promise<ReportLink> {
   const socket = connect(path);
   await once(socket, 'connect');
+  send(socket, { live });
   let handler: CheckHandler | undefined;
   onMessages(socket, ({ id = 0, check = '', value = '' }) => {
     const verdict = handler?.(check, value).catch(() => undefined);

@@ -1,4 +1,5 @@
 import {
+  type ConfigValue,
   type ConnectionUrl,
   formatRef,
   isRuntimeVariable,
@@ -79,7 +80,7 @@ const rules: Readonly<Record<EntryPoint, Rules>> = {
 };
 
 /** Where `conclave config import` puts a `.env` file. */
-const defaultNamespace = 'env';
+export const defaultNamespace = 'env';
 export const defaultVarsFile = '.env.example';
 
 /** @throws InvalidArgumentError */
@@ -136,6 +137,11 @@ export function variableLookup(
       return naming.nameOf(path);
     return /^[A-Z][A-Z0-9_]*$/.test(path) && !isRuntimeVariable(path) ? path : undefined;
   };
+}
+
+/** A released value as its variable has it. */
+export function variableText(value: ConfigValue): string {
+  return typeof value === 'string' ? value : JSON.stringify(value);
 }
 
 /** A choice replaces the URL's as a whole, so that `--file` does not also set variables. */

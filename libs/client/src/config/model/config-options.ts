@@ -113,6 +113,8 @@ export interface InternalConfigOptions extends ConfigOptions {
 export interface ProcessWiring {
   /** The value of a variable that takes precedence over a released path of an `app/namespace`. */
   readonly localValue?: (name: string, path: string) => string | undefined;
+  /** True for a path whose variable is not restart-only. */
+  readonly isLive?: (path: string) => boolean;
   /** How long the first report waits. */
   readonly quietMs?: number;
   /** Clients in other processes that belong to this instance. */

@@ -50,6 +50,10 @@ export interface Preloaded {
   permits(variable: string): boolean;
   /** Absent in earlier versions. */
   variableOf?(path: string): string;
+  /** True when the variable was set before the preload, or has been replaced since. Absent in earlier versions. */
+  isOverridden?(variable: string): boolean;
+  /** What the schema has made of this value of a variable, if it has validated it. Absent in earlier versions. */
+  converted?(variable: string, text: string): unknown;
   /** The paths whose variables have a value from another source. */
   overriddenPaths(name: string, view: DocumentView): readonly string[];
   /** Receives the document that config classes reject, or undefined when they accept the newest one. */

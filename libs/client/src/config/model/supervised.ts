@@ -6,6 +6,7 @@ export interface Supervised {
   /** As `app/namespace`. */
   readonly namespaces: readonly string[];
   readonly covers: (path: string) => boolean;
+  readonly variableOf: (path: string) => string;
   readonly permits: (variable: string) => boolean;
 }
 
@@ -20,7 +21,13 @@ export function supervisedIn(
       readonly variables: VariableOptions;
     };
     const { nameOf, permits } = variableNaming(variables);
-    return { env, namespaces: [...namespaces], permits, covers: (path) => permits(nameOf(path)) };
+    return {
+      env,
+      namespaces: [...namespaces],
+      permits,
+      variableOf: nameOf,
+      covers: (path) => permits(nameOf(path)),
+    };
   } catch {
     return undefined;
   }

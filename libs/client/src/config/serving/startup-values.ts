@@ -7,7 +7,7 @@ import { isTouched } from './environment-layer.js';
 import { supervisedIn } from '../model/supervised.js';
 
 interface Rule {
-  readonly covers: (path: string) => boolean;
+  readonly covers: (path: string, view: DocumentView) => boolean;
   /** Undefined until the application has received a document. */
   startup: DocumentView | undefined;
 }
@@ -21,7 +21,8 @@ export interface WithheldPath {
   readonly isGray: boolean;
 }
 
-type Settings = Pick<ConfigSettings, 'env' | 'environment' | 'restartOnly' | 'preloaded'>;
+type Settings = Pick<ConfigSettings, 'env' | 'environment' | 'restartOnly' | 'preloaded'> &
+  Partial<Pick<ConfigSettings, 'wiring'>>;
 
 /**
  * Keeps restart-only paths at their startup values. Namespaces are named `app/namespace`.
@@ -100,7 +101,7 @@ export class StartupValues {
     if (rules.length === 0) return [];
     const before = buildBefore();
     return pathsOf([before, after])
-      .filter((path) => differs(path, before, after) && rules.some(({ covers }) => covers(path)))
+      .filter((path) => differs(path, before, after) && rules.some(({ covers }) => covers(path, after)))
       .map(plainPath);
   }
 
@@ -110,7 +111,7 @@ export class StartupValues {
     const found = new Map<string, DocumentView>();
     if (rules.every(({ startup }) => startup === view)) return found;
     for (const path of pathsOf([view, ...rules.map(({ startup }) => startup)])) {
-      const startup = rules.find(({ covers }) => covers(path))?.startup;
+      const startup = rules.find(({ covers }) => covers(path, view))?.startup;
       if (startup !== undefined && differs(path, startup, view)) found.set(path, startup);
     }
     return found;
@@ -128,13 +129,21 @@ export class StartupValues {
   }
 
   private initialRules(name: string): Rule[] {
-    const { env, environment = {}, preloaded, restartOnly = [] } = this.settings ?? {};
+    const { env, environment = {}, preloaded, restartOnly = [], wiring } = this.settings ?? {};
     const rules: Rule[] = [];
+    // Without the key, only a new start can find the value that the application would fall back to.
+    const isLive: Rule['covers'] = (path, view) => wiring?.isLive?.(path) === true && view.values.has(path);
     if (preloaded?.namespaces.includes(name) === true)
-      rules.push({ covers: (path) => preloaded.covers(name, path), startup: preloaded.startupView(name) });
+      rules.push({
+        covers: (path, view) => preloaded.covers(name, path) && !isLive(path, view),
+        startup: preloaded.startupView(name),
+      });
     const supervised = supervisedIn(environment);
     if (supervised?.namespaces.includes(name) === true && supervised.env === env)
-      rules.push({ covers: supervised.covers, startup: this.seeds.get(name) });
+      rules.push({
+        covers: (path, view) => supervised.covers(path) && !isLive(path, view),
+        startup: this.seeds.get(name),
+      });
     if (restartOnly.length > 0)
       rules.push({ covers: coverageOfPaths(restartOnly), startup: this.seeds.get(name) });
     return rules;

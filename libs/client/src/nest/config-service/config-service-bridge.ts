@@ -46,21 +46,31 @@ function extend(service: ConfigServiceLike): ConfigServiceBridge {
   const own = service.get.bind(service) as (path: unknown, ...rest: unknown[]) => ConfigValue | undefined;
   const startupReads = new StartupReads(values, own, (message) => logger.warn(message));
   const variables = currentPreloaded() ?? supervisedIn(process.env);
+  values.variables.own = own;
+  /** An imported `.env` file has only strings, also for a name that is no longer preloaded. */
+  const typed = (path: string, stored: ConfigValue | undefined): ConfigValue | undefined => {
+    const isVariable =
+      values.variables.has(path) || (variables !== undefined && /^[A-Z][A-Z0-9_]*$/.test(path));
+    if (!isVariable || typeof stored !== 'string') return stored;
+    return (values.variables.typed(path, stored) as ConfigValue | undefined) ?? stored;
+  };
   define(service, 'get', {
     value: (path: unknown, ...rest: unknown[]) => {
+      if (typeof path !== 'string') return own(path, ...rest);
+      if (values.variables.has(path)) return values.variables.get(path) ?? own(path, ...rest);
       // The application has validated and converted such a variable, and the environment may override it.
-      if (typeof path !== 'string' || variables?.permits(path) === true) return own(path, ...rest);
+      if (variables?.permits(path) === true) return own(path, ...rest);
       const stored = values.get(path);
       startupReads.served(path, stored, rest);
       if (stored !== undefined && values.isLocal(path)) return own(path) ?? stored;
-      return stored === undefined || isTree(stored) ? merge(own(path, ...rest), stored) : stored;
+      return stored === undefined || isTree(stored) ? merge(own(path, ...rest), stored) : typed(path, stored);
     },
   });
   const set = service.set?.bind(service);
   if (set !== undefined) define(service, 'set', { value: settingWith(set, values) });
   const { changes$ } = service;
   if (changes$ !== undefined) {
-    const merged$ = mergedChanges(changes$, values, own);
+    const merged$ = mergedChanges(changes$, values, (path, stored) => typed(path, stored) ?? own(path));
     define(service, 'changes$', { get: () => merged$ });
   }
   return { values, startupReads, classFallback: (path) => merge(own(path), values.loadedFallback(path)) };
@@ -88,13 +98,13 @@ function isStored(values: LiveValues, path: unknown): boolean {
 function mergedChanges(
   own$: Observable<ServiceChange>,
   values: LiveValues,
-  own: (path: string) => unknown,
+  shown: (path: string, stored: ConfigValue | undefined) => unknown,
 ): Observable<ServiceChange> {
   const store$ = values.changes$.pipe(
     map(({ path, oldValue, newValue }) => ({
       path,
-      oldValue: oldValue ?? own(path),
-      newValue: newValue ?? own(path),
+      oldValue: shown(path, oldValue),
+      newValue: shown(path, newValue),
     })),
   );
   const effective$ = own$.pipe(filter(({ path }) => !isStored(values, path)));

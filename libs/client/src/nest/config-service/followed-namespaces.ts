@@ -3,6 +3,7 @@ import { type ConfigClassRef, definitionOf } from '../../config/model/config-cla
 import { refsOf } from '../config/load-refs.js';
 import { type ConclaveModuleOptions } from '../module/options.js';
 import { type LiveValues } from './live-values.js';
+import { liveSource, type LiveSourceOption } from './live-variables.js';
 
 type Classes = readonly ConfigClassRef<object>[];
 
@@ -11,7 +12,7 @@ export class FollowedNamespaces {
   constructor(
     private readonly values: LiveValues,
     private readonly client: ConclaveClient,
-    private readonly options: ConclaveModuleOptions,
+    private readonly options: ConclaveModuleOptions & LiveSourceOption,
   ) {}
 
   /**
@@ -23,7 +24,7 @@ export class FollowedNamespaces {
   async start(classes: Classes): Promise<void> {
     const { values, client, options } = this;
     if (options.configService === false) return;
-    const named = options.configService?.namespaces ?? [];
+    const named = [...(options.configService?.namespaces ?? []), ...(options[liveSource]?.namespaces ?? [])];
     const loaded = values.loadedFor(client);
     if (named.length + loaded.length === 0) return;
     values.shareLoaded(client);

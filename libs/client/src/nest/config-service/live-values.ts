@@ -14,6 +14,7 @@ import { namespaceName } from '../../config/model/config-options.js';
 import { startupValuesOf } from '../../config/serving/startup-values.js';
 import { type ConclaveModuleOptions } from '../module/options.js';
 import { LiveLayer, readDocuments } from './live-layer.js';
+import { LiveVariables } from './live-variables.js';
 
 /**
  * A change of a value in the store. `path` is the path that ConfigService is asked for. The value is
@@ -36,6 +37,7 @@ type Values = ReadonlyMap<string, ConfigValue>;
  * emitted once.
  */
 export class LiveValues {
+  readonly variables = new LiveVariables();
   private readonly followed: LiveLayer[] = [];
   private readonly loaded: LiveLayer[] = [];
   /** The followed layers, then the loaded ones that no followed layer replaces. */

@@ -14,6 +14,7 @@ export const moduleNames = namesOf<ConclaveModuleOptions>()({
   scopes: { locks: { '*': migrationNames }, elections: { '*': migrationNames } },
   configService: { namespaces: true },
   metrics: { registry: true },
+  liveVariables: true,
   localCoordination: true,
   clientFactory: true,
 });

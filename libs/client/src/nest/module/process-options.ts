@@ -9,13 +9,15 @@ import { isReleased, isUrlIgnored } from '../../process/marks.js';
 import { planOf, type ProcessPlan, variableLookup } from '../../process/process-plan.js';
 import { isTest, processFacts } from '../../process/process-role.js';
 import { urlOf, whyNoUrl } from '../../process/process-url.js';
+import { liveSource, type LiveSourceOption } from '../config-service/live-variables.js';
+import { variableSourceOf } from '../config-service/variable-source.js';
 import { memoryConnection, missingConnection } from './local-store.js';
 import { type ConclaveModuleOptions } from './options.js';
 
 /** The key of the store that replaces the network. */
 export const connector = Symbol('connector');
 
-export interface ProcessOptions extends ConclaveModuleOptions {
+export interface ProcessOptions extends ConclaveModuleOptions, LiveSourceOption {
   readonly [connector]?: Connect;
   readonly [internal]?: ProcessWiring;
 }
@@ -29,14 +31,15 @@ type Warn = (code: ConnectionWarning['code'], message: string) => void;
  * @throws InvalidArgumentError (rejects).
  */
 export async function withProcessOptions(
-  options: ConclaveModuleOptions,
+  given: ConclaveModuleOptions,
   user: 'connection' | 'loader',
 ): Promise<ProcessOptions> {
-  if (!['fail', 'memory'].includes(options.localCoordination ?? 'fail'))
+  if (!['fail', 'memory'].includes(given.localCoordination ?? 'fail'))
     throw new InvalidArgumentError("localCoordination: must be 'fail' or 'memory'");
-  if ((options.endpoints ?? options.clientFactory) !== undefined) return options;
-  const warn: Warn = (code, message) =>
-    void (user === 'connection' && hostOf(options).warn({ code, message }));
+  const warn: Warn = (code, message) => void (user === 'connection' && hostOf(given).warn({ code, message }));
+  const usesUrl = (given.endpoints ?? given.clientFactory) === undefined;
+  const options = withLiveVariables(given, usesUrl, warn);
+  if (!usesUrl) return options;
   if (urlOf(process.env) === undefined) return withLocalValues(options, warn);
   const joined = await withSharedInstance(options, warn);
   if (!isTest(processFacts())) return joined;
@@ -46,6 +49,32 @@ export async function withProcessOptions(
       'this test connects through CONCLAVE_URL, so it reads real releases and joins real locks, elections and schedules; import TestConclaveModule, unset the variable, or confirm with CONCLAVE_PRELOAD=on',
     );
   return { ...joined, [internal]: { ...joined[internal], localValue: ownVariables(options) } };
+}
+
+function withLiveVariables(options: ConclaveModuleOptions, usesUrl: boolean, warn: Warn): ProcessOptions {
+  const { liveVariables: names = [], app, env = 'dev', environment = process.env } = options;
+  const listed: unknown = names;
+  if (
+    !Array.isArray(listed) ||
+    !listed.every((name) => typeof name === 'string' && /^[A-Za-z_]\w*$/.test(name))
+  )
+    throw new InvalidArgumentError(
+      "liveVariables: must be a list of variable names, such as ['MAINTENANCE']",
+    );
+  if (names.length === 0 || app === undefined) return options;
+  const source = variableSourceOf({ app, env }, usesUrl ? planFor(options) : undefined);
+  const unknown = names.filter((name) => !source.permits(name));
+  if (unknown.length > 0)
+    warn(
+      'variable-not-permitted',
+      `liveVariables has ${unknown.join(', ')}, which no release may set; correct the name, or list it in .env.example or CONCLAVE_URL`,
+    );
+  const isLive = (path: string): boolean => names.includes(source.variableOf(path));
+  const localValue = (name: string, path: string): string | undefined =>
+    source.namespaces.includes(name) && isLive(path) && source.isOverridden(source.variableOf(path))
+      ? environment[source.variableOf(path)]
+      : undefined;
+  return { ...options, [liveSource]: source, [internal]: { isLive, localValue } };
 }
 
 function withLocalValues(options: ConclaveModuleOptions, warn: Warn): ProcessOptions {
@@ -98,7 +127,7 @@ function planFor({ app, env }: ConclaveModuleOptions): ProcessPlan | undefined {
 }
 
 /** Under `conclave run --pass-credentials`, the client gets that instance's gray releases, and reports through it. */
-async function withSharedInstance(options: ConclaveModuleOptions, warn: Warn): Promise<ProcessOptions> {
+async function withSharedInstance(options: ProcessOptions, warn: Warn): Promise<ProcessOptions> {
   const shared = sharedInstanceIn(process.env);
   const { app, env = 'dev', instanceId, labels = {}, report = true } = options;
   if (shared === undefined || shared.app !== app || shared.env !== env || instanceId !== undefined)
@@ -106,10 +135,10 @@ async function withSharedInstance(options: ConclaveModuleOptions, warn: Warn): P
   const identity = { instanceId: shared.instanceId, labels: shared.labels };
   if (!report) return { ...options, ...identity };
   try {
-    const link = await joinInstance(shared);
+    const link = await joinInstance(shared, options.liveVariables);
     if (Object.entries(labels).some(([name, value]) => shared.labels[name] !== value))
       warn('instance-not-shared', 'the option labels is ignored under conclave run; pass them with --label');
-    return { ...options, ...identity, [internal]: { link } };
+    return { ...options, ...identity, [internal]: { ...options[internal], link } };
   } catch (error) {
     warn(
       'instance-not-shared',

@@ -8,6 +8,7 @@ import { type ConfigOptions, internal } from '../../config/model/config-options.
 import { configNames } from '../../option-names.js';
 import { connectionUrlOf, scopeOptionOf } from '../../url-options.js';
 import { FollowedNamespaces } from '../config-service/followed-namespaces.js';
+import { liveSource } from '../config-service/live-variables.js';
 import { meteredTelemetry } from '../metrics/metrics-options.js';
 import { type Connections } from './connections.js';
 import { toLog } from './logger.js';
@@ -60,6 +61,7 @@ async function start(
   connections.add(options.name ?? defaultConnection, client, options);
   if (options.start?.mode === 'require-live') await reached(client, options, connections);
   try {
+    connections.values.variables.follow(client, options);
     await new FollowedNamespaces(connections.values, client, options).start(
       namespaceClassesOf(modules, options.name),
     );
@@ -100,7 +102,9 @@ export function clientOptionsOf(
     scopes: _scopes,
     metrics: _metrics,
     localCoordination: _localCoordination,
+    liveVariables: _liveVariables,
     [connector]: _connector,
+    [liveSource]: _liveSource,
     [internal]: wiring,
     ...rest
   }: ProcessOptions = withUrlIdentity(options);

@@ -1,0 +1,146 @@
+import { decodeInstance, instanceKey, parseConnectionUrl } from '@conclave/config-model';
+import { ConfigModule, ConfigService } from '@nestjs/config';
+import { Test } from '@nestjs/testing';
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { z } from 'zod';
+import { configClass } from '../../config/model/config-class.js';
+import { internal, type InternalConfigOptions } from '../../config/model/config-options.js';
+import { setPreloaded } from '../../config/model/preloaded.js';
+import { FakeCenter } from '../../config/testing/fake-center.js';
+import { firstDocuments } from '../../preload/application.js';
+import { PreloadedInstance } from '../../preload/instance.js';
+import { Rejections } from '../../preload/rejections.js';
+import { schemaIn } from '../../preload/schema.js';
+import { type PreloadPlan, Variables } from '../../preload/variables.js';
+import { planOf } from '../../process/process-plan.js';
+import { LogLines } from '../methods/testing/nest-world.js';
+import { ConclaveModule } from '../module/conclave.module.js';
+import { getConfigToken } from '../module/tokens.js';
+import { connectedTo } from '../testing/connected-to.js';
+
+const schema = z.object({
+  MAINTENANCE: z.stringbool().default(false),
+  POOL_SIZE: z.coerce.number(),
+  HOSTS: z.string().transform((text) => text.split(',')),
+  SECRET: z.string(),
+});
+const names = Object.keys(schema.shape);
+const first = { MAINTENANCE: 'false', 'pool.size': 5, HOSTS: 'a', SECRET: 'one' };
+const Flags = configClass<Record<string, unknown>>({
+  name: 'Flags',
+  namespace: 'env',
+  properties: { maintenance: { path: 'MAINTENANCE' } },
+  validate: (value) => ({ value }),
+});
+
+afterEach(() => {
+  setPreloaded(undefined);
+  vi.unstubAllEnvs();
+});
+
+interface Setup {
+  readonly preset?: Readonly<Record<string, string>>;
+  readonly fileValues?: Readonly<Record<string, string>>;
+  readonly permitted?: readonly string[];
+  readonly liveVariables?: readonly string[];
+  readonly hasSchema?: boolean;
+}
+
+async function preload(center: FakeCenter, setup: Setup, logs: LogLines): Promise<PreloadedInstance> {
+  const { preset = {}, fileValues = {}, permitted = names, hasSchema = false } = setup;
+  for (const name of [...names, 'CONCLAVE_PRELOADED']) vi.stubEnv(name, preset[name]);
+  const url = parseConnectionUrl('conclave://localhost?app=shop');
+  const plan = planOf('preload', { url, read: () => permitted.map((name) => `${name}=\n`).join('') });
+  const loadSchema = hasSchema ? () => Promise.resolve(schemaIn({ schema })) : undefined;
+  const context = { environment: process.env, root: '/', fileValues, loadSchema, warn: logs.warn };
+  const variables = new Variables(plan as PreloadPlan, context);
+  const rejections = new Rejections(center.cache, ['rejected']);
+  const preloaded = new PreloadedInstance(variables, {
+    rejections,
+    schema: undefined,
+    replaced() {},
+    close() {},
+  });
+  const own = center.client({ report: true, [internal]: { preloaded } } as Partial<InternalConfigOptions>);
+  await variables.apply(await firstDocuments(own, plan));
+  setPreloaded(preloaded);
+  return preloaded;
+}
+
+async function start(setup: Setup = {}) {
+  const { liveVariables = ['MAINTENANCE', 'POOL_SIZE', 'HOSTS'] } = setup;
+  const [center, logs] = [new FakeCenter(), new LogLines()];
+  const publish = async (changes: object): Promise<void> => {
+    const { 'pool.size': size, ...values } = { ...first, ...changes };
+    center.publish({ env: { content: JSON.stringify({ ...values, pool: { size } }) } });
+    await center.clock.advance(3_000);
+  };
+  await publish({});
+  const preloaded = await preload(center, setup, logs);
+  const clientFactory = (all: Partial<InternalConfigOptions>) =>
+    center.client({
+      ...all,
+      report: true,
+      [internal]: { ...all[internal], preloaded },
+    } as InternalConfigOptions);
+  const imports = [
+    ConfigModule.forRoot({ ignoreEnvFile: true, validate: (all) => schema.parse(all) }),
+    ConclaveModule.forRoot(connectedTo(center, { liveVariables, clientFactory })),
+    ConclaveModule.forFeature([Flags]),
+  ];
+  const module = await Test.createTestingModule({ imports }).setLogger(logs).compile();
+  onTestFinished(() => module.close());
+  const service = module.get(ConfigService);
+  const reported = async () => {
+    const key = instanceKey({ env: 'dev', app: 'shop', instance: 'pod-1' });
+    return decodeInstance((await center.world.client().kv.get(key))!.text).namespaces.get('shop/env');
+  };
+  const flags = module.get<{ value: unknown }>(getConfigToken(Flags));
+  return { publish, reported, logs, flags, values: () => names.map((name): unknown => service.get(name)) };
+}
+
+describe('a live variable', () => {
+  it('follows releases with its type, while the others await a restart', async () => {
+    const { publish, values, flags, reported } = await start();
+    expect(values()).toEqual([false, 5, ['a'], 'one']);
+    await publish({ MAINTENANCE: 'true', 'pool.size': 7, SECRET: 'two' });
+    expect(values()).toEqual([true, 7, ['a'], 'one']);
+    expect([flags.value, process.env['MAINTENANCE']]).toEqual([{ maintenance: 'true' }, 'false']);
+    expect(await reported()).toMatchObject({ state: 'applied', awaitsRestart: ['SECRET'] });
+    await publish({ MAINTENANCE: undefined });
+    expect((await reported())?.awaitsRestart).toEqual(['MAINTENANCE']);
+  });
+
+  it.for([
+    [{ 'pool.size': 'many' }, 'POOL_SIZE: must be a number'],
+    [{ HOSTS: 'a,b' }, 'HOSTS: only your schema can convert'],
+  ] as const)('rejects %j, which would change its type', async ([changes, message]) => {
+    const { publish, values, reported } = await start();
+    await publish({ ...changes, MAINTENANCE: 'true' });
+    expect(await reported()).toMatchObject({ state: 'rejected', error: expect.stringContaining(message) });
+    expect(values()).toEqual([false, 5, ['a'], 'one']);
+  });
+
+  it('is converted by CONCLAVE_SCHEMA', async () => {
+    const { publish, values } = await start({ hasSchema: true });
+    await publish({ MAINTENANCE: 'enabled', HOSTS: 'a,b' });
+    expect(values()).toEqual([true, 5, ['a', 'b'], 'one']);
+  });
+
+  it('keeps a local override, and names a line of .env that loses once', async () => {
+    const fileValues = { MAINTENANCE: 'true', POOL_SIZE: '5', SECRET: 'one' };
+    const { publish, values, flags, logs } = await start({ preset: { MAINTENANCE: 'no' }, fileValues });
+    for (const size of [6, 7]) await publish({ MAINTENANCE: 'true', 'pool.size': size });
+    expect([values(), flags.value]).toEqual([[false, 7, ['a'], 'one'], { maintenance: 'no' }]);
+    expect(logs.lines.filter((line) => line.includes(' in .env;'))).toEqual([
+      expect.stringContaining('takes precedence over POOL_SIZE in .env'),
+    ]);
+  });
+
+  it('also keeps its type when it is live because it is no longer preloaded', async () => {
+    const { publish, values, logs } = await start({ permitted: names.slice(1), liveVariables: ['TYPO'] });
+    await publish({ MAINTENANCE: 'true' });
+    expect(values()[0]).toBe(true);
+    expect(logs.has('liveVariables has TYPO')).toBe(true);
+  });
+});
