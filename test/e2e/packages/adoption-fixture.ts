@@ -46,6 +46,10 @@ export class Command {
     this.child.stdin.write(text);
   }
 
+  closeInput(): void {
+    this.child.stdin.end();
+  }
+
   signal(signal: NodeJS.Signals): void {
     this.child.kill(signal);
   }
@@ -156,7 +160,10 @@ function install(packed: PackedPackages): void {
     mkdirSync(dirname(target), { recursive: true });
     writeFileSync(target, ts.transpile(readFileSync(join(folder, 'src', path), 'utf8'), compilerOptions));
   }
-  for (const [name, code] of Object.entries(programs)) writeFileSync(join(folder, name), code);
+  for (const [name, code] of Object.entries(programs)) {
+    mkdirSync(dirname(join(folder, name)), { recursive: true });
+    writeFileSync(join(folder, name), code);
+  }
   const executables = {
     'conclave-check': `@conclave/client/${packed.manifest('client').bin?.['conclave-check']}`,
     nest: '@nestjs/cli/bin/nest.js',

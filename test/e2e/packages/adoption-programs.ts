@@ -27,7 +27,7 @@ export const programs: Readonly<Record<string, string>> = {
     Module({
       imports: [
         ConfigModule.forRoot(),
-        ConclaveModule.forRoot({ isGlobal: true }),
+        ConclaveModule.forRoot({ isGlobal: true, liveVariables: process.env.LIVE?.split(',') }),
         ConclaveModule.forFeature([TokenConfig]),
       ],
       providers: [Provider],
@@ -52,6 +52,42 @@ export const programs: Readonly<Record<string, string>> = {
       process.stdin.on('data', print);
       print();
     });`,
+
+  'configs/port.config.js': `
+    const { registerAs } = require('@nestjs/config');
+
+    const port = process.env.PORT;
+    exports.default = registerAs('server', () => {
+      globalThis.seenPort = port;
+      if (Number(port) > 65535) throw new Error('PORT is too large');
+    });`,
+
+  'configs/auth/jwt.config.js': `
+    const { registerAs } = require('@nestjs/config');
+
+    exports.Rules = class {};
+    exports.jwt = registerAs('jwt', async () => {
+      if (process.env.JWT_SECRET.length < 16) throw new Error(process.env.JWT_SECRET + ' is too short');
+    });`,
+
+  'observer.js': `
+    const print = () => console.log(JSON.stringify({ port: process.env.PORT, seen: globalThis.seenPort }));
+    process.stdin.on('data', print).on('end', () => process.exit(0));
+    print();`,
+
+  // A require hook like that of ts-node.
+  'hook.js': `
+    require.extensions['.ts'] = (module, path) =>
+      module._compile(require('node:fs').readFileSync(path, 'utf8').replace('@Entity ', ''), path);`,
+
+  'seed.ts': `
+    @Entity class Note {}
+    require('node:child_process').fork(__dirname + '/print.js', { cwd: '/', execArgv: process.execArgv.slice(0, 2) });`,
+
+  // What PM2 does in a cluster worker.
+  'pm2/lib/ProcessContainer.js': `
+    Object.assign(process.env, JSON.parse(process.env.pm2_env));
+    require(process.env.pm_exec_path);`,
 
   'cluster.js': `
     const cluster = require('node:cluster');

@@ -119,12 +119,78 @@ describe('an application that has moved from .env', () => {
     expect(await reports()).toEqual([]);
   });
 
-  it('does not start from an invalid release that a process without the schema has cached', async () => {
+  it('keeps its last good release from conclave run, but does not start from one that a preload without the schema has cached', async () => {
     const app = await fixture.adopt('cached');
+    await app.preloaded('print.js').exits(0);
     await app.release({ PORT: '70000' });
+    await app.start(['node', fixture.member.program, 'run', '--', 'true']).exits(0);
+    expect(await app.preloaded('print.js', { CONCLAVE_SCHEMA: schema }).json()).toMatchObject({ PORT: '0' });
     await app.preloaded('print.js').exits(0);
     const { output } = await app.preloaded('dist/main.js', { CONCLAVE_SCHEMA: schema }).exits(1);
     expect(output).toMatch(/^conclave: the application was not started: .*valid port.*roll back/);
+  });
+
+  it('validates with its registerAs files in a thread, and is not missing after process.exit(0)', async () => {
+    const app = await fixture.adopt('factories');
+    const CONCLAVE_SCHEMA = 'configs/**/*.config.js';
+    const running = app.preloaded('observer.js', { CONCLAVE_SCHEMA });
+    await app.reports('up-to-date');
+    await app.release({ PORT: '70000', JWT_SECRET: 'too-short' });
+    await app.reports('rejected');
+    const reported = JSON.stringify(await app.instances());
+    expect(reported).toContain('server: PORT is too large');
+    const checked = await app
+      .start(['node', 'node_modules/.bin/conclave-check'], { CONCLAVE_SCHEMA })
+      .exits(1);
+    expect(checked.stdout).toContain('server: PORT is too large');
+    expect(checked.stdout).toContain('jwt: [secret] is too short');
+    expect(reported + checked.output).not.toContain('too-short');
+
+    await app.release({ PORT: '81', JWT_SECRET: secondSecret });
+    await app.reports('restart-needed');
+    running.write();
+    expect(await running.json(1)).toEqual({ port: '0' });
+    running.closeInput();
+    await running.exits(0);
+    expect(await fixture.center.instances('dev', app.name, { missing: true })).toEqual([]);
+  });
+
+  it('gets its values behind a require hook, in a child in another folder, and in a worker of PM2', async () => {
+    const app = await fixture.adopt('hosted');
+    expect(await app.preloaded('-r ./hook.js seed.ts').json()).toMatchObject({ JWT_SECRET: firstSecret });
+
+    const worker = (own: object): Command =>
+      app.preloaded('pm2/lib/ProcessContainer.js', {
+        CONCLAVE_URL: 'conclave://127.0.0.1:1?app=other',
+        DB_FILE: 'of-the-daemon',
+        pm2_env: JSON.stringify({ ...own, pm_cwd: app.path('.'), pm_exec_path: app.path('print.js') }),
+      });
+    const variables = await worker({ CONCLAVE_URL: app.url, PORT: 7 }).json();
+    expect(variables).toMatchObject({ DB_FILE: 'released.sqlite', PORT: '7' });
+    expect((await worker({}).exits(0)).output).toContain('CONCLAVE_URL is not set');
+  });
+
+  it('is one instance with ConclaveModule under conclave run --pass-credentials', async () => {
+    const app = await fixture.adopt('joined', { JWT_TTL_SECONDS: '900', BANNER: 'first' });
+    writeFileSync(app.path('.env.example'), 'JWT_SECRET=\nBANNER=\n');
+    const reports = await fixture.recordReports(app.name);
+    const line = 'run --pass-credentials --settle 100ms -- node mixed.js'.split(' ');
+    const running = app.start(['node', fixture.member.program, ...line], { LIVE: 'BANNER' });
+    await running.json();
+
+    await app.release({ JWT_TTL_SECONDS: '7200' });
+    await app.reports('rejected');
+    await app.release({ JWT_TTL_SECONDS: '60', BANNER: 'second' });
+    await app.reports('up-to-date');
+    running.write();
+    expect(await running.json(1)).toEqual({ service: firstSecret, variable: firstSecret, live: 'second' });
+
+    await app.set({ JWT_TTL_SECONDS: '7200' });
+    const documents = [{ app: app.name, namespace: 'env' }];
+    const preflight = async () =>
+      JSON.stringify(await fixture.center.release({ env: 'dev', documents, dryRun: true }));
+    await expect.poll(preflight).toContain('ttl: at most one hour');
+    expect((await reports()).filter((key) => !key.includes('/_'))).toHaveLength(1);
   });
 
   it('explains that node -r cannot wait for the store', async () => {

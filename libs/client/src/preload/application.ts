@@ -5,7 +5,7 @@ import { type ConclaveClient } from '../client.js';
 import { shownName } from '../config/model/config-options.js';
 import { envFileValues, filesIn } from '../process/application-files.js';
 import { defaultVarsFile, type ProcessPlan } from '../process/process-plan.js';
-import { loadSchema } from './schema.js';
+import { loadSchema } from './schema-files.js';
 import { type Documents, Variables } from './variables.js';
 
 let output: ((text: string) => void) | undefined;

@@ -10,7 +10,8 @@ It starts no providers and reports no instance.
 
   MODULE         a compiled file that exports a Nest module or config classes,
                  such as dist/app.module.js; not the file that starts the application
-  --schema FILE  a module that exports a Joi or Zod schema, or a validate function
+  --schema FILE  a module that exports a Joi or Zod schema, or a validate function,
+                 or registerAs files: separate them with commas, or use * and **
                  (default: CONCLAVE_SCHEMA)
   --from-env     validate this process's variables with the schema, without the
                  store; for conclave run --check

@@ -12,7 +12,8 @@ import { planOf, type ProcessPlan } from '../process/process-plan.js';
 import { connectionUrlOf } from '../url-options.js';
 import { firstDocuments, processVariables, startTimeout, warn } from './application.js';
 import { type ConnectionOptions, declaredClasses, defaultConnection } from './declared-classes.js';
-import { importExports, loadSchema, redactedViolations } from './schema.js';
+import { loadSchema } from './schema-files.js';
+import { importExports, redactedViolations } from './schema.js';
 
 const secrets = new KnownSecrets();
 

@@ -11,13 +11,16 @@ if (isMainThread) {
   const facts = processFacts();
   const role = roleOf(facts);
   keepRequireHooks(facts.script);
-  if (role !== 'none') pinSpecifier(import.meta.url);
+  // A launcher such as PM2 would keep this path for applications in other folders.
+  if (role !== 'none' || process.env['CONCLAVE_PRELOAD'] === 'off') pinSpecifier(import.meta.url);
   if (role === 'test') {
     removeInherited(process.env);
     ignoreUrl(process.env);
   } else if (role !== 'none') {
+    const isInline =
+      facts.script === '' || process.execArgv.some((flag) => /^(-p?e|-p|--eval|--print)(=|$)/.test(flag));
     // Launchers and tests do not wait for the SDK to load.
-    await (await import('./preload.js')).preload({ role, isInline: facts.script === '', pm2 });
+    await (await import('./preload.js')).preload({ role, isInline, pm2 });
   }
   pm2?.leave();
 } else if ((workerData as Partial<ThreadData> | null | undefined)?.conclaveTask !== undefined) {

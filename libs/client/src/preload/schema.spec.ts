@@ -1,7 +1,8 @@
 import Joi from 'joi';
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
-import { loadSchema, schemaIn } from './schema.js';
+import { loadSchema } from './schema-files.js';
+import { schemaIn } from './schema.js';
 
 const joi = Joi.object({ PORT: Joi.number().port(), NAME: Joi.string().required() });
 const zod = z.object({ PORT: z.coerce.number(), NAME: z.string() });

@@ -1,6 +1,5 @@
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { InvalidArgumentError } from '../base/errors.js';
 import { redactVariableViolations } from '../config/model/redaction.js';
@@ -67,7 +66,7 @@ export async function importExports(path: string): Promise<Exports> {
 }
 
 /** Nest loads it before any module. Without it, decorators record no types, and the module stays cached that way. */
-function loadReflectMetadata(path: string): void {
+export function loadReflectMetadata(path: string): void {
   try {
     createRequire(path)('reflect-metadata');
   } catch (error) {
@@ -75,16 +74,16 @@ function loadReflectMetadata(path: string): void {
   }
 }
 
-/** @param name the value of CONCLAVE_SCHEMA: `FILE` or `FILE#EXPORT`. @throws InvalidArgumentError (rejects). */
-export async function loadSchema(name: string, root: string): Promise<SchemaCheck> {
-  const [, file = name, exported] = /^(.*)#([\w$]+)$/.exec(name) ?? [];
-  try {
-    return schemaIn(await importExports(resolve(root, file)), exported);
-  } catch (error) {
-    throw new InvalidArgumentError(`cannot use the schema ${name}: ${(error as Error).message}`, {
-      cause: error,
-    });
-  }
+/** A function that `registerAs` has returned. It reads `process.env` instead of an argument. */
+export function isConfigFactory(value: unknown): value is (() => unknown) & { readonly KEY: unknown } {
+  return typeof value === 'function' && 'KEY' in value;
+}
+
+/** True when an export is meant to be a schema, unlike a helper function or a class. */
+export function hasEvidentSchema(exports: Exports): boolean {
+  return Object.entries(exports).some(
+    ([name, value]) => isSchema(value) || (usualNames.includes(name) && typeof value === 'function'),
+  );
 }
 
 /** @throws InvalidArgumentError */
@@ -148,7 +147,7 @@ async function resultOf(
   return { violations: (error?.issues ?? []).map(sentence), value: data };
 }
 
-function messagesOf(error: unknown): readonly string[] {
+export function messagesOf(error: unknown): readonly string[] {
   const { issues } = (error ?? {}) as { readonly issues?: unknown };
   if (Array.isArray(issues) && issues.length > 0) return (issues as Issue[]).map(sentence);
   return [

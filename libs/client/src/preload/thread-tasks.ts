@@ -1,11 +1,11 @@
-import { createClient } from '../client.js';
-import { markStopping } from '../config/reporting/row-placement.js';
 import { type ExitTask, type ThreadData } from './thread.js';
 
 /** An unreachable store must not delay an exit. The report then expires by itself. */
 const connectMs = 1_000;
 
-export function runTask({ conclaveTask: task }: ThreadData): Promise<void> {
+/** Each task loads only its own code, because the main thread waits for it. */
+export async function runTask({ conclaveTask: task }: ThreadData): Promise<void> {
+  if (task.kind === 'schema') return (await import('./config-factories.js')).serveChecks(task);
   return removeReports(task).finally(() => {
     Atomics.store(task.done, 0, 1);
     Atomics.notify(task.done, 0);
@@ -13,6 +13,8 @@ export function runTask({ conclaveTask: task }: ThreadData): Promise<void> {
 }
 
 async function removeReports({ rows }: ExitTask): Promise<void> {
+  const { createClient } = await import('../client.js');
+  const { markStopping } = await import('../config/reporting/row-placement.js');
   const client = createClient({ onWarning: () => undefined });
   await client.ready({ timeout: connectMs });
   for (const { key, lease } of rows) {

@@ -9,8 +9,29 @@ export interface ExitTask {
   readonly done: Int32Array;
 }
 
+export interface SchemaFile {
+  readonly path: string;
+  readonly exported: string | undefined;
+  /** False for a match of a pattern, which may export something else. */
+  readonly isNamed: boolean;
+}
+
+/** The thread receives variables, and responds to each set with a {@link SchemaResult}. */
+export interface SchemaTask {
+  readonly kind: 'schema';
+  readonly files: readonly SchemaFile[];
+}
+
+export interface SchemaResult {
+  readonly violations: readonly string[];
+  /** Why the files cannot be used, which no release could correct. */
+  readonly failure?: string;
+  /** False when a module cannot be loaded again, so that it would keep these variables. */
+  readonly isReusable: boolean;
+}
+
 export interface ThreadData {
-  readonly conclaveTask: ExitTask;
+  readonly conclaveTask: ExitTask | SchemaTask;
 }
 
 /** Runs a task of `thread-tasks.ts` with its own copy of the variables. Its output is discarded, as it can quote secrets. */

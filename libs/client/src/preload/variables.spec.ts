@@ -168,6 +168,17 @@ describe("an application's own client", () => {
     expect(await (await run('none'))()).toEqual(['81', '81', 'applied', undefined]);
   });
 
+  it('does not keep a corrected base from the next start', async () => {
+    const rejections = new Rejections(center.cache, ['rejected']);
+    const origins = new Map([['POOL', { source: 'server', namespace: 'platform/common' } as const]]);
+    const rejected = { release: '1', sha256: 'a', revision: 5n, origins };
+    rejections.note('shop/env', rejected);
+    await rejections.load();
+    expect([rejected, { ...rejected, revision: 6n }].map((view) => rejections.has('shop/env', view))).toEqual(
+      [true, false],
+    );
+  });
+
   it('takes over the report without a gap, and keeps the startup values', async () => {
     const { client } = await preload({}, { hasSchema: true });
     const before = await report();

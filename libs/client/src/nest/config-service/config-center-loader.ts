@@ -68,7 +68,8 @@ async function loadValidated(
 ): Promise<void> {
   const moduleValues = (path: string): ConfigValue | undefined => bridge.classFallback(path);
   const given = { moduleValues, ...options };
-  const replaced = await replacementOf(modules, options.name)?.(given);
+  // A loader with a factory has a test's store already.
+  const replaced = options.clientFactory ? undefined : await replacementOf(modules, options.name)?.(given);
   await loadLayers({ ...(replaced ?? given), namespaces: options.namespaces }, async (client, layers) => {
     bridge.values.addLoaded(layers);
     const classes = namespaceClassesOf(modules, options.name).filter((configClass) => {

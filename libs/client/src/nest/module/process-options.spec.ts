@@ -36,7 +36,7 @@ class Jobs {
   constructor(@Inject(getConfigToken(Settings)) readonly settings: ConfigRef<Record<string, unknown>>) {}
 
   @CronOnce('0 0 1 1 *', { name: 'yearly' })
-  yearly(): Promise<number> {
+  yearly(): Promise<number | undefined> {
     return Promise.resolve((this.runs += 1));
   }
 

@@ -50,10 +50,8 @@ export class TestConclaveModule {
     } = options;
     let connections: Connections | undefined;
     const control = new TestConclave(fake, app, env, (job) => applicationOf(connections!).jobs.fire(job));
-    let published: Promise<void> | undefined;
     const replacement: Replacement = async (own) => {
-      // A loader and the connection both need the first release.
-      if (Object.keys(config).length > 0) await (published ??= control.publishAll(config));
+      if (Object.keys(config).length > 0) await control.publishAll(config);
       const { configService = { namespaces: Object.keys(config) }, migrateFrom: _migrateFrom, ...kept } = own;
       const scope = options.scope ?? own.scope ?? 'global';
       return { ...kept, ...fake.connection, app, env, scope, configService, cache: false };

@@ -1,0 +1,103 @@
+import { createRequire } from 'node:module';
+import { basename } from 'node:path';
+import { types } from 'node:util';
+import { parentPort } from 'node:worker_threads';
+import { type Environment } from '../process/marks.js';
+import {
+  type Exports,
+  hasEvidentSchema,
+  importExports,
+  isConfigFactory,
+  loadReflectMetadata,
+  messagesOf,
+  schemaIn,
+} from './schema.js';
+import { type SchemaFile, type SchemaResult, type SchemaTask } from './thread.js';
+
+const require = createRequire(import.meta.url);
+
+/** The thread of `SchemaThread`. */
+export function serveChecks({ files }: SchemaTask): void {
+  parentPort?.on('message', (variables: Environment) => {
+    void new FactoryCheck(files.length === 1)
+      .run(files, variables)
+      .then((result) => parentPort?.postMessage(result, []));
+  });
+}
+
+/** Loads the files and calls their factories, as a start of the application with these variables would. */
+class FactoryCheck {
+  private readonly violations: string[] = [];
+  private readonly factories = new Set<(() => unknown) & { readonly KEY: unknown }>();
+  private schemas = 0;
+  private isReusable = true;
+
+  /** @param isOnlyFile a file that is named alone may have both a schema and factories. */
+  constructor(private readonly isOnlyFile: boolean) {}
+
+  async run(files: readonly SchemaFile[], variables: Environment): Promise<SchemaResult> {
+    for (const name of Object.keys(process.env)) Reflect.deleteProperty(process.env, name);
+    for (const [name, value] of Object.entries(variables)) if (value !== undefined) process.env[name] = value;
+    for (const path of Object.keys(require.cache))
+      if (!/[\\/]node_modules[\\/]/.test(path)) Reflect.deleteProperty(require.cache, path);
+    try {
+      for (const file of files) await this.add(file);
+      for (const factory of this.factories)
+        await this.attempt(/\((.*)\)$/.exec(String(factory.KEY))?.[1] ?? 'registerAs', factory);
+      if (this.factories.size + this.schemas + this.violations.length === 0)
+        throw new Error('no file exports a registerAs factory or a schema');
+    } catch (error) {
+      return { violations: [], failure: (error as Error).message, isReusable: false };
+    }
+    return { violations: this.violations, isReusable: this.isReusable };
+  }
+
+  /** @throws when the file cannot be used with any variables (rejects). */
+  private async add({ path, exported, isNamed }: SchemaFile): Promise<void> {
+    const all = await this.attempt(basename(path), () => this.load(path));
+    if (all === undefined) return;
+    const entries = Object.entries(all);
+    const factories = entries.flatMap(([name, value]) =>
+      (exported ?? name) === name && isConfigFactory(value) ? [value] : [],
+    );
+    for (const factory of factories) this.factories.add(factory);
+    const others = Object.fromEntries(entries.filter(([, value]) => !isConfigFactory(value)));
+    const hasBoth = this.isOnlyFile && exported === undefined && hasEvidentSchema(others);
+    if (!isNamed || (factories.length > 0 && !hasBoth)) return;
+    this.schemas += 1;
+    this.violations.push(...(await schemaIn(others, exported)({ ...process.env }, assignDefaults)));
+  }
+
+  private async load(path: string): Promise<Exports> {
+    loadReflectMetadata(path);
+    try {
+      const exports: unknown = require(path);
+      if (types.isModuleNamespaceObject(exports)) this.isReusable = false;
+      return typeof exports === 'function' ? { default: exports } : { ...(exports as Exports) };
+    } catch (error) {
+      this.isReusable = false;
+      if (!/^ERR_REQUIRE_/.test(codeOf(error))) throw error;
+      return importExports(path);
+    }
+  }
+
+  private async attempt<T>(subject: string, step: () => T): Promise<Awaited<T> | undefined> {
+    try {
+      return await step();
+    } catch (error) {
+      if (/MODULE_NOT_FOUND$/.test(codeOf(error))) throw error;
+      this.violations.push(...messagesOf(error).map((message) => `${subject}: ${message}`));
+      return undefined;
+    }
+  }
+}
+
+/** ConfigModule does this before it calls the factories. */
+function assignDefaults(values: Exports): void {
+  for (const [name, value] of Object.entries(values))
+    if (['string', 'number', 'boolean'].includes(typeof value)) process.env[name] ??= String(value);
+}
+
+function codeOf(error: unknown): string {
+  return String((error as { readonly code?: unknown } | undefined)?.code);
+}
