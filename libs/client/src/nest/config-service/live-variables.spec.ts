@@ -57,7 +57,7 @@ async function preload(center: FakeCenter, setup: Setup, logs: LogLines): Promis
   const rejections = new Rejections(center.cache, ['rejected']);
   const preloaded = new PreloadedInstance(variables, {
     rejections,
-    schema: undefined,
+    schema: hasSchema ? 'schema.js' : undefined,
     replaced() {},
     close() {},
   });
