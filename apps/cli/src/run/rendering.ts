@@ -1,4 +1,5 @@
 import { type DocumentView } from '@conclave/client';
+import { variablesToSet } from '@conclave/client/internal';
 import {
   type ConfigTree,
   type ConfigValue,
@@ -14,6 +15,8 @@ import { type RunPlan } from './run-plan.js';
 /** The configuration in the form that the command receives. */
 export interface Rendering {
   readonly variables: Readonly<Record<string, string>>;
+  /** The variables that an SDK in the command applies without a restart. */
+  readonly live?: readonly string[];
   /** Undefined without `--file`. */
   readonly content: string | undefined;
   /** The decrypted values. */
@@ -61,8 +64,16 @@ export function environmentWith(
   };
 }
 
+/** @param a the new configuration. */
 export function sameVariables(a: Rendering, b: Rendering): boolean {
-  return isDeepStrictEqual(a.variables, b.variables);
+  const live = new Set([...(a.live ?? []), ...(b.live ?? [])]);
+  // Without its key, a live variable needs a restart too.
+  const fixed = ({ variables }: Rendering): object =>
+    Object.fromEntries(Object.entries(variables).filter(([name]) => !live.has(name)));
+  const isRemoved = [...live].some(
+    (name) => a.variables[name] === undefined && b.variables[name] !== undefined,
+  );
+  return !isRemoved && isDeepStrictEqual(fixed(a), fixed(b));
 }
 
 /** True if the command cannot tell the two apart. */
@@ -84,15 +95,11 @@ function contentOf(plan: RunPlan, views: readonly DocumentView[], tree: ConfigTr
   return renderOutput(plan.format ?? first?.format ?? 'json', tree, plan.variables);
 }
 
-function variablesOf(
-  { variables: options, required, environment, format }: RunPlan,
-  tree: ConfigTree,
-): Rendering['variables'] {
+function variablesOf(plan: RunPlan, tree: ConfigTree): Rendering['variables'] {
+  const { variables: options, environment, format } = plan;
   if (options === undefined) return {};
-  const variables = renderVariables(tree, options);
-  const unset = required.filter((name) => !variables.has(name) && environment[name] === undefined);
-  if (unset.length > 0)
-    throw new Error(`no value for ${unset.join(', ')}; add the key, or set a default in the environment`);
+  const released = renderVariables(tree, options);
+  const variables = variablesToSet(plan, released, (name) => environment[name] !== undefined);
   if (format === 'dotenv') return {};
   for (const [name, value] of variables)
     if (Buffer.byteLength(`${name}=${value}`) > variableMaxBytes)

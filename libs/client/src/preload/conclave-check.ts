@@ -1,6 +1,5 @@
 #!/usr/bin/env node
 import { parseArgs } from 'node:util';
-import { isConclaveError } from '../base/errors.js';
 import { setting } from './application.js';
 import { checkBuild, checkEnvironment, redacted } from './deploy-check.js';
 
@@ -11,7 +10,8 @@ It starts no providers and reports no instance.
 
   MODULE         a compiled file that exports a Nest module or config classes,
                  such as dist/app.module.js; not the file that starts the application
-  --schema FILE  a module that exports a Joi or Zod schema, or a validate function
+  --schema FILE  a module that exports a Joi or Zod schema, or a validate function,
+                 or registerAs files: separate them with commas, or use * and **
                  (default: CONCLAVE_SCHEMA)
   --from-env     validate this process's variables with the schema, without the
                  store; for conclave run --check
@@ -20,7 +20,6 @@ Exit codes: 0 valid, 1 violations, 2 the check could not be completed
 `;
 
 let hasViolations = false;
-let hasSchema = true;
 
 async function main(): Promise<number> {
   const options = {
@@ -34,7 +33,6 @@ async function main(): Promise<number> {
     return 0;
   }
   const schema = values.schema ?? setting('CONCLAVE_SCHEMA');
-  hasSchema = schema !== undefined;
   const results = values['from-env'] === true ? checkEnvironment(schema) : checkBuild(positionals, schema);
   for await (const { subject, violations } of results) {
     hasViolations ||= violations.length > 0;
@@ -51,10 +49,6 @@ function failed(error: unknown): number {
   // A module that validates its variables while it loads can quote them.
   const [message] = redacted([error instanceof Error ? error.message : String(error)]);
   process.stderr.write(`conclave-check: ${message}\n`);
-  if (!hasSchema && !isConclaveError(error))
-    process.stderr.write(
-      'if the module needs the variables that the preload sets, also pass --schema FILE\n',
-    );
   return hasViolations ? 1 : 2;
 }
 

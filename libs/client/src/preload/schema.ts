@@ -1,14 +1,16 @@
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { InvalidArgumentError } from '../base/errors.js';
 import { redactVariableViolations } from '../config/model/redaction.js';
 import { maskedEnvironment, variableSecrets } from '../config/model/variable-secrets.js';
-import { type Environment } from './marks.js';
+import { type Environment } from '../process/marks.js';
 
-/** Returns the violations. */
-export type SchemaCheck = (variables: Environment) => Promise<readonly string[]>;
+/** Returns the violations. @param onValid receives the converted values of valid variables. */
+export type SchemaCheck = (
+  variables: Environment,
+  onValid?: (values: Exports) => void,
+) => Promise<readonly string[]>;
 
 export type Exports = Readonly<Record<string, unknown>>;
 
@@ -23,11 +25,17 @@ interface Schema {
   validate(
     value: unknown,
     options: object,
-  ): { readonly error?: Error & { readonly details?: readonly Issue[] } };
+  ): { readonly value?: unknown; readonly error?: Error & { readonly details?: readonly Issue[] } };
   readonly '~standard'?: {
-    validate(value: unknown, options: unknown): Promise<{ readonly issues?: readonly Issue[] }>;
+    validate(
+      value: unknown,
+      options: unknown,
+    ): Promise<{ readonly value?: unknown; readonly issues?: readonly Issue[] }>;
   };
-  safeParse?(value: unknown): { readonly error?: { readonly issues: readonly Issue[] } };
+  safeParse?(value: unknown): {
+    readonly data?: unknown;
+    readonly error?: { readonly issues: readonly Issue[] };
+  };
 }
 
 const usualNames = ['validate', 'validationSchema', 'schema', 'default'];
@@ -58,7 +66,7 @@ export async function importExports(path: string): Promise<Exports> {
 }
 
 /** Nest loads it before any module. Without it, decorators record no types, and the module stays cached that way. */
-function loadReflectMetadata(path: string): void {
+export function loadReflectMetadata(path: string): void {
   try {
     createRequire(path)('reflect-metadata');
   } catch (error) {
@@ -66,16 +74,16 @@ function loadReflectMetadata(path: string): void {
   }
 }
 
-/** @param name the value of CONCLAVE_SCHEMA: `FILE` or `FILE#EXPORT`. @throws InvalidArgumentError (rejects). */
-export async function loadSchema(name: string, root: string): Promise<SchemaCheck> {
-  const [, file = name, exported] = /^(.*)#([\w$]+)$/.exec(name) ?? [];
-  try {
-    return schemaIn(await importExports(resolve(root, file)), exported);
-  } catch (error) {
-    throw new InvalidArgumentError(`cannot use the schema ${name}: ${(error as Error).message}`, {
-      cause: error,
-    });
-  }
+/** A function that `registerAs` has returned. It reads `process.env` instead of an argument. */
+export function isConfigFactory(value: unknown): value is (() => unknown) & { readonly KEY: unknown } {
+  return typeof value === 'function' && 'KEY' in value;
+}
+
+/** True when an export is meant to be a schema, unlike a helper function or a class. */
+export function hasEvidentSchema(exports: Exports): boolean {
+  return Object.entries(exports).some(
+    ([name, value]) => isSchema(value) || (usualNames.includes(name) && typeof value === 'function'),
+  );
 }
 
 /** @throws InvalidArgumentError */
@@ -93,7 +101,15 @@ export function schemaIn(exports: Exports, chosen?: string): SchemaCheck {
     );
   }
   const options = exports['validationOptions'] as { readonly libraryOptions?: object } | undefined;
-  return (variables) => violationsOf(exports[name], { ...variables }, options).catch(messagesOf);
+  return async (variables, onValid) => {
+    try {
+      const { violations, value } = await resultOf(exports[name], { ...variables }, options);
+      if (violations.length === 0 && typeof value === 'object' && value !== null) onValid?.(value as Exports);
+      return violations;
+    } catch (error) {
+      return messagesOf(error);
+    }
+  };
 }
 
 function isSchema(value: unknown): value is Schema {
@@ -106,29 +122,32 @@ function isSchema(value: unknown): value is Schema {
 }
 
 /** Calls it as ConfigModule does: with all variables, and Joi with unknown names allowed and every violation. */
-async function violationsOf(
+async function resultOf(
   schema: unknown,
   variables: Environment,
   options: { readonly libraryOptions?: object } | undefined,
-): Promise<readonly string[]> {
-  if (!isSchema(schema)) {
-    await (schema as (all: Environment) => unknown)(variables);
-    return [];
-  }
+): Promise<{ readonly violations: readonly string[]; readonly value: unknown }> {
+  if (!isSchema(schema))
+    return { violations: [], value: await (schema as (all: Environment) => unknown)(variables) };
   if (schema.$_root !== undefined) {
-    const { error } = schema.validate(variables, {
+    const { error, value } = schema.validate(variables, {
       abortEarly: false,
       allowUnknown: true,
       ...(options?.libraryOptions ?? options),
     });
-    return error === undefined ? [] : (error.details ?? [error]).map(({ message }) => message);
+    return {
+      violations: error === undefined ? [] : (error.details ?? [error]).map(({ message }) => message),
+      value,
+    };
   }
-  const result =
-    (await schema['~standard']?.validate(variables, options)) ?? schema.safeParse?.(variables).error;
-  return (result?.issues ?? []).map(sentence);
+  const standard = await schema['~standard']?.validate(variables, options);
+  if (standard !== undefined)
+    return { violations: (standard.issues ?? []).map(sentence), value: standard.value };
+  const { error, data } = schema.safeParse?.(variables) ?? {};
+  return { violations: (error?.issues ?? []).map(sentence), value: data };
 }
 
-function messagesOf(error: unknown): readonly string[] {
+export function messagesOf(error: unknown): readonly string[] {
   const { issues } = (error ?? {}) as { readonly issues?: unknown };
   if (Array.isArray(issues) && issues.length > 0) return (issues as Issue[]).map(sentence);
   return [

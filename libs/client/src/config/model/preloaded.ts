@@ -1,6 +1,12 @@
 import { type DocumentView } from './document-view.js';
 import { type ConfigValidator } from './config-validator.js';
 
+/** A report in the store. */
+export interface OwnRow {
+  readonly key: string;
+  readonly lease: bigint;
+}
+
 /** The client that reports the process as an instance. */
 export interface Reporter {
   readonly startedAt: number;
@@ -8,6 +14,8 @@ export interface Reporter {
   pause(): void;
   /** Resolves when the accepted configuration is in the cache. */
   saveCache(): Promise<void>;
+  /** Its report, unless that has announced a stop. Absent in earlier versions. */
+  openRow?(): OwnRow | undefined;
 }
 
 /** The preload's client, which an application's client replaces. */
@@ -32,6 +40,8 @@ export interface Preloaded {
   readonly validate: ConfigValidator;
   /** Without a schema, `validate` checks only that the values can be variables. */
   readonly hasSchema: boolean;
+  /** True when the application's clients do not report by default. Absent in earlier versions. */
+  readonly isTool?: boolean;
   /** The document that the variables came from; undefined while the preload waits for it. */
   startupView(name: string): DocumentView | undefined;
   /** True when the path gives a variable that the preload may set. */
@@ -40,6 +50,10 @@ export interface Preloaded {
   permits(variable: string): boolean;
   /** Absent in earlier versions. */
   variableOf?(path: string): string;
+  /** True when the variable was set before the preload, or has been replaced since. Absent in earlier versions. */
+  isOverridden?(variable: string): boolean;
+  /** What the schema has made of this value of a variable, if it has validated it. Absent in earlier versions. */
+  converted?(variable: string, text: string): unknown;
   /** The paths whose variables have a value from another source. */
   overriddenPaths(name: string, view: DocumentView): readonly string[];
   /** Receives the document that config classes reject, or undefined when they accept the newest one. */
