@@ -1,22 +1,15 @@
 /** The program of the flush thread. It writes one generation after the other. */
-import { setPriority } from 'node:os';
 import { parentPort } from 'node:worker_threads';
 import { assert } from '../platform/assert.js';
 import { type FlushAnswer, type FlushRequest, type FlushThreadData } from './flush-message.js';
 import { asBackendError } from './lmdb-error.js';
 import { LmdbWriter } from './lmdb-writer.js';
+import { lowerThreadPriority } from './thread-priority.js';
 
 assert(parentPort !== null, 'the flush thread is a thread');
 const port = parentPort;
 
-// Lowers the priority of flushes, because answering requests is more urgent when all processors are busy. On
-// Linux this applies to the thread alone; elsewhere it would apply to the process, so it is not set there.
-const niceness = 5;
-try {
-  if (process.platform === 'linux') setPriority(0, niceness);
-} catch {
-  // The inherited priority is already lower, and the process may not raise it.
-}
+lowerThreadPriority();
 
 function answer(message: FlushAnswer): void {
   port.postMessage(message);

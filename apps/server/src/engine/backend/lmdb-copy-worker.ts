@@ -6,7 +6,6 @@
  * in use may grow.
  */
 import { accessSync, closeSync, fsyncSync, openSync, readSync, renameSync, rmSync, writeSync } from 'node:fs';
-import { setPriority } from 'node:os';
 import { parentPort, workerData } from 'node:worker_threads';
 import { assert } from '../platform/assert.js';
 import { parentPath } from '../platform/disk.js';
@@ -17,12 +16,12 @@ import { asBackendError } from './lmdb-error.js';
 import { LmdbReader } from './lmdb-reader.js';
 import { type LmdbOptions, openTables } from './lmdb-tables.js';
 import { type SnapshotOrigin } from './snapshot-origin.js';
+import { lowerThreadPriority } from './thread-priority.js';
 
 assert(parentPort !== null, 'the copy thread is a thread');
 const port = parentPort;
 const partBytes = 1024 * 1024;
-const niceness = 5;
-if (process.platform === 'linux') setPriority(0, niceness);
+lowerThreadPriority();
 
 async function copy({ source, path, origin }: CopyThreadData): Promise<CopyAnswer> {
   const temporary = `${path}.tmp`;
