@@ -70,6 +70,13 @@ describe('the effective change', () => {
     await world.save(shared, 'level: debug\n');
   });
 
+  it('has no null, which an instance does not receive, also after the last base is removed', async () => {
+    await released(billing, 'level: null\nown: 1\n', ['shop/shared']);
+    await world.save(billing, 'level: null\nown: 2\n', []);
+    const own = { app: 'shop', namespace: 'billing', changes: [{ path: 'own', before: 1, after: 2 }] };
+    expect((await preview()).effective).toMatchObject([own]);
+  });
+
   it('includes the dependents that do not override the value, as far as the user can view them', async () => {
     const own = { app: 'shop', namespace: 'shared', changes: [level] };
     expect((await preview(shared)).effective).toEqual([

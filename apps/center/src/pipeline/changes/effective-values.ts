@@ -92,7 +92,8 @@ export async function merged(ref: NamespaceRef, layers: Layers): Promise<Merged>
     inherits: (own?.extends.length ?? 0) > 0,
     hasGap,
   };
-  if (own === undefined || bases.length === 0) return alone;
+  // An instance receives no null, even from a document without bases.
+  if (own === undefined || (bases.length === 0 && ![...alone.values.values()].includes(null))) return alone;
   try {
     const { values, origins, written } = overlay(
       [...bases, own].map((origin) => ({ document: parseStored(origin.format, origin.content), origin })),
@@ -101,7 +102,7 @@ export async function merged(ref: NamespaceRef, layers: Layers): Promise<Merged>
       layer: origins.get(path) ?? own,
       path: written?.get(path) ?? path,
     });
-    return { values, originOf, inherits: true, hasGap };
+    return { ...alone, values, originOf };
   } catch (error) {
     // The release pipeline reports formats that do not match.
     if (error instanceof ConfigModelError) return alone;
