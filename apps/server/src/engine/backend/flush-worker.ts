@@ -4,7 +4,7 @@ import { assert } from '../platform/assert.js';
 import { type FlushAnswer, type FlushRequest, type FlushThreadData } from './flush-message.js';
 import { asBackendError } from './lmdb-error.js';
 import { LmdbWriter } from './lmdb-writer.js';
-import { lowerThreadPriority } from './thread-priority.js';
+import { lowerThreadPriority } from './lmdb-thread-priority.js';
 
 assert(parentPort !== null, 'the flush thread is a thread');
 const port = parentPort;

@@ -16,7 +16,7 @@ import { asBackendError } from './lmdb-error.js';
 import { LmdbReader } from './lmdb-reader.js';
 import { type LmdbOptions, openTables } from './lmdb-tables.js';
 import { type SnapshotOrigin } from './snapshot-origin.js';
-import { lowerThreadPriority } from './thread-priority.js';
+import { lowerThreadPriority } from './lmdb-thread-priority.js';
 
 assert(parentPort !== null, 'the copy thread is a thread');
 const port = parentPort;
