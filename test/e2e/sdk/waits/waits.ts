@@ -287,7 +287,7 @@ export const others: Readonly<Record<string, string>> = {
   ...all('TypeOrmQueryRunner', ['query'], database),
   ...all('EmbeddedMember', ['compact', 'expireLease', 'replaceStore', 'stop'], member),
   ...all('FakeConclave', ['advance', 'expireLease', 'settle'], member),
-  ...all('TestConclave', ['publish', 'publishAll'], member),
+  ...all('TestConclave', ['fireCron', 'publish', 'publishAll'], member),
   startEmbedded: member,
 };
 
