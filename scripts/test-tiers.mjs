@@ -59,6 +59,7 @@ export const overrides = {
     'test/robustness/clocks/',
     'test/robustness/cluster/administration.spec.ts',
     'test/robustness/cluster/cluster.spec.ts',
+    'test/robustness/cluster/namespace-network.spec.ts',
     'test/robustness/kill-nine.spec.ts',
     'test/robustness/mutual-exclusion/',
     'test/robustness/pause.spec.ts',
@@ -82,6 +83,8 @@ export const overrides = {
     'test/e2e/cluster/webhook-upgrade.spec.ts',
     'test/e2e/cluster/production-upgrade.spec.ts',
     'test/e2e/packages/applications.spec.ts',
+    // It adds an address to this machine, at which a browser aborts its requests. This tier and `faults` have no browser.
+    'test/production/production-page.spec.ts',
   ],
   // Slow specs outside the release path.
   extended: [
@@ -110,7 +113,6 @@ export const overrides = {
     'test/e2e/server/scheduled-backups.spec.ts',
     'test/e2e/server/start.spec.ts',
     'test/production/main.spec.ts',
-    'test/production/production-page.spec.ts',
     'test/robustness/cluster/foreign-members.spec.ts',
     'test/robustness/floods/',
     'test/robustness/wal-crash-states/',
