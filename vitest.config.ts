@@ -1,6 +1,5 @@
 import { join } from 'node:path';
 import { defineConfig } from 'vitest/config';
-import { directExports } from './scripts/direct-exports.mjs';
 import { findSpecs, tierOf, tiers } from './scripts/test-tiers.mjs';
 
 // Sources are imported directly (condition `conclave-source`); only worker threads load from `dist`,
@@ -12,7 +11,6 @@ const specs = findSpecs(import.meta.dirname);
 delete process.env['CONCLAVE_CONTEXT'];
 
 export default defineConfig({
-  plugins: [directExports],
   resolve: { conditions },
   // These are given to Node, which adds `import` or `require` itself: with both, CommonJS packages would get ES modules.
   ssr: { resolve: { conditions: serverConditions, externalConditions: serverConditions } },
