@@ -33,7 +33,7 @@ export default defineConfig({
         include: specs.filter((spec) => tierOf(spec) === name),
         // Without isolation the specs of a worker share their modules, which take longer to load than most specs to run.
         isolate: name === 'faults',
-        // By default, a worker spends a tenth of its time collecting garbage. Some system specs bound the heap's growth.
+        // A larger young generation needs fewer collections. Some system specs bound the heap's growth, so they keep the default.
         execArgv: name === 'quick' || name === 'extended' ? ['--max-semi-space-size=64'] : [],
         globalSetup: name === 'upgrade' ? ['test/members/build-previous-release.ts'] : [],
       },
