@@ -14,3 +14,13 @@ it.each([
     `${summary} (the validator's message is hidden because it may contain the encrypted value at 'db.password')`,
   ]);
 });
+
+it.each([
+  ['queue: QUEUE_URL must start with redis://', 'QUEUE_URL: is invalid'],
+  ['queue: TOP_SECRET is no password', 'the configuration is invalid'],
+])('names the variable of a hidden message, unless it is part of a secret: %s', (message, summary) => {
+  const secrets = [{ path: 'REDIS_URL', text: 'redis://:top_secret@cache' }];
+  expect(redactMessages([message], secrets)).toEqual([
+    `${summary} (the validator's message is hidden because it may contain the encrypted value at 'REDIS_URL')`,
+  ]);
+});

@@ -85,18 +85,23 @@ export function redactVariableViolations(
 /**
  * Removes decrypted values from the messages of a validator, of which it is unknown which paths it reads.
  *
- * @param views a hidden message keeps its first word if that is one of their paths.
+ * A hidden message still names its key: one of the paths of `views`, or a variable that shares nothing with a secret.
  */
 export function redactMessages(
   messages: readonly string[],
   secrets: readonly Secret[],
   views: readonly DocumentView[] = [],
 ): readonly string[] {
+  const isPath = (word: string): boolean => views.some(({ values }) => values.has(word));
+  const isVariable = (word: string): boolean =>
+    /^[A-Z][A-Z\d]*(_[A-Z\d]+)+$/.test(word) &&
+    (isPath(word) || !secrets.some(({ text }) => quotes(word, text)));
   return messages.map((message) =>
     redactText(message, secrets, (paths) => {
-      const [, first = ''] = /^"?([^\s":]+)/.exec(message) ?? [];
-      const isPath = views.some(({ values }) => values.has(first));
-      return withheld(isPath ? `${first}: is invalid` : 'the configuration is invalid', paths);
+      const words = message.match(/[^\s":]+/g) ?? [];
+      // Later words of a sentence, such as `port`, can equal a path by chance.
+      const key = isPath(words[0] ?? '') ? words[0] : words.find(isVariable);
+      return withheld(key === undefined ? 'the configuration is invalid' : `${key}: is invalid`, paths);
     }),
   );
 }
