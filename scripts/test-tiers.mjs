@@ -83,6 +83,7 @@ export const overrides = {
     'test/e2e/cluster/webhook-upgrade.spec.ts',
     'test/e2e/cluster/production-upgrade.spec.ts',
     'test/e2e/packages/applications.spec.ts',
+    'test/e2e/packages/reference-app.spec.ts',
     // It adds an address to this machine, at which a browser aborts its requests. This tier and `faults` have no browser.
     'test/production/production-page.spec.ts',
   ],
@@ -121,6 +122,16 @@ export const overrides = {
     'test/simulator/workers/',
   ],
 };
+
+/** Small files that take long. Without earlier results, Vitest starts large files first, and these would finish alone. */
+export const startedFirst = [
+  'test/docs/generated-pages.spec.ts',
+  'test/e2e/cluster/production-upgrade.spec.ts',
+  'test/e2e/packages/applications.spec.ts',
+  'test/e2e/packages/reference-app.spec.ts',
+  'test/product-simulator/product-simulator.spec.ts',
+  'test/production/production-page.spec.ts',
+];
 
 /**
  * @param {string} spec path from the repository root

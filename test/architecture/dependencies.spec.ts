@@ -71,6 +71,7 @@ describe('dependencies', () => {
   });
 
   it('are locked without a registry host', () => {
-    expect(read('package-lock.json').match(/"resolved": "https?:.*/g)).toBeNull();
+    for (const file of ['package-lock.json', 'examples/adopted-app/package-lock.json'])
+      expect(read(file).match(/"resolved": "https?:.*/g)).toBeNull();
   });
 });

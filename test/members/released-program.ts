@@ -10,8 +10,11 @@ export const latestRelease = '26d3cb7';
 /** The releases from which CI upgrades. Only full runs build the others. */
 export const releasesInCi = ['6c23ad2', latestRelease] as const;
 
-/** The manifests of earlier releases do not opt out of install telemetry, so the environment must. */
-export const releaseEnvironment = { SCARF_ANALYTICS: 'false' };
+/** For installs from a registry. The manifests of earlier releases do not opt out of telemetry, so the environment must. */
+export const releaseEnvironment = {
+  SCARF_ANALYTICS: 'false',
+  NODE_EXTRA_CA_CERTS: process.env['REGISTRY_CA_CERTS'] ?? process.env['NODE_EXTRA_CA_CERTS'],
+};
 
 /** False in a shallow clone or a source archive. */
 export function hasRelease(commit: string): boolean {

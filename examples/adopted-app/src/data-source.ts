@@ -1,5 +1,12 @@
 import 'dotenv/config';
 import { DataSource } from 'typeorm';
-import { databaseConfig } from './config/database.config';
+import databaseConfig from './config/database.config';
+import { Note } from './notes/note.entity';
 
-export default new DataSource(databaseConfig());
+/** For the TypeORM CLI and the seed script, which run without Nest. */
+export default new DataSource({
+  type: 'postgres',
+  ...databaseConfig(),
+  entities: [Note],
+  migrations: [`${__dirname}/migrations/*.{js,ts}`],
+});

@@ -13,7 +13,7 @@ const ttlMs = 15_000;
 /** Waiters retry without limit after 0 to 10 ms. The default of 100 to 300 ms would leave the lock idle. */
 const retries = { retryCount: -1, retryDelay: 5, retryJitter: 5 };
 
-/** Three independent Redis servers for Redlock. */
+/** Independent Redis servers. Redlock uses three. */
 export class RedisServers {
   private readonly folder = mkdtempSync(join(tmpdir(), 'bench-redis-'));
   private readonly children: ChildProcess[] = [];
@@ -25,8 +25,8 @@ export class RedisServers {
   }
 
   /** @param isDurable True syncs every write before its response. False persists nothing. */
-  async start(isDurable: boolean): Promise<void> {
-    this.ports = await freePorts(3);
+  async start(isDurable: boolean, count = 3): Promise<void> {
+    this.ports = await freePorts(count);
     const persistence = isDurable
       ? ['--appendonly', 'yes', '--appendfsync', 'always']
       : ['--appendonly', 'no'];

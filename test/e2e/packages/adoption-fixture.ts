@@ -1,93 +1,27 @@
 import { CenterClient, type Instance } from '@conclave/center-api';
 import { createClient } from '@conclave/client';
 import { instancesPrefix } from '@conclave/config-model';
-import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { createHmac } from 'node:crypto';
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import ts from 'typescript';
-import { expect, onTestFinished, vi } from 'vitest';
+import { expect, onTestFinished } from 'vitest';
 import { MemberProcess, repositoryRoot } from '../../members/member-process.js';
 import { programs } from './adoption-programs.js';
+import { Command } from './command.js';
 import { PackedPackages } from './packed-packages.js';
 
 export const preload = ['--import', '@conclave/client/register'];
 export const firstSecret = 'the-first-jwt-secret';
 export const secondSecret = 'the-second-jwt-secret';
 
-const example = join(repositoryRoot, 'examples/adopted-app');
+/** Its `examples/adopted-app` needs no database server, and must keep working with today's packages. */
+export const exampleRelease = '26d3cb7';
+
 const rootPassword = 'a long root password';
 
-/** A command in a process group of its own, so that its children do not outlive the test. */
-export class Command {
-  /** The exit code, or the signal. */
-  readonly ended: Promise<number | string>;
-  stdout = '';
-  output = '';
-  private hasEnded = false;
-  private readonly child: ChildProcessWithoutNullStreams;
-
-  constructor([file, ...words]: readonly string[], cwd: string, env: NodeJS.ProcessEnv) {
-    this.child = spawn(file, words, { cwd, env, detached: true });
-    this.child.stdout.on('data', (chunk) => (this.stdout += String(chunk)));
-    for (const stream of [this.child.stdout, this.child.stderr])
-      stream.on('data', (chunk) => (this.output += String(chunk)));
-    this.child.stdin.on('error', () => undefined);
-    this.ended = new Promise((resolve) =>
-      this.child.once('close', (code, signal) => {
-        this.hasEnded = true;
-        resolve(code ?? signal ?? 'unknown');
-      }),
-    );
-    onTestFinished(() => this.kill());
-  }
-
-  write(text = '\n'): void {
-    this.child.stdin.write(text);
-  }
-
-  closeInput(): void {
-    this.child.stdin.end();
-  }
-
-  signal(signal: NodeJS.Signals): void {
-    this.child.kill(signal);
-  }
-
-  async exits(code: number | string): Promise<this> {
-    expect(await this.ended, this.output).toBe(code);
-    return this;
-  }
-
-  /** The URL that the example logs when it listens. */
-  url(): Promise<string> {
-    return this.match(/Listening on (\S+)\n/g, 0);
-  }
-
-  /** The JSON line with this index. */
-  async json(index = 0): Promise<unknown> {
-    return JSON.parse(await this.match(/^(\{.*\})\n/gm, index));
-  }
-
-  private async match(pattern: RegExp, index: number): Promise<string> {
-    const find = (): string | undefined => [...this.stdout.matchAll(pattern)].at(index)?.[1];
-    await vi
-      .waitUntil(() => this.hasEnded || find(), { timeout: 120_000, interval: 20 })
-      .catch(() => undefined);
-    return find() ?? expect.unreachable(`no match ${index} of ${pattern} in:\n${this.output}`);
-  }
-
-  private async kill(): Promise<void> {
-    try {
-      if (!this.hasEnded) process.kill(-this.child.pid!, 'SIGKILL');
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;
-    }
-    await this.ended;
-  }
-}
-
-/** The packed packages, the built example, and a member with authentication enabled. */
+/** The packed packages, and a member with authentication enabled. */
 export class AdoptionFixture {
   private constructor(
     readonly packed: PackedPackages,
@@ -95,13 +29,12 @@ export class AdoptionFixture {
     readonly center: CenterClient,
   ) {}
 
-  static async start(): Promise<AdoptionFixture> {
+  static async start(install: (packed: PackedPackages) => void = installExample): Promise<AdoptionFixture> {
     const packed = PackedPackages.create();
+    install(packed);
     const member = await MemberProcess.create('conclave', { flags: ['--bcrypt-cost=4'] });
     member.program = join(packed.folder('server'), 'bin/conclave');
-    const started = member.start();
-    install(packed);
-    await started;
+    await member.start();
     const options = { url: member.url, author: { kind: 'program', name: 'test' } } as const;
     await new CenterClient(options).createAdministrator({ password: rootPassword });
     const center = new CenterClient({ ...options, user: { name: 'root', password: rootPassword } });
@@ -138,16 +71,28 @@ export class AdoptionFixture {
     };
   }
 
+  /** Makes the store unresponsive until the result is called, or the test ends. */
+  pauseStore(): () => void {
+    const resume = (): void => void process.kill(this.member.pid, 'SIGCONT');
+    onTestFinished(resume);
+    process.kill(this.member.pid, 'SIGSTOP');
+    return resume;
+  }
+
   async end(): Promise<void> {
     await this.member.remove();
     this.packed.remove();
   }
 }
 
-/** Compiles without type checks, which `tsc -b examples` does, and links the executables as npm would. */
-function install(packed: PackedPackages): void {
+/** Compiles without type checks, which released-examples.spec.ts does, and links the executables as npm would. */
+function installExample(packed: PackedPackages): void {
   const folder = join(packed.project, 'example');
-  cpSync(example, folder, { recursive: true, filter: (path) => !/\/(dist|\.env|[^/]*\.sqlite)$/.test(path) });
+  mkdirSync(folder);
+  const input = execFileSync('git', ['archive', `${exampleRelease}:examples/adopted-app`], {
+    cwd: repositoryRoot,
+  });
+  execFileSync('tar', ['x', '-C', folder], { input });
   const compilerOptions = {
     module: ts.ModuleKind.CommonJS,
     target: ts.ScriptTarget.ES2023,
@@ -174,29 +119,32 @@ function install(packed: PackedPackages): void {
     symlinkSync(`../${path}`, join(packed.project, 'node_modules/.bin', name));
 }
 
+function copyExample({ project }: PackedPackages, name: string): string {
+  const folder = join(project, 'apps', name);
+  cpSync(join(project, 'example'), folder, { recursive: true });
+  symlinkSync(join(project, 'node_modules'), join(folder, 'node_modules'));
+  return folder;
+}
+
 export class AdoptedApp {
   url = '';
   readonly namespace: { readonly env: string; readonly app: string; readonly namespace: string };
-  private readonly folder: string;
 
   constructor(
     private readonly fixture: AdoptionFixture,
     readonly name: string,
+    private readonly folder: string = copyExample(fixture.packed, name),
   ) {
-    const { project } = fixture.packed;
     this.namespace = { env: 'dev', app: name, namespace: 'env' };
-    this.folder = join(project, 'apps', name);
-    cpSync(join(project, 'example'), this.folder, { recursive: true });
-    symlinkSync(join(project, 'node_modules'), this.path('node_modules'));
   }
 
   path(name: string): string {
     return join(this.folder, name);
   }
 
-  writeEnvFile(values: Readonly<Record<string, string>>): void {
+  writeEnvFile(values: Readonly<Record<string, string>>, file = '.env'): void {
     const lines = Object.entries(values).map(([name, value]) => `${name}=${value}\n`);
-    writeFileSync(this.path('.env'), lines.join(''));
+    writeFileSync(this.path(file), lines.join(''));
   }
 
   /** It inherits only the PATH: the variables of Vitest would disable the preload. */
@@ -218,8 +166,12 @@ export class AdoptedApp {
 
   /** A command of the administrator. */
   conclave(line: string): Command {
-    const { address, program, url } = this.fixture.member;
-    return this.start(['node', program, ...line.split(' ')], {
+    return this.administer(['node', this.fixture.member.program, ...line.split(' ')]);
+  }
+
+  administer(words: readonly string[]): Command {
+    const { address, url } = this.fixture.member;
+    return this.start(words, {
       CONCLAVE_URL: undefined,
       CONCLAVE_ENDPOINTS: address,
       CONCLAVE_CENTER_URL: url,

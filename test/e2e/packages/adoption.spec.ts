@@ -1,21 +1,24 @@
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { freePorts } from '../../members/member-process.js';
+import { hasRelease } from '../../members/released-program.js';
 import {
   AdoptedApp,
   AdoptionFixture,
-  type Command,
+  exampleRelease,
   firstSecret,
   preload,
   secondSecret,
   type Session,
   session,
 } from './adoption-fixture.js';
+import { type Command } from './command.js';
 
 const schema = 'dist/config/env.schema.js';
 const nodeOptions = { NODE_OPTIONS: preload.join(' ') };
 const firstSession = { secret: firstSecret, status: 200 };
 const secondSession = { secret: secondSecret, status: 200 };
+const hasExample = hasRelease(exampleRelease);
 
 let fixture: AdoptionFixture;
 
@@ -27,15 +30,7 @@ async function expectNoReport(app: AdoptedApp): Promise<void> {
   await expect.poll(() => app.instances(), { timeout: 4_000 }).toEqual([]);
 }
 
-/** Makes the store unresponsive until the result is called, or the test ends. */
-function pauseStore(): () => void {
-  const resume = (): void => void process.kill(fixture.member.pid, 'SIGCONT');
-  onTestFinished(resume);
-  process.kill(fixture.member.pid, 'SIGSTOP');
-  return resume;
-}
-
-describe('an application that has moved from .env', () => {
+describe.runIf(hasExample)('an application that has moved from .env', () => {
   it('migrates, rejects a bad port, keeps its secret until a restart, and starts during an outage', async () => {
     const app = await fixture.adopt('shop');
     expect(JSON.stringify(await fixture.center.namespace(app.namespace))).not.toContain(firstSecret);
@@ -64,7 +59,7 @@ describe('an application that has moved from .env', () => {
     expect(running.output + released.output).not.toMatch(/jwt-secret/);
     await expectNoReport(app);
 
-    const resume = pauseStore();
+    const resume = fixture.pauseStore();
     const restarted = app.preloaded('dist/main.js', { CONCLAVE_START_TIMEOUT: '200ms' });
     expect(await session(await restarted.url())).toEqual(secondSession);
     resume();
@@ -201,7 +196,7 @@ describe('an application that has moved from .env', () => {
   });
 });
 
-describe.runIf(process.env['CONCLAVE_FULL'] === '1')('in other setups, the preload', () => {
+describe.runIf(hasExample && process.env['CONCLAVE_FULL'] === '1')('in other setups, the preload', () => {
   it('leaves .env.test to the tests', async () => {
     const app = await fixture.adopt('tested');
     const tests = await app.start(['npm', 'test'], nodeOptions).exits(0);
@@ -331,7 +326,7 @@ describe.runIf(process.env['CONCLAVE_FULL'] === '1')('in other setups, the prelo
     // The report expires later than the 5 s that count as a freeze.
     await app.reports();
     // The paused store cannot confirm anything before the process has printed its freshness.
-    const resume = pauseStore();
+    const resume = fixture.pauseStore();
     running.write();
     running.signal('SIGCONT');
     expect(await running.json(1)).toMatchObject({ freshness: 'stale' });

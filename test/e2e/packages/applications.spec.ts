@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { repositoryRoot } from '../../members/member-process.js';
+import { releaseEnvironment } from '../../members/released-program.js';
 import { PackedPackages } from './packed-packages.js';
 
 /** Each one installs its dependencies from the registry, so only a full run has them all. */
@@ -22,7 +23,7 @@ describe('new applications outside of the repository', () => {
       const { status, stdout, stderr } = spawnSync(
         process.execPath,
         ['scripts/try-packages.mjs', `--out=${packed.out}`, name],
-        { cwd: repositoryRoot, encoding: 'utf8', env: { ...process.env, SCARF_ANALYTICS: 'false' } },
+        { cwd: repositoryRoot, encoding: 'utf8', env: { ...process.env, ...releaseEnvironment } },
       );
       expect(status, `${stdout}${stderr}`).toBe(0);
     },

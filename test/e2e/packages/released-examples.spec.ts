@@ -83,9 +83,16 @@ describe.skipIf(!releases.every(hasRelease))('the examples of earlier releases, 
     );
   });
 
-  // These need a database or a cluster, so adoption.spec.ts and money-transfer.spec.ts run them from examples/.
-  it.each(['adopted-app', 'money-transfer'])('are unchanged where another spec runs them: %s', (name) => {
-    const changed = git('diff', '--name-only', '--diff-filter=MD', '26d3cb7', '--', `examples/${name}/src`);
+  // adoption.spec.ts runs the released adopted-app.
+  it('are unchanged where money-transfer.spec.ts runs them from examples/', () => {
+    const changed = git(
+      'diff',
+      '--name-only',
+      '--diff-filter=MD',
+      '26d3cb7',
+      '--',
+      'examples/money-transfer/src',
+    );
     expect(changed.toString(), 'run the released copy in this spec before you change it').toBe('');
   });
 });

@@ -15,23 +15,37 @@ function programs(): string | undefined {
 }
 
 /** The machine never crashes in a test, so nothing needs to reach the disk. Deadlocks are detected soon. */
-const settings = ['listen_addresses=', 'fsync=off', 'deadlock_timeout=50ms'];
+const settings = ['fsync=off', 'deadlock_timeout=50ms'];
 
-/** A PostgreSQL server that can only be reached over a socket in its folder. */
+/** A PostgreSQL server that trusts every client of the socket in its folder. */
 export class PostgresServer {
-  private constructor(private readonly process: DatabaseProcess) {}
+  private constructor(
+    private readonly process: DatabaseProcess,
+    private readonly port: number,
+  ) {}
 
-  static async start(): Promise<PostgresServer> {
+  /** @param tcpPort also accepts clients with a password on this port of 127.0.0.1. */
+  static async start(tcpPort?: number): Promise<PostgresServer> {
     const process = new DatabaseProcess('postgres', 'postgres');
     const data = join(process.folder, 'data');
     const bin = postgresPrograms ?? '';
-    process.prepare(join(bin, 'initdb'), ['-D', data, '-U', 'postgres', '-A', 'trust', '--no-sync']);
+    const authentication = ['--auth-local=trust', '--auth-host=scram-sha-256'];
+    process.prepare(join(bin, 'initdb'), ['-D', data, '-U', 'postgres', ...authentication, '--no-sync']);
+    const port = tcpPort ?? 5432;
+    const listener = [
+      '-k',
+      process.folder,
+      '-h',
+      tcpPort === undefined ? '' : '127.0.0.1',
+      '-p',
+      String(port),
+    ];
     await process.start({
       program: join(bin, 'postgres'),
-      options: ['-D', data, '-k', process.folder, ...settings.flatMap((setting) => ['-c', setting])],
+      options: ['-D', data, ...listener, ...settings.flatMap((setting) => ['-c', setting])],
       readyLine: 'ready to accept connections',
     });
-    return new PostgresServer(process);
+    return new PostgresServer(process, port);
   }
 
   get folder(): string {
@@ -39,12 +53,19 @@ export class PostgresServer {
   }
 
   createDatabase(name: string): void {
-    this.process.prepare(join(postgresPrograms ?? '', 'createdb'), [
-      '-h',
-      this.folder,
-      '-U',
-      'postgres',
-      name,
+    this.execute(`CREATE DATABASE "${name}"`);
+  }
+
+  /** Runs each statement as the superuser. */
+  execute(...statements: readonly string[]): void {
+    const connection = ['-h', this.folder, '-p', String(this.port), '-U', 'postgres'];
+    const commands = statements.flatMap((statement) => ['-c', statement]);
+    this.process.prepare(join(postgresPrograms ?? '', 'psql'), [
+      '-X',
+      '-v',
+      'ON_ERROR_STOP=1',
+      ...connection,
+      ...commands,
     ]);
   }
 

@@ -1,7 +1,6 @@
 import { type CanActivate, type ExecutionContext, Injectable, UnauthorizedException } from '@nestjs/common';
 import { JwtService } from '@nestjs/jwt';
 
-/** Verifies with the secret that JwtModule received at startup. */
 @Injectable()
 export class JwtGuard implements CanActivate {
   constructor(private readonly jwt: JwtService) {}

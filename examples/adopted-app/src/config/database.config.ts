@@ -1,12 +1,22 @@
 import { registerAs } from '@nestjs/config';
-import { type DataSourceOptions } from 'typeorm';
-import { CreateNotes1700000000000 } from '../migrations/1700000000000-create-notes';
-import { Note } from '../notes/note.entity';
+import { IsInt, IsNotEmpty, Max, Min } from 'class-validator';
+import { readVariables } from './read-variables';
 
-export const databaseConfig = registerAs('database', (): DataSourceOptions => ({
-  type: 'sqljs',
-  location: process.env.DB_FILE,
-  autoSave: true,
-  entities: [Note],
-  migrations: [CreateNotes1700000000000],
-}));
+class DatabaseVariables {
+  @IsNotEmpty() DB_HOST!: string;
+  @IsInt() @Min(1) @Max(65_535) DB_PORT!: number;
+  @IsNotEmpty() DB_USER!: string;
+  @IsNotEmpty() DB_PASSWORD!: string;
+  @IsNotEmpty() DB_NAME!: string;
+}
+
+export default registerAs('database', () => {
+  const variables = readVariables(DatabaseVariables);
+  return {
+    host: variables.DB_HOST,
+    port: variables.DB_PORT,
+    username: variables.DB_USER,
+    password: variables.DB_PASSWORD,
+    database: variables.DB_NAME,
+  };
+});

@@ -1,6 +1,13 @@
 import { registerAs } from '@nestjs/config';
+import { IsInt, IsPositive, MinLength } from 'class-validator';
+import { readVariables } from './read-variables';
 
-export const jwtConfig = registerAs('jwt', () => ({
-  secret: process.env.JWT_SECRET,
-  signOptions: { expiresIn: Number(process.env.JWT_TTL_SECONDS) },
-}));
+class JwtVariables {
+  @MinLength(16) JWT_SECRET!: string;
+  @IsInt() @IsPositive() JWT_TTL_SECONDS: number = 900;
+}
+
+export default registerAs('jwt', () => {
+  const variables = readVariables(JwtVariables);
+  return { secret: variables.JWT_SECRET, signOptions: { expiresIn: variables.JWT_TTL_SECONDS } };
+});

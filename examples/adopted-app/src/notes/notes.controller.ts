@@ -1,16 +1,21 @@
-import { Controller, Get, UseGuards } from '@nestjs/common';
-import { InjectRepository } from '@nestjs/typeorm';
-import { Repository } from 'typeorm';
+import { BadRequestException, Body, Controller, Get, Post, UseGuards } from '@nestjs/common';
 import { JwtGuard } from '../auth/jwt.guard';
-import { Note } from './note.entity';
+import { MaintenanceGuard } from '../maintenance.guard';
+import { NotesService } from './notes.service';
 
 @Controller('notes')
-@UseGuards(JwtGuard)
+@UseGuards(MaintenanceGuard, JwtGuard)
 export class NotesController {
-  constructor(@InjectRepository(Note) private readonly notes: Repository<Note>) {}
+  constructor(private readonly notes: NotesService) {}
 
   @Get()
-  list(): Promise<Note[]> {
-    return this.notes.find();
+  list(): Promise<string[]> {
+    return this.notes.list();
+  }
+
+  @Post()
+  add(@Body('text') text: unknown): Promise<void> {
+    if (typeof text !== 'string') throw new BadRequestException('text must be a string');
+    return this.notes.add(text);
   }
 }

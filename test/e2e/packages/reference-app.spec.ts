@@ -1,0 +1,133 @@
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { freePorts, hasProgram } from '../../members/member-process.js';
+import { postgresPrograms } from '../sdk/postgres-server.js';
+import { firstSecret, preload, secondSecret, session } from './adoption-fixture.js';
+import { databasePassword, ReferenceApp, sample } from './reference-app.js';
+
+const guide = (text) => sample('guides/adopt.md', text);
+const nodeOptions = { NODE_OPTIONS: preload.join(' ') };
+const schema = { CONCLAVE_SCHEMA: 'dist/config/env.schema.js,dist/**/*.config.js' };
+const serving = { secret: firstSecret, status: 200 };
+const hasServers = postgresPrograms !== undefined && hasProgram('redis-server');
+
+let app: ReferenceApp;
+
+/** The steps of one story: each needs those before it. */
+describe.runIf(hasServers)('the reference application (install postgresql and redis-server)', () => {
+  beforeAll(async () => void (app = await ReferenceApp.install()), 600_000);
+  afterAll(() => app?.remove());
+
+  it('is imported, and builds with a live variable and a job that runs once', async () => {
+    app.writeEnvFile(app.variables);
+    const steps = `${await guide('config import')}\necho "$CONCLAVE_URL"`;
+    app.url = (await app.administer(['bash', '-ec', steps]).exits(0)).stdout.trim().split('\n').at(-1);
+    rmSync(app.path('.env'));
+    const stored = JSON.stringify(await app.conclaveServer.center.namespace(app.namespace));
+    for (const secret of [firstSecret, databasePassword]) expect(stored).not.toContain(secret);
+
+    const module = (await guide('liveVariables')).replace(/;$/, ',');
+    app.edit(
+      'src/app.module.ts',
+      ['import ', "import { ConclaveModule } from '@conclave/client/nest';\nimport "],
+      ['ScheduleModule.forRoot(),', `ScheduleModule.forRoot(), ${module}`],
+    );
+    app.edit(
+      'src/notes/notes.service.ts',
+      ["{ Cron } from '@nestjs/schedule'", "{ CronOnce } from '@conclave/client/nest'"],
+      ['@Cron(', '@CronOnce('],
+    );
+    await app.shell('npm run build').exits(0);
+  });
+
+  it('migrates from three instances at once, seeds with ts-node, and lists none of them', async () => {
+    const migrate = await guide('conclave lock');
+    const runs = await Promise.all([1, 2, 3].map(() => app.shell(migrate).exits(0)));
+    expect(runs.filter(({ stdout }) => stdout.includes('No migrations are pending'))).toHaveLength(2);
+    expect(await app.column('SELECT name FROM migrations')).toHaveLength(2);
+
+    await app.shell('npm run seed', nodeOptions).exits(0);
+    expect(await app.column('SELECT text FROM note')).toEqual(['Welcome']);
+    await app.reports();
+    expect(await app.conclaveServer.center.instances('dev', app.name, { missing: true })).toEqual([]);
+  });
+
+  it('runs its Jest tests in a shell with the real URL, and fires its job through the fake', async () => {
+    const withFake = readFileSync(app.path('test/app.e2e-spec.ts'), 'utf8')
+      .replace(
+        'import ',
+        "import { TestConclave, TestConclaveModule } from '@conclave/client/testing/nest';\nimport ",
+      )
+      .replace('[AppModule]', '[AppModule, TestConclaveModule.with({})]')
+      .replace('notes.purge()', "app.get(TestConclave).fireCron('purge')");
+    writeFileSync(app.path('test/fake.e2e-spec.ts'), withFake);
+    app.edit('test/app.e2e-spec.ts', ["it('purges", "it.skip('purges"]);
+    const reports = await app.conclaveServer.recordReports(app.name);
+
+    const { output } = await app.shell('npx jest --runInBand', nodeOptions).exits(0);
+    expect(output).toMatch(/^Tests: +1 skipped, 7 passed, 8 total$/m);
+    expect(await reports()).toEqual([]);
+    expect(await app.column('SELECT text FROM note')).toEqual(['Welcome']);
+  });
+
+  it('works on a laptop with .env and no server, and says so', async () => {
+    app.writeEnvFile({ ...app.variables, JWT_SECRET: secondSecret });
+    onTestFinished(() => rmSync(app.path('.env')));
+    const running = app.preloaded('dist/main.js', { CONCLAVE_URL: undefined });
+    expect(await session(await running.url())).toEqual({ secret: secondSecret, status: 200 });
+    expect(running.output).toContain('uses local values and defaults; locks, elections and schedules fail');
+  });
+
+  it('follows a live boolean under PM2, except where it is overridden, and restarts during an outage', async () => {
+    const [port] = await freePorts(1);
+    const url = `http://127.0.0.1:${port}`;
+    await app.release({ PORT: String(port) });
+    app.edit('ecosystem.config.js', ['instances: 2,', `instances: 2, ${await pm2Settings()}`]);
+    const pm2 = app.pm2();
+    // Another application has started the daemon.
+    await pm2('ping', { CONCLAVE_URL: app.url.replace('app=shop', 'app=other') }).exits(0);
+    await pm2('start ecosystem.config.js', { ...schema, CONCLAVE_START_TIMEOUT: '5s' }).exits(0);
+    const overriding = app.preloaded('dist/main.js', { ...schema, PORT: '0', MAINTENANCE: 'false' });
+    const overridingUrl = await overriding.url();
+    await expect.poll(() => session(url), { timeout: 120_000 }).toEqual(serving);
+    await app.reports('up-to-date', 'up-to-date', 'up-to-date');
+
+    await app.conclave('config set shop/env MAINTENANCE=true').exits(0);
+    await app.conclave('config release shop/env --wait 100%').exits(0);
+    expect([(await session(url)).status, (await session(overridingUrl)).status]).toEqual([503, 200]);
+    await app.release({ MAINTENANCE: 'false' });
+    await expect.poll(() => session(url)).toEqual(serving);
+
+    await app.set({ DB_PORT: '70000' });
+    const rejected = await app.conclave('config release shop/env --check').exits(5);
+    expect(rejected.output).toContain('DB_PORT must not be greater than 65535');
+    await app.release({ DB_PORT: app.variables['DB_PORT'], JWT_SECRET: secondSecret });
+    await app.reports('restart-needed', 'restart-needed', 'restart-needed');
+    expect(await session(url)).toEqual(serving);
+
+    const resume = app.conclaveServer.pauseStore();
+    await pm2('restart shop').exits(0);
+    await expect
+      .poll(() => session(url), { timeout: 120_000 })
+      .toEqual({ secret: secondSecret, status: 200 });
+    resume();
+  }, 400_000);
+
+  it('fails the deploy check of a build that needs a new key, until the key is released', async () => {
+    const check = () => app.shell('npx conclave-check', schema);
+    const mail = readFileSync(app.path('dist/config/cache.config.js'), 'utf8').replaceAll(
+      'REDIS_URL',
+      'QUEUE_URL',
+    );
+    writeFileSync(app.path('dist/config/queue.config.js'), mail);
+    app.edit('.env.example', ['PORT=', 'QUEUE_URL=\nPORT=']);
+    expect((await check().exits(1)).stdout).toContain('QUEUE_URL must match');
+    await app.release({ QUEUE_URL: app.variables['REDIS_URL'] });
+    await check().exits(0);
+  });
+});
+
+async function pm2Settings() {
+  const lines = (await sample('reference/processes.md', 'node_args')).split('\n');
+  return lines.filter((line) => /^ +(node_args|env):/.test(line)).join('\n');
+}

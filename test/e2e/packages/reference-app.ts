@@ -1,0 +1,114 @@
+import { execFileSync } from 'node:child_process';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { parse } from 'dotenv';
+import { Client } from 'pg';
+import { expect, onTestFinished } from 'vitest';
+import { RedisServers } from '../../benchmark/latency/redis-servers.js';
+import { codeBlocks } from '../../docs/markdown.js';
+import { freePorts, repositoryRoot } from '../../members/member-process.js';
+import { releaseEnvironment } from '../../members/released-program.js';
+import { PostgresServer } from '../sdk/postgres-server.js';
+import { AdoptedApp, AdoptionFixture, firstSecret } from './adoption-fixture.js';
+import { type Command } from './command.js';
+import { packageNames, type PackedPackages } from './packed-packages.js';
+
+export const databasePassword = 'kq7-Zu2-vx9-Lp4';
+
+type Variables = Readonly<Record<string, string>>;
+
+/** `examples/adopted-app` with its own dependencies and both tarballs, next to PostgreSQL, Redis and a member. */
+export class ReferenceApp extends AdoptedApp {
+  private constructor(
+    readonly conclaveServer: AdoptionFixture,
+    private readonly postgres: PostgresServer,
+    private readonly redis: RedisServers,
+    /** The content of its `.env` before the adoption. */
+    readonly variables: Variables,
+  ) {
+    super(conclaveServer, 'shop', folderIn(conclaveServer.packed));
+  }
+
+  static async install(): Promise<ReferenceApp> {
+    const fixture = await AdoptionFixture.start(installWithNpm);
+    const [port] = await freePorts(1);
+    const postgres = await PostgresServer.start(port);
+    const databases = ['shop', 'shop_test'].map((name) => `CREATE DATABASE ${name} OWNER shop`);
+    postgres.execute(`CREATE USER shop PASSWORD '${databasePassword}'`, ...databases);
+    const redis = new RedisServers();
+    await redis.start(false, 1);
+    const servers = { DB_PORT: String(port), DB_PASSWORD: databasePassword };
+    const read = (name: string): Variables => parse(readFileSync(join(folderIn(fixture.packed), name)));
+    const REDIS_URL = `redis://${redis.firstAddress}`;
+    const variables = { ...read('.env.example'), ...servers, REDIS_URL, PORT: '0', JWT_SECRET: firstSecret };
+    const app = new ReferenceApp(fixture, postgres, redis, variables);
+    app.writeEnvFile({ ...read('.env.test'), ...servers, REDIS_URL: `${REDIS_URL}/1` }, '.env.test');
+    return app;
+  }
+
+  /** Runs shell commands as the application, which has `CONCLAVE_URL`. */
+  shell(script: string, variables?: NodeJS.ProcessEnv): Command {
+    return this.start(['bash', '-ec', script], variables);
+  }
+
+  edit(name: string, ...replacements: readonly (readonly [from: string, to: string])[]): void {
+    let text = readFileSync(this.path(name), 'utf8');
+    for (const [from, to] of replacements) {
+      expect(text).toContain(from);
+      text = text.replace(from, () => to);
+    }
+    writeFileSync(this.path(name), text);
+  }
+
+  /** The first column of a query on the application's own database. */
+  async column(sql: string): Promise<unknown[]> {
+    const port = Number(this.variables['DB_PORT']);
+    const client = new Client({ host: '127.0.0.1', port, user: 'shop', password: databasePassword });
+    await client.connect();
+    try {
+      return (await client.query<unknown[]>({ text: sql, rowMode: 'array' })).rows.map(([value]) => value);
+    } finally {
+      await client.end();
+    }
+  }
+
+  /** Returns a function that runs PM2. Its daemon and workers are stopped after the test. */
+  pm2(): (line: string, variables?: NodeJS.ProcessEnv) => Command {
+    // Without these two variables, PM2 contacts its vendor to check its version.
+    const quiet = {
+      PM2_DISCRETE_MODE: 'true',
+      PM2_DISABLE_VERSION_CHECK: 'true',
+      PM2_HOME: this.path('pm2'),
+    };
+    const pm2 = this.path('node_modules/.bin/pm2');
+    onTestFinished(() => void execFileSync(pm2, ['kill'], { env: { ...process.env, ...quiet } }));
+    return (line, variables) => this.start([pm2, ...line.split(' ')], { ...quiet, ...variables });
+  }
+
+  async remove(): Promise<void> {
+    await Promise.all([this.redis.remove(), this.postgres.end(), this.conclaveServer.end()]);
+  }
+}
+
+/** The one code block of a page that contains this text. */
+export async function sample(page: string, text: string): Promise<string> {
+  const blocks = (await codeBlocks(`docs/${page}`)).filter(({ value }) => value?.includes(text));
+  expect(blocks, `samples with ${text} in ${page}`).toHaveLength(1);
+  return blocks[0]!.value!;
+}
+
+function folderIn(packed: PackedPackages): string {
+  return packed.emptyFolder('shop');
+}
+
+function installWithNpm(packed: PackedPackages): void {
+  const cwd = folderIn(packed);
+  const filter = (path: string): boolean => !['node_modules', 'dist', '.env'].includes(basename(path));
+  cpSync(join(repositoryRoot, 'examples/adopted-app'), cwd, { recursive: true, filter });
+  const flags = ['--no-audit', '--no-fund', '--loglevel=error'];
+  const env = { ...process.env, ...releaseEnvironment };
+  execFileSync('npm', ['install', ...flags, ...packageNames.map((name) => packed.tarball(name))], {
+    cwd,
+    env,
+  });
+}
