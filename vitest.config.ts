@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { defineConfig } from 'vitest/config';
-import { findSpecs, tierOf, tiers } from './scripts/test-tiers.mjs';
+import { BaseSequencer, type TestSpecification } from 'vitest/node';
+import { findSpecs, startedFirst, tierOf, tiers } from './scripts/test-tiers.mjs';
 
 // Sources are imported directly (condition `conclave-source`); only worker threads load from `dist`,
 // which `npm run check` and `npm test` build first.
@@ -10,6 +11,19 @@ const specs = findSpecs(import.meta.dirname);
 
 delete process.env['CONCLAVE_CONTEXT'];
 
+class LongSpecsFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const sorted = await super.sort(files);
+    const rank = ({ moduleId }: TestSpecification): number =>
+      Number(!startedFirst.some((path) => moduleId.endsWith(path)));
+    // The projects keep their order, because a worker is reused only within one.
+    const projects = [...new Set(sorted.map(({ project }) => project))];
+    return sorted.sort(
+      (a, b) => projects.indexOf(a.project) - projects.indexOf(b.project) || rank(a) - rank(b),
+    );
+  }
+}
+
 export default defineConfig({
   resolve: { conditions },
   // These are given to Node, which adds `import` or `require` itself: with both, CommonJS packages would get ES modules.
@@ -17,6 +31,7 @@ export default defineConfig({
   oxc: { target: 'node20', decorator: { legacy: true, emitDecoratorMetadata: true } },
   test: {
     pool: 'forks',
+    sequence: { sequencer: LongSpecsFirst },
     // Each tier would otherwise transform the same sources again.
     experimental: { fsModuleCache: true },
     // Timeouts only detect hangs. They leave room for a machine that is many times slower under load.

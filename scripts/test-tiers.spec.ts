@@ -5,7 +5,7 @@ import { join, resolve } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { expectedSkips } from './expected-skips.mjs';
 import { linkBaseTools, missingPackages, systemTools } from './system-tools.mjs';
-import { findSpecs, overrides, tierOf } from './test-tiers.mjs';
+import { findSpecs, overrides, startedFirst, tierOf } from './test-tiers.mjs';
 
 const root = resolve(import.meta.dirname, '..');
 const specs = findSpecs(root);
@@ -26,6 +26,10 @@ describe('tiers', () => {
     expect(specs.filter((spec) => prefixes.filter((prefix) => spec.startsWith(prefix)).length > 1)).toEqual(
       [],
     );
+  });
+
+  it('start only specs first that exist', () => {
+    expect(specs).toEqual(expect.arrayContaining(startedFirst));
   });
 
   it('expect skips only in specs that exist', () => {

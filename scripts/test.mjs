@@ -64,8 +64,10 @@ function runVitest(selection, environment = {}, { workers = 2, niceness = 0 } = 
   summary.addRun(report, status);
 }
 
-/** Node 20 parses these certificates at every start, which doubles its start time. Only full runs and the upgrade tier use a registry. */
-const offline = isFull ? {} : { NODE_EXTRA_CA_CERTS: undefined };
+/** Node 20 parses these certificates at every start, which doubles its start time. Installs get them back through `releaseEnvironment`. */
+const offline = isFull
+  ? {}
+  : { NODE_EXTRA_CA_CERTS: undefined, REGISTRY_CA_CERTS: process.env['NODE_EXTRA_CA_CERTS'] };
 
 /** Returns a new folder in shared memory, unless that is as small as in a default container. */
 function createMemoryFolder() {
@@ -116,7 +118,8 @@ const runners = {
   faults: () => runVitest(['--project=faults'], { ...packed(), ...offline }),
   mutants: () => runVitest(['--project=mutants'], offline),
   // With a higher niceness, members of 0.2.0 start only as root.
-  upgrade: () => runVitest(['--project=upgrade'], { ...packed(), ...inMemory }, { ...crowded, niceness: 5 }),
+  upgrade: () =>
+    runVitest(['--project=upgrade'], { ...packed(), ...offline, ...inMemory }, { ...crowded, niceness: 5 }),
   extended: () => runVitest(['--project=extended'], { ...packed(), ...offline, ...inMemory }, crowded),
 };
 
