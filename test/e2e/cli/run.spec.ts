@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { spawnSync } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { freePorts, hasProgram } from '../../members/member-process.js';
+import { runApplication } from './joined-application.js';
 import { isRunning, type LockProcess, printPids } from './lock-process.js';
 import { RunFixture } from './run-fixture.js';
 
@@ -345,3 +346,23 @@ it.skipIf(!hasProgram('nginx') || !hasProgram('python3'))(
     expect(await offline.status).toBe(0);
   },
 );
+
+describe.concurrent('ConclaveModule under conclave run', () => {
+  it('keeps a canary pending until the restarted application has started', async (test) => {
+    const namespace = await fixture.namespace('slow', 'APP_MODE: one\nAPP_BANNER: first');
+    const run = await runApplication(fixture, test, namespace);
+    await namespace.reports({ applied: 1 });
+    await namespace.draft('APP_MODE: two\nAPP_BANNER: second');
+    const plan = { steps: ['1'], bakeMs: 1_000 };
+    const rollout = await fixture.center.rollouts.start({ ...namespace.selection, plan });
+    await run.prints('launched two');
+    await run.prints('applied shop/slow rollout');
+    const reported = async () => JSON.stringify(await fixture.center.instances('dev', 'shop'));
+    await test.expect.poll(reported).toMatch(/"namespace":"slow","state":"pending","release":"0"/);
+
+    run.child.stdin.write('restarted\n');
+    await run.prints('restarted second');
+    await test.expect.poll(() => fixture.center.rollouts.get(rollout)).toMatchObject({ state: 'promoted' });
+    await namespace.reports({ applied: 1 });
+  });
+});

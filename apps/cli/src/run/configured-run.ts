@@ -42,6 +42,9 @@ const validatorTimeoutMs = 2 ** 31 - 1;
 /** An unreachable store must not delay the exit. The leases then expire by themselves. */
 const closeMs = 1_000;
 
+/** How long a module in the command may take to connect again, in addition to `--grace` and `--settle`. */
+const rejoinMarginMs = 30_000;
+
 /** Connects the SDK, this process's signals and the command. */
 export class ConfiguredRun {
   private readonly plan: RunPlan;
@@ -52,6 +55,7 @@ export class ConfiguredRun {
   private hasCrashed = false;
   /** Receives the reports of SDKs in the command. */
   private channel: InstanceChannel | undefined;
+  private installation: Installation | undefined;
 
   /** @throws UsageError */
   constructor(
@@ -105,8 +109,14 @@ export class ConfiguredRun {
       this.log(
         `warning: an SDK in the command will be a second instance (${message}); set TMPDIR to a writable folder`,
       );
+    const rejoinMs = this.plan.graceMs + this.plan.settleMs + rejoinMarginMs;
+    const dropped = (): void =>
+      this.log(
+        `warning: a ConclaveModule in the command has not reconnected within ${rejoinMs} ms, so the instance reports without it; if the command needs longer to start, increase --settle`,
+      );
+    const isRestarting = (): boolean => this.installation?.isChanging === true;
     try {
-      const channel = (this.channel = new InstanceChannel(failed));
+      const channel = (this.channel = new InstanceChannel({ rejoinMs, isRestarting, failed, dropped }));
       // The client may fail to start, and then `run` is not called.
       process.once('exit', () => channel.close());
     } catch (error) {
@@ -130,6 +140,7 @@ export class ConfiguredRun {
   async run(client: ConclaveClient): Promise<number> {
     const { plan, checks, log } = this;
     const installation = new Installation(this.launchPlan(), this.file, () => follower.reconcileSoon());
+    this.installation = installation;
     const follower = new ReleaseFollower({ plan, installation, checks, log, turns: this.turns(client) });
     installation.stopping.addEventListener('abort', () => {
       client.config.announceStop();

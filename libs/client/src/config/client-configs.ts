@@ -98,6 +98,8 @@ export class ClientConfigs implements Configs {
       this.reporter.due();
     };
     this.subscriptions.add(context.coordinationChanges$.subscribe(report));
+    // `conclave run` waits for the row of a client that has joined it, even if that reads nothing.
+    if (settings.wiring.link !== undefined) report();
   }
 
   get identity(): Configs['identity'] {

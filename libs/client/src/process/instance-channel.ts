@@ -4,6 +4,7 @@ import { connect, createServer, type Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { type Clock, nodeRuntime, type Timer } from '../base/runtime.js';
 import {
   type CheckHandler,
   type ReportLink,
@@ -26,34 +27,51 @@ export interface SharedInstance {
   readonly socket: string;
 }
 
-/** One JSON line: a member's live variables or row, a request with `check`, or the response with the same `id`. */
+/** One JSON line: a member's live variables, row or clean exit, a request with `check`, or the response with the same `id`. */
 interface Message {
   readonly live?: readonly string[];
   readonly row?: string;
+  readonly isFinished?: true;
   readonly id?: number;
   readonly check?: string;
   readonly value?: string;
   readonly verdict?: string | undefined;
 }
 
-/** The side of `conclave run`. Its socket is in a folder that only this user can enter. */
+export interface ChannelContext {
+  /** How long a member that has disconnected is expected back. */
+  readonly rejoinMs: number;
+  readonly isRestarting: () => boolean;
+  /** Called when the socket cannot be opened. Members then report by themselves. */
+  readonly failed: (error: Error) => void;
+  /** Called when a member has not come back in time. */
+  readonly dropped: () => void;
+  readonly clock?: Clock;
+}
+
+/**
+ * The side of `conclave run`. Its socket is in a folder that only this user can enter.
+ *
+ * Invariant: a member that disconnects is listed until another replaces it or `rejoinMs` have passed. The exception is
+ * one of several that exits cleanly while the command keeps running.
+ */
 export class InstanceChannel implements ReportMembers {
   readonly socket: string;
   /** The variables that the command applies without a restart. They are kept while it restarts. */
   liveVariables: readonly string[] = [];
   private readonly folder = mkdtempSync(join(tmpdir(), 'conclave-run-'));
   private readonly connected = new Set<Member>();
+  private readonly missing = new Map<ReportMember, Timer>();
   private readonly server: Server = createServer((socket) => this.add(socket));
   private changed: () => void = () => undefined;
 
-  /** @param failed is called when the socket cannot be opened. Members then report by themselves. */
-  constructor(failed: (error: Error) => void) {
+  constructor(private readonly context: ChannelContext) {
     this.socket = join(this.folder, 'socket');
-    this.server.on('error', failed).listen(this.socket).unref();
+    this.server.on('error', context.failed).listen(this.socket).unref();
   }
 
   get all(): readonly ReportMember[] {
-    return [...this.connected].filter(({ row }) => row !== undefined);
+    return [...this.connected, ...this.missing.keys()];
   }
 
   onChange(listener: () => void): void {
@@ -66,30 +84,58 @@ export class InstanceChannel implements ReportMembers {
   }
 
   private add(socket: Socket): void {
-    const member = new Member(socket, ({ live }) => {
+    const [replaced] = this.missing.keys();
+    if (replaced !== undefined) this.forget(replaced);
+    const member = new Member(socket, replaced?.earlierRow, ({ live }) => {
       this.liveVariables = live ?? this.liveVariables;
       this.changed();
     });
     this.connected.add(member);
+    this.changed();
     socket.once('close', () => {
       this.connected.delete(member);
+      const isDone = member.isFinished && this.connected.size > 0 && !this.context.isRestarting();
+      if (!isDone) this.expectBack(member);
       this.changed();
     });
+  }
+
+  private expectBack({ row, earlierRow }: ReportMember): void {
+    const { clock = nodeRuntime.clock, rejoinMs, dropped } = this.context;
+    const member = {
+      row: undefined,
+      earlierRow: row ?? earlierRow,
+      request: () => Promise.resolve(undefined),
+    };
+    const timer = clock.setTimer(rejoinMs, () => {
+      this.forget(member);
+      dropped();
+      this.changed();
+    });
+    this.missing.set(member, timer);
+  }
+
+  private forget(member: ReportMember): void {
+    this.missing.get(member)?.cancel();
+    this.missing.delete(member);
   }
 }
 
 class Member implements ReportMember {
   row: string | undefined;
+  isFinished = false;
   private readonly pending = new Map<number, (verdict: string | undefined) => void>();
   private requests = 0;
 
   constructor(
     private readonly socket: Socket,
+    readonly earlierRow: string | undefined,
     changed: (message: Message) => void,
   ) {
     onMessages(socket, (message) => {
       if (message.id !== undefined) return this.pending.get(message.id)?.(message.verdict);
       this.row = message.row ?? this.row;
+      this.isFinished ||= message.isFinished === true;
       changed(message);
     });
     socket.once('close', () => {
@@ -120,15 +166,23 @@ export async function joinInstance(
   send(socket, { live });
   let handler: CheckHandler | undefined;
   onMessages(socket, ({ id = 0, check = '', value = '' }) => {
-    const verdict = handler?.(check, value).catch(() => undefined);
-    void Promise.resolve(verdict).then((text) => send(socket, { id, verdict: text }));
+    void Promise.resolve(handler?.(check, value)).then((verdict) => send(socket, { id, verdict }));
   });
+  const onExit = (code: number): void => void (code === 0 && send(socket, { isFinished: true }));
+  process.once('exit', onExit);
+  socket.once('close', () => process.off('exit', onExit));
+  let start = (): void => undefined;
   return {
     build,
     namespaces,
+    started: new Promise((resolve) => (start = resolve)),
+    start,
     send: (row) => send(socket, { row }),
     serve: (given) => void (handler = given),
-    close: () => void socket.destroy(),
+    close: () => {
+      send(socket, { isFinished: true });
+      socket.destroySoon();
+    },
   };
 }
 

@@ -1,8 +1,10 @@
 import {
   type AppliedRelease,
   decodeInstance,
+  decodeVerdict,
   type InstanceHealth,
   type InstanceRow,
+  preflightCapability,
 } from '@conclave/config-model';
 import { type ReportLink, type ReportMember } from '../../base/shared-report.js';
 import { type Verdict } from '../admitting/candidate-check.js';
@@ -10,12 +12,47 @@ import { type Placement } from './row-placement.js';
 
 const healthOrder: readonly InstanceHealth['state'][] = ['unhealthy', 'failing', 'unknown', 'healthy'];
 
-/** The row of an instance that consists of several clients. It is never better than the row of any of them. */
+/**
+ * The row of an instance that consists of several clients. It is never better than the row of any of them, and it is
+ * pending while one is missing, starting or unreadable.
+ */
 export function combinedRow(own: InstanceRow, members: readonly ReportMember[]): InstanceRow {
-  return members.flatMap(rowOf).reduce(withMember, own);
+  const row = members.flatMap((member) => decoded(member.row) ?? []).reduce(withMember, own);
+  const awaited = members.filter((member) => !isReady(member));
+  if (awaited.length === 0) return row;
+  // Otherwise the center would conclude that the instance has stopped reading the member's namespaces.
+  const earlier = awaited.flatMap((member) => decoded(member.earlierRow) ?? []);
+  const namespaces = new Map<string, AppliedRelease>();
+  for (const [name, applied] of earlier.flatMap((one) => [...one.namespaces]))
+    namespaces.set(name, pending(applied));
+  for (const [name, applied] of row.namespaces)
+    namespaces.set(name, applied.state === 'rejected' ? applied : pending(applied));
+  const build = row.build === own.build ? earlier.at(-1)?.build : undefined;
+  const health = row.health?.state === 'healthy' ? ({ state: 'unknown' } as const) : row.health;
+  return { ...row, namespaces, health, ...(build === undefined ? {} : { build }) };
 }
 
-export function combinedVerdict(verdicts: readonly Verdict[]): Verdict {
+/** A member responds to checks once its application has started. */
+export function isReady({ row }: ReportMember): boolean {
+  return decoded(row)?.capabilities?.includes(preflightCapability) === true;
+}
+
+/**
+ * One rejection is enough, but passing needs the verdict of every member. Otherwise the result is undefined.
+ *
+ * @param responses those of the members, with undefined for each that has given none.
+ */
+export function combinedVerdict(
+  own: Verdict,
+  responses: readonly (string | undefined)[],
+): Verdict | undefined {
+  const others = responses.flatMap((text) => verdictIn(text) ?? []);
+  const verdict = responses.length === 0 ? own : merged([own, ...others]);
+  const isRejection = verdict.violations.some(({ isNew }) => isNew);
+  return isRejection || others.length === responses.length ? verdict : undefined;
+}
+
+function merged(verdicts: readonly Verdict[]): Verdict {
   const restartKeys = distinct(verdicts.flatMap((verdict) => verdict.restartKeys ?? []));
   return {
     validators: verdicts.reduce((sum, { validators }) => sum + validators, 0),
@@ -36,12 +73,28 @@ export function linkedPlacement(link: ReportLink, name: string): Placement {
   };
 }
 
-function rowOf({ row = '' }: ReportMember): InstanceRow[] {
+function decoded(row: string | undefined): InstanceRow | undefined {
   try {
-    return [decodeInstance(row)];
+    return row === undefined ? undefined : decodeInstance(row);
   } catch {
-    return [];
+    return undefined;
   }
+}
+
+function verdictIn(text: string | undefined): Verdict | undefined {
+  try {
+    return text === undefined ? undefined : decodeVerdict(text);
+  } catch {
+    return undefined;
+  }
+}
+
+/** Every center shows release 0 as pending. A base keeps its number, which proves that the instance may read it. */
+function pending({ extends: bases }: AppliedRelease): AppliedRelease {
+  const unconfirmed = [...(bases ?? [])].map(
+    ([name, { release }]) => [name, { release, sha256: '' }] as const,
+  );
+  return { state: 'applied', release: 0n, sha256: '', ...(bases && { extends: new Map(unconfirmed) }) };
 }
 
 function withMember(row: InstanceRow, member: InstanceRow): InstanceRow {
@@ -68,7 +121,10 @@ function withMember(row: InstanceRow, member: InstanceRow): InstanceRow {
 function worse(known: AppliedRelease | undefined, member: AppliedRelease): AppliedRelease {
   if (known === undefined) return member;
   if (known.state === 'rejected') return known;
-  return member.state !== 'rejected' && known.release < member.release ? known : member;
+  if (member.state === 'rejected') return member;
+  // Numbers do not show which of the two is behind when a gray release begins or ends.
+  if (known.gray !== member.gray) return pending(member);
+  return known.release < member.release ? known : member;
 }
 
 function distinct<T>(items: readonly T[]): T[] {

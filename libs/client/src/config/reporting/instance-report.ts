@@ -218,7 +218,10 @@ export class InstanceReport {
     const namespaces = collect();
     const health = this.context.health();
     const coordination = this.context.coordination();
-    if (namespaces.size === 0 && coordination === undefined && this.told === undefined) return;
+    const supported = this.capabilities();
+    const isEmpty = namespaces.size === 0 && coordination === undefined && this.told === undefined;
+    // The instance is pending until each member has sent a row.
+    if (isEmpty && settings.wiring.link === undefined) return;
     const { startedAt } = this;
     const lease = await this.leaseToUse();
     const build = this.context.build();
@@ -235,7 +238,7 @@ export class InstanceReport {
       health,
       stopping: this.isStopAnnounced || this.idle !== undefined ? true : undefined,
       coordination,
-      capabilities: this.capabilities(),
+      capabilities: supported,
       keyIds: settings.secretKeys.ids,
       build,
       ...shared,

@@ -179,7 +179,10 @@ export class InstanceReporter {
     this.subscriptions.add(reader.news$.subscribe(() => this.healthChecks.refresh()));
     this.subscriptions.add(delivery().changes$.subscribe(() => this.healthChecks.valuesChanged()));
     this.subscriptions.add(reader.news$.subscribe(() => report.due()));
-    if (link !== undefined) this.startResponding(reader, report);
+    void link?.started.then(() => {
+      this.startResponding(reader, report);
+      report.due();
+    });
     // A client that reads no configuration needs no watch for checks.
     const firstRequest$ = reader.news$.pipe(
       filter(() => reader.asked.length > 0 && link === undefined),

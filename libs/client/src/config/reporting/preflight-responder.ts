@@ -11,7 +11,9 @@ import {
 import { createHash } from 'node:crypto';
 import { firstValueFrom, Subscription } from 'rxjs';
 import { abortable } from '../../base/cancellation.js';
+import { asConclaveError } from '../../base/error-mapping.js';
 import { type Clock } from '../../base/runtime.js';
+import { type ReportMember } from '../../base/shared-report.js';
 import { SlicedWork, type Steps } from '../../base/sliced-work.js';
 import { type KeyChange } from '../../watch/revision-batch.js';
 import {
@@ -22,7 +24,7 @@ import {
   type Verdict,
 } from '../admitting/candidate-check.js';
 import { type ConfigReader } from '../admitting/config-reader.js';
-import { combinedVerdict } from './combined-report.js';
+import { combinedVerdict, isReady } from './combined-report.js';
 import { type InstanceReport } from './instance-report.js';
 import { textOf } from '../receiving/release-choice.js';
 import { type PlacementDependencies } from './row-placement.js';
@@ -96,25 +98,33 @@ export class PreflightResponder {
       const text = encodeVerdict({ hash: row.hash, ...verdict });
       await kv.put(verdictKey(id, instance), text, { lease: row.verdictLease, signal });
     };
-    const requests = (settings.wiring.members?.all ?? []).map((member) =>
-      member.request(check, textOf(value)),
-    );
+    const members = (): readonly ReportMember[] => settings.wiring.members?.all ?? [];
+    const asked = members().filter(isReady);
+    const requests = asked.map((member) => member.request(check, textOf(value)));
     const own = await this.verdictOn(id, row, signal, row.revisions && send);
-    const others = requests.length === 0 ? [] : await abortable(Promise.all(requests), signal);
-    if (own === undefined || others.includes(undefined)) return;
-    const verdicts = others.map((text = '') => JSON.parse(text) as Verdict);
-    const verdict = verdicts.length === 0 ? own : combinedVerdict([own, ...verdicts]);
+    const responses = requests.length === 0 ? [] : await abortable(Promise.all(requests), signal);
+    const silent = members().flatMap((member) => (asked.includes(member) ? [] : [undefined]));
+    const verdict = own && combinedVerdict(own, [...responses, ...silent]);
+    if (verdict === undefined) return;
     await send(row.candidates === 0 ? { ...verdict, startedAt } : verdict);
   }
 
   /** The client that reports the instance has received the check, and sends the verdict. */
   private async respondAsMember(check: string, value: string): Promise<string | undefined> {
-    const { env, app } = this.context.settings;
+    const { env, app, warn } = this.context.settings;
     const stop = new AbortController();
     this.running.set(check, stop);
     try {
-      const verdict = await this.verdictOn({ env, app, check }, decodeCheck(value), stop.signal);
-      return verdict && JSON.stringify(verdict);
+      const row = decodeCheck(value);
+      const verdict = await this.verdictOn({ env, app, check }, row, stop.signal);
+      return verdict && encodeVerdict({ hash: row.hash, ...verdict });
+    } catch (error) {
+      if (!stop.signal.aborted)
+        warn({
+          code: 'report-failed',
+          message: `a check from conclave run failed (${asConclaveError(error).message}), so this instance does not pass it; correct the cause, and run the check again`,
+        });
+      return undefined;
     } finally {
       this.running.delete(check);
     }

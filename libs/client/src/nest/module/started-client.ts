@@ -59,6 +59,7 @@ async function start(
   const options = await withProcessOptions(withUrlIdentity(completed), 'connection');
   const client = clientOf(options);
   connections.add(options.name ?? defaultConnection, client, options);
+  connections.lifecycle.onStart(() => options[internal]?.link?.start());
   if (options.start?.mode === 'require-live') await reached(client, options, connections);
   try {
     connections.values.variables.follow(client, options);

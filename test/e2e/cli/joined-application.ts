@@ -1,0 +1,47 @@
+import { type TestContext } from 'vitest';
+import { type LockProcess } from './lock-process.js';
+import { type Namespace, type RunFixture } from './run-fixture.js';
+
+/**
+ * A Nest application for `node -e`, which the test controls through stdin. The first line starts it. It prints each
+ * line with the live variable.
+ */
+const source = `
+  import { createInterface } from 'node:readline';
+  import { ConclaveModule } from '@conclave/client/nest';
+  import { Module } from '@nestjs/common';
+  import { ConfigModule, ConfigService } from '@nestjs/config';
+  import { NestFactory } from '@nestjs/core';
+
+  class AppModule {}
+  const conclave = ConclaveModule.forRoot({ liveVariables: ['APP_BANNER'] });
+  Module({ imports: [ConfigModule.forRoot({ ignoreEnvFile: true }), conclave] })(AppModule);
+
+  console.log('launched', process.env.APP_MODE);
+  let application;
+  for await (const line of createInterface({ input: process.stdin })) {
+    application ??= await NestFactory.createApplicationContext(AppModule, { logger: ['error', 'warn'] });
+    console.log(line, application.get(ConfigService).get('APP_BANNER'));
+  }
+  process.exit(0);`;
+
+/** Resolves when the application has started under `conclave run --pass-credentials --restart`. */
+export async function runApplication(
+  fixture: RunFixture,
+  test: TestContext,
+  { name }: Namespace,
+  ...flags: string[]
+): Promise<LockProcess> {
+  const query = `app=shop&env=dev&namespaces=shop/${name.namespace}&vars=APP_MODE,APP_BANNER`;
+  const environment = {
+    CONCLAVE_URL: `conclave://${fixture.member.address}?${query}`,
+    CONCLAVE_ENDPOINTS: '',
+  };
+  const all = ['--pass-credentials', '--restart', '--stagger=0', '--settle=50ms', ...flags];
+  const run = fixture.run(test, all, [process.execPath, '--input-type=module', '-e', source], {
+    environment,
+  });
+  run.child.stdin.write('started\n');
+  await run.prints(/^started /m);
+  return run;
+}
