@@ -2,6 +2,7 @@ import { formatRef, variableNaming } from '@conclave/config-model';
 import { currentPreloaded } from '../../config/model/preloaded.js';
 import { supervisedIn } from '../../config/model/supervised.js';
 import { envFileValues, filesIn } from '../../process/application-files.js';
+import { sharedInstanceIn } from '../../process/instance-channel.js';
 import { defaultNamespace, type ProcessPlan } from '../../process/process-plan.js';
 
 /** ConfigModule later adds the defaults of the schema, which must not take precedence over a release. */
@@ -35,11 +36,14 @@ export function variableSourceOf(
   const { nameOf, permits } = variableNaming(plan?.variables ?? { keepsNames: true });
   // The application may have loaded `.env` before the SDK.
   const lines = plan && envFileValues(filesIn('.'));
+  // Without a vars file, only this shows that `conclave run` has set the variables.
+  const wrapper = sharedInstanceIn(process.env);
+  const canOverride = lines !== undefined && !(wrapper?.app === app && wrapper.env === env);
   return {
     namespaces: plan?.namespaces ?? [formatRef({ app, namespace: defaultNamespace })],
     variableOf: nameOf,
     permits,
     isOverridden: (variable) =>
-      lines !== undefined && initial.has(variable) && process.env[variable] !== lines[variable],
+      canOverride && initial.has(variable) && process.env[variable] !== lines[variable],
   };
 }
