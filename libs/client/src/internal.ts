@@ -3,6 +3,7 @@ export { StoreClient } from './client.js';
 export { decryptSealed, encryptSealed, type NamedKey } from './config/model/secret-keys.js';
 export { grpcTransportOver } from './remote/grpc-transport.js';
 export { internal, type InternalConfigOptions } from './config/model/config-options.js';
+export { identityOf } from './config/admitting/wrapper-check.js';
 export { filesIn } from './process/application-files.js';
 export { InstanceChannel, instanceVariable, type SharedInstance } from './process/instance-channel.js';
 export { planOf as processPlanOf, type ProcessPlan, variablesToSet } from './process/process-plan.js';

@@ -187,6 +187,43 @@ describe.concurrent('restarts', () => {
   });
 });
 
+describe.concurrent('ConclaveModule under conclave run', () => {
+  it('keeps a canary pending until the restarted application has started', async (test) => {
+    const namespace = await fixture.namespace('slow', 'APP_MODE: one\nAPP_BANNER: first');
+    const run = await runApplication(fixture, test, namespace);
+    await namespace.reports({ applied: 1 });
+    await namespace.draft('APP_MODE: two\nAPP_BANNER: second');
+    const plan = { steps: ['1'], bakeMs: 1_000 };
+    const rollout = await fixture.center.rollouts.start({ ...namespace.selection, plan });
+    await run.prints('launched two');
+    await run.prints('applied shop/slow rollout');
+    const reported = async () => JSON.stringify(await fixture.center.instances('dev', 'shop'));
+    await test.expect.poll(reported).toMatch(/"namespace":"slow","state":"pending","release":"0"/);
+
+    run.child.stdin.write('restarted\n');
+    await run.prints('restarted second');
+    await test.expect.poll(() => fixture.center.rollouts.get(rollout)).toMatchObject({ state: 'promoted' });
+    await namespace.reports({ applied: 1 });
+  });
+
+  it('does not apply a live variable of a release that --check rejects', async (test) => {
+    const namespace = await fixture.namespace('live', 'APP_MODE: one\nAPP_BANNER: first');
+    const run = await runApplication(fixture, test, namespace, '--check=test "$APP_BANNER" != bad');
+    await namespace.reports({ applied: 1 });
+    await namespace.release('APP_MODE: one\nAPP_BANNER: bad');
+    await namespace.reports({ rejected: 1 });
+    run.child.stdin.write('kept\n');
+    await run.prints(/^kept \w+\n/m);
+    test.expect(run.stdout).toContain('kept first');
+
+    await namespace.release('APP_MODE: one\nAPP_BANNER: second');
+    await namespace.reports({ applied: 1 });
+    run.child.stdin.write('changed\n');
+    await run.prints('changed second');
+    test.expect(run.stdout.match(/launched/g)).toHaveLength(1);
+  });
+});
+
 describe.concurrent('a file', () => {
   it('is restored when the command dies of the signal for a release', async (test) => {
     const namespace = await fixture.namespace('reload', 'mode: one');
@@ -346,23 +383,3 @@ it.skipIf(!hasProgram('nginx') || !hasProgram('python3'))(
     expect(await offline.status).toBe(0);
   },
 );
-
-describe.concurrent('ConclaveModule under conclave run', () => {
-  it('keeps a canary pending until the restarted application has started', async (test) => {
-    const namespace = await fixture.namespace('slow', 'APP_MODE: one\nAPP_BANNER: first');
-    const run = await runApplication(fixture, test, namespace);
-    await namespace.reports({ applied: 1 });
-    await namespace.draft('APP_MODE: two\nAPP_BANNER: second');
-    const plan = { steps: ['1'], bakeMs: 1_000 };
-    const rollout = await fixture.center.rollouts.start({ ...namespace.selection, plan });
-    await run.prints('launched two');
-    await run.prints('applied shop/slow rollout');
-    const reported = async () => JSON.stringify(await fixture.center.instances('dev', 'shop'));
-    await test.expect.poll(reported).toMatch(/"namespace":"slow","state":"pending","release":"0"/);
-
-    run.child.stdin.write('restarted\n');
-    await run.prints('restarted second');
-    await test.expect.poll(() => fixture.center.rollouts.get(rollout)).toMatchObject({ state: 'promoted' });
-    await namespace.reports({ applied: 1 });
-  });
-});

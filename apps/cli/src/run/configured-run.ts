@@ -5,6 +5,7 @@ import {
   type DocumentView,
 } from '@conclave/client';
 import {
+  identityOf,
   InstanceChannel,
   instanceVariable,
   internal,
@@ -14,7 +15,7 @@ import {
 import { appKeyFor, type ConnectionUrl, formatRef, parseRef } from '@conclave/config-model';
 import { createHash } from 'node:crypto';
 import { hostname } from 'node:os';
-import { basename } from 'node:path';
+import { basename, resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type SharedFlags } from '../connection/options.js';
 import { lockExitCodes } from '../exit-codes.js';
@@ -42,8 +43,8 @@ const validatorTimeoutMs = 2 ** 31 - 1;
 /** An unreachable store must not delay the exit. The leases then expire by themselves. */
 const closeMs = 1_000;
 
-/** How long a module in the command may take to connect again, in addition to `--grace` and `--settle`. */
-const rejoinMarginMs = 30_000;
+/** How long the wrapper and a module wait for each other, in addition to the limits in the flags. */
+const marginMs = 30_000;
 
 /** Connects the SDK, this process's signals and the command. */
 export class ConfiguredRun {
@@ -94,7 +95,7 @@ export class ConfiguredRun {
     return { scope: 'app', onWarning, config };
   }
 
-  private identity(): Omit<SharedInstance, 'namespaces' | 'socket'> {
+  private identity(): Pick<SharedInstance, 'app' | 'env' | 'instanceId' | 'labels' | 'build'> {
     const { app, env, command, variables, format, check, restarts } = this.plan;
     const { instanceId = `${hostname()}-${process.pid}`, label: labels = {} } = this.flags;
     // Preflight asks two instances per build, so instances that validate differently need different builds.
@@ -109,7 +110,7 @@ export class ConfiguredRun {
       this.log(
         `warning: an SDK in the command will be a second instance (${message}); set TMPDIR to a writable folder`,
       );
-    const rejoinMs = this.plan.graceMs + this.plan.settleMs + rejoinMarginMs;
+    const rejoinMs = this.plan.graceMs + this.plan.settleMs + marginMs;
     const dropped = (): void =>
       this.log(
         `warning: a ConclaveModule in the command has not reconnected within ${rejoinMs} ms, so the instance reports without it; if the command needs longer to start, increase --settle`,
@@ -132,6 +133,9 @@ export class ConfiguredRun {
       ...this.identity(),
       namespaces: plan.namespaces,
       socket: channel.socket,
+      cacheDir: this.flags.cacheDir && resolve(this.flags.cacheDir),
+      // A candidate is checked after the change before it has settled.
+      decisionMs: plan.graceMs + plan.settleMs + plan.checkTimeoutMs + marginMs,
     };
     return { ...plan, credentials: { ...plan.credentials, [instanceVariable]: JSON.stringify(shared) } };
   }
@@ -176,17 +180,14 @@ export class ConfiguredRun {
       async (documents, { purpose, signal }) => {
         if (purpose === 'preflight')
           return this.checks.validate(this.render(documents), installation.current, signal);
-        try {
-          return this.diagnostics.remember(await follower.propose(this.render(documents), signal));
-        } catch (error) {
-          return this.diagnostics.remember([(error as Error).message]);
-        }
+        return this.diagnostics.remember(await this.propose(follower, documents, signal));
       },
       { timeout: validatorTimeoutMs, countsAsCheck: this.plan.check !== undefined },
     );
     for (const namespace of namespaces) config.document$(namespace).subscribe();
     let removeHealthCheck = this.addHealthCheck(client, installation);
     config.snapshot$().subscribe((documents) => {
+      this.channel?.announce({ current: [...documents.values()].map(identityOf) });
       // A new check has no result yet, so an applied release is not reported with the health of its predecessor.
       removeHealthCheck();
       removeHealthCheck = this.addHealthCheck(client, installation);
@@ -197,6 +198,25 @@ export class ConfiguredRun {
         follower.accept('none');
       }
     });
+  }
+
+  /** A module in the command waits for the result of the checks, which is known before any restart. */
+  private async propose(
+    follower: ReleaseFollower,
+    documents: Documents,
+    signal: AbortSignal,
+  ): Promise<readonly string[]> {
+    const views = [...documents.values()].map(identityOf);
+    const checked = (hasPassed: boolean): void => {
+      if (!signal.aborted)
+        this.channel?.announce(hasPassed ? { passed: views, rejected: [] } : { rejected: views });
+    };
+    try {
+      return await follower.propose(this.render(documents), signal, checked);
+    } catch (error) {
+      checked(false);
+      return [(error as Error).message];
+    }
   }
 
   private addHealthCheck({ config }: ConclaveClient, installation: Installation): () => void {

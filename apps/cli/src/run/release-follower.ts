@@ -21,6 +21,9 @@ const lastRetryMs = 30_000;
 /** Empty accepts a release. `pending` neither accepts nor rejects it. */
 type Verdict = readonly string[] | 'pending';
 
+/** Receives the result of `--check`, before the command gets the candidate. */
+type OnChecked = (hasPassed: boolean) => void;
+
 /**
  * Applies releases to the command. It is the SDK's validator, so the SDK reports and caches a release only after
  * the command has survived it.
@@ -47,10 +50,10 @@ export class ReleaseFollower {
   constructor(private readonly context: FollowerContext) {}
 
   /** Resolves to the violations. For a pending release it never settles; the SDK drops it for the next one. */
-  async propose(candidate: Rendering, signal: AbortSignal): Promise<readonly string[]> {
+  async propose(candidate: Rendering, signal: AbortSignal, checked: OnChecked): Promise<readonly string[]> {
     this.candidates++;
     try {
-      const verdict = await this.enqueue(() => this.apply(candidate, signal));
+      const verdict = await this.enqueue(() => this.apply(candidate, signal, checked));
       if (verdict !== 'pending') return verdict;
     } finally {
       this.candidates--;
@@ -76,7 +79,7 @@ export class ReleaseFollower {
     return result;
   }
 
-  private async apply(candidate: Rendering, superseded: AbortSignal): Promise<Verdict> {
+  private async apply(candidate: Rendering, superseded: AbortSignal, checked: OnChecked): Promise<Verdict> {
     const { installation } = this.context;
     if (await this.isOver()) return 'pending';
     if (isSame(candidate, installation.current)) {
@@ -85,12 +88,13 @@ export class ReleaseFollower {
       const violations = isDeepStrictEqual(candidate.variables, installation.current?.variables)
         ? []
         : await this.context.checks.validate(candidate, installation.current, superseded);
+      checked(violations.length === 0);
       return violations.length > 0 ? violations : this.verdictOn(candidate);
     }
     const exited = installation.isRunning && installation.child ? [installation.child.exited] : [];
     const signal = AbortSignal.any([superseded, installation.stopping, ...exited]);
     try {
-      return await this.changeWithRetries(candidate, signal);
+      return await this.changeWithRetries(candidate, signal, checked);
     } catch (error) {
       if (signal.aborted) return 'pending';
       throw error;
@@ -98,10 +102,14 @@ export class ReleaseFollower {
   }
 
   /** A write error is not the release's fault, so the release stays pending while the command keeps running. */
-  private async changeWithRetries(candidate: Rendering, signal: AbortSignal): Promise<Verdict> {
+  private async changeWithRetries(
+    candidate: Rendering,
+    signal: AbortSignal,
+    checked: OnChecked,
+  ): Promise<Verdict> {
     for (let waitMs = firstRetryMs; ; waitMs = Math.min(2 * waitMs, lastRetryMs)) {
       try {
-        return await this.change(candidate, signal);
+        return await this.change(candidate, signal, checked);
       } catch (error) {
         if (!(error instanceof FileWriteError) || !this.context.installation.isRunning) throw error;
         this.context.log(`${error.message}; retrying ${candidate.label} in ${waitMs / 1_000} s`);
@@ -110,11 +118,12 @@ export class ReleaseFollower {
     }
   }
 
-  private async change(candidate: Rendering, signal: AbortSignal): Promise<Verdict> {
+  private async change(candidate: Rendering, signal: AbortSignal, checked: OnChecked): Promise<Verdict> {
     const { installation, checks, turns } = this.context;
     signal.throwIfAborted();
     const violations = await checks.validate(candidate, installation.current, signal);
     signal.throwIfAborted();
+    checked(violations.length === 0);
     const step = installation.stepTo(candidate);
     if (violations.length > 0) {
       this.failedCheck = candidate;

@@ -16,12 +16,28 @@ export interface ReportMembers {
   onChange(listener: () => void): void;
 }
 
+/** What `conclave run` has decided, as lists with the identity of each namespace's view. */
+export interface Decisions {
+  /** The configuration that it has accepted, which can come from its cache. */
+  readonly current?: readonly string[];
+  /** The last candidate that has passed its checks. The command may not have it yet. */
+  readonly passed?: readonly string[];
+  /** The last candidate, if it has failed them. */
+  readonly rejected?: readonly string[];
+}
+
 /** A member's connection to the client that reports the instance. */
 export interface ReportLink {
   /** Differs between wrappers that validate differently. */
   readonly build: string;
   /** The namespaces that the wrapper passes on, as `app/namespace`. */
   readonly namespaces: readonly string[];
+  /** The wrapper's `--cache-dir`. */
+  readonly cacheDir: string | undefined;
+  /** How long the wrapper can take to decide on a release. */
+  readonly decisionMs: number;
+  decisions(): Decisions;
+  onDecision(listener: () => void): void;
   /** Resolves after `start`, when the application has all its classes and health checks. */
   readonly started: Promise<void>;
   start(): void;

@@ -23,6 +23,7 @@ import { KnownSecrets } from './model/known-secrets.js';
 import { plainValue } from './serving/plain-keys.js';
 import { attachStartupValues, StartupValues } from './serving/startup-values.js';
 import { type ValidatorOptions, Validators } from './admitting/validators.js';
+import { awaitWrapperCheck } from './admitting/wrapper-check.js';
 import { type ConfigValidator } from './model/config-validator.js';
 import { type Configs, type LiveOptions } from './configs.js';
 import { InstanceReporter, type ReportingContext } from './reporting/instance-reporter.js';
@@ -193,6 +194,7 @@ export class ClientConfigs implements Configs {
       validators: this.validators,
       classRejection: (name, view) => rejectionOf(classes.of(name), view),
     });
+    if (settings.wiring.link !== undefined) awaitWrapperCheck(settings.wiring.link, this.validators, reader);
     const freezes = new FreezeWatch(context, reader);
     const streams = new DocumentStreams({
       ...{ reader, freezes, classes, declarations, startup },

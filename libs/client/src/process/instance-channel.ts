@@ -7,6 +7,7 @@ import { createInterface } from 'node:readline';
 import { type Clock, nodeRuntime, type Timer } from '../base/runtime.js';
 import {
   type CheckHandler,
+  type Decisions,
   type ReportLink,
   type ReportMember,
   type ReportMembers,
@@ -25,13 +26,19 @@ export interface SharedInstance {
   readonly build: string;
   readonly namespaces: readonly string[];
   readonly socket: string;
+  readonly cacheDir?: string | undefined;
+  readonly decisionMs: number;
 }
 
-/** One JSON line: a member's live variables, row or clean exit, a request with `check`, or the response with the same `id`. */
+/**
+ * One JSON line: a member's live variables, row or clean exit, the wrapper's decisions, a request with `check`, or the
+ * response with the same `id`.
+ */
 interface Message {
   readonly live?: readonly string[];
   readonly row?: string;
   readonly isFinished?: true;
+  readonly decisions?: Decisions;
   readonly id?: number;
   readonly check?: string;
   readonly value?: string;
@@ -64,6 +71,7 @@ export class InstanceChannel implements ReportMembers {
   private readonly missing = new Map<ReportMember, Timer>();
   private readonly server: Server = createServer((socket) => this.add(socket));
   private changed: () => void = () => undefined;
+  private decisions: Decisions = {};
 
   constructor(private readonly context: ChannelContext) {
     this.socket = join(this.folder, 'socket');
@@ -76,6 +84,12 @@ export class InstanceChannel implements ReportMembers {
 
   onChange(listener: () => void): void {
     this.changed = listener;
+  }
+
+  /** Updates these decisions, for the members of now and later. */
+  announce(changes: Decisions): void {
+    const decisions = (this.decisions = { ...this.decisions, ...changes });
+    for (const { socket } of this.connected) send(socket, { decisions });
   }
 
   close(): void {
@@ -91,6 +105,7 @@ export class InstanceChannel implements ReportMembers {
       this.changed();
     });
     this.connected.add(member);
+    send(socket, { decisions: this.decisions });
     this.changed();
     socket.once('close', () => {
       this.connected.delete(member);
@@ -128,7 +143,7 @@ class Member implements ReportMember {
   private requests = 0;
 
   constructor(
-    private readonly socket: Socket,
+    readonly socket: Socket,
     readonly earlierRow: string | undefined,
     changed: (message: Message) => void,
   ) {
@@ -158,14 +173,19 @@ export function sharedInstanceIn(environment: Readonly<Environment>): SharedInst
 
 /** The side of the command. @throws when the socket cannot be reached (rejects). */
 export async function joinInstance(
-  { socket: path, build, namespaces }: SharedInstance,
+  { socket: path, build, namespaces, cacheDir, decisionMs }: SharedInstance,
   live: readonly string[] = [],
 ): Promise<ReportLink> {
   const socket = connect(path);
   await once(socket, 'connect');
   send(socket, { live });
   let handler: CheckHandler | undefined;
-  onMessages(socket, ({ id = 0, check = '', value = '' }) => {
+  let known: Decisions = {};
+  let decided = (): void => undefined;
+  onMessages(socket, ({ id, check = '', value = '', decisions }) => {
+    known = decisions ?? known;
+    if (decisions !== undefined) decided();
+    if (id === undefined) return;
     void Promise.resolve(handler?.(check, value)).then((verdict) => send(socket, { id, verdict }));
   });
   const onExit = (code: number): void => void (code === 0 && send(socket, { isFinished: true }));
@@ -175,6 +195,10 @@ export async function joinInstance(
   return {
     build,
     namespaces,
+    cacheDir,
+    decisionMs,
+    decisions: () => known,
+    onDecision: (listener) => void (decided = listener),
     started: new Promise((resolve) => (start = resolve)),
     start,
     send: (row) => send(socket, { row }),

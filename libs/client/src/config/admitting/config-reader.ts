@@ -94,7 +94,7 @@ export class ConfigReader {
     this.cache = cache && new StateCache({ store: cache, id, clock, traits, warn, collect });
     this.identity = this.cache && new CacheIdentity(context, settings, this.cache);
     this.files = new LocalFiles(settings, id, clock, () => this.refresh('change'));
-    this.dataKeys = new DataKeys(context, settings, () => this.onNewKeys());
+    this.dataKeys = new DataKeys(context, settings, () => this.retryRejected());
     this.watches = new NamespaceWatches(context, settings, this.dataKeys, {
       shown: (states) => this.onShown(states),
       changed: (affected) => this.refresh('change', affected),
@@ -289,8 +289,8 @@ export class ConfigReader {
     this.cache?.saveSoon();
   }
 
-  /** Retries the documents that could not be decrypted. */
-  private onNewKeys(): void {
+  /** Validates rejected documents again, such as those that could not be decrypted before a new key. */
+  retryRejected(): void {
     const rejected = this.asked.filter(({ refusal }) => refusal !== undefined);
     for (const tracked of rejected) tracked.inputs = [];
     if (rejected.length > 0) this.onShown(rejected.flatMap(({ live }) => live ?? []));

@@ -174,7 +174,7 @@ export function settingsOf(options: InternalConfigOptions, warn: OnConfigWarning
     mode: options.start?.mode ?? 'allow-cached',
     startMs: durationMs(options.start?.timeout ?? '5s', 'config.start.timeout'),
     holdMs,
-    cache: cache === false ? undefined : cache,
+    cache: cache === false ? undefined : withWrapperCache(cache, options[internal]?.link, warn),
     overrideFile: options.overrideFile,
     files: options.files ?? nodeCacheFiles,
     moduleValue: options.moduleValues ?? (() => undefined),
@@ -194,6 +194,18 @@ export function settingsOf(options: InternalConfigOptions, warn: OnConfigWarning
     preloaded: options[internal]?.preloaded,
     wiring: options[internal] ?? {},
     warn,
+  };
+}
+
+/** With `--cache-dir`, only the wrapper's cache may have survived, and a start on a rejected release needs one. */
+function withWrapperCache(own: CacheStore, link: ReportLink | undefined, warn: OnConfigWarning): CacheStore {
+  if (link?.cacheDir === undefined) return own;
+  const wrapper = fileCache({ directory: link.cacheDir, onWarning: warn });
+  return {
+    load: async (id) => (await own.load(id)) ?? wrapper.load(id),
+    save: (id, state) => own.save(id, state),
+    pinned: async (id) => own.pinned?.(id),
+    ...(own.location && { location: own.location.bind(own) }),
   };
 }
 

@@ -11,10 +11,16 @@ import {
 } from '@conclave/config-model';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
+import { tmpdir } from 'node:os';
+import { createInterface } from 'node:readline';
+import { firstValueFrom } from 'rxjs';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { nextTurn } from '../../base/runtime.js';
+import { fileCache } from '../../cache/file-cache.js';
 import { type ConclaveClient } from '../../client.js';
+import { identityOf } from '../../config/admitting/wrapper-check.js';
 import { internal, type InternalConfigOptions } from '../../config/model/config-options.js';
 import { FakeCenter } from '../../config/testing/fake-center.js';
 import { InstanceChannel, joinInstance, type SharedInstance } from '../../process/instance-channel.js';
@@ -25,11 +31,13 @@ const rejoinMs = 60_000;
 let center: FakeCenter;
 let channel: InstanceChannel;
 let wrapper: ConclaveClient;
+let cacheDir: string | undefined;
 let command: { isRestarting: boolean; dropped: number; checks: number };
 
 beforeEach(async () => {
   center = new FakeCenter();
   center.publish({ env: { content: 'MODE: one' }, own: { content: 'a: 1' } });
+  cacheDir = undefined;
   command = { isRestarting: false, dropped: 0, checks: 0 };
   channel = new InstanceChannel({
     rejoinMs,
@@ -41,7 +49,7 @@ beforeEach(async () => {
   wrapper = client({ members: channel }, { cache: false });
   wrapper.config.addValidator((documents) => (documents.get('env')?.tree['MODE'] === 'bad' ? ['bad'] : []));
   wrapper.config.addHealthCheck(() => true);
-  wrapper.config.document$('env').subscribe();
+  wrapper.config.document$('env').subscribe((view) => channel.announce({ current: [identityOf(view)] }));
   await settle();
   return () => channel.close();
 });
@@ -70,6 +78,8 @@ async function join(...namespaces: string[]) {
     build: 'run-1',
     namespaces: ['shop/env'],
     socket: channel.socket,
+    decisionMs: 30_000,
+    cacheDir,
   };
   const link = await joinInstance(shared);
   const member = client({ link });
@@ -92,8 +102,8 @@ async function faultyMember(message: object, verdict?: string): Promise<Socket> 
   onTestFinished(() => void socket.destroy());
   await once(socket, 'connect');
   socket.write(`${JSON.stringify(message)}\n`);
-  socket.on('data', (data) => {
-    const { id } = JSON.parse(String(data)) as { id?: number };
+  createInterface({ input: socket }).on('line', (line) => {
+    const { id } = JSON.parse(line) as { id?: number };
     if (id !== undefined) socket.write(`${JSON.stringify({ id, verdict })}\n`);
   });
   await settle();
@@ -207,5 +217,42 @@ describe('an instance with a joined module', () => {
     expect(center.warnings).toMatchObject([
       { code: 'report-failed', message: expect.stringContaining('conclave run failed') },
     ]);
+  });
+});
+
+describe('a release for a joined module', () => {
+  const modeOf = ({ config }: ConclaveClient): unknown => config.current('env')?.tree['MODE'];
+
+  /** Releases a mode that the wrapper does not accept, and returns the identities of its views. */
+  async function releaseUndecided(): Promise<readonly string[]> {
+    center.publish({ env: { content: 'MODE: bad' } });
+    const { config } = center.client({ cache: false });
+    config.document$('env').subscribe();
+    await settle();
+    return [identityOf(config.current('env')!)];
+  }
+
+  it('waits for the wrapper, and follows it when it changes its decision', async () => {
+    const { member } = await started('env');
+    const views = await releaseUndecided();
+    expect(modeOf(member)).toBe('one');
+    channel.announce({ rejected: views });
+    await settle();
+    expect(modeOf(member)).toBe('one');
+    expect(center.warnings.at(-1)?.message).toContain('conclave run has rejected this release');
+    channel.announce({ passed: views, rejected: [] });
+    await settle();
+    expect(modeOf(member)).toBe('bad');
+  });
+
+  it("is replaced at the start by the one in the wrapper's --cache-dir", async () => {
+    const directory = (cacheDir = mkdtempSync(`${tmpdir()}/conclave-cache-`));
+    onTestFinished(() => rmSync(directory, { recursive: true }));
+    const earlier = center.client({ cache: fileCache({ directory }) });
+    await firstValueFrom(earlier.config.document$('env'));
+    await earlier.close();
+    channel.announce({ rejected: await releaseUndecided() });
+    const { member } = await started('env');
+    await expect.poll(() => modeOf(member)).toBe('one');
   });
 });
