@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { shownName } from '../config/model/config-options.js';
 import { type DocumentView } from '../config/model/document-view.js';
 import { type OwnRow, type Predecessor, type Preloaded, type Reporter } from '../config/model/preloaded.js';
@@ -22,6 +23,7 @@ export class PreloadedInstance implements Preloaded {
   readonly namespaces: readonly string[];
   readonly signature: string;
   readonly hasSchema: boolean;
+  readonly schemaId: string | undefined;
   isTool = false;
   /** The first is the preload's own. */
   private readonly reporters: Reporter[] = [];
@@ -34,6 +36,7 @@ export class PreloadedInstance implements Preloaded {
     ({ app: this.app, env: this.env, endpoints: this.endpoints, namespaces: this.namespaces } = plan);
     this.signature = JSON.stringify([plan.variables, plan.required, context.schema]);
     this.hasSchema = context.schema !== undefined;
+    this.schemaId = context.schema && createHash('sha256').update(context.schema).digest('hex').slice(0, 8);
   }
 
   readonly validate = async (documents: Documents): Promise<readonly string[]> => {

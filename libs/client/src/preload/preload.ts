@@ -105,7 +105,7 @@ async function load(variables: Variables, { role, isInline }: PreloadedProcess):
 }
 
 /**
- * A process without the schema may have written the cache, so the fallback for a rejected release can be invalid too.
+ * The cached release can be invalid too: the schema may have changed, or may not have accepted a release yet.
  * The application would then fail with a message that quotes its secrets.
  */
 async function checkCached(variables: Variables, documents: Documents): Promise<void> {

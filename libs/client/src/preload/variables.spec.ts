@@ -120,6 +120,29 @@ describe('preloaded variables', () => {
     expect((await preload({}, { hasSchema: true })).values).toEqual({ PORT: '81' });
   });
 
+  it('start from that release after a process without the schema has cached another', async () => {
+    const { own, client } = await preload({}, { hasSchema: true });
+    const application = client();
+    application.config.document$('env').subscribe();
+    await publish('PORT: "81"');
+    await Promise.all([application.close(), own.close()]);
+    // Earlier versions read only this entry.
+    const shared = () =>
+      String(center.cache.states.get('config/dev/shop')?.entries.map(({ value }) => value));
+    expect(shared()).toContain('81');
+
+    await publish('PORT: "99999"');
+    await (await preload()).own.close();
+    expect(shared()).toContain('99999');
+    expect((await preload({}, { hasSchema: true })).values).toEqual({ PORT: '81' });
+  });
+
+  it('start from the shared cache until the schema has accepted a release', async () => {
+    await (await preload()).own.close();
+    await publish('PORT: "99999"');
+    expect((await preload({}, { hasSchema: true })).values).toMatchObject({ PORT: '80' });
+  });
+
   it('are validated without the values of the previous release, but with those of .env', async () => {
     const { own } = await preload({}, { hasSchema: true });
     await publish('apiKey: a');

@@ -40,6 +40,8 @@ export interface Preloaded {
   readonly validate: ConfigValidator;
   /** Without a schema, `validate` checks only that the values can be variables. */
   readonly hasSchema: boolean;
+  /** Identifies the schema across builds. Absent without one, and in earlier versions. */
+  readonly schemaId?: string | undefined;
   /** True when the application's clients do not report by default. Absent in earlier versions. */
   readonly isTool?: boolean;
   /** The document that the variables came from; undefined while the preload waits for it. */

@@ -19,6 +19,8 @@ export interface StateCacheDependencies {
   readonly warn: OnConfigWarning;
   /** Returns the rows in force, keyed by `app/namespace`. The row of the release is among them. */
   readonly collect: () => ReadonlyMap<string, StoredRows>;
+  /** Receives every change too, and supplies the namespaces that this cache lacks. */
+  readonly shared?: StateCache;
 }
 
 /** Keyed by `app/namespace`. */
@@ -58,7 +60,8 @@ export class StateCache {
 
   /** Reads the saved state. Never rejects. */
   async load(): Promise<void> {
-    const { store, id } = this.context;
+    const { store, id, shared } = this.context;
+    await shared?.load();
     try {
       this.loaded = await store.load(id);
     } catch (error) {
@@ -69,13 +72,13 @@ export class StateCache {
   }
 
   get savedAt(): number {
-    return this.loaded?.savedAt ?? 0;
+    return (this.rows.size > 0 ? this.loaded : (this.context.shared ?? this.loaded))?.savedAt ?? 0;
   }
 
   /** The saved state of a namespace; undefined when it was not saved. */
   namespace(name: string): CachedNamespace | undefined {
     const rows = this.rows.get(name);
-    if (rows === undefined || this.loaded === undefined) return undefined;
+    if (rows === undefined || this.loaded === undefined) return this.context.shared?.namespace(name);
     if (!this.read.has(name)) this.read.set(name, this.readNamespace(name, rows, this.loaded.revision));
     return this.read.get(name);
   }
@@ -105,12 +108,14 @@ export class StateCache {
 
   /** Sets the cluster id of the store. A saved state of another cluster is dropped. */
   identify(clusterId: bigint): void {
+    this.context.shared?.identify(clusterId);
     this.clusterId = clusterId;
     this.refuseForeign();
     if (this.isDue) this.saveSoon();
   }
 
   saveSoon(): void {
+    this.context.shared?.saveSoon();
     this.isDue = true;
     if (this.clusterId === 0n) return;
     this.timer ??= this.context.clock.setTimer(saveAfterMs, () => void this.save());
@@ -123,12 +128,13 @@ export class StateCache {
 
   /** Saves what has not been saved yet. */
   async saveNow(): Promise<void> {
-    if (this.isDue && this.clusterId !== 0n) await this.save();
-    await this.saving;
+    if (this.isDue && this.clusterId !== 0n) void this.save();
+    await Promise.all([this.saving, this.context.shared?.saveNow()]);
   }
 
   async close(): Promise<void> {
     await this.saveNow();
+    await this.context.shared?.close();
     if (this.check === undefined) return;
     await this.checkSaved();
     if (this.isDue) await this.save();
@@ -221,6 +227,16 @@ export class StateCache {
   private warn(code: 'cache-unusable' | 'cache-not-written' | 'document-corrected', message: string): void {
     this.context.warn({ code, message });
   }
+}
+
+/**
+ * Any process of the app can replace the shared state with a release that this one's schema rejects. So a process with
+ * a schema prefers a state that only processes with the same schema write.
+ */
+export function stateCacheFor(context: StateCacheDependencies, schemaId: string | undefined): StateCache {
+  const shared = new StateCache(context);
+  if (schemaId === undefined) return shared;
+  return new StateCache({ ...context, id: ['schema', schemaId, ...context.id], shared });
 }
 
 /**
