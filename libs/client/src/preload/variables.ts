@@ -30,6 +30,8 @@ export interface VariablesContext {
 }
 
 const namedMax = 10;
+/** Far more than the number of validations that run at once. */
+const rememberedValidations = 32;
 
 /**
  * Turns releases into variables of this process, once, and validates later releases for its next start.
@@ -44,8 +46,8 @@ export class Variables {
   private schema: Promise<SchemaCheck> | undefined;
   private readonly warned = new Set<string>();
   private readonly namedLines = new Set<string>();
-  /** The schema's results that differ from their input, by `NAME=value`. */
-  private readonly conversions = new Map<string, unknown>();
+  /** For each recent validation, newest first: the schema's results that differ from their input, by `NAME=value`. */
+  private conversions: readonly Map<string, unknown>[] = [];
 
   constructor(
     readonly plan: PreloadPlan,
@@ -69,14 +71,19 @@ export class Variables {
     if (check === undefined) return [];
     const recording: SchemaCheck = (input) =>
       check(input, (output) => {
-        for (const name of variables.keys())
-          if (output[name] !== input[name]) this.conversions.set(`${name}=${input[name]}`, output[name]);
+        const changed = [...variables.keys()].filter((name) => output[name] !== input[name]);
+        const results = new Map(changed.map((name) => [`${name}=${input[name]}`, output[name]]));
+        this.conversions = [results, ...this.conversions].slice(0, rememberedValidations);
       });
     return redactedViolations(recording, { ...all, ...this.secretMark(documents, variables) });
   }
 
+  /** Reading a result renews it. One that is not read is forgotten after some validations. */
   converted(variable: string, text: string): unknown {
-    return this.conversions.get(`${variable}=${text}`);
+    const key = `${variable}=${text}`;
+    const result = this.conversions.find((results) => results.has(key))?.get(key);
+    if (result !== undefined) this.conversions[0]?.set(key, result);
+    return result;
   }
 
   /** Sets the variables. @throws as {@link validate} does (rejects). */

@@ -3,6 +3,7 @@ import { ConfigModule, ConfigService } from '@nestjs/config';
 import { Test } from '@nestjs/testing';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { z } from 'zod';
+import { type ConclaveClient } from '../../client.js';
 import { configClass } from '../../config/model/config-class.js';
 import { internal, type InternalConfigOptions } from '../../config/model/config-options.js';
 import { setPreloaded } from '../../config/model/preloaded.js';
@@ -15,7 +16,7 @@ import { type PreloadPlan, Variables } from '../../preload/variables.js';
 import { planOf } from '../../process/process-plan.js';
 import { LogLines } from '../methods/testing/nest-world.js';
 import { ConclaveModule } from '../module/conclave.module.js';
-import { getConfigToken } from '../module/tokens.js';
+import { getConclaveToken, getConfigToken } from '../module/tokens.js';
 import { connectedTo } from '../testing/connected-to.js';
 
 const schema = z.object({
@@ -91,12 +92,24 @@ async function start(setup: Setup = {}) {
   const module = await Test.createTestingModule({ imports }).setLogger(logs).compile();
   onTestFinished(() => module.close());
   const service = module.get(ConfigService);
+  module
+    .get<ConclaveClient>(getConclaveToken())
+    .config.addValidator((documents) =>
+      documents.get('env')?.values.get('pool.size') === 13 ? ['unlucky'] : [],
+    );
   const reported = async () => {
     const key = instanceKey({ env: 'dev', app: 'shop', instance: 'pod-1' });
     return decodeInstance((await center.world.client().kv.get(key))!.text).namespaces.get('shop/env');
   };
   const flags = module.get<{ value: unknown }>(getConfigToken(Flags));
-  return { publish, reported, logs, flags, values: () => names.map((name): unknown => service.get(name)) };
+  return {
+    preloaded,
+    publish,
+    reported,
+    logs,
+    flags,
+    values: () => names.map((name): unknown => service.get(name)),
+  };
 }
 
 describe('a live variable', () => {
@@ -125,6 +138,15 @@ describe('a live variable', () => {
     const { publish, values } = await start({ hasSchema: true });
     await publish({ MAINTENANCE: 'enabled', HOSTS: 'a,b' });
     expect(values()).toEqual([true, 5, ['a', 'b'], 'one']);
+  });
+
+  it('keeps the conversion of its current value, but not those of all rejected releases', async () => {
+    const { preloaded, publish, values } = await start({ hasSchema: true });
+    await publish({ HOSTS: 'a,b' });
+    for (let at = 0; at < 40; at++) await publish({ HOSTS: `c,${at}`, 'pool.size': 13 });
+    expect(preloaded.converted('HOSTS', 'c,0')).toBeUndefined();
+    expect(preloaded.converted('HOSTS', 'c,39')).toEqual(['c', '39']);
+    expect(values()).toEqual([false, 5, ['a', 'b'], 'one']);
   });
 
   it('keeps a local override, and names a line of .env that loses once', async () => {

@@ -32,6 +32,8 @@ export class LiveVariables {
     for (const name of names)
       this.readers.set(name, () => textOf(name, (namespace) => client.config.current(namespace)));
     const validate: ConfigValidator = async (documents, context) => {
+      // The preload would otherwise forget the conversions of the current values after many candidates.
+      for (const name of names) this.get(name);
       const find: FindView = (namespace) => documents.get(shownName(identity, namespace));
       const violations = (): readonly string[] =>
         names.flatMap((name) => this.violationsOf(name, textOf(name, find)));
