@@ -138,6 +138,12 @@ describe('a test with the real URL', () => {
     expect(logs.has('this test connects')).toBe(false);
   });
 
+  it('does not take a cron runner as a constructor argument', async () => {
+    // @ts-expect-error The public constructor has three parameters.
+    const control = new TestConclave(fakeConclave(), 'shop', 'dev', () => Promise.resolve());
+    await expect(control.fireCron('yearly')).rejects.toThrow('use module.get(TestConclave)');
+  });
+
   it('fires cron jobs, once per due time among the applications of a fake', async () => {
     const fake = fakeConclave();
     const startOne = async () =>

@@ -6,7 +6,7 @@ import { registrationProvider, type Replacement, standIn } from '../../nest/modu
 import { defaultConnection } from '../../nest/module/tokens.js';
 import { applicationOf } from '../../nest/shutdown/application.js';
 import { type FakeConclave, fakeConclave } from '../fake-conclave.js';
-import { TestConclave } from './test-conclave.js';
+import { attachCronRunner, TestConclave } from './test-conclave.js';
 import { type TestValues } from './test-documents.js';
 
 export interface TestConclaveOptions {
@@ -48,8 +48,7 @@ export class TestConclaveModule {
       name = defaultConnection,
       fake = fakeConclave(),
     } = options;
-    let connections: Connections | undefined;
-    const control = new TestConclave(fake, app, env, (job) => applicationOf(connections!).jobs.fire(job));
+    const control = new TestConclave(fake, app, env);
     const replacement: Replacement = async (own) => {
       if (Object.keys(config).length > 0) await control.publishAll(config);
       const { configService = { namespaces: Object.keys(config) }, migrateFrom: _migrateFrom, ...kept } = own;
@@ -61,8 +60,8 @@ export class TestConclaveModule {
       isGlobal: true,
       useFactory: () => ({ [standIn]: true, name }),
     });
-    const provide = (given: Connections): TestConclave => {
-      connections = given;
+    const provide = (connections: Connections): TestConclave => {
+      attachCronRunner(control, (job) => applicationOf(connections).jobs.fire(job));
       return control;
     };
     return {

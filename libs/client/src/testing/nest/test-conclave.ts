@@ -13,6 +13,15 @@ import { op } from '../../kv/operations.js';
 import { type FakeConclave } from '../fake-conclave.js';
 import { documentOf, type TestValues, withChanges } from './test-documents.js';
 
+type CronRunner = (job: string) => Promise<unknown>;
+
+const cronRunners = new WeakMap<TestConclave, CronRunner>();
+
+/** Connects `fireCron` to an application. It is no member, so that it stays out of the public API. */
+export function attachCronRunner(control: TestConclave, runner: CronRunner): void {
+  cronRunners.set(control, runner);
+}
+
 /** Lets a test control the store of its application: `module.get(TestConclave)`. */
 export class TestConclave {
   private readonly values = new Map<string, ReadonlyMap<string, ConfigValue>>();
@@ -24,7 +33,6 @@ export class TestConclave {
     readonly fake: FakeConclave,
     readonly app: string,
     readonly env: string,
-    private readonly fire?: (job: string) => Promise<unknown>,
   ) {
     this.publisher = fake.client();
   }
@@ -60,11 +68,12 @@ export class TestConclave {
    * @throws InvalidArgumentError (rejects) for an unknown job.
    */
   async fireCron(job: string): Promise<unknown> {
-    if (this.fire === undefined)
+    const fire = cronRunners.get(this);
+    if (fire === undefined)
       throw new InvalidArgumentError('fireCron() needs an application; use module.get(TestConclave)');
     // The application may still be campaigning.
     await this.fake.settle();
-    return this.fire(job);
+    return fire(job);
   }
 
   private next(namespace: string, changes: TestValues): PublishedDocument {
