@@ -1,16 +1,29 @@
-/** Receives the ID and the row of a preflight check or probe. Resolves to the verdict, or to undefined to stay silent. */
+/** Receives the ID and the row of a preflight check or probe. Resolves to the verdict, or to undefined. Never rejects. */
 export type CheckHandler = (check: string, value: string) => Promise<string | undefined>;
 
 /** A client in the command of `conclave run`, as the client that reports the instance sees it. */
 export interface ReportMember {
-  /** The row that it would write as an instance of its own. */
+  /** The row that it would write as an instance of its own. Undefined until it has sent one, and while it is missing. */
   readonly row: string | undefined;
+  /** The last row before it, or the member that it replaces, disconnected. */
+  readonly earlierRow: string | undefined;
   readonly request: CheckHandler;
 }
 
 export interface ReportMembers {
+  /** Includes those that are missing and expected back. */
   readonly all: readonly ReportMember[];
   onChange(listener: () => void): void;
+}
+
+/** What `conclave run` has decided, as lists with the identity of each namespace's view. */
+export interface Decisions {
+  /** The configuration that it has accepted, which can come from its cache. */
+  readonly current?: readonly string[];
+  /** The last candidate that has passed its checks. The command may not have it yet. */
+  readonly passed?: readonly string[];
+  /** The last candidate, if it has failed them. */
+  readonly rejected?: readonly string[];
 }
 
 /** A member's connection to the client that reports the instance. */
@@ -19,6 +32,15 @@ export interface ReportLink {
   readonly build: string;
   /** The namespaces that the wrapper passes on, as `app/namespace`. */
   readonly namespaces: readonly string[];
+  /** The wrapper's `--cache-dir`. */
+  readonly cacheDir: string | undefined;
+  /** How long the wrapper can take to decide on a release. */
+  readonly decisionMs: number;
+  decisions(): Decisions;
+  onDecision(listener: () => void): void;
+  /** Resolves after `start`, when the application has all its classes and health checks. */
+  readonly started: Promise<void>;
+  start(): void;
   send(row: string): void;
   serve(handler: CheckHandler): void;
   close(): void;
