@@ -122,9 +122,13 @@ function worse(known: AppliedRelease | undefined, member: AppliedRelease): Appli
   if (known === undefined) return member;
   if (known.state === 'rejected') return known;
   if (member.state === 'rejected') return member;
+  const bases = [...(known.extends ?? [])].map(
+    ([name, base]) => [base, member.extends?.get(name) ?? base] as const,
+  );
+  const pairs = [[known, member] as const, ...bases];
   // Numbers do not show which of the two is behind when a gray release begins or ends.
-  if (known.gray !== member.gray) return pending(member);
-  return known.release < member.release ? known : member;
+  if (pairs.some(([one, other]) => one.gray !== other.gray)) return pending(member);
+  return pairs.some(([one, other]) => one.release < other.release) ? known : member;
 }
 
 function distinct<T>(items: readonly T[]): T[] {
