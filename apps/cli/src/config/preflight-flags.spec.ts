@@ -24,6 +24,19 @@ it('names the keys that need a restart, also without flags', () => {
   expect(lines).toContain('    restart needed for PORT, where an instance started with another value');
 });
 
+it.each([
+  ['no-response', 2],
+  ['failed', 2],
+  ['no-validators', 0],
+] as const)('without flags, reports a group with the reason %s in %i lines', (reason, count) => {
+  const lines: string[] = [];
+  const group = { app: 'shop', isOtherApp: false, instances: 1, checkedBy: [], violations: [], reason };
+  const state = 'not-checked';
+  const preflight: Preflight = { state, isBlocked: false, groups: [{ ...group, state }] };
+  reportPreflight({ tell: (line) => void lines.push(line) }, { preflight }, undefined);
+  expect(lines).toHaveLength(count);
+});
+
 it('names each other app that a change affects once', () => {
   const pay = { app: 'pay', isOtherApp: true };
   const preflight = { groups: [{ app: 'shop', isOtherApp: false }, pay, pay] };

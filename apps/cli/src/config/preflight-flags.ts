@@ -120,7 +120,7 @@ function restartText(keys: NonNullable<PreflightGroup['restartKeys']>): string {
     : `restart needed for ${visible(paths)}, where an instance started with another value`;
 }
 
-/** Prints the result to standard error. Without flags it prints only rejections, restarts, and what enforcement has not checked. */
+/** Prints the result to standard error. Without flags it prints only rejections, restarts, silence, and what enforcement has not checked. */
 export function reportPreflight(
   terminal: Pick<Terminal, 'tell'>,
   { preflight }: Pick<ReleaseOutcome, 'preflight'>,
@@ -129,8 +129,13 @@ export function reportPreflight(
   if (preflight === undefined) return;
   const { state, isBlocked, isEnforced } = preflight;
   const needsRestart = preflight.groups.some(({ restartKeys }) => restartKeys !== undefined);
+  const isSilent = preflight.groups.some(({ reason }) => reason === 'no-response' || reason === 'failed');
   const isNotable =
-    isBlocked || needsRestart || state === 'rejected' || (isEnforced === true && state !== 'passed');
+    isBlocked ||
+    needsRestart ||
+    isSilent ||
+    state === 'rejected' ||
+    (isEnforced === true && state !== 'passed');
   if (options === undefined && !isNotable) return;
   for (const line of preflightLines(preflight)) terminal.tell(line);
   if (options === undefined && !isBlocked && state === 'rejected')
