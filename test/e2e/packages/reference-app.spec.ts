@@ -5,7 +5,7 @@ import { postgresPrograms } from '../sdk/postgres-server.js';
 import { firstSecret, preload, secondSecret, session } from './adoption-fixture.js';
 import { databasePassword, ReferenceApp, sample } from './reference-app.js';
 
-const guide = (text) => sample('guides/adopt.md', text);
+const guide = (text: string) => sample('guides/adopt.md', text);
 const nodeOptions = { NODE_OPTIONS: preload.join(' ') };
 const schema = { CONCLAVE_SCHEMA: 'dist/config/env.schema.js,dist/**/*.config.js' };
 const serving = { secret: firstSecret, status: 200 };
@@ -21,7 +21,7 @@ describe.runIf(hasServers)('the reference application (install postgresql and re
   it('is imported, and builds with a live variable and a job that runs once', async () => {
     app.writeEnvFile(app.variables);
     const steps = `${await guide('config import')}\necho "$CONCLAVE_URL"`;
-    app.url = (await app.administer(['bash', '-ec', steps]).exits(0)).stdout.trim().split('\n').at(-1);
+    app.url = (await app.administer(['bash', '-ec', steps]).exits(0)).stdout.trim().split('\n').at(-1)!;
     rmSync(app.path('.env'));
     const stored = JSON.stringify(await app.conclaveServer.center.namespace(app.namespace));
     for (const secret of [firstSecret, databasePassword]) expect(stored).not.toContain(secret);
@@ -67,6 +67,9 @@ describe.runIf(hasServers)('the reference application (install postgresql and re
     const { output } = await app.shell('npx jest --runInBand', nodeOptions).exits(0);
     expect(output).toMatch(/^Tests: +1 skipped, 7 passed, 8 total$/m);
     expect(await reports()).toEqual([]);
+
+    const withoutPreload = await app.shell('node_modules/.bin/jest test/app').exits(0);
+    expect(withoutPreload.output).toContain('this test connects through CONCLAVE_URL');
     expect(await app.column('SELECT text FROM note')).toEqual(['Welcome']);
   });
 
@@ -114,12 +117,13 @@ describe.runIf(hasServers)('the reference application (install postgresql and re
   }, 400_000);
 
   it('fails the deploy check of a build that needs a new key, until the key is released', async () => {
-    const check = () => app.shell('npx conclave-check', schema);
-    const mail = readFileSync(app.path('dist/config/cache.config.js'), 'utf8').replaceAll(
+    const deployCheck = await guide('npx conclave-check');
+    const check = () => app.shell(deployCheck);
+    const queue = readFileSync(app.path('dist/config/cache.config.js'), 'utf8').replaceAll(
       'REDIS_URL',
       'QUEUE_URL',
     );
-    writeFileSync(app.path('dist/config/queue.config.js'), mail);
+    writeFileSync(app.path('dist/config/queue.config.js'), queue);
     app.edit('.env.example', ['PORT=', 'QUEUE_URL=\nPORT=']);
     expect((await check().exits(1)).stdout).toContain('QUEUE_URL must match');
     await app.release({ QUEUE_URL: app.variables['REDIS_URL'] });

@@ -1,6 +1,6 @@
 import { type ConfigValue } from '@conclave/config-model';
 import { InvalidArgumentError } from '../../base/errors.js';
-import { type ConnectionWarning } from '../../base/host.js';
+import { type ConnectionWarning, nodeHost } from '../../base/host.js';
 import { type Connect, hostOf } from '../../client.js';
 import { internal, namespaceName, type ProcessWiring } from '../../config/model/config-options.js';
 import { filesIn } from '../../process/application-files.js';
@@ -12,6 +12,7 @@ import { urlOf, whyNoUrl } from '../../process/process-url.js';
 import { liveSource, type LiveSourceOption } from '../config-service/live-variables.js';
 import { variableSourceOf } from '../config-service/variable-source.js';
 import { memoryConnection, missingConnection } from './local-store.js';
+import { toLog } from './logger.js';
 import { type ConclaveModuleOptions } from './options.js';
 
 /** The key of the store that replaces the network. */
@@ -36,7 +37,11 @@ export async function withProcessOptions(
 ): Promise<ProcessOptions> {
   if (!['fail', 'memory'].includes(given.localCoordination ?? 'fail'))
     throw new InvalidArgumentError("localCoordination: must be 'fail' or 'memory'");
-  const warn: Warn = (code, message) => void (user === 'connection' && hostOf(given).warn({ code, message }));
+  const warn: Warn = (code, message) => {
+    // Nest's testing module hides warnings in the log.
+    const isHidden = code === 'test-connected' && given.onWarning === toLog;
+    if (user === 'connection') (isHidden ? nodeHost : hostOf(given)).warn({ code, message });
+  };
   const usesUrl = (given.endpoints ?? given.clientFactory) === undefined;
   const options = withLiveVariables(given, usesUrl, warn);
   if (!usesUrl) return options;

@@ -125,7 +125,9 @@ class RunClaim {
     const [times, nowMs] = [this.jobs.timesOf(name), this.clock.wall()];
     const dueMs = this.jobs.firedDue(name, nowMs, zone) ?? latestDue(times, nowMs, this.latestMs, zone);
     if (dueMs === undefined) {
-      logger.warn(`${this.title()} was not run: this process was more than ${this.latestMs} ms late`);
+      logger.warn(
+        `${this.title()} was not run: this process was more than ${this.latestMs} ms late, or the method was called directly; in a test, use TestConclave.fireCron`,
+      );
       return 'missed';
     }
     const dueAt = dateAt(dueMs);
