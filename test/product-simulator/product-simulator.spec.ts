@@ -5,6 +5,7 @@ import { Contract } from '../isolation/contract.js';
 import { invariants } from './checks/invariants.js';
 import { exemptRoutes } from './operations/exempt-routes.js';
 import { planOf, routineOf } from './operations/plan.js';
+import { variableKinds } from './operations/variables.js';
 import { plantedBugs } from './planted-bugs.js';
 import { run, type RunResult, type Violation } from './run.js';
 import { shrink } from './shrink.js';
@@ -60,6 +61,11 @@ describe('fixed seeds', () => {
     const { digest } = await run({ seed, operations });
     expect(digest).toBe(results.get(seed)!.digest);
     expect(digest).not.toBe(results.get(other)!.digest);
+  });
+
+  it('performs every operation on variables', () => {
+    const performed = seeds.flatMap((seed) => planOf(seed, counts.get(seed)!)).map(({ kind }) => kind);
+    expect(performed).toEqual(expect.arrayContaining(Object.keys(variableKinds)));
   });
 
   it('requests every write route that is not exempt', async () => {

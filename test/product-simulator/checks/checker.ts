@@ -1,7 +1,18 @@
+import { type EnvFileExport } from '@conclave/center-api/archive';
 import { type Commit, type Model } from '../model/model.js';
 import { type Exchange, type Request } from '../world/api.js';
+import { type Place } from '../world/cast.js';
 import { type Instance, type InstanceEvent } from '../world/instance.js';
 import { type World } from '../world/world.js';
+
+/** A user's export of a namespace as a `.env` file. */
+export interface Export extends Place {
+  readonly user: string;
+  /** True when it includes the inherited values. */
+  readonly effective: boolean;
+  /** Undefined when it has failed. */
+  readonly file: EnvFileExport | undefined;
+}
 
 /** What happens in a world. The hooks are called at once, and must not let time pass. */
 export interface Observer {
@@ -10,6 +21,7 @@ export interface Observer {
   onCommit?(commit: Commit): void;
   onInstance?(instance: Instance, event: InstanceEvent): void;
   onWebhook?(name: string, body: string): void;
+  onExport?(exported: Export): void;
   onMalformedReport?(app: string): void;
   onDefect?(error: unknown): void;
 }

@@ -4,6 +4,7 @@ import { type Checker, type Report } from './checker.js';
 import { CohortSizes } from './cohort-sizes.js';
 import { EmergenciesAreBounded } from './emergencies-are-bounded.js';
 import { EnforcedMeansChecked } from './enforced-means-checked.js';
+import { ExportIsTheRelease } from './export-is-the-release.js';
 import { HarmStaysInCohort } from './harm-stays-in-cohort.js';
 import { NewInstanceCanStart } from './new-instance-can-start.js';
 import { NoEditIsLost } from './no-edit-is-lost.js';
@@ -19,7 +20,7 @@ import { WorkEnds } from './work-ends.js';
 
 /** The checkers of each invariant, by the name that begins its signatures. */
 export const invariants = {
-  values: [OnlyReleasesChangeValues],
+  values: [OnlyReleasesChangeValues, ExportIsTheRelease],
   start: [NewInstanceCanStart],
   review: [ReviewIsTheChange, WebhookMessages],
   enforced: [EnforcedMeansChecked],

@@ -3,7 +3,7 @@ import { type Commit, entryOf } from '../model/model.js';
 import { decrypted, differences, leavesOf, Secret, type Values } from '../model/values.js';
 import { type Exchange, ns, type Request } from '../world/api.js';
 import { nameOf, type Place } from '../world/cast.js';
-import { Checker } from './checker.js';
+import { Checker, type Export } from './checker.js';
 import { editOf } from './edits.js';
 
 const plantedSecret = /secret~[a-z]+~[a-z]+~\d+~/;
@@ -44,7 +44,8 @@ export class SecretsStaySecret extends Checker {
       env: params['env'],
       name: nameOf({ app: params['app'], namespace: params['namespace'] }),
     };
-    if (meaning !== undefined) this.checkImport(place);
+    if (meaning !== undefined && route === `PUT ${ns}/draft`)
+      this.checkImport(place, Object.keys(meaning.set));
     if (route === `POST ${ns}/secrets/purge`) this.checkPurge(place, result as PurgedCleartext);
     if (route === `POST ${ns}/keys/retire` && this.model.dataKeys(place).length > 1 && text.includes('[]'))
       this.report(
@@ -55,6 +56,10 @@ export class SecretsStaySecret extends Checker {
 
   onWebhook(name: string, body: string): void {
     this.scan(body, 'webhook', name);
+  }
+
+  onExport({ env, name, file }: Export): void {
+    this.scan(file?.content ?? '', 'export', `the export of ${env}/${name}`);
   }
 
   override onCommit(commit: Commit): void {
@@ -71,10 +76,17 @@ export class SecretsStaySecret extends Checker {
     if (plantedSecret.test(text)) this.report(`cleartext-in-${medium}`, `${where} contains a secret`);
   }
 
-  private checkImport(place: Place): void {
+  private checkImport(place: Place, imported: readonly string[]): void {
     const { values } = this.model.draft(place) ?? this.model.published.document(place.env, place.name)!;
     for (const path of this.keptPaths.filter((each) => !(values.get(each) instanceof Secret)))
       this.report('import-drops-secret', `an import left ${place.name} without its secret ${path}`);
+    // The scans miss a value that was not planted as a secret, but is encrypted because it replaces one.
+    const secrets = imported.map((path) => values.get(path)).filter((value) => value instanceof Secret);
+    for (const path of imported) {
+      const value = values.get(path);
+      if (typeof value === 'string' && secrets.some(({ cleartext }) => value.includes(cleartext)))
+        this.report('import-exposes-secret', `${place.name} ${path} includes a secret, and is not encrypted`);
+    }
   }
 
   private checkRollback({ before, after }: Commit, place: Place): void {

@@ -58,7 +58,7 @@ export class Documents {
       return Object.fromEntries(Object.entries(value).map(([name, v]) => [name, this.withSecrets(place, v)]));
     if (typeof value !== 'string' || !value.startsWith('enc:v1:')) return value;
     const keyId = keyIdOf(value);
-    return new Secret(decrypt(this.dataKeys.get(keyId)!, place, value).toString(), keyId);
+    return new Secret(decrypt(this.dataKeys.get(keyId)!, place, value).toString(), keyId, value);
   }
 }
 

@@ -3,6 +3,7 @@ export class Secret {
   constructor(
     readonly cleartext: string,
     readonly keyId: string,
+    readonly ciphertext: string,
   ) {}
 }
 

@@ -9,6 +9,7 @@ import { keyKinds } from './keys.js';
 import { type Kinds, type Operation, type Target } from './operation.js';
 import { releaseKinds } from './releases.js';
 import { leaderKinds, scenarioKinds } from './scenarios.js';
+import { variableKinds } from './variables.js';
 
 const routineKinds: Kinds = {
   ...draftKinds,
@@ -24,12 +25,24 @@ export const kinds: Kinds = {
   ...accessKinds,
   ...scenarioKinds,
   ...leaderKinds,
+  ...variableKinds,
 };
 
 /** Before this many operations there is little to restore. */
 const firstIncident = 12;
 /** Beyond the serials of all other operations, so that values stay unique. */
 const firstScenarioSerial = 100_000;
+
+/** The short seeds of the planted bugs end before this operation. */
+const firstVariable = 20;
+
+/** The kinds that can take the place of another one. Each time, one of the list is drawn. */
+const substitutes: Readonly<Record<string, readonly string[] | undefined>> = {
+  'set-note': ['set-json', 'import-expanded'],
+  'set-password': ['import-expanded'],
+  browse: ['export-env'],
+  investigate: ['export-env'],
+};
 
 /** Without these, little else has an effect. */
 const alwaysEnabled = ['release', 'start', 'wait', 'discard'];
@@ -42,7 +55,8 @@ export function planOf(seed: number, count: number): readonly Operation[] {
   const fate = new Fate(seed);
   const routine = routineOf(seed, count);
   const operations = withAccess(withIncidents(routine, fate.draw('incidents')), fate.draw('access'));
-  return withLeaderChanges(withScenarios(operations, fate.draw('scenarios')), fate.draw('leaders'));
+  const all = withLeaderChanges(withScenarios(operations, fate.draw('scenarios')), fate.draw('leaders'));
+  return withVariables(all, fate.draw('variables'));
 }
 
 /** The operations of a seed without those that come in addition. */
@@ -50,6 +64,17 @@ export function routineOf(seed: number, count: number): readonly Operation[] {
   const planner = new Planner(new Fate(seed).draw('plan'));
   while (planner.operations.length < count) planner.addChain();
   return planner.operations.slice(0, count);
+}
+
+/** These replace similar operations, so that a seed takes no longer and keeps the rest of its sequence. */
+function withVariables(others: readonly Operation[], draw: Draw): readonly Operation[] {
+  const first = others.findIndex(({ serial }) => serial === firstVariable);
+  return others.map((operation, at) => {
+    const { kind, env, name, serial } = operation;
+    const candidates = substitutes[kind];
+    if (first < 0 || at < first || candidates === undefined || draw.chance(0.5)) return operation;
+    return drawn(draw, draw.pick(candidates), { env, name, serial });
+  });
 }
 
 /** Half of the seeds change the store's leader. */

@@ -1,28 +1,13 @@
-import { CenterClient, CenterError } from '@conclave/center-api';
-import { importDocuments, readSource } from '@conclave/center-api/archive';
-import { stringify } from 'yaml';
 import { type Draw } from '../../simulator/world/fate.js';
 import { Secret } from '../model/values.js';
-import { ns } from '../world/api.js';
 import { appOf, common, marked, type Place, userOf } from '../world/cast.js';
-import { fetchAs } from '../world/client-fetch.js';
 import { type World } from '../world/world.js';
 import { patch, setBases, setSecret } from './drafts.js';
-import { kind, type Kinds, sometimes, type Target } from './operation.js';
+import { type FileFormat, importFile } from './imports.js';
+import { kind, type Kinds, sometimes } from './operation.js';
 import { decide, proposal, submit } from './releases.js';
 
 const path = 'password';
-
-type FileFormat = 'json' | 'yaml' | 'env';
-
-const writers: Readonly<Record<FileFormat, (values: Record<string, string>) => string>> = {
-  json: (values) => JSON.stringify(values),
-  yaml: (values) => stringify(values),
-  env: (values) =>
-    Object.entries(values)
-      .map(([name, value]) => `${name}=${value}\n`)
-      .join(''),
-};
 
 function release(world: World, place: Place): Promise<void> {
   return submit(world, place, [proposal('POST /releases', place)]);
@@ -34,36 +19,6 @@ function mainOf({ env, name }: Place): Place {
 
 function drawHolder(draw: Draw, { name }: Place): string {
   return draw.pick([`${appOf(name)}/main`, `${appOf(name)}/db`, `${appOf(name)}/db`, common]);
-}
-
-/** Replaces all plain values of a draft with those of a file, through the code of the CLI and the console. */
-async function importFile(
-  world: World,
-  target: Target,
-  format: FileFormat,
-  withPassword: boolean,
-): Promise<void> {
-  const { env, name, serial } = target;
-  const current = world.model.published.document(env, name)!.values;
-  const stored = world.model.draft(target)?.values ?? current;
-  // An import encrypts a value that replaces a secret, and a new password in a `.env` file.
-  const isSecret =
-    stored.get(path) instanceof Secret || (format === 'env' && !stored.has(path) && !current.has(path));
-  const set = {
-    note: marked('imported', name, serial),
-    ...(withPassword && { [path]: marked(isSecret ? 'secret' : 'plain', name, serial) }),
-  };
-  const remove = [...stored].flatMap(([key, value]) => (value instanceof Secret || key in set ? [] : key));
-  const fetch = fetchAs(world, userOf(name, 'editor'), { [`PUT ${ns}/draft`]: { set, remove } });
-  const center = new CenterClient({ url: '', fetch, author: { kind: 'person', name: 'simulator' } });
-  const bytes = new TextEncoder().encode(writers[format](set));
-  const file = { path: `${name}.${format}`, size: bytes.length, read: () => Promise.resolve(bytes) };
-  const { documents, rejected } = await readSource(center, [file], { env, isSingleFile: true });
-  if (documents.length === 0) throw new Error(`${file.path} was not read: ${rejected.at(0)?.reason}`);
-  await importDocuments(center, documents, { env }).catch((error: unknown) => {
-    if (!(error instanceof CenterError)) throw error;
-    world.note('the import has failed', error.message);
-  });
 }
 
 /** Changes of several steps, which independent operations would rarely line up. */
@@ -129,7 +84,7 @@ export const scenarioKinds: Kinds = {
     next: ['release'],
     args: (draw) => ({ format: draw.pick<FileFormat>(['json', 'yaml', 'env', 'env']) }),
     options: (draw) => ({ withPassword: sometimes(draw, 0.6, true) }),
-    run: (world, { format, withPassword = false, ...each }) => importFile(world, each, format, withPassword),
+    run: importFile,
   }),
 };
 

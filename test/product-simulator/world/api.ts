@@ -15,7 +15,7 @@ export interface Request {
   /** The path's parameters. For GET, all others form the query. */
   readonly params?: Readonly<Record<string, string>>;
   readonly body?: object;
-  /** For an import, which saves a whole draft: the edit that its user expects. It is not sent. */
+  /** The edit that the user expects, if the body does not state it, as in an import. It is not sent. */
   readonly meaning?: { readonly set: object; readonly remove: readonly string[] } | undefined;
 }
 

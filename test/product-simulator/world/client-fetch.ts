@@ -1,16 +1,20 @@
+import { CenterClient } from '@conclave/center-api';
 import { type Request } from './api.js';
 import { type World } from './world.js';
 
+type Meanings = Readonly<Record<string, Request['meaning']>>;
+
 /**
- * Lets the production `CenterClient` send requests as a user, so that the checks see them.
+ * The production `CenterClient`. It sends requests as a user, so that the checks see them.
  *
  * @param meanings by route, the edit that a request amounts to.
  */
-export function fetchAs(
-  world: World,
-  user: string,
-  meanings: Readonly<Record<string, Request['meaning']>>,
-): typeof fetch {
+export function clientAs(world: World, user: string, meanings: Meanings = {}): CenterClient {
+  const fetch = fetchAs(world, user, meanings);
+  return new CenterClient({ url: '', fetch, author: { kind: 'person', name: 'simulator' } });
+}
+
+function fetchAs(world: World, user: string, meanings: Meanings): typeof fetch {
   // Each request lets time pass, which only one caller may do at a time.
   let previous: Promise<unknown> = Promise.resolve();
   return (url, { method = 'GET', body = '{}' } = {}) => {
