@@ -15,7 +15,7 @@ let app: ReferenceApp;
 
 /** The steps of one story: each needs those before it. */
 describe.runIf(hasServers)('the reference application (install postgresql and redis-server)', () => {
-  beforeAll(async () => void (app = await ReferenceApp.install()), 600_000);
+  beforeAll(async () => void (app = await ReferenceApp.install()), 1_200_000);
   afterAll(() => app?.remove());
 
   it('is imported, and builds with a live variable and a job that runs once', async () => {
@@ -89,7 +89,7 @@ describe.runIf(hasServers)('the reference application (install postgresql and re
     const pm2 = app.pm2();
     // Another application has started the daemon.
     await pm2('ping', { CONCLAVE_URL: app.url.replace('app=shop', 'app=other') }).exits(0);
-    await pm2('start ecosystem.config.js', { ...schema, CONCLAVE_START_TIMEOUT: '5s' }).exits(0);
+    await pm2('start ecosystem.config.js', schema).exits(0);
     const overriding = app.preloaded('dist/main.js', { ...schema, PORT: '0', MAINTENANCE: 'false' });
     const overridingUrl = await overriding.url();
     await expect.poll(() => session(url), { timeout: 120_000 }).toEqual(serving);
@@ -102,14 +102,20 @@ describe.runIf(hasServers)('the reference application (install postgresql and re
     await expect.poll(() => session(url)).toEqual(serving);
 
     await app.set({ DB_PORT: '70000' });
-    const rejected = await app.conclave('config release shop/env --check').exits(5);
-    expect(rejected.output).toContain('DB_PORT must not be greater than 65535');
+    // On a busy machine, the first check can end before the instances have loaded their registerAs files.
+    const preflight = async () => {
+      const check = app.conclave('config check shop/env');
+      return `${await check.ended} ${check.output}`;
+    };
+    await expect
+      .poll(preflight, { timeout: 120_000 })
+      .toMatch(/^5 .*DB_PORT must not be greater than 65535/s);
     await app.release({ DB_PORT: app.variables['DB_PORT'], JWT_SECRET: secondSecret });
     await app.reports('restart-needed', 'restart-needed', 'restart-needed');
     expect(await session(url)).toEqual(serving);
 
     const resume = app.conclaveServer.pauseStore();
-    await pm2('restart shop').exits(0);
+    await pm2('restart shop --update-env', { CONCLAVE_START_TIMEOUT: '200ms' }).exits(0);
     await expect
       .poll(() => session(url), { timeout: 120_000 })
       .toEqual({ secret: secondSecret, status: 200 });

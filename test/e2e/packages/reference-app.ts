@@ -46,6 +46,11 @@ export class ReferenceApp extends AdoptedApp {
     return app;
   }
 
+  /** A busy machine must not look like an outage. */
+  override start(words: readonly string[], variables: NodeJS.ProcessEnv = {}): Command {
+    return super.start(words, { CONCLAVE_START_TIMEOUT: '60s', ...variables });
+  }
+
   /** Runs shell commands as the application, which has `CONCLAVE_URL`. */
   shell(script: string, variables?: NodeJS.ProcessEnv): Command {
     return this.start(['bash', '-ec', script], variables);
