@@ -15,7 +15,7 @@ import { type LoadedRelease } from '../receiving/release-content.js';
 import { type NamespaceState } from '../receiving/release-gate.js';
 import { CacheIdentity } from '../receiving/cache-identity.js';
 import { NamespaceWatches, type WatchDependencies } from '../receiving/namespace-watches.js';
-import { type StateCache, stateCacheFor } from '../receiving/state-cache.js';
+import { cacheScopeOf, type StateCache, stateCacheFor } from '../receiving/state-cache.js';
 import {
   type ClassIdentity,
   type ClassRejection,
@@ -77,7 +77,7 @@ export class ConfigReader {
     private readonly application: Pick<AdmissionContext, 'validators' | 'classRejection'>,
   ) {
     const { clock } = context;
-    const { app, env, cache, traits, warn, preloaded } = settings;
+    const { app, env, cache, traits, warn } = settings;
     const id = ['config', env, app];
     this.admission = new ReleaseAdmission({
       ...application,
@@ -92,7 +92,7 @@ export class ConfigReader {
     });
     const collect = (): ReadonlyMap<string, StoredRows> => this.rowsToKeep();
     this.cache =
-      cache && stateCacheFor({ store: cache, id, clock, traits, warn, collect }, preloaded?.schemaId);
+      cache && stateCacheFor({ store: cache, id, clock, traits, warn, collect }, cacheScopeOf(settings));
     this.identity = this.cache && new CacheIdentity(context, settings, this.cache);
     this.files = new LocalFiles(settings, id, clock, () => this.refresh('change'));
     this.dataKeys = new DataKeys(context, settings, () => this.retryRejected());

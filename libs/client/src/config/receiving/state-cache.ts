@@ -2,6 +2,7 @@ import { atOnce, type InstanceTraits, parseKey } from '@conclave/config-model';
 import { type OnConfigWarning } from '../../base/config-warning.js';
 import { type Clock, type Timer } from '../../base/runtime.js';
 import { type CachedState, type CacheStore } from '../../cache/cache-store.js';
+import { type ConfigSettings } from '../model/config-options.js';
 import { chooseRelease, groupOf, nameOf, type StoredRow, type StoredRows } from './release-choice.js';
 import { correctionsOf, loadRelease, type LoadedRelease } from './release-content.js';
 
@@ -230,13 +231,20 @@ export class StateCache {
 }
 
 /**
- * Any process of the app can replace the shared state with a release that this one's schema rejects. So a process with
- * a schema prefers a state that only processes with the same schema write.
+ * Any process of the app can replace the shared state with a release that this one's schema or `--check` rejects. So
+ * such a process prefers a state that only processes with the same checks write. Returns the prefix of that state's ID.
  */
-export function stateCacheFor(context: StateCacheDependencies, schemaId: string | undefined): StateCache {
+export function cacheScopeOf({ preloaded, wiring }: ConfigSettings): readonly string[] | undefined {
+  if (wiring.link !== undefined) return ['joined'];
+  return preloaded?.schemaId === undefined ? undefined : ['schema', preloaded.schemaId];
+}
+
+export function stateCacheFor(
+  context: StateCacheDependencies,
+  scope: readonly string[] | undefined,
+): StateCache {
   const shared = new StateCache(context);
-  if (schemaId === undefined) return shared;
-  return new StateCache({ ...context, id: ['schema', schemaId, ...context.id], shared });
+  return scope === undefined ? shared : new StateCache({ ...context, id: [...scope, ...context.id], shared });
 }
 
 /**

@@ -199,7 +199,7 @@ export class InstanceReport {
         if (signal.aborted) throw error;
         const known = asConclaveError(error);
         this.isDue = true;
-        if (!known.retryable && known.code !== 'maybe-applied' && known.code !== 'lease-not-found')
+        if (!known.retryable && !['maybe-applied', 'lease-not-found', 'closed'].includes(known.code))
           this.warn(known.message);
         await pause(clock, 1_000 + backoff.next(), signal);
       }

@@ -1,6 +1,7 @@
 import { UnauthorizedError } from '../../base/errors.js';
 import { dateAt } from '../../base/runtime.js';
 import { type ConfigSettings, shownName } from '../model/config-options.js';
+import { cacheScopeOf } from '../receiving/state-cache.js';
 import { type TrackedNamespace } from '../receiving/tracked-namespace.js';
 
 /** Explains why a namespace starts from the cache. */
@@ -10,7 +11,11 @@ export function cacheWarning(
   savedAt: number,
 ): string {
   const { app, env, cache } = settings;
-  const place = cache?.location?.(['config', env, app]) ?? 'the cache';
+  const scope = cacheScopeOf(settings);
+  const files = [...(scope ? [scope] : []), []].flatMap(
+    (prefix) => cache?.location?.([...prefix, 'config', env, app]) ?? [],
+  );
+  const place = files.join(', or else ') || 'the cache';
   return `${reasonOf(settings, tracked)}: using the configuration of ${dateAt(savedAt).toISOString()} from ${place}`;
 }
 

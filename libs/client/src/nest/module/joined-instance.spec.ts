@@ -245,6 +245,17 @@ describe('a release for a joined module', () => {
     expect(modeOf(member)).toBe('bad');
   });
 
+  it('is not read from the cache of a process that has not checked it', async () => {
+    await (await started('env')).stop();
+    const views = await releaseUndecided();
+    const migration = center.client();
+    migration.config.document$('env').subscribe();
+    await settle();
+    await migration.close();
+    channel.announce({ rejected: views });
+    expect(modeOf((await started('env')).member)).toBe('one');
+  });
+
   it("is replaced at the start by the one in the wrapper's --cache-dir", async () => {
     const directory = (cacheDir = mkdtempSync(`${tmpdir()}/conclave-cache-`));
     onTestFinished(() => rmSync(directory, { recursive: true }));
