@@ -48,7 +48,7 @@ export async function encryptReplacedSecrets(
   const chosen = chosenValues(change.next, change.encrypt ?? []);
   const current = currentText(stored);
   const secrets = [...secretsOf(before), ...secretsOf(current)];
-  const others = await documents.nearbyWithSecrets(stored.id, change.bases);
+  const others = [...(await documents.nearbyWithSecrets(stored.id, change.bases)), ...unmergedDraft(change)];
   if (secrets.length + others.length + chosen.size === 0)
     return { content: change.next.content, encrypted: [] };
   const next = { ...change.next, content: await withRespelledSecrets(documents, change, secrets) };
@@ -62,6 +62,12 @@ export async function encryptReplacedSecrets(
   const cipher = await documents.forEncrypting(stored.id);
   const encrypted = [...values.keys()].filter((path) => !chosen.has(path));
   return { content: cipher.write(next, values, secrets), encrypted };
+}
+
+/** A newer release or a rollback can remove a secret from the merged draft, although its editor last saw one there. */
+function unmergedDraft({ stored, before }: DraftChange): readonly DocumentText[] {
+  const row = stored.draft?.row;
+  return row === undefined || row.content === before.content || secretsOf(row).length === 0 ? [] : [row];
 }
 
 /** A misspelled path fails the request, because the intended value would otherwise be stored in cleartext. */

@@ -152,6 +152,16 @@ describe('a plain value at an encrypted path', () => {
     expect((await edit({ p: 'hunter2' })).encrypted).toEqual(['p']);
   });
 
+  it('is encrypted while a draft still has the secret that a rollback has removed', async () => {
+    await world.save(billing, 'a: 1\n');
+    await world.release(billing);
+    await world.set(billing, 'p', 'one');
+    await world.release(billing);
+    await edit({ a: 2 });
+    await world.center.rollbacks.rollback(root, billing);
+    expect((await edit({ p: 'hunter2' })).encrypted).toEqual(['p']);
+  });
+
   it('is encrypted while only a running rollout has the secret', async () => {
     await world.set(billing, 'p', 'one');
     const plan = { steps: ['1'], manual: true };
