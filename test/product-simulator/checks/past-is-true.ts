@@ -128,7 +128,9 @@ export class PastIsTrue extends Checker {
       differences(new Map(), this.model.published.effective(env, common)).some(
         (leaf) => leaf.after instanceof Secret && overlap(valuePathOf(leaf.path), valuePathOf(path)),
       );
-    const wrong = expected.find((each) => !isWithheld(each.path) && flawOf(shown, each) !== undefined);
+    const wrong = expected.find(
+      (each) => !isWithheld(each.path) && flawOf(shown, each, expected) !== undefined,
+    );
     if (wrong !== undefined && shown.length < 10)
       this.report('change-missing', `the timeline misrepresents the change of ${name} ${wrong.path}`);
     const isAlone = this.model.history.filter((each) => each.at === at).length === 1;

@@ -1,7 +1,7 @@
 import { type ReleaseDetail, type ReleaseOutcome, type Rollout } from '@conclave/center-api';
 import { type Commit } from '../model/model.js';
 import { type Published, reviewedDifferences } from '../model/published.js';
-import { type Difference, differences, valuePathOf } from '../model/values.js';
+import { type Difference, differences, Secret, valuePathOf } from '../model/values.js';
 import { type Exchange, ns } from '../world/api.js';
 import { hasRoleIn, nameOf, namespaces } from '../world/cast.js';
 import { Checker } from './checker.js';
@@ -74,8 +74,9 @@ export class ReviewIsTheChange extends Checker {
       releases.find(({ release }) => Number(release) === Number(detail.release) + offset),
     );
     if (before === undefined || after === undefined) return;
-    for (const difference of differences(before.values, after.values)) {
-      const flaw = flawOf(detail.changes, difference);
+    const expected = differences(before.values, after.values);
+    for (const difference of expected) {
+      const flaw = flawOf(detail.changes, difference, expected);
       if (flaw !== undefined)
         this.report(flaw, `the history misrepresents ${nameOf(detail)} ${describe(difference)}`);
     }
@@ -98,7 +99,7 @@ export class ReviewIsTheChange extends Checker {
         const origins = [transition.before, transition.after].flatMap(
           (state) => state.origin(transition.env, name, valuePathOf(difference.path)) ?? [],
         );
-        const flaw = flawOf(changes, difference);
+        const flaw = flawOf(changes, difference, expected);
         if (
           flaw === undefined ||
           origins.some((origin) => !hasRoleIn(user, origin) && !this.model.isPublic(origin))
@@ -126,6 +127,6 @@ function transitionOf({ released, before, after }: Commit): Transition {
 
 function describe({ path, before, after }: Difference): string {
   const show = (leaf: unknown): string =>
-    typeof leaf === 'object' ? 'a secret' : (JSON.stringify(leaf) ?? 'nothing');
+    leaf instanceof Secret ? 'a secret' : (JSON.stringify(leaf) ?? 'nothing');
   return `${path}, which changes from ${show(before)} to ${show(after)}`;
 }

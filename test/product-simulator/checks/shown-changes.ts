@@ -37,17 +37,21 @@ export function shownBy(review: Review): Shown {
 
 export type Flaw = 'change-hidden' | 'list-change-hidden' | 'secret-kind-hidden' | 'wrong-change';
 
-/** Returns how the shown changes misrepresent a difference, if they do. */
-export function flawOf(shown: readonly ChangedValue[], difference: Difference): Flaw | undefined {
+/** Returns how the shown changes misrepresent one of all differences, if they do. */
+export function flawOf(
+  shown: readonly ChangedValue[],
+  difference: Difference,
+  all: readonly Difference[],
+): Flaw | undefined {
   const leaves = shown.flatMap((each): readonly ChangedValue[] => each.items ?? [each]);
   // When a list replaces an object with the member `0`, both have leaves at the same path.
   const flaws = leaves
     .filter((each) => contains(each.path, difference.path))
-    .map((each) => flawIn(each, difference));
+    .map((each) => flawIn(each, difference, all));
   return flaws.includes(undefined) ? undefined : (flaws[0] ?? 'change-hidden');
 }
 
-function flawIn(change: ChangedValue, difference: Difference): Flaw | undefined {
+function flawIn(change: ChangedValue, difference: Difference, all: readonly Difference[]): Flaw | undefined {
   const { path, before, after } = difference;
   const isSame = dotted(change.path) === dotted(path);
   if (!isSame && change.isSecret) return 'list-change-hidden';
@@ -55,9 +59,13 @@ function flawIn(change: ChangedValue, difference: Difference): Flaw | undefined 
     if (change.secretChange === undefined) return 'secret-kind-hidden';
     return secretKindsOf(difference).includes(change.secretChange) ? undefined : 'wrong-change';
   }
-  const leafOf = (value: unknown): unknown =>
-    isSame ? value : leavesOf(new Map([[change.path, value]])).get(path);
-  return leafOf(change.before) === before && leafOf(change.after) === after ? undefined : 'wrong-change';
+  // Where a list and a single value replace each other, the list has no leaf at this path, and its items are other differences.
+  const isList = (side: 'before' | 'after'): boolean =>
+    Array.isArray(change[side]) &&
+    all.some((each) => each.path.startsWith(`${path}[`) && each[side] !== undefined);
+  const leafOf = (side: 'before' | 'after'): unknown =>
+    isSame && !isList(side) ? change[side] : leavesOf(new Map([[change.path, change[side]]])).get(path);
+  return leafOf('before') === before && leafOf('after') === after ? undefined : 'wrong-change';
 }
 
 /** Returns a shown change that is no difference. */
