@@ -125,7 +125,6 @@ export const overrides = {
 
 /** Small files that take long. Without earlier results, Vitest starts large files first, and these would finish alone. */
 export const startedFirst = [
-  'test/docs/generated-pages.spec.ts',
   'test/e2e/cluster/production-upgrade.spec.ts',
   'test/e2e/packages/applications.spec.ts',
   'test/e2e/packages/reference-app.spec.ts',
