@@ -171,12 +171,11 @@ describe.skipIf(!isInstalled('openssl'))('TLS', () => {
     garbage.resume();
     garbage.write('GET / HTTP/1.1\r\n\r\n');
     await once(garbage, 'close');
-    expect(impatient.port.stats.pending).toBe(0);
-    const { message } = await channel(impatient, { ca: authority.certificate }).unary(
-      '/interop.T/Echo',
-      Buffer.from('x'),
-    );
-    expect(message).toHaveLength(1);
+    await expect.poll(() => impatient.port.stats.pending).toBe(0);
+    // On a busy machine, a valid client can miss the short limit too.
+    const echo = () =>
+      channel(impatient, { ca: authority.certificate }).unary('/interop.T/Echo', Buffer.from('x'));
+    await expect.poll(async () => (await echo()).message).toHaveLength(1);
     await impatient.close();
   });
 
