@@ -132,3 +132,10 @@ it('resolves secrets without showing or storing their cleartext', async () => {
   const revealed = await Promise.all(['a', 'b', 'c'].map((path) => world.reveal(id, path)));
   expect(revealed).toEqual(['hunter-mine', 'hunter-theirs', 'hunter-new']);
 });
+
+it('shows the effective release in its own format while the draft has another', async () => {
+  await diverge('a: 1\n', 'a: 1\nb: 1\n', 'a: 2\n');
+  const seen = String((await world.client.kv.get(draftKey(id)))!.modRevision);
+  await world.center.drafts.save(root, id, { format: 'json', content: '{"a":3}', seen });
+  expect(await world.center.drafts.effective(root, id)).toMatchObject({ format: 'yaml', content: 'a: 2\n' });
+});

@@ -369,7 +369,8 @@ async function editedContent(
 
 function inForceText(stored: StoredNamespace): NextDraft {
   return {
-    format: formatOf(stored),
+    // A draft can have another format than the release.
+    format: stored.current?.row.format ?? formatOf(stored),
     content: stored.current?.content ?? '',
     extends: stored.current?.row.extends ?? [],
   };
