@@ -61,6 +61,7 @@ describe.runIf(hasServers)('the reference application (install postgresql and re
       .replace('[AppModule]', '[AppModule, TestConclaveModule.with({})]')
       .replace('notes.purge()', "app.get(TestConclave).fireCron('purge')");
     writeFileSync(app.path('test/fake.e2e-spec.ts'), withFake);
+    // With @CronOnce, a direct call runs only at a scheduled time. The copy above runs this test through fireCron.
     app.edit('test/app.e2e-spec.ts', ["it('purges", "it.skip('purges"]);
     const reports = await app.conclaveServer.recordReports(app.name);
 

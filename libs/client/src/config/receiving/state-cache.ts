@@ -232,7 +232,8 @@ export class StateCache {
 
 /**
  * Any process of the app can replace the shared state with a release that this one's schema or `--check` rejects. So
- * such a process prefers a state that only processes with the same checks write. Returns the prefix of that state's ID.
+ * such a process prefers a state of its schema, or one that all modules under `conclave run` share, whatever their
+ * `--check`. Returns the prefix of that state's ID.
  */
 export function cacheScopeOf({ preloaded, wiring }: ConfigSettings): readonly string[] | undefined {
   if (wiring.link !== undefined) return ['joined'];
