@@ -6,18 +6,9 @@ import { existsSync, rmSync } from 'node:fs';
 import { changedSpecs, remember, specCount } from './changed-specs.mjs';
 
 const node = process.execPath;
-// By content: a checkout changes the times of files.
-const cache = ['--cache', '--cache-strategy', 'content'];
 const types = ['types', 'node_modules/@typescript/native/bin/tsc', '-b', '.', 'scripts'];
 const lint = ['lint', 'node_modules/oxlint/bin/oxlint'];
-const format = [
-  'format',
-  'node_modules/prettier/bin/prettier.cjs',
-  '--check',
-  '--log-level=warn',
-  ...cache,
-  '.',
-];
+const format = ['format', 'node_modules/oxfmt/bin/oxfmt', '--check'];
 const all = process.argv.includes('--all');
 const specs = all ? ['libs/', 'apps/'] : changedSpecs();
 const report = 'node_modules/.cache/conclave/check-report.json';

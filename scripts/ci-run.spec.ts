@@ -21,7 +21,7 @@ function runCi(failing = ''): { status: number | null; lines: string[] } {
   cpSync(resolve(import.meta.dirname, '../.ci'), join(root, '.ci'), { recursive: true });
   const bin = join(root, 'node_modules/.bin');
   mkdirSync(bin, { recursive: true });
-  for (const [name, script] of Object.entries({ npm, node: 'echo', prettier: '', oxlint: '', tsc: '' }))
+  for (const [name, script] of Object.entries({ npm, node: 'echo', oxfmt: '', oxlint: '', tsc: '' }))
     writeFileSync(join(bin, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
   const env = { PATH: `${bin}:/usr/bin:/bin`, SECONDS: '86400', FAILING: failing };
   const { status, stdout } = spawnSync('bash', ['.ci/run'], { cwd: root, env, encoding: 'utf8' });

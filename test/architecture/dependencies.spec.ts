@@ -12,6 +12,7 @@ const indirectUses: Readonly<Record<string, readonly [file: string, text: string
   '@nestjs/cli': ['nest-cli.json', 'nest-cli'],
   '@types/node': ['tsconfig.base.json', '"node"'],
   '@typescript/native': ['scripts/build-steps.mjs', '@typescript/native/bin/tsc'],
+  oxfmt: ['.ci/run', '.bin/oxfmt'],
   oxlint: ['.ci/run', '.bin/oxlint'],
   'oxlint-tsgolint': ['.oxlintrc.json', '"typeAware": true'],
   'sql.js': ['test/e2e/sdk/failures/typeorm-gate.spec.ts', "type: 'sqljs'"],

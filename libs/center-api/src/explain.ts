@@ -5,7 +5,15 @@ import { type Instance, type NumberedRelease } from './instance.js';
 export interface ValueSource {
   /** `local`: an override whose source the SDK does not report. Later versions may add kinds. */
   readonly kind:
-    'release' | 'base' | 'rollout' | 'trial' | 'cache' | 'variable' | 'file' | 'default' | 'local';
+    | 'release'
+    | 'base'
+    | 'rollout'
+    | 'trial'
+    | 'cache'
+    | 'variable'
+    | 'file'
+    | 'default'
+    | 'local';
   /** The release that has the value, if it comes from the config center. */
   readonly release?: NumberedRelease;
   /** The variable, the file, the config class, the gray rule, or the id of the rollout or trial. */

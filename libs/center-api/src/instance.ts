@@ -73,7 +73,13 @@ export function stateOfRelease(
 
 /** The most urgent thing to know about an instance. Later versions may add states. */
 export type InstanceState =
-  'missing' | 'rejected' | 'unhealthy' | 'from-cache' | 'pending' | 'restart-needed' | 'up-to-date';
+  | 'missing'
+  | 'rejected'
+  | 'unhealthy'
+  | 'from-cache'
+  | 'pending'
+  | 'restart-needed'
+  | 'up-to-date';
 
 type StateInputs = Pick<Instance, 'namespaces' | 'health' | 'missingSince'>;
 

@@ -23,7 +23,12 @@ export interface PreflightViolation {
  * the check could not be written to the store.
  */
 export type NotCheckedReason =
-  'unsupported' | 'no-response' | 'no-validators' | 'not-shared' | 'limit' | 'failed';
+  | 'unsupported'
+  | 'no-response'
+  | 'no-validators'
+  | 'not-shared'
+  | 'limit'
+  | 'failed';
 
 /** Instances of one app with the same build, keys, namespaces and overridden paths. Two are asked, and more if those are silent. */
 export interface PreflightGroup {

@@ -134,7 +134,8 @@ export interface StartedCliLogin {
 
 /** `ended`: the code has expired, or the user denied it. */
 export type CliLoginResult =
-  { readonly state: 'pending' | 'ended' } | { readonly state: 'confirmed'; readonly session: Session };
+  | { readonly state: 'pending' | 'ended' }
+  | { readonly state: 'confirmed'; readonly session: Session };
 
 /** What a user checks before confirming a code. */
 export interface CliLoginRequest {

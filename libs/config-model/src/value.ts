@@ -1,6 +1,11 @@
 /** A value of a document. 64-bit numbers do not fit into `number`, so documents contain them as text. */
 export type ConfigValue =
-  string | number | boolean | null | readonly ConfigValue[] | { readonly [name: string]: ConfigValue };
+  | string
+  | number
+  | boolean
+  | null
+  | readonly ConfigValue[]
+  | { readonly [name: string]: ConfigValue };
 
 /** The members of a document that has a tree. */
 export type ConfigTree = { readonly [name: string]: ConfigValue };

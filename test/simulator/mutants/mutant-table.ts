@@ -7,7 +7,8 @@ export interface Search {
   readonly name: string;
   /** Undefined when no seed showed the mutant. */
   readonly found:
-    { readonly seeds: number; readonly property: string; readonly cpuSeconds: number } | undefined;
+    | { readonly seeds: number; readonly property: string; readonly cpuSeconds: number }
+    | undefined;
 }
 
 /** The built program, because only there can the engine be replaced. */

@@ -52,7 +52,15 @@ export interface Profile {
 }
 
 export type OperationKind =
-  'put' | 'delete' | 'txn' | 'range' | 'readTxn' | 'compact' | 'timeToLive' | 'leases' | 'status';
+  | 'put'
+  | 'delete'
+  | 'txn'
+  | 'range'
+  | 'readTxn'
+  | 'compact'
+  | 'timeToLive'
+  | 'leases'
+  | 'status';
 
 /** The kinds of faults that happen, and how often. */
 export interface FaultProfile {

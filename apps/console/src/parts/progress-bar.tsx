@@ -7,7 +7,8 @@ export function ProgressBar({
   isLarge = false,
 }: {
   readonly progress:
-    Pick<Progress, 'applied' | 'pending' | 'rejected' | 'restartNeeded' | 'overridden'> | undefined;
+    | Pick<Progress, 'applied' | 'pending' | 'rejected' | 'restartNeeded' | 'overridden'>
+    | undefined;
   /** A large bar has its numbers in a heading, so it shows no caption. */
   readonly isLarge?: boolean;
 }) {

@@ -29,7 +29,8 @@ export interface RestoredMember {
 
 /** Only with `--once`. */
 export type SkippedRestore =
-  { readonly kind: 'not-empty' } | { readonly kind: 'already-restored'; readonly record: string };
+  | { readonly kind: 'not-empty' }
+  | { readonly kind: 'already-restored'; readonly record: string };
 
 /**
  * Creates a member's data directory from a snapshot. The target and the file are checked before anything is

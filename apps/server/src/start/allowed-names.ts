@@ -8,7 +8,8 @@ export function nameCheck({
   allowedCommonNames,
   allowedHostNames,
 }: Pick<TlsOptions, 'allowedCommonNames' | 'allowedHostNames'>):
-  ((certificate: TlsCertificate) => boolean) | undefined {
+  | ((certificate: TlsCertificate) => boolean)
+  | undefined {
   if (allowedCommonNames.length > 0) return ({ commonName }) => allowedCommonNames.includes(commonName);
   if (allowedHostNames.length === 0) return undefined;
   return ({ raw }) => {

@@ -19,7 +19,8 @@ export interface OwnPut {
 
 /** `taken` means that the key already exists with another value. */
 export type OwnPutOutcome =
-  { readonly kind: 'put'; readonly revision: Revision } | { readonly kind: 'taken' };
+  | { readonly kind: 'put'; readonly revision: Revision }
+  | { readonly kind: 'taken' };
 
 /** How often the call is repeated when its answer is lost, beyond the retries of each request. */
 const attempts = 5;

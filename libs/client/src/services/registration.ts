@@ -22,7 +22,8 @@ export interface RegisterOptions extends ScopeOptions {
  * id) or `closed`.
  */
 export type RegistrationState =
-  { readonly kind: 'registered' } | { readonly kind: 'lost'; readonly reason: LossReason };
+  | { readonly kind: 'registered' }
+  | { readonly kind: 'lost'; readonly reason: LossReason };
 
 /** One registered instance of a service. It registers again when its lease or its key is lost. */
 export interface Registration extends AsyncDisposable {

@@ -57,7 +57,8 @@ export abstract class ClientCall implements Expiring {
   private owedOctets = 0;
   /** The outcome, while it waits until all messages before it are delivered. */
   private waitingOutcome:
-    { readonly error: GrpcError | undefined; readonly trailers: IncomingMetadata } | undefined;
+    | { readonly error: GrpcError | undefined; readonly trailers: IncomingMetadata }
+    | undefined;
 
   constructor(
     protected readonly host: ClientCallOwner,

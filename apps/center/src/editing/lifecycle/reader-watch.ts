@@ -25,7 +25,8 @@ const afterGapMs = 8 * dayMs;
 @Injectable()
 export class ReaderWatch {
   private watch:
-    { readonly checked: BehaviorSubject<Revision>; readonly subscription: Subscription } | undefined;
+    | { readonly checked: BehaviorSubject<Revision>; readonly subscription: Subscription }
+    | undefined;
 
   constructor(
     private readonly client: StoreClient,

@@ -10,7 +10,8 @@ import { PublicNamespaces } from './public-namespaces.js';
 
 /** A namespace that more apps may read, or that `reader` is going to read directly; or an app that may read again. */
 export type Widening =
-  { readonly ref: NamespaceRef; readonly reader?: AppId } | { readonly restoredApp: string };
+  | { readonly ref: NamespaceRef; readonly reader?: AppId }
+  | { readonly restoredApp: string };
 
 /** Gives the readers of a namespace what they need to read it. It must be idempotent. */
 export type Reconciler = (widening: Widening) => Promise<void>;

@@ -43,7 +43,14 @@ export interface AssessedCanary {
   readonly canary: Canary;
   /** `left`: it stopped cleanly or runs a trial. `missing`: it has been absent for less than 30 s. */
   readonly state:
-    'healthy' | 'pending' | 'rejected' | 'unhealthy' | 'left' | 'missing' | 'absent' | 'restarted';
+    | 'healthy'
+    | 'pending'
+    | 'rejected'
+    | 'unhealthy'
+    | 'left'
+    | 'missing'
+    | 'absent'
+    | 'restarted';
   readonly detail?: string | undefined;
   readonly sources?: readonly string[] | undefined;
 }

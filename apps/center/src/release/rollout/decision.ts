@@ -37,7 +37,9 @@ interface Continue {
 }
 
 export type Decision =
-  Continue | { readonly kind: 'promote' } | { readonly kind: 'abort'; readonly reason: StoredReason };
+  | Continue
+  | { readonly kind: 'promote' }
+  | { readonly kind: 'abort'; readonly reason: StoredReason };
 
 type Plan = Required<RolloutPlan>;
 

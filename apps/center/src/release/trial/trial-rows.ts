@@ -120,7 +120,8 @@ export function auditOfTrial(
 }
 
 type TrialChange = { readonly at: number; readonly by: Actor } & (
-  { readonly action: 'trial-started' } | { readonly action: 'trial-ended'; readonly reason: string }
+  | { readonly action: 'trial-started' }
+  | { readonly action: 'trial-ended'; readonly reason: string }
 );
 
 /** The revisions of the tried drafts, by `app/namespace`. */

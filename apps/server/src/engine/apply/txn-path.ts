@@ -12,7 +12,8 @@ export interface TxnPath {
 
 /** An operation of a branch. A nested transaction stands there with its own path. */
 export type TxnStep =
-  Exclude<KvOperation, { kind: 'txn' }> | { readonly kind: 'txn'; readonly request: TxnPath };
+  | Exclude<KvOperation, { kind: 'txn' }>
+  | { readonly kind: 'txn'; readonly request: TxnPath };
 
 /** Evaluates the compares of a transaction, and those of the nested ones that it reaches. */
 export function* choosePath(source: RangeSource, txn: TxnOperation, budget: SliceBudget): Slices<TxnPath> {

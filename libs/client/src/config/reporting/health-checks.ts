@@ -43,7 +43,8 @@ const reasonMax = 200;
 export class HealthChecks {
   private readonly checks = new Set<HealthCheck>();
   private last:
-    { readonly received: string; readonly failures: number; readonly reason?: string } | undefined;
+    | { readonly received: string; readonly failures: number; readonly reason?: string }
+    | undefined;
   private seen: RolloutPresence | undefined;
   private timer: Timer | undefined;
   /** The callers of `passesNow` that wait for the next round. */

@@ -11,7 +11,8 @@ interface Issue {
 }
 
 type Result =
-  { readonly value: unknown; readonly issues?: undefined } | { readonly issues: readonly Issue[] };
+  | { readonly value: unknown; readonly issues?: undefined }
+  | { readonly issues: readonly Issue[] };
 
 /** The common interface of schema libraries, https://standardschema.dev, version 1. */
 export interface StandardSchema {

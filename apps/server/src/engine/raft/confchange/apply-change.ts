@@ -21,7 +21,8 @@ export type ConfChangeRefusal =
   | 'no-voter-left';
 
 export type ConfChangeResult =
-  { readonly confState: ConfState; readonly refused?: undefined } | { readonly refused: ConfChangeRefusal };
+  | { readonly confState: ConfState; readonly refused?: undefined }
+  | { readonly refused: ConfChangeRefusal };
 
 /** The lists that a change works on. `learnersNext` is filled only on the way into a joint configuration. */
 interface Draft {
