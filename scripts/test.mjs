@@ -16,6 +16,7 @@ process.chdir(root);
 
 const args = process.argv.slice(2);
 const isFull = args.includes('--full') || process.env['CONCLAVE_FULL'] === '1';
+const isRoot = process.getuid?.() === 0;
 const named = args.flatMap((arg) => /^--tier=(.*)/.exec(arg)?.slice(1) ?? []);
 const forwarded = args.filter((arg) => !/^--(full$|strict$|tier=)/.test(arg));
 const hasFilter = forwarded.some((arg) => !arg.startsWith('-'));
@@ -28,7 +29,7 @@ if (unknown !== undefined) {
 
 const summary = new TestSummary({
   root,
-  expected: expectedSkips({ isFull, isRoot: process.getuid?.() === 0 }),
+  expected: expectedSkips({ isFull, isRoot }),
   isStrict: args.includes('--strict'),
 });
 
@@ -80,8 +81,10 @@ function createMemoryFolder() {
   return path;
 }
 
-/** The `faults` tier and full runs keep the members' data on the disk. */
-const inMemory = { MEMBER_DATA_ROOT: isFull ? undefined : createMemoryFolder() };
+/** The members of the `faults` tier and of full runs keep their data on the disk, and optimize code as in production. */
+const cheapMembers = isFull
+  ? {}
+  : { MEMBER_DATA_ROOT: createMemoryFolder(), MEMBER_PRELOAD: resolve('test/members/late-optimization.cjs') };
 
 /** @type {NodeJS.ProcessEnv | undefined} */
 let packedEnvironment = process.env['CONCLAVE_PACKAGES'] === undefined ? undefined : {};
@@ -101,11 +104,13 @@ function packed() {
  * its own priority to this niceness, and would starve next to other processes with a higher one.
  */
 const crowded = { workers: 3, niceness: 10 };
+/** Above a niceness of 5, members of 0.2.0 start only as root. */
+const crowdedUpgrade = isRoot ? crowded : { ...crowded, niceness: 5 };
 
 function runSystemTier() {
   const missing = missingPackages();
   for (const name of missing) summary.addMissingPackage(name);
-  runVitest(['--project=system'], { ...packed(), ...offline, ...inMemory }, crowded);
+  runVitest(['--project=system'], { ...packed(), ...offline, ...cheapMembers }, crowded);
   if (missing.includes(systemTools.nginx)) return;
   const proxied = isFull ? ['test/e2e/sdk', 'test/e2e/client'] : ['test/e2e/sdk/failures/loss.spec.ts'];
   runVitest(proxied, { ...packed(), ...offline, CONCLAVE_THROUGH: 'nginx' });
@@ -117,10 +122,9 @@ const runners = {
   system: runSystemTier,
   faults: () => runVitest(['--project=faults'], { ...packed(), ...offline }),
   mutants: () => runVitest(['--project=mutants'], offline),
-  // With a higher niceness, members of 0.2.0 start only as root.
   upgrade: () =>
-    runVitest(['--project=upgrade'], { ...packed(), ...offline, ...inMemory }, { ...crowded, niceness: 5 }),
-  extended: () => runVitest(['--project=extended'], { ...packed(), ...offline, ...inMemory }, crowded),
+    runVitest(['--project=upgrade'], { ...packed(), ...offline, ...cheapMembers }, crowdedUpgrade),
+  extended: () => runVitest(['--project=extended'], { ...packed(), ...offline, ...cheapMembers }, crowded),
 };
 
 try {
@@ -131,7 +135,7 @@ try {
   else for (const tier of chosen) runners[tier]();
   for (const line of slowestFiles(fileTimes)) console.log(line);
 } finally {
-  for (const path of [folder, inMemory.MEMBER_DATA_ROOT])
+  for (const path of [folder, cheapMembers.MEMBER_DATA_ROOT])
     if (path !== undefined) rmSync(path, { recursive: true, force: true });
 }
 console.log(summary.lines().join('\n'));

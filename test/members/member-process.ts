@@ -75,6 +75,10 @@ export interface MemberProcessOptions {
 /** With `CONCLAVE_THROUGH=nginx` all tests reach the members through a real proxy: see scripts/test.mjs. */
 const isProxied = process.env['CONCLAVE_THROUGH'] === 'nginx';
 
+/** scripts/test.mjs names a module for members and their config centers. */
+const { MEMBER_PRELOAD: preload, NODE_OPTIONS: nodeOptions = '' } = process.env;
+const preloading = preload ? { NODE_OPTIONS: `${nodeOptions} --require ${JSON.stringify(preload)}` } : {};
+
 /** A member in its own process, on free ports of 127.0.0.1. */
 export class MemberProcess {
   private child: ChildProcess | undefined;
@@ -233,7 +237,7 @@ export class MemberProcess {
     const child = spawn(command, args, {
       cwd: this.options.configFile === undefined ? undefined : dirname(this.options.configFile),
       stdio: ['ignore', 'pipe', 'pipe'],
-      env: { ...process.env, ...this.options.environment },
+      env: { ...process.env, ...preloading, ...this.options.environment },
     });
     this.child = child;
     const read = (chunk: Buffer): void => {
