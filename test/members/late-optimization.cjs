@@ -1,7 +1,7 @@
 // Preloaded into short-lived members and their config centers. V8 then optimizes only code that is hot for long.
 // By default, such a member spends half of its CPU time on compiling code that it hardly runs again.
-const { setFlagsFromString } = require('node:v8');
-const { isMainThread } = require('node:worker_threads');
+const { setFlagsFromString } = process.getBuiltinModule('node:v8');
+const { isMainThread } = process.getBuiltinModule('node:worker_threads');
 
 // V8 prints an error for an unknown flag, and only that of Node 20 has both.
 if (isMainThread && process.versions.v8.startsWith('11.3.')) {
