@@ -13,6 +13,8 @@ const sections: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   },
   Configuration: {
     ConfigOptions: '`config`',
+    ChangeOptions: 'Change handlers',
+    OnChangeOptions: '`config.onChange()`',
     ConfigClassOptions: 'Config classes',
     ConfigPropertyOptions: 'Config properties and `@ConfigKey`',
   },

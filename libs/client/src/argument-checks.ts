@@ -220,6 +220,12 @@ const serviceMethods = (): readonly Checked[] => [
   }),
 ];
 
+const configRef: Parameter = {
+  name: 'ref',
+  expected: 'the result of `await config.ref(…)`',
+  fits: (given) => isObject(given) && 'changes$' in (given as object),
+};
+
 const configMethods = (): Checked =>
   checked(ClientConfigs.prototype, methodOptions.config, itself, {
     ref: promises(configClass),
@@ -227,6 +233,7 @@ const configMethods = (): Checked =>
     document$: gives(text('namespace')),
     whenLive: promises(options),
     close: promises(unchecked),
+    onChange: gives(configRef, callback('handler'), options),
     addValidator: gives(callback('validator'), options),
     value$: gives(text('key'), object('options')),
   });

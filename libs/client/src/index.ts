@@ -187,6 +187,8 @@ export {
   type WatchOptions,
   type WatchSurroundings,
 } from './watch/watches.js';
+export { type ChangeOptions, type ConfigChangeHandler } from './config/serving/change-handler.js';
+export { type OnChangeOptions } from './config/serving/change-handlers.js';
 export { type HealthCheck } from './config/reporting/health-checks.js';
 export {
   /** @deprecated Internal to Conclave. The SDK decrypts secrets with the `appKey` option. */

@@ -10,6 +10,7 @@ import { type ReadWriteLock } from './concurrency/rwlock.js';
 import { type MigrationOptions } from './concurrency/scopes.js';
 import { type Configs } from './config/configs.js';
 import { type ConfigOptions } from './config/model/config-options.js';
+import { type ChangeOptions } from './config/serving/change-handler.js';
 import { type Kv } from './kv/kv.js';
 import { deleteNames, putNames, rangeNames, readNames, selectionNames } from './kv/operations.js';
 import { type TxnBuilder } from './kv/txn.js';
@@ -94,6 +95,14 @@ export const connectionNames = namesOf<Omit<ClientOptions, 'config'>>()({
   onWarning: true,
   telemetry: { tracer: true, activeSpan: true, meter: true, logger: true },
   transport: true,
+});
+
+export const changeNames = namesOf<ChangeOptions>()({
+  keys: true,
+  initial: true,
+  debounce: true,
+  concurrency: true,
+  timeout: true,
 });
 
 export const clientNames = namesOf<ClientOptions>()({ ...connectionNames, config: configNames });
@@ -209,6 +218,7 @@ export const methodOptions = {
   config: methodsOf<Configs>('config')({
     whenLive: { timeout: true, signal: true },
     addValidator: { timeout: true, countsAsCheck: true },
+    onChange: { ...changeNames, name: true },
     value$: { codec: true, default: true },
     close: { crashed: true },
   }),

@@ -215,7 +215,8 @@ export {
 export { type ConfigTree, type ConfigValue, isTree, sameValue, setMember } from './value.js';
 export { atOnce } from './steps.js';
 export { rolloutOfRule, rolloutRulePrefix } from './gray/rollout-rule.js';
-export { type InstanceHealth } from './rows/instance-health.js';
+export { type InstanceHealth, isFailing } from './rows/instance-health.js';
+export { type InstanceOutcome, outcomeReasonMax, outcomesCapability } from './rows/instance-outcome.js';
 export {
   type AppId,
   decodeKeysRow,
@@ -258,6 +259,7 @@ export {
   isReportable,
 } from './declared/declared-row.js';
 export { KeyChecker, type KeyWarning, keyWarningsMax } from './declared/key-checker.js';
+export { combinedOpenness, keyUse } from './declared/key-use.js';
 export { mergeKeys } from './declared/merge-keys.js';
 export { secretMask, SecretPaths } from './declared/secret-paths.js';
 export { editDistance, nearest } from './nearest.js';

@@ -17,7 +17,9 @@ export type ConfigWarningCode =
   /** An extended namespace cannot be read, so its values are missing or out of date. */
   | 'base-unreadable'
   /** A release has changed keys that keep their startup value. */
-  | 'restart-needed';
+  | 'restart-needed'
+  /** A handler of `config.onChange` has thrown. */
+  | 'handler-failed';
 
 export interface ConfigWarning {
   readonly code: ConfigWarningCode;

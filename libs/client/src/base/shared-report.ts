@@ -1,3 +1,5 @@
+import { type VariableOptions } from '@conclave/config-model';
+
 /** Receives the ID and the row of a preflight check or probe. Resolves to the verdict, or to undefined. Never rejects. */
 export type CheckHandler = (check: string, value: string) => Promise<string | undefined>;
 
@@ -32,6 +34,8 @@ export interface ReportLink {
   readonly build: string;
   /** The namespaces that the wrapper passes on, as `app/namespace`. */
   readonly namespaces: readonly string[];
+  /** Set when the command gets them only as these variables. */
+  readonly variables?: VariableOptions | undefined;
   /** The wrapper's `--cache-dir`. */
   readonly cacheDir: string | undefined;
   /** How long the wrapper can take to decide on a release. */

@@ -21,7 +21,12 @@ import { FreezeWatch, firstWithin } from './admitting/freeze-watch.js';
 import { type HealthCheck } from './reporting/health-checks.js';
 import { KnownSecrets } from './model/known-secrets.js';
 import { plainValue } from './serving/plain-keys.js';
-import { attachStartupValues, StartupValues } from './serving/startup-values.js';
+import { attachInternals } from './config-internals.js';
+import { type ConfigChangeHandler } from './serving/change-handler.js';
+import { ChangeHandlers, type OnChangeOptions } from './serving/change-handlers.js';
+import { isTouched } from './serving/environment-layer.js';
+import { Outcomes } from './serving/outcomes.js';
+import { StartupValues } from './serving/startup-values.js';
 import { type ValidatorOptions, Validators } from './admitting/validators.js';
 import { awaitWrapperCheck } from './admitting/wrapper-check.js';
 import { type ConfigValidator } from './model/config-validator.js';
@@ -50,6 +55,8 @@ export class ClientConfigs implements Configs {
   private readonly validators: Validators;
   private readonly declarations = new Declarations();
   private readonly startup: StartupValues;
+  private readonly outcomes: Outcomes;
+  private readonly handlers: ChangeHandlers;
   private readonly reporter: InstanceReporter;
   private readonly classes: ClassRefs;
   private readonly delivery: ViewDelivery;
@@ -70,9 +77,17 @@ export class ClientConfigs implements Configs {
     this.validators = new Validators(context.clock, secrets);
     this.settings = options && settingsOf(options, context.warn);
     this.startup = new StartupValues(this.settings);
-    attachStartupValues(this, this.startup);
-    const { settings, validators, declarations, startup } = this;
-    const parts = { settings, validators, secrets, declarations, startup };
+    this.outcomes = new Outcomes({
+      clock: context.clock,
+      hasChecks: () => this.reporter.healthChecks.hasChecks,
+      effective: (name, view) => this.startup.effective(name, view),
+      usesAny: (name, view, paths) => this.usesAny(name, view, paths),
+    });
+    const { settings, validators, declarations, startup, outcomes } = this;
+    const parts = { settings, validators, secrets, declarations, startup, outcomes };
+    const namespaceOf = (ref: object): string | undefined => this.classes.namespaceOf(ref);
+    this.handlers = new ChangeHandlers({ ...context, ...parts, namespaceOf });
+    attachInternals(this, { startup, outcomes, handlers: this.handlers, peek: (name) => this.peek(name) });
     this.reporter = new InstanceReporter(context, {
       ...parts,
       classes: () => this.classes,
@@ -91,14 +106,18 @@ export class ClientConfigs implements Configs {
       ...parts,
       classes: this.classes,
       find: (name) => this.reading?.reader.find(name),
+      fallback: () => this.reading?.reader.lastRun?.fallback,
     });
-    if (settings?.report !== true) return;
+    if (settings?.report === true) this.reportCoordination(settings);
+  }
+
+  private reportCoordination(settings: ConfigSettings): void {
     // An instance that only takes locks reports too, so that the center can name it as their holder.
     const report = (): void => {
       this.use();
       this.reporter.due();
     };
-    this.subscriptions.add(context.coordinationChanges$.subscribe(report));
+    this.subscriptions.add(this.context.coordinationChanges$.subscribe(report));
     // `conclave run` waits for the row of a client that has joined it, even if that reads nothing.
     if (settings.wiring.link !== undefined) report();
   }
@@ -113,6 +132,13 @@ export class ClientConfigs implements Configs {
   }
 
   current(namespace: string): DocumentView | undefined {
+    const view = this.peek(namespace);
+    const name = view && this.settings && namespaceName(this.settings, namespace);
+    if (name !== undefined && this.declarations.addWholeDocument(name)) this.reporter.due();
+    return view;
+  }
+
+  private peek(namespace: string): DocumentView | undefined {
     const reader = this.reading?.reader;
     const tracked = reader?.find(namespaceName(reader.settings, namespace));
     return tracked?.current && this.startup.effective(tracked.name, tracked.current);
@@ -146,6 +172,15 @@ export class ClientConfigs implements Configs {
     return heldWhileSubscribed(this.context.holder, value$);
   }
 
+  onChange<C extends object>(
+    ref: ConfigRef<C>,
+    handler: ConfigChangeHandler<C>,
+    options: OnChangeOptions<C> = {},
+  ): () => Promise<void> {
+    this.checkOpen();
+    return this.handlers.add(ref, handler, options);
+  }
+
   addHealthCheck(check: HealthCheck): () => void {
     return this.reporter.healthChecks.add(check);
   }
@@ -170,11 +205,18 @@ export class ClientConfigs implements Configs {
     await this.reading?.reader.close();
     this.classes.closeRefs();
     this.delivery.close();
+    this.outcomes.close();
   }
 
   /** Keeps the process running while there is a subscriber. The reading itself continues in the background. */
   private held<T>(source: (streams: DocumentStreams) => Observable<T>): Observable<T> {
     return defer(() => heldWhileSubscribed(this.context.holder, source(this.use().streams)));
+  }
+
+  private usesAny(name: string, view: DocumentView, paths: readonly string[]): boolean {
+    if (paths.length === 0) return false;
+    const [isUsed, overridden] = [this.declarations.useOf(name), this.delivery.variablePaths(name, view)];
+    return paths.some((path) => isUsed(path) && !isTouched(overridden, path));
   }
 
   private checkOpen(): void {
@@ -183,21 +225,24 @@ export class ClientConfigs implements Configs {
 
   private use(): Reading {
     this.checkOpen();
-    const { settings, context, classes, declarations, startup, delivery, reporter } = this;
+    const { settings, context, classes, declarations, startup, delivery, reporter, outcomes } = this;
     if (settings === undefined) {
       throw new InvalidArgumentError(
         "config: this client has no app; pass createClient({ config: { app: '…' } })",
       );
     }
     if (this.reading !== undefined) return this.reading;
-    const reader = new ConfigReader(context, settings, {
+    const reader: ConfigReader = new ConfigReader(context, settings, {
       validators: this.validators,
       classRejection: (name, view) => rejectionOf(classes.of(name), view),
+      usesNewest: (): boolean =>
+        reader.asked.every(({ name, current }) => !current || delivery.withheld(name, current).length === 0),
+      isWorking: () => outcomes.isWorking,
     });
     if (settings.wiring.link !== undefined) awaitWrapperCheck(settings.wiring.link, this.validators, reader);
     const freezes = new FreezeWatch(context, reader);
     const streams = new DocumentStreams({
-      ...{ reader, freezes, classes, declarations, startup },
+      ...{ reader, freezes, classes, declarations, startup, outcomes },
       changes$: delivery.changes$,
       consumers: reporter.running,
     });

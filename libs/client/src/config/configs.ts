@@ -2,6 +2,8 @@ import { type Observable } from 'rxjs';
 import { type Duration } from '../base/duration.js';
 import { type Codec } from '../watch/state.js';
 import { type ConfigClassRef } from './model/config-class.js';
+import { type ConfigChangeHandler } from './serving/change-handler.js';
+import { type OnChangeOptions } from './serving/change-handlers.js';
 import { type ConfigRef } from './serving/config-ref.js';
 import { type DocumentView, type NamespaceStatus } from './model/document-view.js';
 import { type HealthCheck } from './reporting/health-checks.js';
@@ -71,8 +73,21 @@ export interface Configs {
    */
   value$<T = string>(key: string, options: { readonly codec?: Codec<T>; readonly default: T }): Observable<T>;
   /**
-   * Adds a health check, which runs every 2 s during a rollout and every 30 s otherwise. Three consecutive
-   * failures on a canary abort the rollout.
+   * Calls a handler when the values of a config class have changed, one call at a time. A release is in progress
+   * until the call has ended. If it throws or hangs, the release has failed on this instance, until a later call
+   * succeeds. The process keeps running while it has a handler.
+   *
+   * @returns a function that removes the handler, and resolves when a running call has ended.
+   * @throws InvalidArgumentError, ClosedError.
+   */
+  onChange<C extends object>(
+    ref: ConfigRef<C>,
+    handler: ConfigChangeHandler<C>,
+    options?: OnChangeOptions<C>,
+  ): () => Promise<void>;
+  /**
+   * Adds a health check, which runs every 2 s after a change and during a rollout, and every 30 s otherwise. Three
+   * consecutive failures after a change fail its release, and abort its rollout.
    *
    * @returns a function that removes the check.
    */

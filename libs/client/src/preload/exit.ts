@@ -5,11 +5,16 @@ import { startThread } from './thread.js';
 /** Includes the start of a thread on a busy machine. */
 const exitReportMs = 5_000;
 
-/** A report that is left behind looks like a crash. The result ends this behavior. */
-export function closeAtExit(close: () => Promise<void>): () => void {
+/**
+ * A report that is left behind looks like a crash. The result ends this behavior.
+ *
+ * @param signalled called when a signal asks the process to stop.
+ */
+export function closeAtExit(close: () => Promise<void>, signalled: () => void): () => void {
   // The extra turn of the event loop delivers a signal that the application has just repeated.
   const onIdle = (): void => void close().then(() => nodeRuntime.clock.setTimer(5, () => undefined, true));
   const onTerminate = (signal: NodeJS.Signals): void => {
+    signalled();
     // Any listener disables the default, so the signal is repeated unless the application handles it.
     const isHandled = process.listenerCount(signal) > 0;
     // Nest's shutdown hooks end by repeating it too, which must not interrupt the closing.

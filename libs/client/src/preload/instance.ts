@@ -1,3 +1,4 @@
+import { type VariableOptions } from '@conclave/config-model';
 import { createHash } from 'node:crypto';
 import { shownName } from '../config/model/config-options.js';
 import { type DocumentView } from '../config/model/document-view.js';
@@ -21,6 +22,7 @@ export class PreloadedInstance implements Preloaded {
   readonly env: string;
   readonly endpoints: readonly string[];
   readonly namespaces: readonly string[];
+  readonly permitted: VariableOptions;
   readonly signature: string;
   readonly hasSchema: boolean;
   readonly schemaId: string | undefined;
@@ -34,6 +36,7 @@ export class PreloadedInstance implements Preloaded {
   ) {
     const { plan } = variables;
     ({ app: this.app, env: this.env, endpoints: this.endpoints, namespaces: this.namespaces } = plan);
+    this.permitted = plan.variables;
     this.signature = JSON.stringify([plan.variables, plan.required, context.schema]);
     this.hasSchema = context.schema !== undefined;
     this.schemaId = context.schema && createHash('sha256').update(context.schema).digest('hex').slice(0, 8);
@@ -95,6 +98,11 @@ export class PreloadedInstance implements Preloaded {
   /** The application may exit at once, as a migration does, and the next start may meet an outage. */
   async saveCache(): Promise<void> {
     await this.reporters[0]?.saveCache();
+  }
+
+  /** The cache states that record a successful exit. They come from the client that has the newest values. */
+  finish(): ReturnType<NonNullable<Reporter['finish']>> {
+    return (this.reporters[1] ?? this.reporters[0])?.finish?.() ?? [];
   }
 
   /** The reports that would look like a crash if the process exited now. */

@@ -1,7 +1,9 @@
 import { type ConnectionUrl, variableNaming } from '@conclave/config-model';
 import { ConfigInvalidError, isConclaveError } from '../base/errors.js';
 import { type ClientWarning } from '../base/host.js';
+import { type CacheStore } from '../cache/cache-store.js';
 import { fileCache } from '../cache/file-cache.js';
+import { saveAtExit } from '../cache/save-at-exit.js';
 import { createClient } from '../client.js';
 import { internal, type InternalConfigOptions } from '../config/model/config-options.js';
 import { setPreloaded } from '../config/model/preloaded.js';
@@ -9,6 +11,7 @@ import { filesIn } from '../process/application-files.js';
 import { removeInherited, stopIgnoringUrl } from '../process/marks.js';
 import { planOf } from '../process/process-plan.js';
 import { urlOf } from '../process/process-url.js';
+import { thisProcess } from '../process/this-process.js';
 import {
   firstDocuments,
   print,
@@ -81,7 +84,8 @@ async function load(variables: Variables, { role, isInline }: PreloadedProcess):
   setPreloaded(instance);
   const quietMs = role === 'tool' ? neverMs : isInline ? probeMs : 0;
   const start = { timeout: startTimeout() };
-  const config: InternalConfigOptions = { app, env, cache, start, [internal]: { quietMs } };
+  const wiring = { quietMs, process: role === 'instance' && !isInline ? thisProcess() : undefined };
+  const config: InternalConfigOptions = { app, env, cache, start, [internal]: wiring };
   const client = createClient({ onWarning, config });
   try {
     const documents = await firstDocuments(client, variables.plan).finally(() => variables.checkSchema());
@@ -95,13 +99,25 @@ async function load(variables: Variables, { role, isInline }: PreloadedProcess):
   }
   printWarnings();
   if (role === 'instance') {
-    keepAtExit = closeAtExit(close);
+    keepAtExit = closeAtExit(close, confirmOnSuccess(cache, instance));
     return removeReportsOnSuccess(() => instance.openRows());
   }
   // A client in a known tool, such as a migration's, reports the locks that it holds.
   if (setting('CONCLAVE_PRELOAD') === 'tool') instance.isTool = true;
   else setPreloaded(undefined);
   await close();
+}
+
+/**
+ * A short-lived process has run with its release if it exits with 0. The result cancels that, because a start that
+ * hangs can exit so at a signal too.
+ */
+function confirmOnSuccess(cache: CacheStore, instance: PreloadedInstance): () => void {
+  const onExit = (code: number): void => {
+    if (Number(code) === 0) for (const [id, state] of instance.finish()) saveAtExit(cache, id, state);
+  };
+  process.once('exit', onExit);
+  return () => void process.off('exit', onExit);
 }
 
 /**

@@ -218,7 +218,9 @@ describe("an application's own client", () => {
     expect((await reported()).awaitsRestart).toContain('PORT');
     await publish('PORT: none');
     expect((await reported()).error).toBe('"PORT" must be a number');
-    expect(new Set(changes)).toEqual(new Set([`put ${key}`]));
+    expect(new Set(changes.filter((change) => !change.includes('_declared')))).toEqual(
+      new Set([`put ${key}`]),
+    );
     expect(center.store.liveLeases).toHaveLength(1);
   });
 });

@@ -1,3 +1,4 @@
+import { type VariableOptions } from '@conclave/config-model';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { connect, createServer, type Server, type Socket } from 'node:net';
@@ -25,6 +26,7 @@ export interface SharedInstance {
   readonly labels: Readonly<Record<string, string>>;
   readonly build: string;
   readonly namespaces: readonly string[];
+  readonly variables?: VariableOptions | undefined;
   readonly socket: string;
   readonly cacheDir?: string | undefined;
   readonly decisionMs: number;
@@ -173,7 +175,7 @@ export function sharedInstanceIn(environment: Readonly<Environment>): SharedInst
 
 /** The side of the command. @throws when the socket cannot be reached (rejects). */
 export async function joinInstance(
-  { socket: path, build, namespaces, cacheDir, decisionMs }: SharedInstance,
+  { socket: path, build, namespaces, variables, cacheDir, decisionMs }: SharedInstance,
   live: readonly string[] = [],
 ): Promise<ReportLink> {
   const socket = connect(path);
@@ -195,6 +197,7 @@ export async function joinInstance(
   return {
     build,
     namespaces,
+    variables,
     cacheDir,
     decisionMs,
     decisions: () => known,

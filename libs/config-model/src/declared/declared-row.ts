@@ -1,7 +1,8 @@
 import { instancesPrefix } from '../keyspace/keys.js';
 import { encodeSegment } from '../keyspace/names.js';
+import { type VariableOptions } from '../output/variables.js';
 import { RowReader, rowVersion } from '../rows/row-reader.js';
-import { type ConfigValue, isTree } from '../value.js';
+import { type ConfigValue, isList, isTree } from '../value.js';
 
 export type DeclaredType = 'string' | 'number' | 'boolean' | 'array' | 'object';
 
@@ -20,6 +21,8 @@ export interface DeclaredNamespace {
   readonly keys: readonly DeclaredKey[];
   /** True when the application may read other keys too. */
   readonly isOpen: boolean;
+  /** Set when it gets other keys only as variables: the rules that permit them. Earlier centers ignore it. */
+  readonly variables?: readonly VariableOptions[];
 }
 
 /** What one build of an app reads. Instances write it, so readers must not trust it. */
@@ -30,8 +33,8 @@ export interface DeclaredRow {
   readonly namespaces: ReadonlyMap<string, DeclaredNamespace>;
 }
 
-/** Lengths of JSON text in UTF-16 code units. */
-export const declaredLimits = { row: 128 * 1024, path: 256, default: 256 } as const;
+/** Lengths of JSON text in UTF-16 code units, and the number of rules for variables. */
+export const declaredLimits = { row: 128 * 1024, path: 256, default: 256, variables: 10 } as const;
 
 const types: readonly DeclaredType[] = ['string', 'number', 'boolean', 'array', 'object'];
 
@@ -51,12 +54,26 @@ export function encodeDeclared({ reportedAt, namespaces }: DeclaredRow): string 
 export function decodeDeclared(text: string): DeclaredRow {
   const row = RowReader.open(text.length > declaredLimits.row ? '' : text, 'the declared keys');
   const namespaces = Object.entries(row.object('namespaces')).map(([name, value]) => {
-    const { keys, isOpen } = isTree(value) ? value : {};
+    const { keys, isOpen, variables = null } = isTree(value) ? value : {};
     if (!Array.isArray(keys)) throw row.wrong('namespaces', 'an object with lists of keys');
     const read = (keys as readonly ConfigValue[]).map((key) => readKey(row, key));
-    return [name, { keys: read, isOpen: isOpen === true }] as const;
+    return [name, { keys: read, isOpen: isOpen === true, ...readVariables(variables) }] as const;
   });
   return { reportedAt: row.integer('reportedAt'), namespaces: new Map(namespaces) };
+}
+
+/** Without usable rules, every key may be read. */
+function readVariables(list: ConfigValue): Pick<DeclaredNamespace, 'variables'> {
+  if (!isList(list) || list.length === 0 || list.length > declaredLimits.variables) return {};
+  const variables = list.map((rule): VariableOptions => {
+    const { prefix, only = null, keepsNames } = isTree(rule) ? rule : {};
+    return {
+      ...(typeof prefix === 'string' && { prefix: prefix.slice(0, declaredLimits.path) }),
+      ...(isList(only) && { only: only.filter((name) => typeof name === 'string') }),
+      ...(keepsNames === true && { keepsNames }),
+    };
+  });
+  return { variables };
 }
 
 function readKey(row: RowReader, value: ConfigValue): DeclaredKey {

@@ -2,12 +2,14 @@ import { nearest } from '../nearest.js';
 import { isSealed } from '../secrets/sealed-text.js';
 import { type ConfigValue, isTree } from '../value.js';
 import { type DeclaredKey, type DeclaredNamespace, type DeclaredType } from './declared-row.js';
+import { keyUse } from './key-use.js';
 import { PathPatterns } from './path-patterns.js';
 
 /** A value that does not fit the declared keys. It never blocks a release, and never contains the value. */
 export interface KeyWarning {
   readonly path: string;
-  readonly kind: 'unknown-key' | 'wrong-type';
+  /** `not-permitted`: the readers get their keys as variables, and none permits this one. */
+  readonly kind: 'unknown-key' | 'wrong-type' | 'not-permitted';
   /** For an unknown key: a similar declared path. */
   readonly suggestion?: string;
   /** For a wrong type: the declared one. */
@@ -21,11 +23,13 @@ const numeric = /^[+-]?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/i;
 /** Compares values with the declared keys of their namespace. */
 export class KeyChecker {
   private readonly patterns: PathPatterns<DeclaredKey>;
+  private readonly isUsed: (path: string) => boolean;
   private readonly paths: readonly string[];
   private readonly suggestions = new Map<string, string | undefined>();
 
   constructor(readonly declared: DeclaredNamespace) {
     this.patterns = new PathPatterns(declared.keys.map((key) => [key.path, key]));
+    this.isUsed = keyUse(declared);
     this.paths = declared.keys.map(({ path }) => path).filter((path) => !path.includes('*'));
   }
 
@@ -45,6 +49,7 @@ export class KeyChecker {
     if (value === undefined || path === '') return undefined;
     const { relation, value: key, isExact } = this.patterns.match(path);
     if (relation === 'outside') {
+      if (this.declared.variables !== undefined && !this.isUsed(path)) return { path, kind: 'not-permitted' };
       if (this.declared.isOpen || this.declared.keys.length === 0) return undefined;
       const suggestion = this.suggest(path);
       return { path, kind: 'unknown-key', ...(suggestion === undefined ? {} : { suggestion }) };

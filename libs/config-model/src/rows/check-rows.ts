@@ -48,7 +48,7 @@ export interface Violation {
   readonly isNew: boolean;
 }
 
-/** A changed value that the instance would apply only at its next start. */
+/** A changed value, such as one that the instance would apply only at its next start. */
 export interface RestartKey {
   /** `app/namespace`. */
   readonly namespace: string;
@@ -62,6 +62,8 @@ export interface VerdictRow {
   readonly validators: number;
   readonly violations: readonly Violation[];
   readonly restartKeys?: readonly RestartKey[];
+  /** The changed values that no config class or validator covers. Absent for older SDKs. */
+  readonly uncheckedKeys?: readonly RestartKey[];
   /** Set while the instance finds out which violations are new. Another verdict follows. */
   readonly isProvisional?: true;
   /** In the response to a probe, identifies the process like its report does. */
@@ -114,7 +116,9 @@ export function decodeCandidate(text: string): CandidateRow {
 
 export function encodeVerdict(row: VerdictRow): string {
   const restartKeys = row.restartKeys && boundedKeys(row.restartKeys);
-  return JSON.stringify({ version: rowVersion, ...row, violations: bounded(row.violations), restartKeys });
+  const uncheckedKeys = row.uncheckedKeys && boundedKeys(row.uncheckedKeys);
+  const violations = bounded(row.violations);
+  return JSON.stringify({ version: rowVersion, ...row, violations, restartKeys, uncheckedKeys });
 }
 
 /** @throws ConfigModelError `invalid-row`, `newer-format`. */
@@ -127,22 +131,24 @@ export function decodeVerdict(text: string): VerdictRow {
     if (typeof message !== 'string') throw row.wrong('violations', 'a list of objects with a message');
     return { ...(typeof namespace === 'string' ? { namespace } : {}), message, isNew: isNew !== false };
   });
+  const [restartKeys, uncheckedKeys] = [keysOf(row.raw('restartKeys')), keysOf(row.raw('uncheckedKeys'))];
   return {
     hash: row.string('hash'),
     validators: row.integer('validators'),
     violations: bounded(violations),
-    ...restartKeysOf(row.raw('restartKeys')),
+    ...(restartKeys && { restartKeys }),
+    ...(uncheckedKeys && { uncheckedKeys }),
     ...(row.raw('isProvisional') === true ? { isProvisional: true } : {}),
     ...(row.has('startedAt') ? { startedAt: row.integer('startedAt') } : {}),
   };
 }
 
-function restartKeysOf(list: ConfigValue | undefined): Pick<VerdictRow, 'restartKeys'> {
+function keysOf(list: ConfigValue | undefined): readonly RestartKey[] | undefined {
   const keys = (Array.isArray(list) ? (list as readonly ConfigValue[]) : []).flatMap((item) => {
     const { namespace, path } = isTree(item) ? item : {};
     return typeof namespace === 'string' && typeof path === 'string' ? { namespace, path } : [];
   });
-  return keys.length === 0 ? {} : { restartKeys: boundedKeys(keys) };
+  return keys.length === 0 ? undefined : boundedKeys(keys);
 }
 
 function boundedKeys(keys: readonly RestartKey[]): readonly RestartKey[] {

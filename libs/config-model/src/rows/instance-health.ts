@@ -2,7 +2,7 @@ import { type ConfigValue, isTree } from '../value.js';
 
 const states = ['healthy', 'unknown', 'failing', 'unhealthy'] as const;
 
-/** The result of an application's health checks. */
+/** The result of an application's health checks. A change handler that has failed makes it `unhealthy` too. */
 export interface InstanceHealth {
   /**
    * `unknown`: not checked since the instance started or applied a rollout. `failing`: the last check failed.
@@ -10,6 +10,11 @@ export interface InstanceHealth {
    */
   readonly state: (typeof states)[number];
   readonly reason?: string;
+}
+
+/** One failed check is enough. */
+export function isFailing(health: InstanceHealth | undefined): boolean {
+  return health?.state === 'failing' || health?.state === 'unhealthy';
 }
 
 /** A state from a later version reads as `unknown`. */

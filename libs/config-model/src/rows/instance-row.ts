@@ -5,6 +5,7 @@ import { parseRef } from '../keyspace/namespace-ref.js';
 import { type ConfigTree, type ConfigValue, isList, isTree } from '../value.js';
 import { type Coordination, coordinationField, coordinationOf } from './coordination.js';
 import { healthOf, type InstanceHealth } from './instance-health.js';
+import { type InstanceOutcome, outcomeOf } from './instance-outcome.js';
 import { isShortString, type LocalSource, localSourcesOf, sourceLimits } from './local-sources.js';
 import { RowReader, rowVersion } from './row-reader.js';
 
@@ -21,10 +22,11 @@ export interface ExtendedRelease {
   readonly error?: string;
   /** The inherited paths among those of {@link AppliedRelease.awaitsRestart}. */
   readonly awaitsRestart?: readonly string[];
+  readonly outcome?: InstanceOutcome;
 }
 
 /** The configuration that an instance keeps while it rejects a newer one. */
-export interface KeptRelease extends Omit<ExtendedRelease, 'error' | 'awaitsRestart'> {
+export interface KeptRelease extends Omit<ExtendedRelease, 'error' | 'awaitsRestart' | 'outcome'> {
   readonly extends?: ReadonlyMap<string, ExtendedRelease>;
 }
 
@@ -71,6 +73,8 @@ export interface AppliedRelease {
   readonly held?: readonly HeldRelease[];
   /** Set when `local` or `held` omits paths. */
   readonly isPartial?: true;
+  /** For the namespace's own release in the state `applied`; each base has its own. Absent for older SDKs. */
+  readonly outcome?: InstanceOutcome;
 }
 
 /** The capability of an instance that restarts its application for a release, like `conclave run --restart`. */
@@ -97,8 +101,10 @@ export interface InstanceRow {
    * extended releases and overridden paths.
    */
   readonly startedAt?: number;
-  /** Absent when the application has no health check. */
+  /** Absent when the application has no health check, and no handler has failed. */
   readonly health?: InstanceHealth | undefined;
+  /** A restart of the application for a release that the instance has not applied. */
+  readonly restart?: 'in-progress' | 'failed' | undefined;
   /** Distinguishes a clean shutdown from a crash. Without {@link stopCapability}, it is set only during a rollout. */
   readonly stopping?: true | undefined;
   /** Scope, lock leases and declared names. Absent for older SDKs, and for instances that use none. */
@@ -136,6 +142,7 @@ export function encodeInstance(row: InstanceRow): string {
     namespaces: Object.fromEntries(namespaces) as object,
     startedAt,
     health: row.health,
+    restart: row.restart,
     stopping: row.stopping,
     sharedId,
     capabilities: row.capabilities,
@@ -173,6 +180,7 @@ export function decodeInstance(text: string): InstanceRow {
     });
   }
   const coordination = coordinationOf(row.raw('coordination'));
+  const restart = row.raw('restart');
   return {
     sdk: row.string('sdk'),
     labels: labelsOf(row),
@@ -180,6 +188,7 @@ export function decodeInstance(text: string): InstanceRow {
     namespaces,
     ...(row.has('startedAt') ? { startedAt: startedAtOf(row) } : {}),
     ...healthOf(row.raw('health')),
+    ...(restart === 'in-progress' || restart === 'failed' ? { restart } : {}),
     ...(row.raw('stopping') === true ? { stopping: true } : {}),
     ...(row.has('sharedId') ? sharedIdOf(row.object('sharedId')) : {}),
     ...(coordination === undefined ? {} : { coordination }),
@@ -256,6 +265,7 @@ function detailsOf(name: string, applied: ConfigTree): Partial<AppliedRelease> {
     ...(isTexts(overridden) ? { overridden } : {}),
     ...awaitedOf(applied),
     ...sourcesOf(name, applied),
+    ...outcomeOf(applied['outcome']),
     ...(applied['isGrayWithheld'] === true ? { isGrayWithheld: true } : {}),
   };
 }
@@ -287,6 +297,7 @@ function extendsOf({ extends: below = null }: ConfigTree): Pick<AppliedRelease, 
   const baseOf = (name: string, base: ConfigTree): ExtendedRelease => ({
     ...releaseOf(name, base),
     ...awaitedOf(base),
+    ...outcomeOf(base['outcome']),
   });
   return { extends: new Map(extended.map(([name, each]) => [name, baseOf(name, isTree(each) ? each : {})])) };
 }

@@ -14,7 +14,7 @@ import * as nest from '@conclave/client/nest';
 import { etcdserverpb as pb } from '@conclave/protocol';
 import { type DynamicModule } from '@nestjs/common';
 import { Test } from '@nestjs/testing';
-import { firstValueFrom } from 'rxjs';
+import { firstValueFrom, NEVER } from 'rxjs';
 
 export interface OptionWorld {
   readonly client: ConclaveClient;
@@ -167,6 +167,10 @@ export const optionCalls: Readonly<Record<string, OptionCall>> = {
   'Schedules.markRunning': ['ttl', (typo, { client }) => client.schedules.markRunning('a', typo)],
   'Configs.whenLive': ['timeout', (typo, { client }) => client.config.whenLive(typo)],
   'Configs.addValidator': ['timeout', (typo, { client }) => client.config.addValidator(() => [], typo)],
+  'Configs.onChange': [
+    'debounce',
+    (typo, { client }) => client.config.onChange({ changes$: NEVER } as never, () => undefined, typo)(),
+  ],
   'Configs.value$': ['codec', (typo, { client }) => client.config.value$('a', { default: '', ...typo })],
   'Configs.close': ['crashed', (typo, { client }) => client.config.close(typo)],
   configClass: ['onInvalid', (typo) => configClass({ ...definition, ...typo })],

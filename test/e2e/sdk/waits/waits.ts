@@ -226,6 +226,11 @@ export const follows: Readonly<Record<string, Wait>> = {
   'Configs.document$': subscribed(({ client }) => client.config.document$('absent')),
   'Configs.snapshot$': subscribed(({ client }) => client.config.snapshot$()),
   'ConfigRef.changes$': refThat((ref) => subscribed(() => ref.changes$)),
+  'Configs.onChange': refThat((ref) => async (world) => {
+    const stop = world.client.config.onChange(ref, () => undefined);
+    await world.back;
+    await stop();
+  }),
   'ConfigRef.select': refThat((ref) => subscribed(() => ref.select((value) => value.n))),
   configCenterLoader: async (world) => (await nest()).configurationLoader(world),
   'start of a Nest application': async (world) => (await nest()).applicationStart(world),

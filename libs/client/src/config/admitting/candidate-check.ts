@@ -18,6 +18,12 @@ export interface CheckContext {
   readonly validators: Validators;
   /** The violations of each config class that reads the namespace. */
   readonly classViolations: (name: string, view: DocumentView) => readonly (readonly string[])[];
+  /** The changed paths that no config class reads. */
+  readonly undeclaredPaths: (
+    name: string,
+    before: DocumentView | undefined,
+    after: DocumentView,
+  ) => readonly string[];
   /** The changed paths that the instance would apply only at its next start. */
   readonly restartPaths: (
     name: string,
@@ -79,8 +85,7 @@ export async function checkCandidates(
     .filter((name) => documentsOf(reader.partsWith(name, proposed)).some((one) => changed.has(one.name)));
   if (affected.length === 0) return { validators: 0, violations: [] };
   const after = await findings(affected, proposed, context, signal);
-  const restartKeys = restartKeysOf(after.views, current, context);
-  const summary = { validators: after.validators, ...(restartKeys.length === 0 ? {} : { restartKeys }) };
+  const summary = { validators: after.validators, ...changedKeysOf(after.views, current, context) };
   if (after.found.length > 0 && context.validators.count > 0) {
     const violations = after.found.map((finding) => ({ ...finding, isNew: true }));
     await sendEarly?.({ ...summary, violations, isProvisional: true });
@@ -93,16 +98,25 @@ export async function checkCandidates(
   return { ...summary, violations };
 }
 
-function restartKeysOf(
+function changedKeysOf(
   views: Findings['views'],
   current: FindRelease,
-  { reader, restartPaths }: CheckContext,
-): readonly RestartKey[] {
-  return views.flatMap(([namespace, view]) => {
+  { reader, validators, restartPaths, undeclaredPaths }: CheckContext,
+): Pick<Verdict, 'restartKeys' | 'uncheckedKeys'> {
+  const [restartKeys, uncheckedKeys]: [RestartKey[], RestartKey[]] = [[], []];
+  for (const [namespace, view] of views) {
+    let built: DocumentView | undefined;
     const before = (): DocumentView | undefined =>
-      documentOrRefusal(reader.partsWith(namespace, current)).view;
-    return restartPaths(namespace, before, view).map((path) => ({ namespace, path }));
-  });
+      (built ??= documentOrRefusal(reader.partsWith(namespace, current)).view);
+    for (const path of restartPaths(namespace, before, view)) restartKeys.push({ namespace, path });
+    // A validator gets whole documents, so it may cover any key.
+    if (validators.checkCount > 0) continue;
+    for (const path of undeclaredPaths(namespace, before(), view)) uncheckedKeys.push({ namespace, path });
+  }
+  return {
+    ...(restartKeys.length > 0 && { restartKeys }),
+    ...(uncheckedKeys.length > 0 && { uncheckedKeys }),
+  };
 }
 
 async function findings(

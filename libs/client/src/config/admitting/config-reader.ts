@@ -15,7 +15,8 @@ import { type LoadedRelease } from '../receiving/release-content.js';
 import { type NamespaceState } from '../receiving/release-gate.js';
 import { CacheIdentity } from '../receiving/cache-identity.js';
 import { NamespaceWatches, type WatchDependencies } from '../receiving/namespace-watches.js';
-import { cacheScopeOf, type StateCache, stateCacheFor } from '../receiving/state-cache.js';
+import { LastRunCache, type RunContext } from '../receiving/last-run.js';
+import { cacheScopeOf, inScope, StateCache } from '../receiving/state-cache.js';
 import {
   type ClassIdentity,
   type ClassRejection,
@@ -53,6 +54,8 @@ export class ConfigReader {
   private readonly tracked: ReadonlyMap<string, TrackedNamespace>;
   private readonly admission: ReleaseAdmission;
   private readonly cache: StateCache | undefined;
+  /** The same cache, if this client learns whether the application has started. */
+  readonly lastRun: LastRunCache | undefined;
   private readonly identity: CacheIdentity | undefined;
   private readonly files: LocalFiles;
   readonly dataKeys: DataKeys;
@@ -74,10 +77,11 @@ export class ConfigReader {
   constructor(
     private readonly context: ReaderDependencies,
     readonly settings: ConfigSettings,
-    private readonly application: Pick<AdmissionContext, 'validators' | 'classRejection'>,
+    private readonly application: Pick<AdmissionContext, 'validators' | 'classRejection'> &
+      Pick<RunContext, 'usesNewest' | 'isWorking'>,
   ) {
     const { clock } = context;
-    const { app, env, cache, traits, warn } = settings;
+    const { app, env, cache, traits, warn, wiring } = settings;
     const id = ['config', env, app];
     this.admission = new ReleaseAdmission({
       ...application,
@@ -91,8 +95,12 @@ export class ConfigReader {
       },
     });
     const collect = (): ReadonlyMap<string, StoredRows> => this.rowsToKeep();
-    this.cache =
-      cache && stateCacheFor({ store: cache, id, clock, traits, warn, collect }, cacheScopeOf(settings));
+    const state =
+      cache && inScope({ store: cache, id, clock, traits, warn, collect }, cacheScopeOf(settings));
+    // The cache of `conclave run` has only releases that have run, and a client in its command follows that.
+    if (state !== undefined && wiring.process !== undefined && wiring.link === undefined)
+      this.lastRun = new LastRunCache(state, { ...application, process: wiring.process });
+    this.cache = this.lastRun ?? (state && new StateCache(state));
     this.identity = this.cache && new CacheIdentity(context, settings, this.cache);
     this.files = new LocalFiles(settings, id, clock, () => this.refresh('change'));
     this.dataKeys = new DataKeys(context, settings, () => this.retryRejected());

@@ -4,11 +4,13 @@ import {
   formatRef,
   type InstanceTraits,
   parseRef,
+  type VariableOptions,
 } from '@conclave/config-model';
 import { hostname, networkInterfaces } from 'node:os';
 import { type OnConfigWarning } from '../../base/config-warning.js';
 import { type Duration, durationMs } from '../../base/duration.js';
 import { InvalidArgumentError } from '../../base/errors.js';
+import { type ProcessIdentity } from '../../base/process-identity.js';
 import { type ReportLink, type ReportMembers } from '../../base/shared-report.js';
 import { type CacheFiles, nodeCacheFiles } from '../../cache/cache-files.js';
 import { type CacheStore } from '../../cache/cache-store.js';
@@ -115,6 +117,10 @@ export interface ProcessWiring {
   readonly localValue?: (name: string, path: string) => string | undefined;
   /** True for a path whose variable is not restart-only. */
   readonly isLive?: (path: string) => boolean;
+  /** Set when the documents that this client requests reach the application only as these variables. */
+  readonly variables?: VariableOptions | undefined;
+  /** Set when the client learns whether this process has started, so that its cache can keep the last run. */
+  readonly process?: ProcessIdentity | undefined;
   /** How long the first report waits. */
   readonly quietMs?: number;
   /** Clients in other processes that belong to this instance. */

@@ -60,5 +60,7 @@ export interface NamespaceStatus {
   /** `rejected` means that a newer release could not be applied. `release` is the last good one then. */
   readonly state: 'applied' | 'rejected' | 'loading' | 'missing';
   readonly error?: string;
+  /** Names a change handler that has failed and not succeeded since, with its error's name and code. */
+  readonly failure?: string;
   readonly freshness: ConfigFreshness;
 }

@@ -1,3 +1,5 @@
+import { type VariableOptions } from '@conclave/config-model';
+import { type CachedState } from '../../cache/cache-store.js';
 import { type DocumentView } from './document-view.js';
 import { type ConfigValidator } from './config-validator.js';
 
@@ -16,6 +18,8 @@ export interface Reporter {
   saveCache(): Promise<void>;
   /** Its report, unless that has announced a stop. Absent in earlier versions. */
   openRow?(): OwnRow | undefined;
+  /** The cache states that record a successful exit. Absent in earlier versions. */
+  finish?(): readonly (readonly [id: readonly string[], state: CachedState])[];
 }
 
 /** The preload's client, which an application's client replaces. */
@@ -35,6 +39,8 @@ export interface Preloaded {
   readonly endpoints: readonly string[];
   /** As `app/namespace`. */
   readonly namespaces: readonly string[];
+  /** The variables that a release may set. Absent in earlier versions. */
+  readonly permitted?: VariableOptions;
   /** Differs between preloads that validate differently. */
   readonly signature: string;
   readonly validate: ConfigValidator;

@@ -111,6 +111,14 @@ export function redactReason(reason: string, secrets: readonly Secret[]): string
   return redactText(reason, secrets, (paths) => withheld('the check failed', paths, 'its reason'));
 }
 
+/** The name and code of an error. Its message is never reported, because it can contain a connection string. */
+export function errorKind(error: unknown, secrets: readonly Secret[]): string {
+  const { name, code } = (error ?? {}) as { readonly name?: unknown; readonly code?: unknown };
+  const shown = (text: string): string => redactText(text, secrets, () => placeholder);
+  const hasCode = typeof code === 'string' || typeof code === 'number';
+  return `${typeof name === 'string' ? shown(name) : 'an error'}${hasCode ? ` (${shown(String(code))})` : ''}`;
+}
+
 /** Replaces whole secrets. If a part of one remains, returns `substitute` for the paths of those secrets. */
 function redactText(
   message: string,

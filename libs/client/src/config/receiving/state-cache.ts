@@ -84,6 +84,18 @@ export class StateCache {
     return this.read.get(name);
   }
 
+  /** The namespaces of the state that was loaded. */
+  get names(): readonly string[] {
+    return [...this.rows.keys()].sort();
+  }
+
+  /** The newest revision of a namespace in the state that was loaded; 0n without it. */
+  revisionOf(name: string): bigint {
+    return this.rows.has(name)
+      ? newestOf(this.rows.get(name))
+      : (this.context.shared?.revisionOf(name) ?? 0n);
+  }
+
   private readNamespace(name: string, rows: StoredRows, revision: bigint): CachedNamespace | undefined {
     try {
       const { chosen } = chooseRelease(rows, this.context.traits);
@@ -142,6 +154,15 @@ export class StateCache {
     this.check?.cancel();
   }
 
+  protected stateOf(namespaces: Namespaces): CachedState {
+    const entries = [...namespaces.values()].flatMap((rows) => [...rows.values()]);
+    const revision = entries.reduce(
+      (newest, row) => (row.modRevision > newest ? row.modRevision : newest),
+      0n,
+    );
+    return { clusterId: this.clusterId, revision, savedAt: this.context.clock.wall(), entries };
+  }
+
   private save(): Promise<void> {
     this.timer?.cancel();
     this.timer = undefined;
@@ -154,14 +175,8 @@ export class StateCache {
     const { store, id, clock, collect } = this.context;
     const used = collect();
     const namespaces = withUnused(used, this.withoutWithdrawn((await this.saved()) ?? this.rows, used));
-    const entries = [...namespaces.values()].flatMap((rows) => [...rows.values()]);
-    const revision = entries.reduce(
-      (newest, row) => (row.modRevision > newest ? row.modRevision : newest),
-      0n,
-    );
-    const state: CachedState = { clusterId: this.clusterId, revision, savedAt: clock.wall(), entries };
     try {
-      await store.save(id, state);
+      await store.save(id, this.stateOf(namespaces));
       this.written = new Map([...used].map(([name, rows]) => [name, newestOf(rows)]));
       this.check?.cancel();
       this.check = clock.setTimer(checkAfterMs, () => void this.checkSaved());
@@ -240,12 +255,12 @@ export function cacheScopeOf({ preloaded, wiring }: ConfigSettings): readonly st
   return preloaded?.schemaId === undefined ? undefined : ['schema', preloaded.schemaId];
 }
 
-export function stateCacheFor(
+export function inScope(
   context: StateCacheDependencies,
   scope: readonly string[] | undefined,
-): StateCache {
-  const shared = new StateCache(context);
-  return scope === undefined ? shared : new StateCache({ ...context, id: [...scope, ...context.id], shared });
+): StateCacheDependencies {
+  if (scope === undefined) return context;
+  return { ...context, id: [...scope, ...context.id], shared: new StateCache(context) };
 }
 
 /**
@@ -266,7 +281,7 @@ function withUnused(used: Namespaces, saved: Namespaces): Namespaces {
   return all;
 }
 
-function newestOf(rows: StoredRows | undefined): bigint {
+export function newestOf(rows: StoredRows | undefined): bigint {
   return [...(rows?.values() ?? [])].reduce(
     (max, row) => (row.modRevision > max ? row.modRevision : max),
     0n,

@@ -1,4 +1,10 @@
-import { sourcesCapability, stopCapability } from '@conclave/config-model';
+import { outcomesCapability, sourcesCapability, stopCapability } from '@conclave/config-model';
 
 /** The optional protocols that this SDK implements. The center uses one only with instances that report it. */
-export const capabilities: readonly string[] = ['rollouts', 'secrets', stopCapability, sourcesCapability];
+export const capabilities: readonly string[] = [
+  'rollouts',
+  'secrets',
+  stopCapability,
+  sourcesCapability,
+  outcomesCapability,
+];

@@ -2,7 +2,9 @@ import {
   type AppliedRelease,
   decodeInstance,
   decodeVerdict,
+  type ExtendedRelease,
   type InstanceHealth,
+  type InstanceOutcome,
   type InstanceRow,
   preflightCapability,
 } from '@conclave/config-model';
@@ -11,6 +13,16 @@ import { type Verdict } from '../admitting/candidate-check.js';
 import { type Placement } from './row-placement.js';
 
 const healthOrder: readonly InstanceHealth['state'][] = ['unhealthy', 'failing', 'unknown', 'healthy'];
+const outcomeOrder: readonly (InstanceOutcome['state'] | InstanceOutcome['cause'])[] = [
+  'failed',
+  'in-progress',
+  'restart-needed',
+  'unhealthy',
+  'working',
+  'unchecked',
+  'unused',
+  'not-exercised',
+];
 
 /**
  * The row of an instance that consists of several clients. It is never better than the row of any of them, and it is
@@ -54,10 +66,15 @@ export function combinedVerdict(
 
 function merged(verdicts: readonly Verdict[]): Verdict {
   const restartKeys = distinct(verdicts.flatMap((verdict) => verdict.restartKeys ?? []));
+  const [first = [], ...others] = verdicts.map((verdict) => verdict.uncheckedKeys ?? []);
+  const uncheckedKeys = first.filter(({ namespace, path }) =>
+    others.every((keys) => keys.some((key) => key.namespace === namespace && key.path === path)),
+  );
   return {
     validators: verdicts.reduce((sum, { validators }) => sum + validators, 0),
     violations: distinct(verdicts.flatMap(({ violations }) => violations)),
     ...(restartKeys.length === 0 ? {} : { restartKeys }),
+    ...(uncheckedKeys.length === 0 ? {} : { uncheckedKeys }),
   };
 }
 
@@ -128,7 +145,19 @@ function worse(known: AppliedRelease | undefined, member: AppliedRelease): Appli
   const pairs = [[known, member] as const, ...bases];
   // Numbers do not show which of the two is behind when a gray release begins or ends.
   if (pairs.some(([one, other]) => one.gray !== other.gray)) return pending(member);
-  return pairs.some(([one, other]) => one.release < other.release) ? known : member;
+  if (pairs.some(([one, other]) => one.release < other.release)) return known;
+  const extended = [...(member.extends ?? [])].map(
+    ([name, base]) => [name, withWorseOutcome(base, known.extends?.get(name))] as const,
+  );
+  return { ...withWorseOutcome(member, known), ...(member.extends && { extends: new Map(extended) }) };
+}
+
+/** A client that has not tested a release takes nothing from the success of another, unless it awaits a restart. */
+function withWorseOutcome<T extends ExtendedRelease>(own: T, other: ExtendedRelease | undefined): T {
+  const rank = ({ state, cause }: InstanceOutcome): number =>
+    outcomeOrder.findIndex((each) => each === state || each === cause);
+  const { outcome } = other?.release === own.release ? other : {};
+  return outcome && own.outcome && rank(outcome) < rank(own.outcome) ? { ...own, outcome } : own;
 }
 
 function distinct<T>(items: readonly T[]): T[] {

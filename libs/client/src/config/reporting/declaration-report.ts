@@ -86,7 +86,7 @@ function readable(text: string): DeclaredRow | undefined {
 function fitted(namespaces: Namespaces, reportedAt: number): string {
   const reductions: readonly ((declared: DeclaredNamespace) => DeclaredNamespace)[] = [
     (declared) => declared,
-    ({ keys, isOpen }) => ({ keys: keys.map(({ default: _, ...key }) => key), isOpen }),
+    ({ keys, ...rest }) => ({ keys: keys.map(({ default: _, ...key }) => key), ...rest }),
     ({ keys }) => ({ keys: keys.filter(({ secret }) => secret === true), isOpen: true }),
   ];
   for (const reduce of reductions) {

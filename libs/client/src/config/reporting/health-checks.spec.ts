@@ -8,7 +8,8 @@ function checking(check: HealthCheck) {
   const checks = new HealthChecks({
     clock,
     rollouts: () => ({ ...rollouts }),
-    redact: (text) => text,
+    secrets: { all: [] },
+    outcomes: { beginRound: () => () => undefined, awaitsHealth: false },
     changed: () => undefined,
   });
   checks.add(check);

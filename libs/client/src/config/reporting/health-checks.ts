@@ -1,6 +1,10 @@
-import { type InstanceHealth } from '@conclave/config-model';
+import { type InstanceHealth, outcomeReasonMax } from '@conclave/config-model';
 import { InvalidArgumentError } from '../../base/errors.js';
 import { type Clock, type Timer } from '../../base/runtime.js';
+import { type KnownSecrets } from '../model/known-secrets.js';
+import { errorKind, redactReason, type Secret } from '../model/redaction.js';
+import { failuresMax } from '../serving/health-verdict.js';
+import { type Outcomes } from '../serving/outcomes.js';
 
 /**
  * Checks whether the application works. It fails by throwing, by returning false or `{ healthy: false }`, or by
@@ -20,8 +24,8 @@ export interface RolloutPresence {
 export interface HealthDependencies {
   readonly clock: Clock;
   readonly rollouts: () => RolloutPresence;
-  /** Removes secrets from a string that the application supplied. */
-  readonly redact: (text: string) => string;
+  readonly secrets: Pick<KnownSecrets, 'all'>;
+  readonly outcomes: Pick<Outcomes, 'beginRound' | 'awaitsHealth'>;
   /** Called when the report may have changed. */
   readonly changed: () => void;
 }
@@ -30,9 +34,6 @@ const timeoutMs = 5_000;
 /** Instances outside the cohort also check this often, so the center can recognize a failure of the whole fleet. */
 const activeIntervalMs = 2_000;
 const idleIntervalMs = 30_000;
-/** One slow response must not abort a rollout. */
-const failuresMax = 3;
-const reasonMax = 200;
 
 /**
  * Runs the application's health checks for its instance report.
@@ -59,6 +60,10 @@ export class HealthChecks {
   private isStopped = false;
 
   constructor(private readonly context: HealthDependencies) {}
+
+  get hasChecks(): boolean {
+    return this.checks.size > 0;
+  }
 
   /** Undefined without a check. */
   get health(): InstanceHealth | undefined {
@@ -129,6 +134,7 @@ export class HealthChecks {
   private async round(): Promise<void> {
     const { isActive, received } = (this.seen = this.context.rollouts());
     const covered = this.waiting.length;
+    const record = this.hasChecks ? this.context.outcomes.beginRound() : undefined;
     this.isRunning = true;
     this.isIncomplete = false;
     this.hasNewValues = false;
@@ -136,28 +142,28 @@ export class HealthChecks {
     this.isRunning = false;
     if (this.isStopped) return;
     if (this.isIncomplete) return this.schedule(0);
-    const reason = reasons.find((each) => each !== undefined)?.slice(0, reasonMax);
+    const reason = reasons.find((each) => each !== undefined)?.slice(0, outcomeReasonMax);
     const before = JSON.stringify(this.health);
     const failures = (this.last?.received === received ? this.last.failures : 0) + 1;
     this.last = reason === undefined ? { received, failures: 0 } : { received, failures, reason };
     if (JSON.stringify(this.health) !== before) this.context.changed();
+    record?.(reason);
     for (const resolve of this.waiting.splice(0, covered)) resolve(reason === undefined);
-    const intervalMs =
-      isActive || this.hasNewValues || (reason !== undefined && failures < failuresMax)
-        ? activeIntervalMs
-        : idleIntervalMs;
+    const isUndecided =
+      (reason !== undefined && failures < failuresMax) || this.context.outcomes.awaitsHealth;
+    const intervalMs = isActive || this.hasNewValues || isUndecided ? activeIntervalMs : idleIntervalMs;
     this.schedule(this.isOutdated() || this.waiting.length > 0 ? 0 : intervalMs);
   }
 
   /** Resolves to the reason of a failure. Never rejects. */
   private failureOf(check: HealthCheck): Promise<string | undefined> {
-    const { redact } = this.context;
+    const { secrets } = this.context;
     return new Promise((resolve) => {
       const timer = this.context.clock.setTimer(timeoutMs, () => resolve(`no result within ${timeoutMs} ms`));
       void Promise.resolve()
         .then(check)
-        .then((result) => reasonOfResult(result, redact))
-        .catch((error: unknown) => reasonOfError(error, redact))
+        .then((result) => reasonOfResult(result, secrets.all))
+        .catch((error: unknown) => reasonOfError(error, secrets.all))
         .then(resolve)
         .finally(() => timer.cancel());
     });
@@ -167,22 +173,19 @@ export class HealthChecks {
 interface Outcome {
   readonly healthy?: unknown;
   readonly reason?: unknown;
-  readonly name?: unknown;
-  readonly code?: unknown;
   /** The exception of @nestjs/terminus lists the failed indicators here. */
   readonly response?: { readonly error?: unknown };
 }
 
-function reasonOfResult(result: unknown, redact: HealthDependencies['redact']): string | undefined {
+function reasonOfResult(result: unknown, secrets: readonly Secret[]): string | undefined {
   const { healthy = result, reason } = (result ?? {}) as Outcome;
   if (healthy !== false) return undefined;
-  return typeof reason === 'string' ? redact(reason) : 'the check returned false';
+  return typeof reason === 'string' ? redactReason(reason, secrets) : 'the check returned false';
 }
 
-/** An error's message is never reported, because it can contain a connection string with a password. */
-function reasonOfError(error: unknown, redact: HealthDependencies['redact']): string {
-  const { name, code, response } = (error ?? {}) as Outcome;
+function reasonOfError(error: unknown, secrets: readonly Secret[]): string {
+  const { response } = (error ?? {}) as Outcome;
   const indicators = typeof response?.error === 'object' ? Object.keys(response.error ?? {}) : [];
-  if (indicators.length > 0) return `down: ${redact(indicators.join(', '))}`;
-  return `the check threw ${typeof name === 'string' ? redact(name) : 'an error'}${typeof code === 'string' ? ` (${redact(code)})` : ''}`;
+  if (indicators.length > 0) return `down: ${redactReason(indicators.join(', '), secrets)}`;
+  return `the check threw ${errorKind(error, secrets)}`;
 }

@@ -41,6 +41,7 @@ export interface ReportDependencies extends PlacementDependencies {
   /** How long a report waits, so that the instances of a fleet do not all write at once. */
   readonly delayMs: () => number;
   readonly health: () => InstanceHealth | undefined;
+  readonly restart: () => InstanceRow['restart'];
   readonly holder: Holder;
   readonly onIdle?: Host['onIdle'];
 }
@@ -236,6 +237,7 @@ export class InstanceReport {
       namespaces,
       startedAt,
       health,
+      restart: this.context.restart(),
       stopping: this.isStopAnnounced || this.idle !== undefined ? true : undefined,
       coordination,
       capabilities: supported,

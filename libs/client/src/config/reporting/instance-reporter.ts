@@ -1,4 +1,4 @@
-import { type Coordination } from '@conclave/config-model';
+import { type Coordination, type InstanceHealth, plainPath } from '@conclave/config-model';
 import { filter, Subscription, take } from 'rxjs';
 import { type OnConfigWarning } from '../../base/config-warning.js';
 import { type Holder } from '../../base/process-hold.js';
@@ -15,7 +15,8 @@ import { InstanceReport } from './instance-report.js';
 import { type KnownSecrets } from '../model/known-secrets.js';
 import { PreflightResponder } from './preflight-responder.js';
 import { type Preloaded } from '../model/preloaded.js';
-import { redactReason } from '../model/redaction.js';
+import { type Outcomes, presumedStartMs } from '../serving/outcomes.js';
+import { changedPaths } from '../serving/view-changes.js';
 import { rolloutPresence } from './rollout-presence.js';
 import { RunningReleases } from './running-releases.js';
 import { type SourceReport, sourceReport } from './source-report.js';
@@ -42,6 +43,7 @@ export interface ReportedParts {
   readonly secrets: KnownSecrets;
   readonly declarations: Declarations;
   readonly startup: StartupValues;
+  readonly outcomes: Outcomes;
   /** Functions, because these two count their consumers here and are created later. */
   readonly classes: () => ClassRefs;
   readonly delivery: () => ViewDelivery;
@@ -65,13 +67,15 @@ export class InstanceReporter {
       variablePaths: (name, view) => parts.delivery().variablePaths(name, view),
       withheld: (name, view) => parts.delivery().withheld(name, view),
       sources: (tracked, view, reader) => this.sources(tracked, view, reader),
+      outcomes: parts.outcomes,
       hasValidators: () => parts.validators.count > 0,
       changed: () => this.due(),
     });
     this.healthChecks = new HealthChecks({
       clock: context.clock,
       rollouts: () => rolloutPresence(this.reader?.asked ?? [], (name) => this.reader?.find(name)),
-      redact: (text) => redactReason(text, parts.secrets.all),
+      secrets: parts.secrets,
+      outcomes: parts.outcomes,
       changed: () => this.due(),
     });
   }
@@ -80,6 +84,9 @@ export class InstanceReporter {
   start(reader: ConfigReader, freezes: FreezeWatch): void {
     this.reader = reader;
     const { settings } = reader;
+    const { outcomes, delivery } = this.parts;
+    this.subscriptions.add(delivery().changes$.subscribe(() => this.healthChecks.valuesChanged()));
+    this.subscriptions.add(outcomes.changes$.subscribe(() => this.onOutcome(reader)));
     if (!settings.report) return;
     const report = this.startReporting(reader, settings);
     if (settings.preloaded) this.followPreload(reader, freezes, report, settings.preloaded);
@@ -100,6 +107,18 @@ export class InstanceReporter {
     this.subscriptions.unsubscribe();
     this.responder?.close();
     await this.report?.close(isClean);
+  }
+
+  private onOutcome(reader: ConfigReader): void {
+    if (this.parts.outcomes.awaitsHealth) this.healthChecks.valuesChanged();
+    reader.lastRun?.update();
+    this.due();
+  }
+
+  /** Earlier centers know no outcomes, so a handler's failure shows here too. */
+  private health(): InstanceHealth | undefined {
+    const reason = this.parts.outcomes.failure();
+    return reason === undefined ? this.healthChecks.health : { state: 'unhealthy', reason };
   }
 
   private sources(
@@ -129,11 +148,15 @@ export class InstanceReporter {
     report: InstanceReport,
     preloaded: Preloaded,
   ): void {
+    const presumedStart = this.context.clock.setTimer(presumedStartMs, () => this.parts.outcomes.started());
+    this.subscriptions.add(() => presumedStart.cancel());
     const predecessor = preloaded.attach({
       startedAt: report.startedAt,
       saveCache: () => reader.saveCache(),
       openRow: () => report.openRow(),
+      finish: () => reader.lastRun?.finish() ?? [],
       pause: () => {
+        presumedStart.cancel();
         report.pause();
         this.responder?.close();
         freezes.close();
@@ -146,14 +169,14 @@ export class InstanceReporter {
       this.subscriptions.add(reader.news$.subscribe(() => noteRejections(reader, preloaded)));
     this.parts.validators.add(preloaded.validate, { countsAsCheck: preloaded.hasSchema });
     for (const name of preloaded.namespaces) {
-      this.parts.declarations.addOpaque(reader.ask(name));
+      this.parts.declarations.addOpaque(reader.ask(name), preloaded.permitted);
       this.running.open(name);
     }
   }
 
   private startReporting(reader: ConfigReader, settings: ConfigSettings): InstanceReport {
     const { context } = this;
-    const { declarations, delivery } = this.parts;
+    const { declarations, outcomes } = this.parts;
     const pacing = new ReportPacing(context.clock, () => reader.all.map(({ live }) => live?.release));
     this.subscriptions.add(
       reader.releaseChanges$.subscribe(({ before, after }) => pacing.changed(before, after)),
@@ -163,8 +186,8 @@ export class InstanceReporter {
     const build = new BuildId(settings, () =>
       setup === undefined ? declarations.signature : [declarations.signature, setup],
     );
-    // The command reads them as variables, so none of their keys is unknown.
-    for (const name of link?.namespaces ?? []) declarations.addOpaque(name);
+    // The command reads them too, although no config class declares its keys.
+    for (const name of link?.namespaces ?? []) declarations.addOpaque(name, link?.variables);
     const report = new InstanceReport({
       ...context,
       settings,
@@ -173,11 +196,11 @@ export class InstanceReporter {
       respondsToChecks: () => this.responder?.isWatching === true,
       collect: () => this.running.collect(),
       delayMs: () => pacing.delayMs(context.random),
-      health: () => this.healthChecks.health,
+      health: () => this.health(),
+      restart: () => outcomes.restart,
     });
     this.report = report;
     this.subscriptions.add(reader.news$.subscribe(() => this.healthChecks.refresh()));
-    this.subscriptions.add(delivery().changes$.subscribe(() => this.healthChecks.valuesChanged()));
     this.subscriptions.add(reader.news$.subscribe(() => report.due()));
     void link?.started.then(() => {
       this.startResponding(reader, report);
@@ -193,7 +216,7 @@ export class InstanceReporter {
   }
 
   private startResponding(reader: ConfigReader, report: InstanceReport): void {
-    const { validators, classes, delivery } = this.parts;
+    const { validators, classes, delivery, declarations } = this.parts;
     this.responder = new PreflightResponder({
       ...this.context,
       settings: reader.settings,
@@ -203,6 +226,10 @@ export class InstanceReporter {
         classes()
           .of(name)
           .map((ref) => ref.violations(view)),
+      undeclaredPaths: (name, before, view) => {
+        const isValidated = declarations.validationOf(name);
+        return changedPaths(before, view).flatMap((path) => (isValidated(path) ? [] : plainPath(path)));
+      },
       restartPaths: (name, before, view) => delivery().restartPaths(name, before, view),
       report,
       passesHealthCheck: () => this.healthChecks.passesNow(),

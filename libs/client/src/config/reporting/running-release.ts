@@ -1,6 +1,7 @@
 import {
   type AppliedRelease,
   type ExtendedRelease,
+  type InstanceOutcome,
   type KeptRelease,
   type ReleaseSource,
   restartLimits,
@@ -18,6 +19,8 @@ export interface ReleaseContext {
   /** Returns the paths of a view whose values come from environment variables. */
   readonly variablePaths: (view: DocumentView) => readonly string[];
   readonly withheld: (view: DocumentView) => readonly WithheldPath[];
+  /** @param document the namespace itself, or one of its bases. */
+  readonly outcome: (document: string, withheld: readonly WithheldPath[]) => InstanceOutcome;
   /** The reason why a config class could not start with the current view. */
   readonly failedStart: string | undefined;
   /** True when the application has a validator of all namespaces. */
@@ -60,8 +63,13 @@ export function runningRelease(
     // Every center shows release 0 as pending. Without the namespace, the instance would count as up to date.
     if (view === undefined)
       return tracked.isValidating ? { state: 'applied', ...identityOf(undefined) } : undefined;
-    const state = view.exists ? 'applied' : 'missing';
-    return { state, ...identityOf(inputs?.release), ...details, ...incompleteness(details.extends) };
+    const known = { ...identityOf(inputs?.release), ...details, ...incompleteness(details.extends) };
+    if (!view.exists) return { state: 'missing', ...known };
+    const outcomeOf = (document: string): InstanceOutcome => context.outcome(document, withheld);
+    const bases = [...(details.extends ?? [])].map(
+      ([name, base]) => [name, { ...base, outcome: outcomeOf(name) }] as const,
+    );
+    return { state: 'applied', ...known, extends: new Map(bases), outcome: outcomeOf(tracked.name) };
   }
   const { release, sha256, gray, message: error } = rejection;
   const isKept = tracked.rejection !== undefined && view?.exists === true;

@@ -5,6 +5,7 @@ import { runningRelease } from './running-release.js';
 import { type SourceReport } from './source-report.js';
 import { type WithheldPath } from '../serving/startup-values.js';
 import { type ClassIdentity, type TrackedNamespace } from '../receiving/tracked-namespace.js';
+import { type Outcomes } from '../serving/outcomes.js';
 import { type Consumers } from '../serving/consumers.js';
 
 export interface RunningDependencies {
@@ -14,6 +15,7 @@ export interface RunningDependencies {
   readonly variablePaths: (name: string, view: DocumentView) => readonly string[];
   readonly withheld: (name: string, view: DocumentView) => readonly WithheldPath[];
   readonly sources: (tracked: TrackedNamespace, view: DocumentView, reader: ConfigReader) => SourceReport;
+  readonly outcomes: Outcomes;
   readonly hasValidators: () => boolean;
   readonly changed: () => void;
 }
@@ -45,7 +47,7 @@ export class RunningReleases implements Consumers {
       const affected = name === undefined ? reader?.asked : [reader?.find(name)];
       for (const tracked of affected ?? []) {
         if (tracked === undefined || this.isConsumed(tracked.name)) continue;
-        this.lastReceived.set(tracked.name, this.describe(tracked));
+        this.lastReceived.set(tracked.name, this.describe(tracked, true));
       }
     };
   }
@@ -79,7 +81,8 @@ export class RunningReleases implements Consumers {
     return (this.consumers.get(name) ?? 0) + (this.consumers.get(undefined) ?? 0) > 0;
   }
 
-  private describe(tracked: TrackedNamespace): AppliedRelease | undefined {
+  /** @param isFinal true for a description that is kept, so its outcome cannot wait for anything. */
+  private describe(tracked: TrackedNamespace, isFinal = false): AppliedRelease | undefined {
     const failed = this.failedStarts.get(tracked.name);
     const isCurrent = failed !== undefined && failed.view === tracked.view;
     const reader = this.context.reader();
@@ -87,6 +90,10 @@ export class RunningReleases implements Consumers {
       find: (name) => reader?.find(name),
       variablePaths: (view) => this.context.variablePaths(tracked.name, view),
       withheld: (view) => this.context.withheld(tracked.name, view),
+      outcome: (document, withheld) =>
+        isFinal
+          ? { state: 'not-exercised', cause: 'unchecked' }
+          : this.context.outcomes.outcomeOf(tracked.name, document, withheld),
       hasValidators: this.context.hasValidators(),
       failedStart: isCurrent ? `${failed.configClass.name}: ${failed.reason}` : undefined,
     });

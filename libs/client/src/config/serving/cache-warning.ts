@@ -4,18 +4,22 @@ import { type ConfigSettings, shownName } from '../model/config-options.js';
 import { cacheScopeOf } from '../receiving/state-cache.js';
 import { type TrackedNamespace } from '../receiving/tracked-namespace.js';
 
-/** Explains why a namespace starts from the cache. */
+/** Explains why a namespace starts from the cache. @param lastRun the location of that state, if it is used. */
 export function cacheWarning(
   settings: ConfigSettings,
   tracked: TrackedNamespace | undefined,
   savedAt: number,
+  lastRun?: string,
 ): string {
   const { app, env, cache } = settings;
   const scope = cacheScopeOf(settings);
   const files = [...(scope ? [scope] : []), []].flatMap(
     (prefix) => cache?.location?.([...prefix, 'config', env, app]) ?? [],
   );
-  const place = files.join(', or else ') || 'the cache';
+  const place =
+    lastRun === undefined
+      ? files.join(', or else ') || 'the cache'
+      : `${lastRun}, the last that has run, because a start with the newest cached release did not succeed`;
   return `${reasonOf(settings, tracked)}: using the configuration of ${dateAt(savedAt).toISOString()} from ${place}`;
 }
 

@@ -71,6 +71,12 @@ export class ClassRefs {
     return [...(this.adopting.get(name) ?? [])];
   }
 
+  /** Undefined for plain keys, and for a ref of another client. */
+  namespaceOf(ref: object): string | undefined {
+    const [name] = [...this.adopting].find(([, refs]) => refs.has(ref as AnyRef)) ?? [];
+    return (ref as Partial<AnyRef>).definition?.keys === undefined ? name : undefined;
+  }
+
   /**
    * The newest view that no class has rejected. Undefined while any class is starting, because its rejection also
    * reverts the other namespaces of a release.

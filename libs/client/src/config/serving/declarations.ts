@@ -1,11 +1,14 @@
 import {
+  combinedOpenness,
   type ConfigValue,
   type DeclaredKey,
   declaredLimits,
   type DeclaredNamespace,
   type DeclaredType,
   isReportable,
+  keyUse,
   mergeKeys,
+  type VariableOptions,
 } from '@conclave/config-model';
 import { type ConfigClassDefinition } from '../model/config-class.js';
 
@@ -18,11 +21,14 @@ const telltaleLength = 8;
 /** What the application reads, by `app/namespace`. A reader stays declared after it has closed. */
 export class Declarations {
   private readonly classes = new Set<string>();
-  private declared: ReadonlyMap<string, DeclaredNamespace> = new Map();
+  /** What config classes read, and so validate. */
+  private readonly validated = new Map<string, DeclaredNamespace>();
+  private readonly declared = new Map<string, DeclaredNamespace>();
+  private all: ReadonlyMap<string, DeclaredNamespace> = new Map();
 
   /** Changes its identity whenever a reader is added. */
   get namespaces(): ReadonlyMap<string, DeclaredNamespace> {
-    return this.declared;
+    return this.all;
   }
 
   /** The input of the default build. It leaves out defaults, which can differ between instances of one build. */
@@ -33,9 +39,30 @@ export class Declarations {
     return [[...this.classes].sort(), shapes.sort()];
   }
 
-  /** Declares a reader whose keys cannot be known. */
-  addOpaque(name: string): void {
-    if (this.declared.get(name)?.isOpen !== true) this.add(name, { keys: [], isOpen: true });
+  /** Declares a reader whose keys cannot be known. @param variables set if it gets them only as variables. */
+  addOpaque(name: string, variables?: VariableOptions): void {
+    const added = { keys: [], isOpen: true, ...(variables && { variables: [variables] }) };
+    if (!isUnlimited(this.declared.get(name))) this.add(name, added);
+  }
+
+  /**
+   * Declares that the application has taken a whole document. That can happen at any time, so it does not change the
+   * build. Returns false if it is no news.
+   */
+  addWholeDocument(name: string): boolean {
+    if (isUnlimited(this.all.get(name))) return false;
+    this.publish(name, { keys: [], isOpen: true });
+    return true;
+  }
+
+  /** Returns a test of whether the application can read a path. */
+  useOf(name: string): (path: string) => boolean {
+    return keyUse(this.all.get(name) ?? { keys: [], isOpen: true });
+  }
+
+  /** Returns a test of whether a config class reads a path. */
+  validationOf(name: string): (path: string) => boolean {
+    return keyUse(this.validated.get(name) ?? { keys: [], isOpen: false });
   }
 
   addClass(
@@ -53,19 +80,30 @@ export class Declarations {
       isReportable(initial) && !quotesAny(initial, variables) ? { ...key, default: initial } : key,
     );
     const isKnown = definition.properties !== undefined || definition.declare !== undefined;
-    this.add(name, { keys: safe, isOpen: !isKnown || keys.length !== all?.length });
+    const added = { keys: safe, isOpen: !isKnown || keys.length !== all?.length };
+    this.validated.set(name, combined(this.validated.get(name), added));
+    this.add(name, added);
   }
 
   private add(name: string, added: DeclaredNamespace): void {
-    this.declared = new Map([...this.declared, [name, combined(this.declared.get(name), added)]]);
+    this.declared.set(name, combined(this.declared.get(name), added));
+    this.publish(name, added);
   }
+
+  private publish(name: string, added: DeclaredNamespace): void {
+    this.all = new Map([...this.all, [name, combined(this.all.get(name), added)]]);
+  }
+}
+
+function isUnlimited(declared: DeclaredNamespace | undefined): boolean {
+  return declared?.isOpen === true && declared.variables === undefined;
 }
 
 /** The keys of `first` take precedence. */
 export function combined(first: DeclaredNamespace | undefined, second: DeclaredNamespace): DeclaredNamespace {
   return {
     keys: mergeKeys([...(first?.keys ?? []), ...second.keys]),
-    isOpen: first?.isOpen === true || second.isOpen,
+    ...combinedOpenness(first === undefined ? [second] : [first, second]),
   };
 }
 

@@ -4,6 +4,8 @@ import { type ConfigReader, type ViewChange } from '../admitting/config-reader.j
 import { type Declarations } from './declarations.js';
 import { type DocumentView, type NamespaceStatus } from '../model/document-view.js';
 import { type FreezeWatch } from '../admitting/freeze-watch.js';
+import { namespaceName } from '../model/config-options.js';
+import { type Outcomes } from './outcomes.js';
 import { sameStatuses, sameViews } from './snapshot-equality.js';
 import { type StartupValues } from './startup-values.js';
 import { type TrackedNamespace } from '../receiving/tracked-namespace.js';
@@ -18,6 +20,7 @@ export interface StreamDependencies {
   readonly declarations: Declarations;
   readonly startup: StartupValues;
   readonly consumers: Consumers;
+  readonly outcomes: Outcomes;
 }
 
 /** The documents and statuses of a reader as observables. Call a method once for each subscription. */
@@ -25,11 +28,14 @@ export class DocumentStreams {
   constructor(private readonly context: StreamDependencies) {}
 
   status$(): Observable<ReadonlyMap<string, NamespaceStatus>> {
-    const { reader, freezes } = this.context;
-    const confirmed = ([name, status]: [string, NamespaceStatus]) =>
-      [name, { ...status, freshness: freezes.freshness(status.freshness) }] as const;
-    return this.statusChanges().pipe(
-      map(() => new Map([...reader.statuses()].map(confirmed))),
+    const { reader, freezes, outcomes } = this.context;
+    const completed = ([name, status]: [string, NamespaceStatus]): [string, NamespaceStatus] => {
+      const failure = outcomes.failure(namespaceName(reader.settings, name));
+      const freshness = freezes.freshness(status.freshness);
+      return [name, { ...status, freshness, ...(failure === undefined ? {} : { failure }) }];
+    };
+    return merge(this.statusChanges(), outcomes.changes$).pipe(
+      map(() => new Map([...reader.statuses()].map(completed))),
       distinctUntilChanged(sameStatuses),
     );
   }
@@ -77,8 +83,9 @@ export class DocumentStreams {
   }
 
   private request(namespace: string): string {
-    const name = this.context.reader.ask(namespace);
-    this.context.declarations.addOpaque(name);
+    const { reader, declarations } = this.context;
+    const name = reader.ask(namespace);
+    declarations.addOpaque(name, reader.settings.wiring.variables);
     return name;
   }
 

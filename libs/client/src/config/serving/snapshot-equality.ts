@@ -19,6 +19,7 @@ function sameStatus(a: NamespaceStatus, b: NamespaceStatus | undefined): boolean
     a.release === b?.release &&
     a.state === b.state &&
     a.error === b.error &&
+    a.failure === b.failure &&
     a.freshness.kind === b.freshness.kind
   );
 }

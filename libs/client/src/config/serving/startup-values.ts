@@ -195,14 +195,3 @@ function copyEntry<T>(path: string, from: ReadonlyMap<string, T>, to: Map<string
   if (value === undefined) to.delete(path);
   else to.set(path, value);
 }
-
-const byClient = new WeakMap<object, StartupValues>();
-
-/** Lets the NestJS integration reach the startup values of `client.config`, which are not part of its API. */
-export function attachStartupValues(configs: object, values: StartupValues): void {
-  byClient.set(configs, values);
-}
-
-export function startupValuesOf(configs: object): StartupValues | undefined {
-  return byClient.get(configs);
-}

@@ -8,6 +8,7 @@ import { type ViewChange } from '../admitting/config-reader.js';
 import { type DocumentView } from '../model/document-view.js';
 import { isTouched } from './environment-layer.js';
 import { type KnownSecrets } from '../model/known-secrets.js';
+import { type Outcomes } from './outcomes.js';
 import { tracedApplying } from './observed-config.js';
 import { type StartupValues, type WithheldPath } from './startup-values.js';
 import { type TrackedNamespace } from '../receiving/tracked-namespace.js';
@@ -17,7 +18,10 @@ export interface DeliveryDependencies {
   readonly secrets: KnownSecrets;
   readonly startup: StartupValues;
   readonly classes: ClassRefs;
+  readonly outcomes: Outcomes;
   readonly find: (name: string) => TrackedNamespace | undefined;
+  /** The location of the last run's state, if a start without the store uses that. */
+  readonly fallback: () => string | undefined;
   readonly warn: OnConfigWarning;
   readonly telemetry?: Telemetry | undefined;
 }
@@ -42,11 +46,12 @@ export class ViewDelivery {
     this.tellOfCache(change);
     for (const [name, view] of change.views) this.context.startup.received(name, view);
     tracedApplying(this.context.telemetry, change, () => {
-      const announcements = [...change.views].flatMap(([name, view]) =>
+      const announcements = [...change.views].map(([name, view]) =>
         this.context.classes.adopt(name, view, change.cause),
       );
-      for (const name of change.views.keys()) this.context.find(name)?.keepView();
-      for (const announce of announcements) announce();
+      for (const [at, [name, view]] of [...change.views].entries())
+        this.keep(name, view, announcements[at]!.length > 0);
+      for (const announce of announcements.flat()) announce();
       this.changes.next(change);
     });
     for (const name of change.views.keys()) this.warnOfRestart(name);
@@ -78,6 +83,13 @@ export class ViewDelivery {
     this.changes.complete();
   }
 
+  private keep(name: string, view: DocumentView, hasChanged: boolean): void {
+    const tracked = this.context.find(name);
+    tracked?.keepView();
+    const effect = hasChanged ? 'changed' : 'none';
+    this.context.outcomes.received(name, view, tracked?.current === view ? effect : 'rejected');
+  }
+
   /**
    * Warns once when the configuration comes from the cache. Later views never do, once the store has
    * answered.
@@ -87,7 +99,12 @@ export class ViewDelivery {
     const [name = '', cached] = [...views].find(([, { freshness }]) => freshness.kind === 'cached') ?? [];
     if (this.hasToldOfCache || settings === undefined || cached?.freshness.kind !== 'cached') return;
     this.hasToldOfCache = true;
-    const message = cacheWarning(settings, this.context.find(name), cached.freshness.savedAt);
+    const message = cacheWarning(
+      settings,
+      this.context.find(name),
+      cached.freshness.savedAt,
+      this.context.fallback(),
+    );
     settings.warn({ code: 'started-from-cache', message });
   }
 

@@ -1,6 +1,7 @@
 import { type ConfigTree, type ConfigValue, valueAt } from '@conclave/config-model';
 import { type Subscription } from 'rxjs';
 import { type ConclaveClient } from '../../client.js';
+import { internalsOf } from '../../config/config-internals.js';
 import { type ConfigClassDefinition } from '../../config/model/config-class.js';
 import { namespaceName } from '../../config/model/config-options.js';
 import { type DocumentView } from '../../config/model/document-view.js';
@@ -27,7 +28,9 @@ export class LiveLayer {
   ) {}
 
   get view(): DocumentView | undefined {
-    return this.client.config.current(this.namespace) ?? this.loaded;
+    const { config } = this.client;
+    const peek = internalsOf(config)?.peek ?? ((namespace: string) => config.current(namespace));
+    return peek(this.namespace) ?? this.loaded;
   }
 
   get hasClasses(): boolean {

@@ -11,7 +11,7 @@ import { firstValueFrom, type Observable, Subject, Subscription } from 'rxjs';
 import { type ConclaveClient } from '../../client.js';
 import { type ConfigClassDefinition } from '../../config/model/config-class.js';
 import { namespaceName } from '../../config/model/config-options.js';
-import { startupValuesOf } from '../../config/serving/startup-values.js';
+import { internalsOf } from '../../config/config-internals.js';
 import { type ConclaveModuleOptions } from '../module/options.js';
 import { LiveLayer, readDocuments } from './live-layer.js';
 import { LiveVariables } from './live-variables.js';
@@ -93,7 +93,7 @@ export class LiveValues {
     for (const layer of this.loaded) {
       const { namespace, view } = layer;
       if (identity !== undefined && view !== undefined && layer.matches(client, namespace))
-        startupValuesOf(client.config)?.seed(namespaceName(identity, namespace), view);
+        internalsOf(client.config)?.startup.seed(namespaceName(identity, namespace), view);
     }
   }
 

@@ -1,5 +1,4 @@
 import { settledWithin } from '../../base/cancellation.js';
-import { type Duration, durationMs } from '../../base/duration.js';
 import { InvalidArgumentError } from '../../base/errors.js';
 import { type ConfigClassRef } from '../../config/model/config-class.js';
 import { type ConfigChange, type ConfigRef } from '../../config/serving/config-ref.js';
@@ -9,28 +8,21 @@ import { logger } from '../module/logger.js';
 import { clockOf } from '../module/started-client.js';
 import { defaultConnection } from '../module/tokens.js';
 import { drainMsOf } from '../shutdown/shutdown-times.js';
-import { ChangeHandler } from './change-handler.js';
+import { internalsOf } from '../../config/config-internals.js';
+import {
+  type ChangeOptions,
+  type ConfigChangeHandler,
+  handlerTimes,
+} from '../../config/serving/change-handler.js';
+import { detachedHandlers } from '../../config/serving/change-handlers.js';
+import { changeNames } from '../../option-names.js';
 import { type ConnectionChoice } from '../module/options.js';
 import { checkOptions, choiceNames, chosenConnection } from '../module/option-checks.js';
 
-export interface OnConfigChangeOptions<C extends object = object> extends ConnectionChoice {
-  /**
-   * Calls the method only when one of these properties changes. The argument still lists all changes. Default:
-   * all.
-   */
-  readonly keys?: readonly (keyof C & string)[];
-  /** Also called with the first value, when the application starts; default false. */
-  readonly initial?: boolean;
-  /** Calls the method only after this time without a further change; default 0. */
-  readonly debounce?: Duration;
-  /**
-   * `latest` combines the changes that arrive during a call. `all` queues one call per change. Default:
-   * `latest`.
-   */
-  readonly concurrency?: 'latest' | 'all';
-}
+export interface OnConfigChangeOptions<C extends object = object>
+  extends ChangeOptions<C>, ConnectionChoice {}
 
-export type ConfigChangeHandler<C> = (change: ConfigChange<C>) => void | Promise<void>;
+export type { ConfigChangeHandler };
 
 interface Handled {
   readonly configClass: ConfigClassRef<object>;
@@ -39,21 +31,16 @@ interface Handled {
 
 const key = Symbol.for('@conclave/client/nest/on-config-change');
 
-const optionNames = namesOf<OnConfigChangeOptions>()({
-  ...choiceNames,
-  keys: true,
-  initial: true,
-  debounce: true,
-  concurrency: true,
-});
+const optionNames = namesOf<OnConfigChangeOptions>()({ ...choiceNames, ...changeNames });
 
 /**
  * Calls the method when the values of a config class have changed: once for each release, after the
- * application has started, one call at a time. Errors of the method are logged and counted, and stop nothing.
+ * application has started, one call at a time. A release is in progress until the call has ended. If it throws or
+ * hangs, the release has failed on this instance, until a later call succeeds. Errors are logged and counted.
  * No call begins after the object was told to be destroyed. Shutdown waits for a running call, as long as
  * `shutdown.drain` says.
  *
- * @throws InvalidArgumentError for a malformed debounce; at the start when the class is in no `forFeature`.
+ * @throws InvalidArgumentError for a malformed duration; at the start when the class is in no `forFeature`.
  */
 export function OnConfigChange<C extends object>(
   configClass: ConfigClassRef<C>,
@@ -64,7 +51,7 @@ export function OnConfigChange<C extends object>(
   descriptor: TypedPropertyDescriptor<M>,
 ) => void {
   checkOptions('@OnConfigChange', options, optionNames);
-  durationMs(options.debounce ?? 0, '@OnConfigChange debounce');
+  handlerTimes(options, '@OnConfigChange');
   return (_, __, { value: method }) => {
     if (method === undefined) return;
     const others = (Reflect.getMetadata(key, method) as readonly Handled[] | undefined) ?? [];
@@ -81,19 +68,19 @@ registerFeature<readonly Handled[]>({
 function bindHandler(target: FeatureTarget, { configClass, options }: Handled): void {
   const { instance, connections } = target;
   const name = chosenConnection('@OnConfigChange', options);
-  const { keys, initial = false, debounce = 0, concurrency = 'latest' } = options;
   const settings = connections.options(name);
   const clock = clockOf(settings);
-  const handler = new ChangeHandler(refOf(target, configClass, name), {
-    keys: keys as readonly never[] | undefined,
-    debounceMs: durationMs(debounce, 'debounce'),
-    concurrency,
-    clock,
-    call: (change) => call(target, configClass, change),
-  });
+  const handlers = internalsOf(connections.client(name).config)?.handlers ?? detachedHandlers(clock);
+  const ref = refOf(target, configClass, name);
+  const handler = handlers.create(
+    ref,
+    shownTarget(target),
+    (change) => call(target, configClass, change),
+    options,
+  );
   let stopped: Promise<void> | undefined;
   const stop = (): Promise<void> => (stopped ??= settledWithin(clock, drainMsOf(settings), handler.stop()));
-  connections.lifecycle.onStart(() => handler.start(initial));
+  connections.lifecycle.onStart(() => handler.start());
   connections.lifecycle.onStop(stop);
   stopWithInstance(instance, stop);
 }
@@ -111,7 +98,6 @@ function refOf(target: FeatureTarget, configClass: ConfigClassRef<object>, name:
   );
 }
 
-/** Never rejects. */
 async function call(
   target: FeatureTarget,
   configClass: ConfigClassRef<object>,
@@ -126,6 +112,7 @@ async function call(
     connections.configs.handled(shown, false);
     const what = `${shown} failed to handle a change of ${configClass.name}, revision ${change.revision}`;
     logger.error(what, error instanceof Error ? error.stack : String(error));
+    throw error;
   }
 }
 

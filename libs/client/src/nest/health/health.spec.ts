@@ -8,6 +8,7 @@ import { UnavailableError } from '../../base/errors.js';
 import { type NamespaceStatus } from '../../config/model/document-view.js';
 import { FakeCenter } from '../../config/testing/fake-center.js';
 import { ConfigClass } from '../config/decorators.js';
+import { OnConfigChange } from '../config/on-config-change.js';
 import { ConclaveModule } from '../module/conclave.module.js';
 import { connectedTo } from '../testing/connected-to.js';
 import { type HealthFacts } from './health-facts.js';
@@ -34,6 +35,9 @@ async function application(indicatorOptions = {}) {
       private readonly health: HealthCheckService,
       private readonly conclave: ConclaveHealthIndicator,
     ) {}
+    @OnConfigChange(Billing) reconnect({ current }: { current: Billing }) {
+      if (current.max === 7) throw new RangeError('a message with a password');
+    }
     @Get() @HealthCheck() check() {
       return this.health.check([() => this.conclave.isHealthy('conclave', indicatorOptions)]);
     }
@@ -193,4 +197,16 @@ describe('results for older versions of @nestjs/terminus', () => {
     );
     expect(terminusResult('c', down, { HealthCheckError, HealthIndicatorService })).toMatchObject(told);
   });
+});
+
+it('is degraded while a change handler has failed', async () => {
+  const { center, app, check } = await application();
+  const after = async (max: number) => {
+    center.publish({ billing: { content: `max: ${max}` } });
+    await center.clock.advance(1_000);
+    return JSON.stringify(await check());
+  };
+  expect(await after(7)).toMatch(/degraded.*'billing' has failed: Health.reconnect threw RangeError"/);
+  expect(await after(8)).not.toContain('degraded');
+  await app.close();
 });

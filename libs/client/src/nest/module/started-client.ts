@@ -4,8 +4,10 @@ import { durationMs } from '../../base/duration.js';
 import { ConfigUnavailableError, InvalidArgumentError } from '../../base/errors.js';
 import { type Clock, nodeRuntime } from '../../base/runtime.js';
 import { type ClientOptions, type ConclaveClient, assembleClient, optionWarningsOf } from '../../client.js';
+import { internalsOf } from '../../config/config-internals.js';
 import { type ConfigOptions, internal } from '../../config/model/config-options.js';
 import { configNames } from '../../option-names.js';
+import { thisProcess } from '../../process/this-process.js';
 import { connectionUrlOf, scopeOptionOf } from '../../url-options.js';
 import { FollowedNamespaces } from '../config-service/followed-namespaces.js';
 import { liveSource } from '../config-service/live-variables.js';
@@ -59,7 +61,10 @@ async function start(
   const options = await withProcessOptions(withUrlIdentity(completed), 'connection');
   const client = clientOf(options);
   connections.add(options.name ?? defaultConnection, client, options);
-  connections.lifecycle.onStart(() => options[internal]?.link?.start());
+  connections.lifecycle.onStart(() => {
+    internalsOf(client.config)?.outcomes.started();
+    options[internal]?.link?.start();
+  });
   if (options.start?.mode === 'require-live') await reached(client, options, connections);
   try {
     connections.values.variables.follow(client, options);
@@ -75,7 +80,8 @@ async function start(
 
 /** @throws InvalidArgumentError for options that cannot work. */
 export function clientOf(options: ProcessOptions): ConclaveClient {
-  return options.clientFactory?.(options) ?? assembleClient(clientOptionsOf(options), options[connector]);
+  const wired = { ...options, [internal]: { ...options[internal], process: thisProcess() } };
+  return options.clientFactory?.(options) ?? assembleClient(clientOptionsOf(wired), options[connector]);
 }
 
 function checkModuleOptions(options: ConclaveModuleOptions): void {

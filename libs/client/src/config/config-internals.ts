@@ -1,0 +1,24 @@
+import { type DocumentView } from './model/document-view.js';
+import { type ChangeHandlers } from './serving/change-handlers.js';
+import { type Outcomes } from './serving/outcomes.js';
+import { type StartupValues } from './serving/startup-values.js';
+
+/** The parts of `client.config` that the NestJS integration and `conclave run` need, and that are not in its API. */
+export interface ConfigInternals {
+  readonly startup: StartupValues;
+  readonly outcomes: Outcomes;
+  readonly handlers: ChangeHandlers;
+  /** Like `current`, but it does not declare that the application may read every key. */
+  readonly peek: (namespace: string) => DocumentView | undefined;
+}
+
+const byClient = new WeakMap<object, ConfigInternals>();
+
+export function attachInternals(configs: object, internals: ConfigInternals): void {
+  byClient.set(configs, internals);
+}
+
+/** Undefined for a client that another copy of the SDK has made. */
+export function internalsOf(configs: object): ConfigInternals | undefined {
+  return byClient.get(configs);
+}

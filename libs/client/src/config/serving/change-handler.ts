@@ -1,0 +1,183 @@
+import { type Subscription } from 'rxjs';
+import { type Duration, durationMs } from '../../base/duration.js';
+import { InvalidArgumentError } from '../../base/errors.js';
+import { type Clock, type Timer } from '../../base/runtime.js';
+import { type ConfigChange, type ConfigRef, keysThatDiffer } from './config-ref.js';
+import { type HandlerResult, type Ticket } from './namespace-outcomes.js';
+
+export type ConfigChangeHandler<C> = (change: ConfigChange<C>) => void | Promise<void>;
+
+export interface ChangeOptions<C extends object = object> {
+  /**
+   * Calls the handler only when one of these properties changes. The argument still lists all changes. Default:
+   * all.
+   */
+  readonly keys?: readonly (keyof C & string)[];
+  /** Also called with the first value, when the application starts; default false. */
+  readonly initial?: boolean;
+  /** Calls the handler only after this time without a further change; default 0. */
+  readonly debounce?: Duration;
+  /**
+   * `latest` combines the changes that arrive during a call. `all` queues one call per change. Default:
+   * `latest`.
+   */
+  readonly concurrency?: 'latest' | 'all';
+  /** A call that takes longer fails the release, until it succeeds. It is not interrupted. Default 45 s. */
+  readonly timeout?: Duration;
+}
+
+/** Receives what one handler does with each change. */
+export interface HandlerRecord {
+  open(isInitial: boolean): Ticket;
+  settle(tickets: readonly Ticket[], result: HandlerResult): void;
+  /** The reason to report for an error. */
+  reasonOf(error: unknown): string;
+}
+
+export interface HandlerContext<C> {
+  readonly name: string;
+  readonly clock: Clock;
+  readonly record: HandlerRecord;
+  readonly call: ConfigChangeHandler<C>;
+}
+
+interface Waiting<C> {
+  readonly change: ConfigChange<C>;
+  readonly tickets: readonly Ticket[];
+}
+
+/** The default timeout outlasts TypeORM's retries, and ends before the default of `--wait`. @throws InvalidArgumentError */
+export function handlerTimes(
+  { debounce = 0, timeout = '45s' }: Pick<ChangeOptions, 'debounce' | 'timeout'>,
+  label: string,
+): { readonly debounceMs: number; readonly timeoutMs: number } {
+  const timeoutMs = durationMs(timeout, `${label} timeout`);
+  if (timeoutMs === 0) throw new InvalidArgumentError(`${label} timeout: must be greater than 0`);
+  return { debounceMs: durationMs(debounce, `${label} debounce`), timeoutMs };
+}
+
+/**
+ * Passes the changes of a config class to a function, one call at a time.
+ *
+ * Invariants: the calls are in the order of the releases and do not overlap. The `previous` of a call is the
+ * `current` of the last call, or a later value that caused no call because none of the `keys` changed. No
+ * call begins after `stop`. Every ticket is settled.
+ */
+export class ChangeHandler<C extends object> {
+  private readonly subscription: Subscription;
+  private readonly times: ReturnType<typeof handlerTimes>;
+  private readonly waiting: Waiting<C>[] = [];
+  /** The last value that was passed on or skipped. */
+  private seen: Readonly<C>;
+  private running: Promise<void> | undefined;
+  private timer: Timer | undefined;
+  private phase: 'held' | 'started' | 'stopped' = 'held';
+
+  constructor(
+    private readonly ref: ConfigRef<C>,
+    private readonly options: ChangeOptions<C>,
+    private readonly context: HandlerContext<C>,
+  ) {
+    this.times = handlerTimes(options, context.name);
+    this.seen = ref.value;
+    this.subscription = ref.changes$.subscribe((change) => this.onChange(change));
+  }
+
+  /** Allows calls from now on. */
+  start(): void {
+    if (this.phase !== 'held') return;
+    this.phase = 'started';
+    if (this.options.initial === true) {
+      const { value, revision } = this.ref;
+      const changedKeys = Object.keys(value) as (keyof C)[];
+      const change = { previous: value, current: value, changedKeys, revision, cause: 'initial' } as const;
+      this.seen = value;
+      this.running = this.run({ change, tickets: [...this.dropWaiting(), this.context.record.open(true)] });
+    } else if (this.waiting.length > 0) this.due();
+  }
+
+  /** Prevents further calls. Resolves when the running call has ended. */
+  async stop(): Promise<void> {
+    this.phase = 'stopped';
+    this.subscription.unsubscribe();
+    this.timer?.cancel();
+    this.context.record.settle(this.dropWaiting(), 'skipped');
+    await this.running;
+  }
+
+  private onChange(change: ConfigChange<C>): void {
+    const earlier = this.options.concurrency === 'all' ? [] : this.dropWaiting();
+    const own = this.isAsked(change.changedKeys) ? [this.context.record.open(false)] : [];
+    this.waiting.push({ change, tickets: [...earlier, ...own] });
+    if (this.phase === 'started') this.due();
+  }
+
+  private dropWaiting(): readonly Ticket[] {
+    return this.waiting.splice(0).flatMap(({ tickets }) => tickets);
+  }
+
+  private isAsked(changedKeys: readonly (keyof C)[]): boolean {
+    const keys: readonly (keyof C)[] | undefined = this.options.keys;
+    return changedKeys.some((key) => keys === undefined || keys.includes(key));
+  }
+
+  private due(): void {
+    const { debounceMs } = this.times;
+    if (debounceMs === 0) return this.proceed();
+    this.timer?.cancel();
+    this.timer = this.context.clock.setTimer(debounceMs, () => {
+      this.timer = undefined;
+      this.proceed();
+    });
+  }
+
+  private proceed(): void {
+    // A running call continues with the waiting changes by itself.
+    this.running ??= this.run(undefined);
+  }
+
+  private async run(first: Waiting<C> | undefined): Promise<void> {
+    // Waits until all classes have the values of the release.
+    await Promise.resolve();
+    let next = first ?? this.next();
+    while (next !== undefined && this.phase === 'started') {
+      await this.call(next);
+      next = this.timer === undefined ? this.next() : undefined;
+    }
+    if (next !== undefined) this.context.record.settle(next.tickets, 'skipped');
+    this.running = undefined;
+  }
+
+  /** Never rejects. */
+  private async call({ change, tickets }: Waiting<C>): Promise<void> {
+    const { name, clock, record, call } = this.context;
+    const { timeoutMs } = this.times;
+    // It repeats, because the changes that arrive later wait for this call too.
+    const expire = (): void => {
+      const blocked = [...tickets, ...this.waiting.flatMap((each) => each.tickets)];
+      record.settle(blocked, { reason: `${name} did not finish within ${timeoutMs} ms` });
+      timer = clock.setTimer(timeoutMs, expire);
+    };
+    let timer = clock.setTimer(timeoutMs, expire);
+    try {
+      await call(change);
+      record.settle(tickets, 'succeeded');
+    } catch (error) {
+      record.settle(tickets, { reason: record.reasonOf(error) });
+    } finally {
+      timer.cancel();
+    }
+  }
+
+  private next(): Waiting<C> | undefined {
+    for (let each = this.waiting.shift(); each !== undefined; each = this.waiting.shift()) {
+      const { change, tickets } = each;
+      const previous = this.seen;
+      this.seen = change.current;
+      const changedKeys = keysThatDiffer(previous, change.current);
+      if (this.isAsked(changedKeys)) return { change: { ...change, previous, changedKeys }, tickets };
+      this.context.record.settle(tickets, 'skipped');
+    }
+    return undefined;
+  }
+}

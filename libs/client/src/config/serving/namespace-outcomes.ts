@@ -1,0 +1,99 @@
+import { type InstanceOutcome } from '@conclave/config-model';
+import { type DocumentView } from '../model/document-view.js';
+import { HealthVerdict } from './health-verdict.js';
+import { changedDocuments } from './view-changes.js';
+
+/** What has happened since the values from one document last changed. */
+export interface Evidence {
+  /** Replaced by every change of values that are in use, so it also identifies that change. */
+  health: HealthVerdict;
+  /** The changes that wait for a handler. */
+  pending: number;
+  /** True when a handler or a start has succeeded with the values. */
+  isExercised: boolean;
+  /** True while the values are those of the start. */
+  isInitial: boolean;
+  /** True when the newest release has changed no key that the application reads. */
+  isUnused: boolean;
+}
+
+/** A change that waits for one handler, by document. */
+export interface Ticket {
+  readonly changes: ReadonlyMap<string, HealthVerdict>;
+  isOpen: boolean;
+}
+
+/** `skipped`: the handler was not called. */
+export type HandlerResult = 'succeeded' | 'skipped' | { readonly reason: string };
+
+/** The outcomes of one requested namespace: that of its own release, and of each base's. All are named `app/namespace`. */
+export class NamespaceOutcomes {
+  /** The last view that no config class has rejected. */
+  accepted: DocumentView | undefined;
+  readonly evidence = new Map<string, Evidence>();
+  /** By handler, until it succeeds. */
+  readonly failures = new Map<object, { readonly reason: string; readonly documents: ReadonlySet<string> }>();
+  private delivered: DocumentView | undefined;
+  /** The documents that have caused the last delivery. */
+  private causes: readonly string[] = [];
+
+  constructor(private readonly name: string) {}
+
+  of(document: string): Evidence {
+    const evidence = this.evidence.get(document) ?? {
+      ...{ health: new HealthVerdict(false), pending: 0 },
+      ...{ isExercised: false, isInitial: true, isUnused: false },
+    };
+    this.evidence.set(document, evidence);
+    return evidence;
+  }
+
+  deliver(view: DocumentView): void {
+    this.causes = this.delivered === undefined ? [] : changedDocuments(this.name, this.delivered, view);
+    this.delivered = view;
+    this.of(this.name);
+  }
+
+  /** @param isInitial true for a call with the first value, for which no base is to blame. */
+  open(isInitial: boolean): Ticket {
+    const documents = isInitial || this.causes.length === 0 ? [this.name] : this.causes;
+    for (const document of documents) this.of(document).pending += 1;
+    return { changes: new Map(documents.map((each) => [each, this.of(each).health])), isOpen: true };
+  }
+
+  /** A ticket can be settled again, as when a call that took too long succeeds after all. */
+  settle(handler: object, tickets: readonly Ticket[], result: HandlerResult): void {
+    for (const ticket of tickets) {
+      for (const [document, change] of ticket.changes) {
+        const evidence = this.of(document);
+        if (ticket.isOpen) evidence.pending -= 1;
+        if (result === 'succeeded' && evidence.health === change) evidence.isExercised = true;
+      }
+      ticket.isOpen = false;
+    }
+    if (result === 'succeeded') this.failures.delete(handler);
+    if (typeof result === 'string') return;
+    const known = this.failures.get(handler)?.documents;
+    // A base can belong to another team, whose release must not fail because this handler is broken already.
+    const blamed = tickets
+      .flatMap(({ changes }) => [...changes.keys()])
+      .filter((document) => known === undefined || document === this.name);
+    this.failures.set(handler, { reason: result.reason, documents: new Set([...(known ?? []), ...blamed]) });
+  }
+
+  /** The outcome for the values that are in use. */
+  outcomeOf(document: string, hasChecks: boolean): InstanceOutcome {
+    const { pending, health, isExercised } = this.of(document);
+    const failure = [...this.failures.values()].find(({ documents }) => documents.has(document));
+    const checked = hasChecks ? health.state : undefined;
+    if (pending > 0) return { state: 'in-progress', cause: 'handler' };
+    if (failure !== undefined) return { state: 'failed', cause: 'handler', reason: failure.reason };
+    if (checked === 'failed') return { state: 'failed', cause: 'health-check', reason: health.reason ?? '' };
+    if (checked === 'due') return { state: 'in-progress', cause: 'health-check' };
+    if (checked === 'inconclusive' || this.failures.size > 0)
+      return { state: 'not-exercised', cause: 'unhealthy' };
+    return isExercised || checked === 'passed'
+      ? { state: 'working' }
+      : { state: 'not-exercised', cause: 'unchecked' };
+  }
+}

@@ -1,0 +1,152 @@
+import { type InstanceOutcome, type InstanceRow } from '@conclave/config-model';
+import { type Observable, Subject } from 'rxjs';
+import { type Clock } from '../../base/runtime.js';
+import { type DocumentView } from '../model/document-view.js';
+import { documentsOf, inputsOf } from '../receiving/effective-document.js';
+import { HealthVerdict } from './health-verdict.js';
+import { type Evidence, NamespaceOutcomes } from './namespace-outcomes.js';
+import { type WithheldPath } from './startup-values.js';
+import { changedDocuments, changedPaths } from './view-changes.js';
+
+export interface OutcomeDependencies {
+  readonly clock: Clock;
+  readonly hasChecks: () => boolean;
+  /** The view with the startup values of restart-only paths. */
+  readonly effective: (name: string, view: DocumentView) => DocumentView;
+  /** True when the application reads any of these paths, and no local value replaces it. */
+  readonly usesAny: (name: string, view: DocumentView, paths: readonly string[]) => boolean;
+}
+
+/** Without another sign, a process has started after this time. It outlasts TypeORM's 30 s of connection attempts. */
+export const presumedStartMs = 35_000;
+
+/**
+ * Decides whether the application works with its releases, from its handlers, starts and health checks.
+ *
+ * Invariant: a release is `working` only after something has succeeded with its values, and nothing waits or has failed.
+ */
+export class Outcomes {
+  private readonly namespaces = new Map<string, NamespaceOutcomes>();
+  private readonly changes = new Subject<void>();
+  /** Hot. Emits when an outcome may have changed, except by a delivery. */
+  readonly changes$: Observable<void> = this.changes.asObservable();
+  private isHealthy = false;
+  private lastRestart: InstanceRow['restart'];
+
+  constructor(private readonly context: OutcomeDependencies) {}
+
+  /** The state of a restart for a release that this client has not accepted. */
+  get restart(): InstanceRow['restart'] {
+    return this.lastRestart;
+  }
+
+  set restart(state: InstanceRow['restart']) {
+    if (state === this.lastRestart) return;
+    this.lastRestart = state;
+    this.changed();
+  }
+
+  /** True while an outcome depends only on further health checks. */
+  get awaitsHealth(): boolean {
+    return this.all().some(({ health, pending }) => health.state === 'due' && pending === 0);
+  }
+
+  /** True when the application has succeeded with all values that it has now. */
+  get isWorking(): boolean {
+    const hasChecks = this.context.hasChecks();
+    const states = [...this.namespaces.values()].flatMap((each) =>
+      [...each.evidence.keys()].map((document) => each.outcomeOf(document, hasChecks).state),
+    );
+    return states.length > 0 && states.every((state) => state === 'working');
+  }
+
+  /** The reason of a handler that has failed and not succeeded since. @param name default: any namespace. */
+  failure(name?: string): string | undefined {
+    const among = [...this.namespaces].filter(([each]) => each === (name ?? each));
+    return among.flatMap(([, { failures }]) => [...failures.values()]).at(0)?.reason;
+  }
+
+  of(name: string): NamespaceOutcomes {
+    const outcomes = this.namespaces.get(name) ?? new NamespaceOutcomes(name);
+    this.namespaces.set(name, outcomes);
+    return outcomes;
+  }
+
+  changed(): void {
+    this.changes.next();
+  }
+
+  close(): void {
+    this.changes.complete();
+  }
+
+  /**
+   * Call this after the config classes have validated the view, and before they emit.
+   *
+   * @param effect `changed` when the value of a class has, whatever keys it declares.
+   */
+  received(name: string, view: DocumentView, effect: 'rejected' | 'changed' | 'none'): void {
+    const outcomes = this.of(name);
+    const before = outcomes.accepted;
+    outcomes.deliver(view);
+    if (effect === 'rejected') return;
+    outcomes.accepted = view;
+    for (const document of documentsOf(inputsOf(view))) outcomes.of(document.name);
+    if (before === undefined) return;
+    const { effective, usesAny } = this.context;
+    const documents = changedDocuments(name, before, view);
+    const [was, is] = [effective(name, before), effective(name, view)];
+    if (effect === 'changed' || usesAny(name, view, changedPaths(was, is))) {
+      for (const { health } of this.all()) health.supersede();
+      for (const document of documents.length === 0 ? [name] : documents) this.retest(outcomes.of(document));
+      return;
+    }
+    const isUnused = (was === before && is === view) || !usesAny(name, view, changedPaths(before, view));
+    for (const document of documents) outcomes.of(document).isUnused = isUnused;
+  }
+
+  /** Records that the application has started with the values that it received first. */
+  started(): void {
+    this.exercise(this.all().filter(({ isInitial }) => isInitial));
+  }
+
+  /** Records that the application has started with the current values. */
+  restarted(): void {
+    this.exercise(this.all());
+  }
+
+  /** Call this when a round of health checks begins. The result takes the reason if it fails. */
+  beginRound(): (reason: string | undefined) => void {
+    const tested = this.all().flatMap(({ health, pending }) => (pending === 0 ? health : []));
+    return (reason) => {
+      const before = tested.map(({ state }) => state);
+      this.isHealthy = reason === undefined;
+      for (const health of tested) health.record(reason, this.context.clock.monotonic());
+      if (tested.some(({ state }, at) => state !== before[at])) this.changed();
+    };
+  }
+
+  /** @param document the requested namespace `name`, or one of its bases. */
+  outcomeOf(name: string, document: string, withheld: readonly WithheldPath[]): InstanceOutcome {
+    const outcomes = this.of(name);
+    const outcome = outcomes.outcomeOf(document, this.context.hasChecks());
+    if (outcome.state === 'in-progress' || outcome.state === 'failed') return outcome;
+    if (outcomes.of(document).isUnused) return { state: 'not-exercised', cause: 'unused' };
+    const awaitsRestart = withheld.some(({ origin }) => document === name || origin === document);
+    return awaitsRestart ? { state: 'not-exercised', cause: 'restart-needed' } : outcome;
+  }
+
+  private retest(evidence: Evidence): void {
+    evidence.health = new HealthVerdict(this.isHealthy || evidence.health.isFailing);
+    evidence.isExercised = evidence.isInitial = evidence.isUnused = false;
+  }
+
+  private exercise(all: readonly Evidence[]): void {
+    for (const evidence of all) evidence.isExercised = true;
+    this.changed();
+  }
+
+  private all(): readonly Evidence[] {
+    return [...this.namespaces.values()].flatMap(({ evidence }) => [...evidence.values()]);
+  }
+}

@@ -1,0 +1,46 @@
+import { type ConfigValue, isTree } from '../value.js';
+
+/** The capability of an SDK that reports outcomes, and declares every way in which its application reads keys. */
+export const outcomesCapability = 'outcomes';
+
+const states = ['in-progress', 'working', 'failed', 'not-exercised'] as const;
+const causes = [
+  'handler',
+  'restart',
+  'health-check',
+  'restart-needed',
+  'unused',
+  'unchecked',
+  'unhealthy',
+] as const;
+
+export const outcomeReasonMax = 200;
+
+/** Whether the application on one instance works with one release. */
+export interface InstanceOutcome {
+  /** `working`: everything that uses the changed values has succeeded with them, and at least one thing has. */
+  readonly state: (typeof states)[number];
+  /**
+   * What is in progress or has failed: a `handler`, a `restart` or a `health-check`. Or why nothing has tested the
+   * release: `restart-needed`, the keys are `unused`, the application is `unchecked`, or it was `unhealthy` before.
+   */
+  readonly cause?: (typeof causes)[number];
+  /** For a failure. It never has the message of an error. */
+  readonly reason?: string;
+}
+
+/** A state from a later version reads as no outcome, and so as unconfirmed. */
+export function outcomeOf(value: ConfigValue | undefined): { readonly outcome?: InstanceOutcome } {
+  const fields = value !== undefined && isTree(value) ? value : {};
+  const state = states.find((known) => known === fields['state']);
+  if (state === undefined) return {};
+  const cause = causes.find((known) => known === fields['cause']);
+  const { reason } = fields;
+  return {
+    outcome: {
+      state,
+      ...(cause && { cause }),
+      ...(typeof reason === 'string' && { reason: reason.slice(0, outcomeReasonMax) }),
+    },
+  };
+}
