@@ -78,6 +78,7 @@ export const overrides = {
     'test/e2e/cluster/release-rules-upgrade.spec.ts',
     'test/e2e/cluster/scope-migration.spec.ts',
     'test/e2e/cluster/mixed-fleet.spec.ts',
+    'test/e2e/cluster/outcome-upgrade.spec.ts',
     'test/e2e/cluster/sign-in-upgrade.spec.ts',
     'test/e2e/cluster/token-upgrade.spec.ts',
     'test/e2e/cluster/webhook-upgrade.spec.ts',

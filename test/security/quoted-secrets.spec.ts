@@ -113,7 +113,9 @@ async function rejectInRollout(search: SecretSearch): Promise<void> {
 async function rejectRelease(search: SecretSearch): Promise<void> {
   const { center } = search;
   await center.release({ env, documents, includeAborted: true, preflight: { override: 'test' } });
-  const rejected = async (name: typeof main) => (await center.progress(name)).rejected;
+  // The instances whose health checks quote the secret count as rejected too, once they have failed.
+  const rejected = (name: typeof main) =>
+    center.progress(name).then((each) => each.rejected - (each.failed ?? 0));
   await expect.poll(() => rejected(main), patience).toBe(sdkInstances.length - healthChecks.length);
   await expect.poll(() => rejected(variables), patience).toBe(2);
   await expectQuotes(search, 'sdk', healthChecks);

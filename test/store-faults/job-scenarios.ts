@@ -1,6 +1,8 @@
 import { type JobName, type NamespaceState, type Rollout } from '@conclave/center-api';
 import {
+  currentKey,
   declaredRowKey,
+  decodeCurrent,
   encodeDeclared,
   encodeInstance,
   instanceKey,
@@ -96,6 +98,19 @@ const crashInstance: Activity = {
     const report = { sdk: '1', labels: {}, address: undefined, namespaces: new Map() };
     await store.kv.put(key, encodeInstance({ ...report, capabilities: [stopCapability] }));
     await store.kv.delete(key);
+  },
+};
+
+const failInstance: Activity = {
+  title: 'report a failed handler',
+  run: async ({ store }, { env, app, namespace, instance }) => {
+    const { release: number, sha256 } = decodeCurrent(
+      (await store.kv.get(currentKey({ env, app, namespace })))!.text,
+    );
+    const applied = { state: 'applied', release: number, sha256, outcome: { state: 'failed' } } as const;
+    const namespaces = new Map([[`${app}/${namespace}`, applied]]);
+    const report = { sdk: '1', labels: {}, address: undefined, namespaces };
+    await store.kv.put(instanceKey({ env, app, instance }), encodeInstance(report));
   },
 };
 
@@ -195,6 +210,9 @@ const writing = {
   ],
   'fleet-journal': [
     { title: 'record a missing instance', before: [createApp], trigger: [crashInstance], seconds: 2 },
+  ],
+  'release-failures': [
+    { title: 'audit a failed release', before: released, trigger: [failInstance], seconds: 0.5 },
   ],
 } satisfies Partial<Record<JobName, readonly JobScenario[]>>;
 

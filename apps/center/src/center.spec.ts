@@ -287,9 +287,10 @@ describe('instances', () => {
       applied: 1,
       pending: 1,
       rejected: 1,
+      unconfirmed: 1,
       laggards: [
-        { instance: 'three', state: 'pending' },
         { instance: 'two', state: 'rejected', error: 'max: too high' },
+        { instance: 'three', state: 'pending' },
       ],
     });
     expect(await center.instances.list(ann, 'prod', 'shop')).toHaveLength(3);

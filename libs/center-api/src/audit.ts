@@ -4,6 +4,7 @@ import { type ActivityEntry } from './activity.js';
 export const auditActions = [
   'released',
   'rolled-back',
+  'release-failed',
   'draft-discarded',
   'trial-started',
   'trial-ended',

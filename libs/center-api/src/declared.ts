@@ -1,4 +1,10 @@
-import { type DeclaredKey, type KeyWarning, secretMask, SecretPaths } from '@conclave/config-model';
+import {
+  type DeclaredKey,
+  type KeyWarning,
+  secretMask,
+  SecretPaths,
+  type VariableOptions,
+} from '@conclave/config-model';
 import { type ComparedValue, type EnvironmentPair } from './comparison.js';
 import { type NamespaceState } from './namespace.js';
 import { type Preflight } from './preflight.js';
@@ -9,6 +15,8 @@ export interface DeclaredKeys {
   readonly keys: readonly DeclaredKey[];
   /** True when a reader may use other keys too. Unknown keys then get no warning. */
   readonly isOpen: boolean;
+  /** Set when those readers get other keys only as variables. A key that none of these rules permits gets a warning. */
+  readonly variables?: readonly VariableOptions[];
 }
 
 /** The paths that are secret in any of these environments. */

@@ -36,8 +36,8 @@ export interface ExplainedValue extends SourcedValue {
   readonly path: string;
   /** What the instance would have from its expected release, if it has something else. */
   readonly expected?: SourcedValue;
-  /** Why it has something else. */
-  readonly cause?: 'overridden' | 'restart-needed' | 'rejected' | 'pending';
+  /** Why it has something else. `unused`: the application does not read the key, so it has no value. */
+  readonly cause?: 'overridden' | 'restart-needed' | 'rejected' | 'pending' | 'unused';
 }
 
 export interface ExplainedNamespace {

@@ -1,4 +1,9 @@
-import { type InstanceHealth, type ReleaseSource } from '@conclave/config-model';
+import {
+  type InstanceHealth,
+  type InstanceOutcome,
+  isFailing,
+  type ReleaseSource,
+} from '@conclave/config-model';
 import { type Int64 } from './namespace.js';
 
 /** A release of a namespace, by its number. */
@@ -18,6 +23,8 @@ export interface ExtendedNamespace {
   readonly release?: Int64;
   /** The inherited paths among those that await a restart. */
   readonly awaitsRestart?: readonly string[];
+  /** As in {@link InstanceNamespace}. */
+  readonly outcome?: InstanceOutcome;
   /** The trial whose draft the instance runs, or should run. */
   readonly trial?: string;
 }
@@ -51,6 +58,11 @@ export interface InstanceNamespace {
   readonly overridden?: readonly string[];
   /** Changed paths that keep their startup value until the instance restarts; at most 50. */
   readonly awaitsRestart?: readonly string[];
+  /**
+   * Whether the application works with its expected release. Older SDKs report none, so their `applied` is unconfirmed.
+   * In the other states, only a restart has one.
+   */
+  readonly outcome?: InstanceOutcome;
   /** The trial whose draft the instance runs, or should run. */
   readonly trial?: string;
 }
@@ -69,6 +81,16 @@ export function stateOfRelease(
   if (!isIt(running)) return running.extends?.find(isIt)?.state ?? 'pending';
   const isCause = running.causes === undefined || running.causes.some(isIt);
   return running.state === 'rejected' && !isCause ? 'applied' : running.state;
+}
+
+/** The outcome that belongs to {@link stateOfRelease}. */
+export function outcomeOfRelease(
+  running: InstanceNamespace,
+  { app, namespace }: Pick<NumberedRelease, 'app' | 'namespace'>,
+): InstanceOutcome | undefined {
+  return [running, ...(running.extends ?? [])].find(
+    (each) => each.app === app && each.namespace === namespace,
+  )?.outcome;
 }
 
 /** The most urgent thing to know about an instance. Later versions may add states. */
@@ -97,10 +119,10 @@ export function instanceProblems({
   if (missingSince !== undefined) return ['missing'];
   const states = namespaces
     .flatMap((running) => [running, ...(running.extends ?? [])])
-    .map(({ state }) => state);
+    .map(({ state, outcome }) => (outcome?.state === 'in-progress' ? 'pending' : state));
   const found: readonly (InstanceState | false)[] = [
     states.includes('rejected') && 'rejected',
-    (health?.state === 'failing' || health?.state === 'unhealthy') && 'unhealthy',
+    isFailing(health) && 'unhealthy',
     namespaces.some(({ source }) => source === 'cache') && 'from-cache',
     states.includes('pending') && 'pending',
     namespaces.some(({ awaitsRestart }) => awaitsRestart !== undefined) && 'restart-needed',
@@ -125,7 +147,7 @@ export interface Instance {
   readonly capabilities?: readonly string[];
   /** Identifies the application's code. Absent for older SDKs. */
   readonly build?: string;
-  /** Absent without a health check. */
+  /** Absent without a health check, unless a change handler has failed. */
   readonly health?: InstanceHealth | undefined;
   /** When its report ended without an announced stop. The other fields are from its last report. */
   readonly missingSince?: number;
@@ -142,9 +164,20 @@ export interface Progress {
   readonly app: string;
   readonly namespace: string;
   readonly release: Int64;
+  /** The instances that run the release, and whose outcome is neither in progress nor failed. */
   readonly applied: number;
+  /** Includes those whose outcome is in progress. */
   readonly pending: number;
+  /** Includes those that have failed with the release. */
   readonly rejected: number;
+  /** The rejected instances whose handler, restart or health checks have failed. Each of these fields is absent for 0. */
+  readonly failed?: number;
+  /** The pending instances that are restarting their application. */
+  readonly restarting?: number;
+  /** The applied instances on which nothing has tested the release, and the causes of {@link InstanceOutcome}. */
+  readonly notExercised?: { readonly instances: number; readonly causes: readonly string[] };
+  /** The applied instances that report no outcome, such as those with an older SDK. */
+  readonly unconfirmed?: number;
   /**
    * The number of instances that use the namespace through another one that extends it, and whose SDK does
    * not report its state. They are not in the other numbers.
@@ -161,5 +194,6 @@ export interface Progress {
     readonly instance: string;
     readonly state: 'pending' | 'rejected';
     readonly error?: string;
+    readonly outcome?: InstanceOutcome;
   }[];
 }

@@ -8,6 +8,7 @@ export type JobName =
   | 'token-grants'
   | 'build-retention'
   | 'fleet-journal'
+  | 'release-failures'
   | 'search-index'
   | 'revision-samples'
   | 'watches';

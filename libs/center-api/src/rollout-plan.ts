@@ -91,6 +91,7 @@ const reasons: Readonly<Record<RolloutReasonCode, (who: string) => string>> = {
   superseded: () => 'a release, rollback or restore replaced it',
   rejected: (who) => `${who} rejected the change`,
   unhealthy: (who) => `${who} failed its health check`,
+  'handler-failed': (who) => `${who} failed to handle the change`,
   restarted: (who) => `${who} restarted without a clean shutdown`,
   absent: (who) => `${who} has been unreachable for 30 s`,
   'no-survivor': () => 'three canaries stopped, and none survived',

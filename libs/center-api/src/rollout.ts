@@ -59,6 +59,7 @@ export type RolloutReasonCode =
   | 'superseded'
   | 'rejected'
   | 'unhealthy'
+  | 'handler-failed'
   | 'restarted'
   | 'absent'
   | 'no-survivor'
@@ -90,7 +91,7 @@ export interface RolloutReason {
 export type RolloutHold = 'store-outage' | 'driver-changed' | 'fleet-failing';
 
 export interface RolloutCanary extends RolloutInstance {
-  /** `pending`: it has not applied the content or passed its health check yet. */
+  /** `pending`: it has not applied the content, finished its handlers or passed its health check yet. */
   readonly state: 'healthy' | 'pending' | 'rejected' | 'unhealthy' | 'stopping' | 'absent';
 }
 

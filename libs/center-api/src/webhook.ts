@@ -4,6 +4,7 @@ import { type Actor } from '@conclave/config-model';
 export const webhookEvents = [
   'release.published',
   'release.rolled_back',
+  'release.failed',
   'rollout.promoted',
   'rollout.aborted',
   'approval.requested',

@@ -65,11 +65,12 @@ export function warnOfRelease({ terminal }: ConfigSession, { env, documents }: R
 }
 
 function warningLine(name: NamespaceName, { path, kind, suggestion, expected }: KeyWarning): string {
-  const problem =
-    kind === 'wrong-type'
-      ? `'${path}' does not have the declared type ${expected}`
-      : `no config class reads '${path}'${suggestion === undefined ? '' : `; did you mean ${suggestion}?`}`;
-  return visible(`warning: ${refText(name)}: ${problem}`);
+  const problems: Readonly<Record<KeyWarning['kind'], string>> = {
+    'wrong-type': `'${path}' does not have the declared type ${expected}`,
+    'unknown-key': `no config class reads '${path}'${suggestion === undefined ? '' : `; did you mean ${suggestion}?`}`,
+    'not-permitted': `no instance permits the variable of '${path}', so it has no effect; correct the name, or add it to .env.example or --vars and deploy`,
+  };
+  return visible(`warning: ${refText(name)}: ${problems[kind] ?? problems['unknown-key']}`);
 }
 
 export function cleartextLine(name: NamespaceName, path: string): string {

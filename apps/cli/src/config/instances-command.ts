@@ -101,15 +101,19 @@ function runningText({
   keptRelease,
   trial,
   awaitsRestart,
+  outcome,
   overridden = [],
   extends: bases = [],
 }: InstanceNamespace): string {
   const notes = [
     ...(state === 'applied' ? [] : [state]),
+    ...(outcome === undefined || outcome.state === 'working' ? [] : [outcome.state.replace('-', ' ')]),
+    ...(outcome === undefined && state === 'applied' ? ['unconfirmed'] : []),
     ...(keptRelease === undefined ? [] : [`runs ${keptRelease}`]),
     ...(awaitsRestart === undefined ? [] : [`restart needed for ${awaitsRestart.join(', ')}`]),
     ...(overridden.length === 0 ? [] : [`local override of ${namesText(overridden)}`]),
     ...(trial === undefined ? [] : [selectionText(trial)]),
+    ...bases.flatMap((base) => (base.outcome?.state === 'failed' ? `${refText(base)}: failed` : [])),
     ...bases.flatMap((base) =>
       base.trial === undefined ? [] : `${refText(base)}: ${selectionText(base.trial)}`,
     ),

@@ -98,6 +98,7 @@ function groupLines({
   isRequired,
   violations,
   restartKeys,
+  uncheckedKeys,
 }: PreflightGroup): readonly string[] {
   const name = build === undefined ? app : `${app}, build ${build}`;
   const isHidden = state === 'rejected' && !violations.some(({ isNew }) => isNew);
@@ -110,14 +111,21 @@ function groupLines({
     ),
     ...(isHidden ? [`    only viewers of ${app} can see the message`] : []),
     ...(restartKeys === undefined ? [] : [`    ${restartText(restartKeys)}`]),
+    ...(uncheckedKeys === undefined
+      ? []
+      : [`    not validated: no config class or validator covers ${pathsText(uncheckedKeys)}`]),
   ];
 }
 
+function pathsText(keys: readonly { readonly path: string }[]): string {
+  return visible([...new Set(keys.map(({ path }) => path))].join(', '));
+}
+
 function restartText(keys: NonNullable<PreflightGroup['restartKeys']>): string {
-  const paths = [...new Set(keys.map(({ path }) => path))].join(', ');
+  const paths = pathsText(keys);
   return paths === ''
     ? 'restart needed'
-    : `restart needed for ${visible(paths)}, where an instance started with another value`;
+    : `restart needed for ${paths}, where an instance started with another value`;
 }
 
 /** Prints the result to standard error. Without flags it prints only rejections, restarts, silence, and what enforcement has not checked. */

@@ -52,11 +52,11 @@ export function publishArguments(command: Command): Command {
     .option('--dry-run', 'show the changes without applying them')
     .option(
       '--wait [percentage]',
-      'wait until this percentage of instances has applied the release, such as 95%; without a value, until a rollout ends',
+      'wait until this percentage of instances has applied the release and passed its handlers, restart and health checks, such as 95%; without a value, until a rollout ends',
     )
     .option(
       '--timeout <duration>',
-      'time limit for --wait, in seconds (60s) or minutes (2m) (default: 60s; none for a rollout)',
+      'time limit for --wait, in seconds (60s) or minutes (2m) (default: 60s after the last restart; none for a rollout)',
     );
 }
 
@@ -143,11 +143,13 @@ async function currentRelease({ center }: ConfigSession, name: NamespaceName): P
   }
 }
 
-export function targetOf({ wait, timeout = '60s' }: PublishOptions): WaitTarget | undefined {
+export function targetOf({ wait, timeout }: PublishOptions): WaitTarget | undefined {
   if (wait === true)
     throw new UsageError('--wait needs a percentage, such as --wait 95%, except with --rollout or --gray');
-  const timeoutMs = timeOf(timeout);
-  return wait === undefined ? undefined : { fraction: shareOf(wait), timeoutMs };
+  const timeoutMs = timeOf(timeout ?? '60s');
+  return wait === undefined
+    ? undefined
+    : { fraction: shareOf(wait), timeoutMs, followsTurns: timeout === undefined };
 }
 
 /** Older centers reject unknown fields, so an option is sent only after a reason shows that the center has it. */
@@ -182,7 +184,10 @@ export async function conclude(
     result.progress = await waitForInstances(session, { env: outcome.env, documents }, target);
     session.showLines(result.progress.flatMap(progressLines));
     if (result.progress.every((each) => hasApplied(each, target.fraction))) return exitCodes.done;
-    if (!rollsBack) return exitCodes.notApplied;
+    if (!rollsBack) {
+      warnOfFailures(session, result.progress);
+      return exitCodes.notApplied;
+    }
     // The failure of a later release is no reason to undo this one.
     const failed = result.progress.filter(
       (each, at) => each.release === outcome.documents[at]?.release && !hasApplied(each, target.fraction),
@@ -201,6 +206,13 @@ export async function conclude(
   }
 }
 
+function warnOfFailures({ terminal, env }: ConfigSession, progress: readonly Progress[]): void {
+  for (const each of progress.filter(({ failed }) => failed !== undefined))
+    terminal.tell(
+      `warning: release ${each.release} stays current, so an instance that starts gets it too; correct it, or run \`conclave config rollback ${refText(each)} --env ${env} --if-current ${each.release}\``,
+    );
+}
+
 /**
  * Rolls back the group through any of its failed namespaces. `seenRelease` makes the center reject the request if
  * another release has arrived. Returns undefined when that is so for all of them.
@@ -209,8 +221,8 @@ async function rollBackOwnRelease(
   { center, env, terminal }: ConfigSession,
   failed: readonly Progress[],
 ): Promise<ReleaseOutcome | undefined> {
-  for (const { app, namespace, release: seenRelease } of failed) {
-    const comment = 'automatic rollback: too few instances applied the release';
+  for (const { app, namespace, release: seenRelease, failed: count } of failed) {
+    const comment = `automatic rollback: ${count === undefined ? 'too few instances applied' : `${counted(count, 'instance')} failed with`} the release`;
     const request: CreateRollback = { env, app, namespace, seenRelease, comment };
     try {
       return await center

@@ -19,7 +19,8 @@ function wait(...responses: (Progress | Error)[]) {
     const response = responses.length > 1 ? responses.shift()! : responses[0]!;
     return response instanceof Error ? Promise.reject(response) : Promise.resolve(response);
   };
-  return waitForInstances({ terminal, center: { progress } }, outcome, { fraction: 1, timeoutMs: 60_000 });
+  const target = { fraction: 1, timeoutMs: 60_000, followsTurns: true };
+  return waitForInstances({ terminal, center: { progress } }, outcome, target);
 }
 
 it('does not mistake the progress of the previous release for success', async () => {
@@ -44,5 +45,29 @@ it('does not wait for a restart, but names its keys', async () => {
   expect(progressLines(progress)).toEqual([
     'shop/billing: applied 2 of 2, restart needed on 1',
     expect.stringContaining('restart needed for PORT'),
+  ]);
+});
+
+it('extends the default timeout while instances restart in turns, but not for one that never ends', async () => {
+  const turn = (applied: number, polls: number) =>
+    Array.from({ length: polls }, () => ({ ...none, applied, pending: 2 - applied, restarting: 1 }));
+  expect(await wait(...turn(0, 800), ...turn(1, 800), { ...none, applied: 2 })).toMatchObject([
+    { applied: 2 },
+  ]);
+  expect(await wait(...turn(0, 1_400), { ...none, applied: 2 })).toMatchObject([{ applied: 0 }]);
+});
+
+it('names a failed instance, and says what is untested or may be a coincidence', () => {
+  const failure = { state: 'failed', cause: 'health-check', reason: 'down: db' } as const;
+  const laggards = [{ instance: 'a', state: 'rejected', outcome: failure }] as const;
+  const notExercised = { instances: 1, causes: ['unused'] };
+  expect(
+    progressLines({ ...none, applied: 2, rejected: 1, failed: 1, unconfirmed: 1, notExercised, laggards }),
+  ).toEqual([
+    'shop/billing: applied 2 of 3, 1 failed, not exercised on 1, unconfirmed on 1',
+    '  failed  a: it failed three health checks in a row (down: db)',
+    expect.stringContaining('can be a coincidence'),
+    '  not exercised: the application does not read the changed keys',
+    expect.stringContaining('older SDK'),
   ]);
 });

@@ -1,10 +1,13 @@
 import { type CenterClient, CenterError, type NumberedRelease, type Progress } from '@conclave/center-api';
 import { refText } from '@conclave/config-model';
 import { type Terminal } from '../terminal.js';
+import { causeText, outcomeDetail } from './outcome-text.js';
 
 export const pollIntervalMs = 500;
 /** The maximum number of instances that are listed for one namespace. */
 const listedMax = 10;
+/** An instance that claims to be restarting must not hold a pipeline for ever. */
+const restartMaxMs = 10 * 60_000;
 
 interface WaitContext {
   readonly center: Pick<CenterClient, 'progress'>;
@@ -21,6 +24,8 @@ export interface WaitTarget {
   /** The fraction of instances that must apply the release, from 0 to 1. */
   readonly fraction: number;
   readonly timeoutMs: number;
+  /** True for the default timeout, which begins again with each restart, because instances restart in turns. */
+  readonly followsTurns?: boolean;
 }
 
 /**
@@ -32,12 +37,13 @@ export interface WaitTarget {
 export async function waitForInstances(
   { center, terminal }: WaitContext,
   outcome: Awaited,
-  { fraction, timeoutMs }: WaitTarget,
+  target: WaitTarget,
 ): Promise<readonly Progress[]> {
-  const deadline = terminal.now() + timeoutMs;
+  const { fraction } = target;
+  const deadline = new Deadline(target, terminal.now());
   for (let printed = ''; ; await terminal.wait(pollIntervalMs)) {
     const progress = await readProgress(center, outcome);
-    const isExpired = terminal.now() >= deadline;
+    const isExpired = deadline.hasPassed(progress ?? [], terminal.now());
     if (progress !== undefined && (isExpired || isDecided(progress, fraction))) return progress;
     if (isExpired) {
       const message =
@@ -48,6 +54,29 @@ export async function waitForInstances(
     const line = progress?.map(progressLine).join('; ') ?? 'waiting for the config center';
     if (line !== printed) terminal.tell(line);
     printed = line;
+  }
+}
+
+class Deadline {
+  private endsAt: number;
+  private advancedAt: number;
+  private applied = 0;
+
+  constructor(
+    private readonly target: WaitTarget,
+    now: number,
+  ) {
+    this.advancedAt = now;
+    this.endsAt = now + target.timeoutMs;
+  }
+
+  hasPassed(progress: readonly Progress[], now: number): boolean {
+    const applied = progress.reduce((sum, each) => sum + each.applied, 0);
+    if (applied > this.applied) [this.applied, this.advancedAt] = [applied, now];
+    const isRestarting = progress.some(({ restarting }) => restarting !== undefined);
+    if (this.target.followsTurns === true && isRestarting && now < this.advancedAt + restartMaxMs)
+      this.endsAt = now + this.target.timeoutMs;
+    return now >= this.endsAt;
   }
 }
 
@@ -79,24 +108,47 @@ export function hasApplied({ applied, pending, rejected }: Progress, fraction: n
   return total === 0 || applied / total >= fraction;
 }
 
-export function progressLine({
-  applied,
-  pending,
-  rejected,
-  restartNeeded,
-  overridden,
-  ...name
-}: Progress): string {
-  const restarts = restartNeeded === undefined ? '' : `, restart needed on ${restartNeeded.instances}`;
-  const overrides = overridden === undefined ? '' : `, local overrides on ${overridden.instances}`;
-  const rejections = rejected === 0 ? '' : `, ${rejected} rejected`;
-  return `${refText(name)}: applied ${applied} of ${applied + pending + rejected}${restarts}${overrides}${rejections}`;
+export function progressLine(progress: Progress): string {
+  const { applied, pending, rejected, failed = 0, restarting, unconfirmed } = progress;
+  const { restartNeeded, overridden, notExercised } = progress;
+  const notes = [
+    restartNeeded && `restart needed on ${restartNeeded.instances}`,
+    overridden && `local overrides on ${overridden.instances}`,
+    rejected > failed && `${rejected - failed} rejected`,
+    failed > 0 && `${failed} failed`,
+    restarting && `${restarting} restarting`,
+    notExercised && `not exercised on ${notExercised.instances}`,
+    unconfirmed && `unconfirmed on ${unconfirmed}`,
+  ];
+  return [
+    `${refText(progress)}: applied ${applied} of ${applied + pending + rejected}`,
+    ...notes.filter(Boolean),
+  ].join(', ');
+}
+
+function laggardLine({ instance, state, error, outcome }: Progress['laggards'][number]): string {
+  const detail = (outcome && outcomeDetail(outcome)) ?? error;
+  return `  ${outcome?.state.replace('-', ' ') ?? state}  ${instance}${detail === undefined ? '' : `: ${detail}`}`;
+}
+
+function outcomeNotes({ laggards, failed = 0, notExercised, unconfirmed }: Progress): readonly string[] {
+  const named = laggards.flatMap(({ outcome }) => (outcome?.state === 'failed' ? outcome : []));
+  const mayBeHealth = named.length < failed || named.some(({ cause }) => cause === 'health-check');
+  return [
+    ...(mayBeHealth
+      ? [
+          '  a health check that fails after a direct release can be a coincidence; --rollout compares with the other instances',
+        ]
+      : []),
+    ...(notExercised?.causes ?? []).map((cause) => `  not exercised: ${causeText(cause)}`),
+    ...(unconfirmed === undefined
+      ? []
+      : ['  unconfirmed: an older SDK does not report whether the application works']),
+  ];
 }
 
 export function progressLines(progress: Progress): readonly string[] {
-  const laggards = progress.laggards
-    .slice(0, listedMax)
-    .map(({ instance, state, error }) => `  ${state}  ${instance}${error === undefined ? '' : `: ${error}`}`);
+  const laggards = progress.laggards.slice(0, listedMax).map(laggardLine);
   const paths = progress.restartNeeded?.paths.join(', ');
   const restart =
     paths === undefined
@@ -106,5 +158,5 @@ export function progressLines(progress: Progress): readonly string[] {
   const overrides = overridden
     ? [`  local overrides of ${overridden}; \`conclave config explain APP --path PATH\` lists the instances`]
     : [];
-  return [progressLine(progress), ...laggards, ...restart, ...overrides];
+  return [progressLine(progress), ...laggards, ...restart, ...overrides, ...outcomeNotes(progress)];
 }

@@ -128,6 +128,9 @@ function frozenLines(ref: string, { format, content, problem }: FrozenDraft): re
 export function previewLines({ readers, eligible, unchecked, steps }: RolloutPreview): readonly string[] {
   return [
     `${eligible} of ${counted(readers, 'instance')} can be selected${unchecked === 0 ? '' : `; ${unchecked} without a health check`}`,
+    ...(eligible === 0 && readers > 0
+      ? ['a canary must be healthy and match the labels; to repair unhealthy instances, release directly']
+      : []),
     ...steps.map(({ target, size, added }, at) => {
       const names = added.slice(0, namedMax).map(({ instance }) => instance);
       const others = size - (steps[at - 1]?.size ?? 0) - names.length;

@@ -49,6 +49,8 @@ export function Deed({ env, entry }: { readonly env: string; readonly entry: Act
     const restored = entry.drafts?.map(parseRef)[0]?.app ?? name;
     return linked(say(`action_${action}`, { name: restored }), { ...entry, app: restored });
   }
+  if (action === 'release-failed')
+    return linked(say(`action_${action}`, { name, release: entry.detail ?? '' }));
   if (action === 'restored') return <RestoreNote backupAt={entry.backupAt} />;
   return linked(say(action === 'rolled-back' ? 'rolledBackPruned' : `action_${action}`, { name }));
 }

@@ -18,6 +18,7 @@ const groups = [
 const groupOf: Readonly<Record<AuditAction, (typeof groups)[number]>> = {
   released: 'releases',
   'rolled-back': 'releases',
+  'release-failed': 'releases',
   'draft-discarded': 'releases',
   'preflight-overridden': 'releases',
   'preflight-acknowledged': 'releases',

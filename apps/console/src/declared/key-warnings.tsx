@@ -7,8 +7,9 @@ import { useKeyChecker } from './use-declared.js';
 
 const namedPathsMax = 10;
 
-function WarningText({ warning: { expected, suggestion } }: { readonly warning: KeyWarning }) {
+function WarningText({ warning: { kind, expected, suggestion } }: { readonly warning: KeyWarning }) {
   const { say } = useTexts();
+  if (kind === 'not-permitted') return say('declaredNotPermitted');
   if (expected !== undefined) return say('declaredType', { expected });
   return suggestion === undefined ? say('declaredUnknown') : say('declaredSuggestion', { suggestion });
 }

@@ -7,7 +7,8 @@ import { useTexts } from '../texts/texts.js';
 import { InstanceStatus } from './instance-status.js';
 import { InstanceValues } from './instance-values.js';
 import { labelsOf } from './instances-search.js';
-import { stateDots, stateWords } from './release-state.js';
+import { OutcomeNote } from './outcome-note.js';
+import { displayOf } from './release-state.js';
 import { RestartNote } from './restart-note.js';
 
 /** The state of one instance, its values with their sources, and the rest of its report. */
@@ -88,10 +89,11 @@ function Running({
   const { say } = useTexts();
   const { app, namespace, state, release, error, source, trial } = running;
   const { extends: below = [], overridden = [] } = running;
+  const { dot, word } = displayOf(state, running.outcome);
   return (
     <div className="body" style={{ borderTop: '1px solid var(--line)' }}>
       <div className="row" style={{ marginBottom: 6 }}>
-        <span className={`dot ${stateDots[state]}`} />
+        <span className={`dot ${dot}`} />
         <Link className="grow cut" to="/$env/$app/$namespace" params={{ env, app, namespace }}>
           <strong>
             {app} / {namespace}
@@ -103,9 +105,10 @@ function Running({
       <dl className="facts">
         <dt>{say('state')}</dt>
         <dd>
-          {say(stateWords[state])}
+          {say(word)}
           {error !== undefined && say('colon') + error} <Causes running={running} />
           <RestartNote paths={running.awaitsRestart} />
+          <OutcomeNote state={state} outcome={running.outcome} />
           {running.keptRelease !== undefined && (
             <div>{say('stillRuns', { number: running.keptRelease })}</div>
           )}

@@ -1,3 +1,5 @@
+import { type InstanceNamespace } from '@conclave/center-api';
+
 /** The display of each state of a release: the CSS class of the dot, and the text. */
 export const stateDots = {
   applied: '',
@@ -7,10 +9,21 @@ export const stateDots = {
   rejected: 'bad',
 } as const;
 
-export const stateWords = {
+const stateWords = {
   applied: 'applied',
   pending: 'pending',
   missing: 'missing',
   unknown: 'notReported',
   rejected: 'refused',
 } as const;
+
+/** A release that an instance has received does not count as applied while it is in progress, or has failed. */
+export function displayOf(
+  state: keyof typeof stateWords,
+  outcome: InstanceNamespace['outcome'],
+): { readonly dot: string; readonly word: (typeof stateWords)[typeof state] | 'outcomeReceived' } {
+  if (state === 'applied' && outcome?.state === 'failed') return { dot: 'bad', word: 'outcomeReceived' };
+  if (state === 'applied' && outcome?.state === 'in-progress')
+    return { dot: 'wait', word: 'outcomeReceived' };
+  return { dot: stateDots[state], word: stateWords[state] };
+}

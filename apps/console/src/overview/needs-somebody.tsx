@@ -111,10 +111,12 @@ function useSourceStatus(
 function useNeeds(progress: readonly Progress[], namespaces: readonly NamespaceSummary[]): readonly Need[] {
   const { say, language } = useTexts();
   const needs: Need[] = [];
-  for (const { app, namespace, rejected, pending, restartNeeded } of progress) {
+  for (const { app, namespace, rejected, failed = 0, pending, restartNeeded } of progress) {
     const name = `${app} / ${namespace}`;
-    if (rejected > 0)
-      needs.push({ app, namespace, isBad: true, text: say('refuses', { count: rejected, name }) });
+    if (failed > 0)
+      needs.push({ app, namespace, isBad: true, text: say('outcomeFailing', { count: failed, name }) });
+    if (rejected > failed)
+      needs.push({ app, namespace, isBad: true, text: say('refuses', { count: rejected - failed, name }) });
     if (pending > 0)
       needs.push({ app, namespace, isBad: false, text: say('behind', { count: pending, name }) });
     if (restartNeeded !== undefined)

@@ -102,6 +102,7 @@ function Group({ group }: { readonly group: PreflightGroup }) {
   const { say } = useTexts();
   const { app, build, instances, state, reason, checkedBy, violations, isRequired } = group;
   const restartPaths = group.restartKeys && [...new Set(group.restartKeys.map(({ path }) => path))];
+  const uncheckedPaths = group.uncheckedKeys && [...new Set(group.uncheckedKeys.map(({ path }) => path))];
   const size = instances === 0 ? say('preflightDeclared') : say('instanceCount', { count: instances });
   const names = [app, build && say('preflightBuild', { build }), size];
   const notes = [
@@ -128,6 +129,11 @@ function Group({ group }: { readonly group: PreflightGroup }) {
             {restartPaths.length === 0
               ? say('preflightRestartHidden')
               : say('preflightRestart', { paths: restartPaths.join(say('listSeparator')) })}
+          </span>
+        )}
+        {uncheckedPaths !== undefined && (
+          <span style={{ color: 'var(--warn)' }}>
+            {say('preflightUnchecked', { paths: uncheckedPaths.join(say('listSeparator')) })}
           </span>
         )}
         <span className="small dim">{notes.filter(Boolean).join(say('sentenceGap'))}</span>

@@ -2,6 +2,7 @@ import {
   type Instance,
   type InstanceNamespace,
   type NamespaceName,
+  outcomeOfRelease,
   type Progress,
   stateOfRelease,
 } from '@conclave/center-api';
@@ -11,7 +12,8 @@ import { read } from '../center.js';
 import { Causes } from '../instances/instance-panel.js';
 import { InstanceStatus } from '../instances/instance-status.js';
 import { byName, keyOf, stateOf } from '../instances/instances-search.js';
-import { stateDots, stateWords } from '../instances/release-state.js';
+import { OutcomeNote, outcomeTones } from '../instances/outcome-note.js';
+import { displayOf } from '../instances/release-state.js';
 import { RestartNote } from '../instances/restart-note.js';
 import { isSame, overriddenOf, takenBy } from '../instances/taking.js';
 import { Author } from '../parts/author.js';
@@ -31,6 +33,7 @@ interface Running {
   /** The namespace that the instance has requested: this one, or one that extends it. */
   readonly runs: InstanceNamespace;
   readonly state: ReturnType<typeof stateOfRelease>;
+  readonly outcome: ReturnType<typeof outcomeOfRelease>;
 }
 
 /** Shows a new release while the instances apply it. */
@@ -99,6 +102,14 @@ export function ReleasedPage() {
 function HowFar({ progress }: { readonly progress: Progress }) {
   const { say } = useTexts();
   const { applied, pending, rejected, unknown, restartNeeded, overridden } = progress;
+  const { failed = 0, notExercised, unconfirmed = 0 } = progress;
+  const untested = notExercised?.instances ?? 0;
+  const outcomes = [
+    ['failed', failed],
+    ['working', applied - untested - unconfirmed],
+    ['not-exercised', untested],
+    ['unconfirmed', unconfirmed],
+  ] as const;
   return (
     <div className="panel" style={{ marginBottom: 16 }} role="status">
       <div className="body">
@@ -106,11 +117,18 @@ function HowFar({ progress }: { readonly progress: Progress }) {
           <strong style={{ flex: 'auto', fontSize: 20, lineHeight: '28px' }}>
             {say('appliedOf', { applied, all: applied + pending + rejected })}
           </strong>
-          {rejected > 0 && (
+          {rejected > failed && (
             <span className="chip bad">
-              {rejected} {say('refused')}
+              {rejected - failed} {say('refused')}
             </span>
           )}
+          {outcomes
+            .filter(([, count]) => count > 0)
+            .map(([state, count]) => (
+              <span key={state} className={`chip ${outcomeTones[state]}`}>
+                {count} {say(`outcome_${state}`)}
+              </span>
+            ))}
           {restartNeeded !== undefined && (
             <span className="chip warn">{say('restartOn', { count: restartNeeded.instances })}</span>
           )}
@@ -134,7 +152,12 @@ function HowFar({ progress }: { readonly progress: Progress }) {
   );
 }
 
-const order = ['rejected', 'pending', 'missing', 'unknown', 'applied'];
+const order = ['rejected', 'failed', 'pending', 'in-progress', 'missing', 'unknown'];
+
+function rankOf({ state, outcome }: Running): number {
+  const rank = order.indexOf(state === 'applied' ? (outcome?.state ?? state) : state);
+  return rank === -1 ? order.length : rank;
+}
 
 /**
  * The instances that use a namespace, directly or because another one extends it. Those that need attention
@@ -143,8 +166,12 @@ const order = ['rejected', 'pending', 'missing', 'unknown', 'applied'];
 function runningOf(instances: readonly Instance[], name: NamespaceName): readonly Running[] {
   return instances
     .flatMap((instance) => takenBy(instance, name).map((runs) => ({ instance, runs })))
-    .map((running) => ({ ...running, state: stateOfRelease(running.runs, name) }))
-    .sort((a, b) => order.indexOf(a.state) - order.indexOf(b.state) || byName(a.instance, b.instance));
+    .map((running) => ({
+      ...running,
+      state: stateOfRelease(running.runs, name),
+      outcome: outcomeOfRelease(running.runs, name),
+    }))
+    .sort((a, b) => rankOf(a) - rankOf(b) || byName(a.instance, b.instance));
 }
 
 function Instances({
@@ -188,7 +215,7 @@ function Instances({
 
 function Line({
   name,
-  running: { instance, runs, state },
+  running: { instance, runs, state, outcome },
   changed,
 }: {
   readonly name: NamespaceName;
@@ -199,8 +226,10 @@ function Line({
   const own = overriddenOf(runs, changed);
   const below = runs.extends?.find((each) => isSame(each, name));
   const release = isSame(runs, name) ? runs.release : below?.release;
+  const { dot, word } = displayOf(state, outcome);
+  const hasFailed = outcome?.state === 'failed';
   return (
-    <tr className={state === 'rejected' ? 'wrong' : ''}>
+    <tr className={state === 'rejected' || hasFailed ? 'wrong' : ''}>
       <td className="mono">
         <Link to="/$env/-/instances" params={{ env: name.env }} search={{ open: keyOf(instance) }}>
           {instance.instance}
@@ -209,9 +238,9 @@ function Line({
       </td>
       <td>
         <span className="row">
-          <span className={`dot ${stateDots[state]}`} />
+          <span className={`dot ${dot}`} />
           <span>
-            {say(stateWords[state])}
+            {say(word)}
             {state === 'rejected' && runs.error !== undefined && say('colon') + runs.error}{' '}
             {state === 'rejected' && <Causes running={runs} />}
             {state === 'applied' && <RestartNote paths={(below ?? runs).awaitsRestart} />}{' '}
@@ -220,7 +249,10 @@ function Line({
             )}
           </span>
         </span>
-        {stateOf(instance) === 'unhealthy' && <InstanceStatus instance={instance} />}
+        <div style={{ marginLeft: 16 }}>
+          <OutcomeNote state={state} outcome={outcome} />
+        </div>
+        {stateOf(instance) === 'unhealthy' && !hasFailed && <InstanceStatus instance={instance} />}
         {state === 'rejected' && (
           <div className="small dim" style={{ marginLeft: 16 }}>
             {say('keepsLast')}

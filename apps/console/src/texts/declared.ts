@@ -2,6 +2,8 @@
 export const declaredEn = {
   declaredUnknown: 'No config class reads this key.',
   declaredSuggestion: 'No config class reads this key. Did you mean {{suggestion}}?',
+  declaredNotPermitted:
+    'No instance permits this variable, so it has no effect. Correct the name, or add it to .env.example and deploy.',
   declaredType: 'The declared type is {{expected}}.',
   declaredDefault: 'default {{value}}',
   declaredSecret: 'secret',
@@ -14,6 +16,8 @@ export const declaredEn = {
 export const declaredZh: Readonly<Record<keyof typeof declaredEn, string>> = {
   declaredUnknown: '没有配置类读取此键。',
   declaredSuggestion: '没有配置类读取此键。是否想输入 {{suggestion}}？',
+  declaredNotPermitted:
+    '没有实例允许此变量，因此它不会生效。请更正名称，或将其加入 .env.example 后重新部署。',
   declaredType: '声明的类型是 {{expected}}。',
   declaredDefault: '默认值 {{value}}',
   declaredSecret: '机密',

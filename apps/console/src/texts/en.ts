@@ -16,6 +16,7 @@ import { rolloutsEn } from './rollouts.js';
 import { secretsEn } from './secrets.js';
 import { loginEn } from './login.js';
 import { declaredEn } from './declared.js';
+import { outcomesEn } from './outcomes.js';
 import { preflightEn } from './preflight.js';
 import { restoreEn } from './restore.js';
 import { sharingEn } from './sharing.js';
@@ -196,6 +197,7 @@ export const en = {
   ...changesEn,
   ...compareEn,
   ...declaredEn,
+  ...outcomesEn,
   ...preflightEn,
   ...clusterEn,
   ...findingEn,

@@ -36,6 +36,7 @@ export const explainEn = {
   'explainCause_restart-needed': 'restart needed',
   explainCause_rejected: 'release rejected',
   explainCause_pending: 'not applied yet',
+  explainCause_unused: 'not read by the application',
   'explainGap_older-sdk': '{{name}} may be incomplete: this SDK version does not report all sources.',
   'explainGap_hidden-base': '{{name}} may be incomplete: you cannot view one of its bases.',
   'explainGap_not-retained':
@@ -80,6 +81,7 @@ export const explainZh: Readonly<Record<keyof typeof explainEn, string>> = {
   'explainCause_restart-needed': '需要重启',
   explainCause_rejected: '已拒绝新版本',
   explainCause_pending: '尚未生效',
+  explainCause_unused: '应用不读取',
   'explainGap_older-sdk': '{{name}} 可能不完整：该 SDK 版本不会上报全部来源。',
   'explainGap_hidden-base': '{{name}} 可能不完整：你无权查看它的某个基础命名空间。',
   'explainGap_not-retained': '{{name}} 可能不完整：该实例使用的某个版本已不再保留。',

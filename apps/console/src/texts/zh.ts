@@ -17,6 +17,7 @@ import { rolloutsZh } from './rollouts.js';
 import { secretsZh } from './secrets.js';
 import { loginZh } from './login.js';
 import { declaredZh } from './declared.js';
+import { outcomesZh } from './outcomes.js';
 import { preflightZh } from './preflight.js';
 import { restoreZh } from './restore.js';
 import { sharingZh } from './sharing.js';
@@ -182,6 +183,7 @@ export const zh: Texts = {
   ...changesZh,
   ...compareZh,
   ...declaredZh,
+  ...outcomesZh,
   ...preflightZh,
   ...clusterZh,
   ...findingZh,

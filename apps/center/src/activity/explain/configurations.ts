@@ -13,6 +13,7 @@ import {
   sourceLimits,
 } from '@conclave/config-model';
 import { type DeclaredSecrets } from '../../fleet/declared/declared-secrets.js';
+import { type UseTest } from '../../fleet/declared/declared-use.js';
 import { type NamespaceFilter } from '../../fleet/instance/report-messages.js';
 import { type Layer } from '../../pipeline/changes/effective-values.js';
 import { type ReleasedLayers } from '../../pipeline/changes/released-layers.js';
@@ -29,6 +30,7 @@ interface Context extends AppId {
   readonly heads: ReleaseHeads;
   readonly layers: ReleasedLayers;
   readonly canView: NamespaceFilter;
+  readonly uses: UseTest;
 }
 
 /** Bounds the work of one request, whatever instances report. */
@@ -42,12 +44,13 @@ const documentsMax = 500;
 export class Configurations {
   readonly heads: ReleaseHeads;
   readonly canView: NamespaceFilter;
+  readonly uses: UseTest;
   private readonly known = new Map<string, Configuration>();
   private readonly declared = new Map<string, Promise<SecretPaths>>();
   private room = documentsMax;
 
   constructor(private readonly context: Context) {
-    ({ heads: this.heads, canView: this.canView } = context);
+    ({ heads: this.heads, canView: this.canView, uses: this.uses } = context);
   }
 
   /** Undefined when the request has reached its limit. */

@@ -7,6 +7,7 @@ import {
 import { type AppId, formatRef, type InstanceId, parseRef, plainPath } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
 import { DeclaredSecrets } from '../../fleet/declared/declared-secrets.js';
+import { DeclaredUse } from '../../fleet/declared/declared-use.js';
 import { InstanceService } from '../../fleet/instance/instance.service.js';
 import { Instances } from '../../fleet/instance/instances.js';
 import { viewFilter } from '../../fleet/instance/report-messages.js';
@@ -38,6 +39,7 @@ export class ExplainService {
     private readonly publics: PublicNamespaces,
     private readonly tombstones: Tombstones,
     private readonly declared: DeclaredSecrets,
+    private readonly use: DeclaredUse,
   ) {}
 
   /** @throws CenterError `forbidden`, `not-found` (rejects). */
@@ -90,6 +92,7 @@ export class ExplainService {
       caller,
       client: this.client,
       declared: this.declared,
+      uses: await this.use.among(env, [app]),
       heads: new ReleaseHeads(env, rows),
       layers: new ReleasedLayers(this.client, env, caller, publics),
       canView: (name) => isPermitted(name) && !deletions.hides({ env, ...parseRef(name) }),

@@ -43,6 +43,10 @@ export async function explainNamespace(
     if ((finding.source ?? expected.source) === undefined) continue;
     // An earlier release or an override can have the cleartext of a value that is encrypted elsewhere.
     const isSecret = declared.overlaps(path) || distinct.some((each) => each.isSecret(path));
+    if (!configurations.uses({ id, row }, name, path)) {
+      values.push({ path, expected: masked(expected, isSecret), cause: 'unused' });
+      continue;
+    }
     const isUnknown = reported.release.unknown === 'bases' && released.withheld === 'not-reported';
     const differs = isOverridden || !(isUnknown || isSameFinding(released, expected));
     const cause = isOverridden ? 'overridden' : reported.cause;

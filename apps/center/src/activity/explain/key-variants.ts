@@ -41,7 +41,9 @@ export async function keyVariants(
       },
     };
   const groups: (Group & { readonly configuration: Configuration })[] = [];
-  for (const group of largestGroups(reports, name, path)) {
+  const unused = new Set(reports.filter((report) => !configurations.uses(report, name, path)));
+  const users = reports.filter((report) => !unused.has(report));
+  for (const group of largestGroups(users, name, path)) {
     const configuration = await configurations.of(name, group.reported.release);
     if (configuration !== undefined) groups.push({ ...group, configuration });
   }
@@ -49,8 +51,8 @@ export async function keyVariants(
   const isSecret =
     (await configurations.secretsOf(name)).overlaps(path) || all.some((each) => each.isSecret(path));
   const wanted = current.find(path);
-  const variants = combined(
-    groups.map(({ reported, configuration, instances }) => {
+  const looks = groups.map(
+    ({ reported, configuration, instances }): readonly [Variant, readonly string[]] => {
       const released = configuration.find(path);
       const { finding, isOverridden } = winnerOf(reported, released, configurations.showsLocalValues(name));
       // Comparing a reported value with a secret would confirm a guess.
@@ -59,8 +61,11 @@ export async function keyVariants(
         : !isSameFinding(released, wanted);
       const cause = isOverridden ? 'overridden' : differs && causeOf(configurations, name, reported);
       return [{ ...masked(finding, isSecret), differs, ...(cause && { cause }) }, instances];
-    }),
+    },
   );
+  if (unused.size > 0)
+    looks.push([{ differs: true, cause: 'unused' }, [...unused].map(({ id }) => id.instance)]);
+  const variants = combined(looks);
   const omitted = variants.reduce((rest, { count }) => rest - count, reports.length);
   const isCertain =
     all.some((each) => each.has(path)) || groups.some(({ reported }) => reported.local?.source !== undefined);

@@ -4,6 +4,7 @@ import { type WebhookPayload } from '@conclave/center-api';
 const titles: Readonly<Record<WebhookPayload['type'], string>> = {
   'release.published': 'release published',
   'release.rolled_back': 'release rolled back',
+  'release.failed': 'release failed on instances',
   'rollout.promoted': 'rollout promoted',
   'rollout.aborted': 'rollout aborted',
   'approval.requested': 'approval requested',

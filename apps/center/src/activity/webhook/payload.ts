@@ -13,6 +13,7 @@ import { type WebhookRow } from './webhook-rows.js';
 const eventOfAction = new Map<string, WebhookEvent>([
   ['released', 'release.published'],
   ['rolled-back', 'release.rolled_back'],
+  ['release-failed', 'release.failed'],
   ['rollout-promoted', 'rollout.promoted'],
   ['rollout-aborted', 'rollout.aborted'],
   ['approval-requested', 'approval.requested'],
@@ -30,11 +31,11 @@ export function payloadOf(entry: string): WebhookPayload | undefined {
     const row = decodeAudit(entry);
     const type = eventOfAction.get(row.action);
     if (type === undefined) return undefined;
-    const { env, by, releases = [], drafts = [] } = row;
-    const released = [...releases].map(([name, release]) => ({
-      ...parseRef(name),
-      release: String(release),
-    }));
+    const { env, by, app = '', namespace = '', detail = '', releases = [], drafts = [] } = row;
+    const released =
+      type === 'release.failed'
+        ? [{ app, namespace, release: detail }]
+        : [...releases].map(([name, release]) => ({ ...parseRef(name), release: String(release) }));
     const namespaces = released.length > 0 ? released : drafts.map((name) => parseRef(name));
     const data = { env, namespaces, by, ...identifiers(type, row) };
     return { type, timestamp: new Date(row.at).toISOString(), data };

@@ -5,13 +5,14 @@ import { BuildRetention } from './build-retention.js';
 import { DeclaredBuilds } from './declared-builds.js';
 import { DeclaredSecrets } from './declared-secrets.js';
 import { DeclaredTypes } from './declared-types.js';
+import { DeclaredUse } from './declared-use.js';
 import { DeclaredController } from './declared.controller.js';
 import { DeclaredService } from './declared.service.js';
 
 @Module({
   imports: [InstanceModule, StoreModule],
   controllers: [DeclaredController],
-  providers: [BuildRetention, DeclaredBuilds, DeclaredSecrets, DeclaredService, DeclaredTypes],
-  exports: [DeclaredSecrets, DeclaredService, DeclaredTypes],
+  providers: [BuildRetention, DeclaredBuilds, DeclaredSecrets, DeclaredService, DeclaredTypes, DeclaredUse],
+  exports: [DeclaredSecrets, DeclaredService, DeclaredTypes, DeclaredUse],
 })
 export class DeclaredModule {}

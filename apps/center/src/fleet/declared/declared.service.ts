@@ -5,6 +5,7 @@ import {
   warningsAfter,
 } from '@conclave/center-api';
 import {
+  combinedOpenness,
   currentKey,
   type DeclaredKey,
   type DeclaredNamespace,
@@ -54,8 +55,8 @@ export class DeclaredService {
       parts.flatMap((part) => part.keys),
       paths,
     );
-    const isOpen = apps.length <= others.length || keys.length > keysMax || parts.some((part) => part.isOpen);
-    return { keys: keys.slice(0, keysMax), isOpen };
+    const isIncomplete = apps.length <= others.length || keys.length > keysMax;
+    return { keys: keys.slice(0, keysMax), ...combinedOpenness([...parts, { isOpen: isIncomplete }]) };
   }
 
   /** The warnings for the values that a release changes. */
@@ -65,7 +66,7 @@ export class DeclaredService {
     after: DocumentText,
   ): Promise<readonly KeyWarning[]> {
     const declared = await this.keys(principal, id);
-    if (declared.keys.length === 0) return [];
+    if (declared.keys.length === 0 && declared.variables === undefined) return [];
     return warningsFor(declared, current, after);
   }
 
@@ -81,7 +82,7 @@ export class DeclaredService {
     const reported = new Set(readers.filter((one) => one.id.app === app).map(({ row }) => row.build));
     const running = new Set([...reported].map((build) => buildKey({ env, app }, build)));
     const keys = new Map<string, DeclaredKey>();
-    let isOpen = false;
+    const current: Omit<DeclaredNamespace, 'keys'>[] = [];
     let isNewest = true;
     for (const { key, row } of builds) {
       const read = [...(row?.namespaces ?? [])].filter(([name]) => access(name) !== 'unrelated');
@@ -89,7 +90,10 @@ export class DeclaredService {
       // An opaque reader stops counting when its build is replaced, while keys count until the build expires.
       const isCurrent = running.delete(key) || isNewest;
       isNewest = false;
-      isOpen ||= isCurrent && read.some(([name, declared]) => declared.isOpen || access(name) === 'hidden');
+      if (isCurrent)
+        current.push(
+          ...read.map(([name, declared]) => (access(name) === 'hidden' ? { isOpen: true } : declared)),
+        );
       for (const one of read.flatMap(([name, declared]) =>
         access(name) === 'hidden' ? [] : declared.keys,
       )) {
@@ -98,7 +102,7 @@ export class DeclaredService {
       }
     }
     // The remaining builds run without a report, such as those of older SDKs.
-    return { keys: [...keys.values()], isOpen: isOpen || running.size > 0 };
+    return { keys: [...keys.values()], ...combinedOpenness([...current, { isOpen: running.size > 0 }]) };
   }
 
   /** Classifies a declared namespace. Its classes read `id` when it is `id` or extends it. */

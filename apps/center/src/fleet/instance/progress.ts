@@ -1,11 +1,13 @@
-import { type Progress } from '@conclave/center-api';
+import { type NumberedRelease, type Progress } from '@conclave/center-api';
 import { formatRef, type NamespaceRef, restartLimits } from '@conclave/config-model';
 import { overriddenPaths } from './local-overrides.js';
 import { messageSources, type NamespaceFilter, shownMessage } from './report-messages.js';
 import { stateOfReport } from './report-states.js';
-import { type InForceByName, type Report } from './taken-releases.js';
+import { type InForceByName, type Report, type TakenRelease } from './taken-releases.js';
 
 const laggardsMax = 100;
+
+type Laggard = Progress['laggards'][number];
 
 /** What a caller may know about instances. */
 export interface InstanceScope {
@@ -21,43 +23,91 @@ export function progressOf(
   { isNamed, canView }: InstanceScope,
 ): Progress {
   const name = formatRef({ app, namespace });
-  const counts = { applied: 0, pending: 0, missing: 0, rejected: 0, unknown: 0 };
-  const laggards: Progress['laggards'][number][] = [];
-  const awaited: (readonly string[])[] = [];
+  const tally = new Tally();
+  const laggards: Laggard[] = [];
+  const listed = { pending: 0, rejected: 0 };
   const overridden: (readonly string[])[] = [];
   for (const report of readers) {
-    const { id, row } = report;
     const known = stateOfReport(report, inForce);
     const taken = known.taken.get(name);
     if (taken === undefined) continue;
-    const { state, error, errorOf = name } = taken;
-    counts[state] += 1;
-    if (state === 'applied' && taken.awaitsRestart !== undefined) awaited.push(taken.awaitsRestart);
+    const state = tally.add(taken);
     const paths =
       state === 'applied' && known.hasOverrides ? overriddenPaths(report, name, inForce, canView) : [];
     if (paths.length > 0) overridden.push(paths);
-    if (state === 'applied' || state === 'unknown' || laggards.length === laggardsMax) continue;
-    if (id.app !== app && !isNamed(id.app)) continue;
+    if (state === 'applied' || state === 'unknown' || (report.id.app !== app && !isNamed(report.id.app)))
+      continue;
+    // In a large fleet, the pending instances must not displace those that failed.
+    if ((listed[state] += 1) > laggardsMax) continue;
+    const error = errorOf(report, name, taken, canView);
     laggards.push({
-      ...(id.app === app ? {} : { app: id.app }),
-      instance: id.instance,
-      state: state === 'rejected' ? state : 'pending',
-      ...(error === undefined ? {} : { error: shownMessage(error, messageSources(row, errorOf), canView) }),
+      ...(report.id.app === app ? {} : { app: report.id.app }),
+      instance: report.id.instance,
+      state,
+      ...(error === undefined ? {} : { error }),
+      ...(taken.outcome && { outcome: taken.outcome }),
     });
   }
-  const { applied, pending, missing, rejected, unknown } = counts;
   return {
     app,
     namespace,
     release: (inForce.get(name)?.current?.release ?? 0n).toString(),
-    applied,
-    pending: pending + missing,
-    rejected,
-    ...(unknown === 0 ? {} : { unknown }),
-    ...(awaited.length === 0 ? {} : { restartNeeded: summaryOf(awaited) }),
+    ...tally.totals(),
     ...(overridden.length === 0 ? {} : { overridden: summaryOf(overridden) }),
-    laggards,
+    laggards: laggards
+      .sort((a, b) => Number(b.state === 'rejected') - Number(a.state === 'rejected'))
+      .slice(0, laggardsMax),
   };
+}
+
+function errorOf(
+  { row }: Report,
+  name: string,
+  taken: TakenRelease,
+  canView: NamespaceFilter,
+): string | undefined {
+  const { error, errorOf: source = name, outcome } = taken;
+  return error === undefined ? outcome?.reason : shownMessage(error, messageSources(row, source), canView);
+}
+
+/** Earlier CLIs read only `applied`, `pending` and `rejected`, so every outcome counts in one of those too. */
+class Tally {
+  private readonly counts = { applied: 0, pending: 0, rejected: 0 };
+  private readonly parts = { unknown: 0, failed: 0, restarting: 0, unconfirmed: 0 };
+  private readonly untested: string[] = [];
+  private readonly awaited: (readonly string[])[] = [];
+
+  add({ state, outcome, awaitsRestart }: TakenRelease): Laggard['state'] | 'applied' | 'unknown' {
+    const { counts, parts } = this;
+    if (state === 'unknown') {
+      parts.unknown += 1;
+      return state;
+    }
+    const isRejected = state === 'rejected' || outcome?.state === 'failed';
+    const counted = isRejected
+      ? 'rejected'
+      : state !== 'applied' || outcome?.state === 'in-progress'
+        ? 'pending'
+        : state;
+    counts[counted] += 1;
+    if (outcome?.state === 'failed') parts.failed += 1;
+    if (counted === 'pending' && outcome?.cause === 'restart') parts.restarting += 1;
+    if (counted === 'applied' && outcome === undefined) parts.unconfirmed += 1;
+    if (outcome?.state === 'not-exercised') this.untested.push(outcome.cause ?? 'unchecked');
+    if (counted === 'applied' && awaitsRestart !== undefined) this.awaited.push(awaitsRestart);
+    return counted;
+  }
+
+  totals(): Omit<Progress, keyof NumberedRelease | 'laggards'> {
+    const { counts, parts, untested, awaited } = this;
+    const notExercised = { instances: untested.length, causes: [...new Set(untested)].sort() };
+    return {
+      ...counts,
+      ...Object.fromEntries(Object.entries(parts).filter(([, count]) => count > 0)),
+      ...(untested.length === 0 ? {} : { notExercised }),
+      ...(awaited.length === 0 ? {} : { restartNeeded: summaryOf(awaited) }),
+    };
+  }
 }
 
 function summaryOf(byInstance: readonly (readonly string[])[]): NonNullable<Progress['overridden']> {

@@ -2,6 +2,7 @@ import {
   type ExtendedNamespace,
   type InstanceNamespace,
   type NumberedRelease,
+  outcomeOfRelease,
   stateOfRelease,
 } from '@conclave/center-api';
 import {
@@ -12,6 +13,7 @@ import {
   formatRef,
   type GrayRow,
   type InstanceId,
+  type InstanceOutcome,
   type InstanceRow,
   type NamespaceRef,
   parseRef,
@@ -53,10 +55,13 @@ function runningNamespace(
   const expected = expectedFor(inForce.get(name), report);
   const below = extendedNamespaces(report, name, applied, inForce);
   const { app, namespace } = parseRef(name);
+  const shown = state === 'missing' || isOfExpected(applied, expected) ? state : 'pending';
+  const isCause = applied.causes?.includes(name) ?? true;
   return {
     app,
     namespace,
-    state: state === 'missing' || isOfExpected(applied, expected) ? state : 'pending',
+    state: shown,
+    ...outcomeIn(shown === 'rejected' && !isCause ? 'applied' : shown, applied, report),
     release: release.toString(),
     ...(applied.running === undefined ? {} : { keptRelease: applied.running.release.toString() }),
     ...(gray === undefined ? {} : { gray }),
@@ -68,6 +73,17 @@ function runningNamespace(
     ...(awaitsRestart === undefined ? {} : { awaitsRestart }),
     ...trialOf(expected),
   };
+}
+
+/** The reported outcome belongs to the reported release, so it counts only while that is the expected one. */
+function outcomeIn(
+  state: TakenRelease['state'],
+  { outcome }: ExtendedRelease,
+  { row: { restart } }: Report,
+): { readonly outcome?: InstanceOutcome } {
+  if (state === 'applied') return outcome === undefined ? {} : { outcome };
+  const isRestart = restart === 'failed' ? state === 'rejected' : state === 'pending';
+  return restart !== undefined && isRestart ? { outcome: { state: restart, cause: 'restart' } } : {};
 }
 
 function trialOf(expected: CurrentRow | GrayRow | undefined): { readonly trial?: string } {
@@ -119,13 +135,12 @@ function extendedNamespaces(
   }
   return [...(applied.extends ?? [])].map(([below, running]) => {
     const expected = expectedFor(inForce.get(below), report);
+    const accepted = isRefused(below, applied) ? 'rejected' : 'applied';
+    const state = isOfExpected(running, expected) ? accepted : 'pending';
     return {
       ...parseRef(below),
-      state: !isOfExpected(running, expected)
-        ? 'pending'
-        : isRefused(below, applied)
-          ? 'rejected'
-          : 'applied',
+      state,
+      ...outcomeIn(state, running, report),
       release: running.release.toString(),
       ...(running.awaitsRestart === undefined ? {} : { awaitsRestart: running.awaitsRestart }),
       ...trialOf(expected),
@@ -167,6 +182,7 @@ export interface TakenRelease {
   readonly error?: string;
   /** The requested namespace that has the error. */
   readonly errorOf?: string;
+  readonly outcome?: InstanceOutcome;
   readonly awaitsRestart?: readonly string[];
   /** The trial whose draft the instance runs, or should run. */
   readonly trial?: string;
@@ -176,22 +192,31 @@ export interface TakenRelease {
  * The states from the most to the least urgent one. If an instance uses a namespace in several ways, the most
  * urgent state counts.
  */
-const worstFirst: readonly TakenRelease['state'][] = ['rejected', 'pending', 'missing', 'unknown', 'applied'];
+const worstFirst = [
+  'rejected',
+  'failed',
+  'pending',
+  'in-progress',
+  'missing',
+  'unknown',
+  'working',
+  'not-exercised',
+  'applied',
+];
+
+function urgencyOf({ state, outcome, awaitsRestart }: TakenRelease): number {
+  const rank = worstFirst.indexOf(state === 'applied' ? (outcome?.state ?? state) : state);
+  const settled = worstFirst.indexOf('working');
+  // Keys that await a restart are untested, whatever has succeeded with the namespace elsewhere.
+  return awaitsRestart === undefined ? rank : Math.min(rank, settled) - 0.5;
+}
 
 /** All namespaces that an instance uses, directly or because another one extends them, by `app/namespace`. */
 export function takenReleases(namespaces: readonly InstanceNamespace[]): ReadonlyMap<string, TakenRelease> {
   const taken = new Map<string, TakenRelease>();
   const take = (name: string, release: TakenRelease): void => {
     const known = taken.get(name);
-    const isWorse =
-      known === undefined || worstFirst.indexOf(release.state) < worstFirst.indexOf(known.state);
-    if (
-      isWorse ||
-      (known.state === release.state &&
-        known.awaitsRestart === undefined &&
-        release.awaitsRestart !== undefined)
-    )
-      taken.set(name, release);
+    if (known === undefined || urgencyOf(release) < urgencyOf(known)) taken.set(name, release);
   };
   for (const running of namespaces) {
     const why = running.error === undefined ? {} : { error: running.error, errorOf: formatRef(running) };
@@ -199,8 +224,10 @@ export function takenReleases(namespaces: readonly InstanceNamespace[]): Readonl
       const ref = { app, namespace };
       const state = stateOfRelease(running, ref);
       const tried = trial === undefined ? {} : { trial };
+      const outcome = outcomeOfRelease(running, ref);
       take(formatRef(ref), {
         state,
+        ...(outcome && { outcome }),
         ...(state === 'rejected' ? why : {}),
         ...tried,
         ...(awaitsRestart && { awaitsRestart }),

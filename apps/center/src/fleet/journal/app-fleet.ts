@@ -6,6 +6,7 @@ import { appPath, type FleetRow } from '../instance/fleet-rows.js';
 import { type MissingReport } from '../instance/missing-report.js';
 import { type Report } from '../instance/taken-releases.js';
 import { type Departure } from './departures.js';
+import { showsHealth } from './health-changes.js';
 import { trackedMax } from './journal-state.js';
 import { rejectedReleases } from './rejections.js';
 
@@ -89,7 +90,10 @@ export class AppFleets {
 
 function looksSame(a: InstanceRow, b: InstanceRow): boolean {
   return (
-    a.build === b.build && a.health?.state === b.health?.state && rejectedReleases(a) === rejectedReleases(b)
+    a.build === b.build &&
+    a.health?.state === b.health?.state &&
+    showsHealth(a) === showsHealth(b) &&
+    rejectedReleases(a) === rejectedReleases(b)
   );
 }
 

@@ -1,3 +1,4 @@
+import { type InstanceRow, isFailing } from '@conclave/config-model';
 import { type Report } from '../instance/taken-releases.js';
 import { beginEvent, type Change, continues, extendEvent, isFull, textMax } from './event-series.js';
 import { digestOf, type HealthState, type Series, trackedMax } from './journal-state.js';
@@ -9,9 +10,15 @@ const flappingMsMax = 60 * 60_000;
 /** A healthy instance that starts this soon after the last unhealthy one has ended counts as a recovery. */
 const replacementMs = 60 * 60_000;
 
-const isHealthy = ({ row }: Report): boolean => row.health?.state === 'healthy';
-const isFailing = ({ row }: Report): boolean =>
-  row.health?.state === 'failing' || row.health?.state === 'unhealthy';
+/** Without health checks, a handler or a start that has succeeded shows the recovery. */
+export function showsHealth({ health, namespaces }: InstanceRow): boolean {
+  if (health !== undefined) return health.state === 'healthy';
+  return [...namespaces.values()].some((applied) =>
+    [applied, ...(applied.extends?.values() ?? [])].some(({ outcome }) => outcome?.state === 'working'),
+  );
+}
+
+const isHealthy = ({ row }: Report): boolean => showsHealth(row);
 
 /** An instance whose health is unknown, as after a restart, keeps its previous health. */
 export function observeHealth(before: HealthState, reports: readonly Report[], now: number): HealthState {
@@ -20,7 +27,7 @@ export function observeHealth(before: HealthState, reports: readonly Report[], n
   const affected = reports.filter(wasUnhealthy);
   const remaining = affected.filter((report) => !isHealthy(report));
   const failed = reports
-    .filter((report) => isFailing(report) && !wasUnhealthy(report))
+    .filter((report) => isFailing(report.row.health) && !wasUnhealthy(report))
     .slice(0, Math.max(0, trackedMax - remaining.length));
   const unhealthy = [...remaining, ...failed].map(({ id }) => digestOf(id.instance)).sort();
   const recovered = affected.filter(isHealthy);
@@ -73,7 +80,7 @@ function settled(state: HealthState, reports: readonly Report[], now: number): S
   const recovered = reports.filter(
     (report) => isHealthy(report) && counted.has(digestOf(report.id.instance)),
   );
-  const failing = reports.filter(isFailing);
+  const failing = reports.filter(({ row }) => isFailing(row.health));
   const change: Change = failing.length > 0 ? failureOf(failing) : { kind: 'recovered', reports: recovered };
   return change.reports.length === 0 ? series : beginEvent(series, change, series.last.lastAt);
 }

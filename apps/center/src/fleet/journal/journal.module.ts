@@ -3,10 +3,11 @@ import { StoreModule } from '../../platform/store/store.module.js';
 import { InstanceModule } from '../instance/instance.module.js';
 import { FleetEvents } from './fleet-events.js';
 import { FleetJournal } from './fleet-journal.js';
+import { ReleaseFailures } from './release-failures.js';
 
 @Module({
   imports: [InstanceModule, StoreModule],
-  providers: [FleetEvents, FleetJournal],
+  providers: [FleetEvents, FleetJournal, ReleaseFailures],
   exports: [FleetEvents],
 })
 export class JournalModule {}

@@ -37,6 +37,10 @@ export function groupResult(
   const restartKeys = distinct(verdicts.flatMap((verdict) => verdict.restartKeys ?? []));
   const isRejected = violations.some(({ isNew }) => isNew);
   const reason = isRejected ? undefined : notCheckedReason(targets, responses, verdicts);
+  const uncheckedKeys =
+    isRejected || reason !== undefined
+      ? []
+      : distinct(verdicts.flatMap((verdict) => verdict.uncheckedKeys ?? []));
   return visibleGroup(caller, env, {
     app,
     isOtherApp: documents.every(({ id }) => id.app !== app),
@@ -47,6 +51,7 @@ export function groupResult(
     checkedBy: byInstance.map(([name]) => name).sort(),
     violations,
     ...(restartKeys.length === 0 ? {} : { restartKeys }),
+    uncheckedKeys,
   });
 }
 
@@ -58,7 +63,7 @@ function distinct<T>(items: readonly T[]): readonly T[] {
 export function visibleGroup(
   caller: RoleHolder,
   env: string,
-  { build, ...group }: PreflightGroup,
+  { build, uncheckedKeys = [], ...group }: PreflightGroup,
 ): PreflightGroup {
   const { app } = group;
   const isViewer = caller.may('viewer', { env, app });
@@ -67,12 +72,14 @@ export function visibleGroup(
     const own = ref?.app === app ? ref.namespace : undefined;
     return caller.may('viewer', { env, app, namespace: name === undefined ? '*' : own });
   };
+  const unchecked = uncheckedKeys.filter(mayView);
   return {
     ...group,
     ...(isViewer && build !== undefined ? { build } : {}),
     checkedBy: isViewer ? group.checkedBy : [],
     violations: group.violations.filter(mayView),
     ...(group.restartKeys && { restartKeys: group.restartKeys.filter(mayView) }),
+    ...(unchecked.length > 0 && { uncheckedKeys: unchecked }),
   };
 }
 

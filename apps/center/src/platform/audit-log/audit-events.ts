@@ -67,6 +67,8 @@ interface AuditFields extends LifecycleFields {
   // Releases
   readonly released: Release;
   readonly 'rolled-back': Release;
+  /** `detail` is the number of the release. */
+  readonly 'release-failed': Namespace & { readonly env: string; readonly detail: string };
   readonly 'draft-discarded': Namespace & { readonly env: string };
   readonly 'trial-started': Trial;
   readonly 'trial-ended': Trial & { readonly reason: string };

@@ -1,5 +1,6 @@
 import { type RolloutReasonCode } from '@conclave/center-api';
-import { isFailing, nameOf, processOf, stateOf } from './cohort.js';
+import { isFailing } from '@conclave/config-model';
+import { nameOf, processOf, stateOf } from './cohort.js';
 import { type Reader } from './readers.js';
 import { type Canary, type StoredReason } from './rollout-row.js';
 
@@ -51,6 +52,7 @@ export interface AssessedCanary {
     | 'missing'
     | 'absent'
     | 'restarted';
+  readonly hasFailedHandler?: boolean | undefined;
   readonly detail?: string | undefined;
   readonly sources?: readonly string[] | undefined;
 }
@@ -77,6 +79,7 @@ export function assess(cohort: readonly Canary[], before: FleetMemory, observati
       return {
         canary,
         state: reader?.content === 'blocked' ? 'left' : state,
+        hasFailedHandler: reader?.hasFailedHandler,
         detail: reader?.health?.reason,
       };
     // An earlier start time comes from a view that lags behind the center that selected the canary.
@@ -99,8 +102,8 @@ function assessOutside(
   const others = readers.filter(
     (reader) => reader.isNewSdk && reader.isOwnApp && !selected.has(nameOf(reader)),
   );
-  const failing = others.filter(isFailing).map(processOf);
-  const isCohortFailing = readers.some((reader) => selected.has(nameOf(reader)) && isFailing(reader));
+  const failing = others.filter(({ health }) => isFailing(health)).map(processOf);
+  const isCohortFailing = readers.some((reader) => selected.has(nameOf(reader)) && isFailing(reader.health));
   const known = before.alreadyFailing ?? new Set(isCohortFailing ? [] : failing);
   const alreadyFailing = new Set(failing.filter((process) => known.has(process)));
   const crashes = [...before.outsiders].filter((process) => !running.has(process) && !stopped.has(process));

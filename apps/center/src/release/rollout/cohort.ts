@@ -1,6 +1,7 @@
 import { type RolloutCanary, stepSize } from '@conclave/center-api';
+import { isFailing } from '@conclave/config-model';
 import { type Reader } from './readers.js';
-import { type Canary } from './rollout-row.js';
+import { type Canary, type RolloutProgress } from './rollout-row.js';
 
 type Named = Pick<Canary, 'app' | 'instance'>;
 
@@ -13,8 +14,8 @@ export function processOf(instance: Pick<Canary, 'app' | 'instance' | 'startedAt
   return `${nameOf(instance)}${instance.startedAt}`;
 }
 
-export function isFailing({ health }: Reader): boolean {
-  return health?.state === 'failing' || health?.state === 'unhealthy';
+export function buildOf({ app, build }: Pick<Reader, 'app' | 'build'>): string {
+  return JSON.stringify([app, build?.slice(0, 200)]);
 }
 
 function isAvailable({ isStopping, content }: Reader): boolean {
@@ -22,17 +23,20 @@ function isAvailable({ isStopping, content }: Reader): boolean {
 }
 
 export function isEligible(reader: Reader): boolean {
-  return reader.isTargeted && isAvailable(reader) && !isFailing(reader);
+  return reader.isTargeted && isAvailable(reader) && !isFailing(reader.health);
 }
 
-/** Excludes the instances that could not test the changes, because they would keep their startup values. */
-export function withoutRestartOnly(
+/** Excludes the instances that could not test the changes: they would keep their startup values, or read none of the keys. */
+export function ableToTest(
   readers: readonly Reader[],
-  restartApps: readonly string[] = [],
+  { restartApps = [], unaffectedBuilds = [] }: Pick<RolloutProgress, 'restartApps' | 'unaffectedBuilds'>,
 ): readonly Reader[] {
-  if (restartApps.length === 0) return readers;
+  if (restartApps.length + unaffectedBuilds.length === 0) return readers;
+  const unaffected = new Set(unaffectedBuilds);
   return readers.map((reader) =>
-    reader.canRestart || !restartApps.includes(reader.app) ? reader : { ...reader, isTargeted: false },
+    (reader.canRestart || !restartApps.includes(reader.app)) && !unaffected.has(buildOf(reader))
+      ? reader
+      : { ...reader, isTargeted: false },
   );
 }
 
@@ -101,5 +105,6 @@ export function stateOf(canary: Canary, reader: Reader | undefined): RolloutCana
   if (reader.isStopping) return 'stopping';
   if (reader.content !== 'applied' || reader.awaitsRestart) return 'pending';
   const health = reader.health?.state ?? 'healthy';
-  return health === 'healthy' || health === 'unhealthy' ? health : 'pending';
+  if (health === 'unhealthy') return health;
+  return health === 'healthy' && !reader.isInProgress ? health : 'pending';
 }

@@ -8,7 +8,7 @@ import {
   patienceMs,
   reasonOf,
 } from './assessment.js';
-import { additions, isEligible, nameOf, vacancies, withoutRestartOnly } from './cohort.js';
+import { ableToTest, additions, isEligible, nameOf, vacancies } from './cohort.js';
 import { type Selections, selectionsOf, withSuccessors } from './predecessors.js';
 import { type RolloutProgress, type RolloutRow, type StoredReason } from './rollout-row.js';
 
@@ -169,6 +169,9 @@ function failureOf({
   canaries,
   outside,
 }: Assessment): { readonly reason: RolloutReason; readonly isFleetWide: boolean } | undefined {
+  // Only a canary has handled the change, so no failure outside the cohort can excuse its handler.
+  const broken = canaries.find(({ state, hasFailedHandler }) => state === 'unhealthy' && hasFailedHandler);
+  if (broken !== undefined) return { reason: reasonOf('handler-failed', broken), isFleetWide: false };
   const kinds = [
     { found: canaries.filter(({ state }) => state === 'unhealthy'), fraction: outside.failing },
     { found: canaries.filter((each) => isLost(each) && each.canary.isTrusted), fraction: outside.crashed },
@@ -215,8 +218,9 @@ function advanced(
   observation: Observation,
 ): Decision {
   const { elapsedMs, stepBeganAt } = observation;
-  const readers = withoutRestartOnly(observation.readers, before.restartApps);
-  const needsRestart = !readers.some(isEligible) && observation.readers.some(isEligible);
+  const readers = ableToTest(observation.readers, before);
+  const needsRestart =
+    before.restartApps !== undefined && !readers.some(isEligible) && observation.readers.some(isEligible);
   // A canary that has left may be about to be replaced.
   if (needsRestart && before.cohort.length === 0 && before.replacements === 0)
     return { kind: 'continue', progress: { ...before, pause: { code: 'restart-needed' } }, memory };

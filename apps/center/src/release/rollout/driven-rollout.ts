@@ -7,7 +7,7 @@ import { type CenterClock } from '../../platform/runtime/runtime.js';
 import { type LiveRow } from '../../platform/store/live-rows.js';
 import { type Readership } from '../../platform/store/readership.js';
 import { type Observation } from './assessment.js';
-import { candidatesToProbe, nameOf, processOf, withoutRestartOnly } from './cohort.js';
+import { ableToTest, candidatesToProbe, nameOf, processOf } from './cohort.js';
 import { decide, type Decision, type DriverMemory, initialMemory } from './decision.js';
 import { type FleetWatch } from './fleet-watch.js';
 import { type Reader, Readers } from './readers.js';
@@ -114,7 +114,7 @@ export class DrivenRollout {
   /** It includes the next step's canaries, because the report of a crashed one would abort the rollout. */
   private confirm(
     { env, plan }: RolloutRow,
-    { cohort, isConfirming, step, restartApps }: RolloutProgress,
+    { cohort, isConfirming, step, ...exclusions }: RolloutProgress,
     readers: readonly Reader[],
   ): void {
     if (isConfirming !== true) this.confirmation = undefined;
@@ -124,7 +124,7 @@ export class DrivenRollout {
     const canaries = readers.filter((reader) => selected.has(nameOf(reader)));
     const next = plan.steps[step + 1];
     const candidates =
-      next === undefined ? [] : candidatesToProbe(next, cohort, withoutRestartOnly(readers, restartApps));
+      next === undefined ? [] : candidatesToProbe(next, cohort, ableToTest(readers, exclusions));
     const result = signs.confirm(env, [...canaries, ...candidates], term.signal);
     const confirmation: Confirmation = (this.confirmation = { result, isSettled: false });
     void Promise.allSettled([result]).then(() => (confirmation.isSettled = true));

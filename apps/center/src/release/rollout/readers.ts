@@ -21,6 +21,7 @@ export interface Reader {
   /** The id that it shares with another client. A gray rule with that id selects it too. */
   readonly sharedId?: string | undefined;
   readonly startedAt: number | undefined;
+  readonly build?: string | undefined;
   readonly isOwnApp: boolean;
   /** True when its SDK reports `stopping`. */
   readonly isNewSdk: boolean;
@@ -31,6 +32,10 @@ export interface Reader {
   readonly canRestart: boolean;
   /** True when it has the content, but keeps startup values instead of some of it. */
   readonly awaitsRestart: boolean;
+  /** True while its handlers or health checks have not finished with the content. */
+  readonly isInProgress?: boolean;
+  /** True when a change handler has failed with the content. */
+  readonly hasFailedHandler?: boolean;
   /** The number of the rollout's namespaces that it reads. */
   readonly coverage: number;
   /** True when it matches the plan's labels. */
@@ -86,6 +91,7 @@ export class Readers {
           name,
           asked,
           applied,
+          outcome: running.outcome,
           content: this.contentOf(name, running, asked, applied),
         })),
     );
@@ -98,6 +104,7 @@ export class Readers {
       instance,
       sharedId: row.sharedId?.instanceId,
       startedAt: row.startedAt,
+      build: row.build,
       isOwnApp,
       takesProbes: row.capabilities?.includes(probeCapability) === true,
       readsShards:
@@ -105,6 +112,10 @@ export class Readers {
         (row.sharedId?.instanceId ?? instance) === instance,
       canRestart: row.capabilities?.includes(restartCapability) === true,
       awaitsRestart: uses.some((use) => use.content === 'applied' && use.applied.isGrayWithheld === true),
+      isInProgress: uses.some(({ outcome }) => outcome?.state === 'in-progress'),
+      hasFailedHandler: uses.some(
+        ({ outcome }) => outcome?.state === 'failed' && outcome.cause === 'handler',
+      ),
       isNewSdk: row.capabilities?.includes('rollouts') === true,
       coverage: new Set(uses.map(({ name }) => name)).size,
       isTargeted: matches('', { labels }, { instanceId: instance, labels: row.labels, address: row.address }),

@@ -45,7 +45,7 @@ describe('a release of a restart-only key', () => {
       ['passed', [{ namespace: 'shop/billing', path: 'version' }]],
       ['passed', undefined],
     ]);
-    await world.conclave.advance('2s');
+    await world.conclave.advance('3s');
     expect(await states()).toEqual(['kept restart-needed', 'live up-to-date']);
     expect(await fleet().progress(billing, { isNamed: () => true, canView: () => true })).toMatchObject({
       applied: 2,

@@ -56,6 +56,8 @@ export interface RolloutProgress {
   readonly isConfirming?: true | undefined;
   /** The apps that apply some of the changes only at a restart. Earlier centers ignore it. */
   readonly restartApps?: readonly string[] | undefined;
+  /** The builds that read none of the changed keys. Earlier centers ignore it. */
+  readonly unaffectedBuilds?: readonly string[] | undefined;
   readonly pause?: RolloutReason | undefined;
   readonly hold?: RolloutHold | undefined;
 }

@@ -13,8 +13,10 @@ import {
   refText,
   rolloutRulePrefix,
   type Row,
+  formatRef,
 } from '@conclave/config-model';
 import { Injectable } from '@nestjs/common';
+import { DeclaredUse } from '../../fleet/declared/declared-use.js';
 import { Instances } from '../../fleet/instance/instances.js';
 import { readInForce } from '../../pipeline/publishing/in-force.js';
 import { type Admission, type DocumentToRelease } from '../../pipeline/publishing/release-request.js';
@@ -23,7 +25,8 @@ import { type StoredNamespace } from '../../platform/namespace/stored-namespace.
 import { CenterRandom } from '../../platform/runtime/random.js';
 import { CenterClock, StoreClient } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
-import { additions, candidatesToProbe, withoutRestartOnly } from './cohort.js';
+import { ableToTest, additions, candidatesToProbe } from './cohort.js';
+import { unaffectedBuilds } from './unaffected-builds.js';
 import { CohortWrites } from './cohort-writes.js';
 import { fitsTransaction, rowsOf, transactionBytesMax } from './gray-rows.js';
 import { type Reader, Readers } from './readers.js';
@@ -64,6 +67,7 @@ export class RolloutStarts {
     private readonly random: CenterRandom,
     private readonly cohorts: CohortWrites,
     private readonly signs: SignsOfLife,
+    private readonly use: DeclaredUse,
   ) {}
 
   /** @throws CenterError `conflict` (rejects) when one of the namespaces is in a rollout. */
@@ -93,13 +97,17 @@ export class RolloutStarts {
     const readers = new Readers(empty);
     checkSize(empty, heads, frozen, readers.of(await this.instances.readers(request.env, empty.documents)));
     const { conditions, operations, approval, preflight } = await admit();
-    const restartApps = restartAppsOf(preflight);
-    const cohort = await this.firstCohort(empty, readers, restartApps);
+    const progress = {
+      ...empty.progress,
+      restartApps: restartAppsOf(preflight),
+      unaffectedBuilds: await this.unaffected(request, empty, readers),
+    };
+    const cohort = await this.firstCohort({ ...empty, progress }, readers);
     const row = {
       ...empty,
       approval,
       startedAt: this.clock.wall(),
-      progress: { ...empty.progress, cohort, restartApps },
+      progress: { ...progress, cohort },
     };
     const compared = [...conditions, ...documents.flatMap(conditionsOf)];
     const writes = [
@@ -115,14 +123,33 @@ export class RolloutStarts {
     return revision === undefined ? undefined : row;
   }
 
+  private async unaffected(
+    { env, drafts }: RolloutRequest,
+    { documents }: RolloutRow,
+    readers: Readers,
+  ): Promise<readonly string[] | undefined> {
+    const all = await this.instances.readers(env, documents);
+    const reports = all.filter((report) => readers.of([report]).some(({ isTargeted }) => isTargeted));
+    const changed = drafts.map(({ stored: { current }, document }, at) => {
+      const { paths } = documents[at]!;
+      const hasSameBases =
+        current?.row.extends.map(formatRef).join() === document.extends.map(formatRef).join();
+      return [formatRef(document.id), hasSameBases && paths.length < pathsMax ? paths : undefined] as const;
+    });
+    const uses = await this.use.among(
+      env,
+      reports.map(({ id }) => id.app),
+    );
+    return unaffectedBuilds(reports, new Map(changed), uses);
+  }
+
   /** A crashed process would abort the rollout, so its report has to expire before the selection. */
   private async firstCohort(
-    { env, documents, plan }: RolloutRow,
+    { env, documents, plan, progress }: RolloutRow,
     readers: Readers,
-    restartApps: readonly string[] | undefined,
   ): Promise<readonly Canary[]> {
     const current = async (): Promise<readonly Reader[]> =>
-      withoutRestartOnly(readers.of(await this.instances.readers(env, documents)), restartApps);
+      ableToTest(readers.of(await this.instances.readers(env, documents)), progress);
     const step = plan.steps[0]!;
     await this.signs.outwaitCrashed(env, candidatesToProbe(step, [], await current()));
     return additions(step, [], await current());

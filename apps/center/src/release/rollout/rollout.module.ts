@@ -1,4 +1,5 @@
 import { Module } from '@nestjs/common';
+import { DeclaredModule } from '../../fleet/declared/declared.module.js';
 import { InstanceModule } from '../../fleet/instance/instance.module.js';
 import { ChangesModule } from '../../pipeline/changes/changes.module.js';
 import { KeysModule } from '../../pipeline/keys/keys.module.js';
@@ -19,7 +20,15 @@ import { RolloutService } from './rollout.service.js';
 import { SignsOfLife } from './signs-of-life.js';
 
 @Module({
-  imports: [PreflightModule, ChangesModule, InstanceModule, KeysModule, PipelineModule, StoreModule],
+  imports: [
+    PreflightModule,
+    ChangesModule,
+    DeclaredModule,
+    InstanceModule,
+    KeysModule,
+    PipelineModule,
+    StoreModule,
+  ],
   controllers: [RolloutController],
   providers: [
     CohortWrites,

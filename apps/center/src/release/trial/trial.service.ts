@@ -164,7 +164,9 @@ function stateOf(
 ): Pick<TriedDraft, 'state' | 'error' | 'awaitsRestart'> {
   // The last report may be from before the trial.
   if (taken?.trial !== trial || taken.state === 'missing') return { state: 'pending' };
-  const { state, error, awaitsRestart } = taken;
+  const { outcome, error = outcome?.reason, awaitsRestart } = taken;
+  if (outcome?.state === 'in-progress') return { state: 'pending' };
+  const state = outcome?.state === 'failed' ? 'rejected' : taken.state;
   return { state, ...(error === undefined ? {} : { error }), ...(awaitsRestart && { awaitsRestart }) };
 }
 

@@ -1,0 +1,87 @@
+import { compare, op, type StateView } from '@conclave/client';
+import {
+  currentKey,
+  encodeSegment,
+  type InstanceRow,
+  type NamespaceId,
+  parseRef,
+} from '@conclave/config-model';
+import { Injectable, type OnModuleInit } from '@nestjs/common';
+import { map } from 'rxjs';
+import { audited, centerActor } from '../../platform/audit-log/audit-entry.js';
+import { Jobs } from '../../platform/jobs/jobs.js';
+import { notDeleted } from '../../platform/namespace/deleted.js';
+import { StoreClient } from '../../platform/runtime/runtime.js';
+import { type LiveRow, LiveRows, ofKind } from '../../platform/store/live-rows.js';
+import { StoreWriter } from '../../platform/store/store-writer.js';
+import { appPath, fleetRoot } from '../instance/fleet-rows.js';
+import { Instances } from '../instance/instances.js';
+
+/**
+ * Audits the first failure of each current release, which also sends it to webhooks. The entry names no instance,
+ * because that can belong to another team.
+ *
+ * Invariant: a release has at most one entry, because its transaction also sets the namespace's mark to that release.
+ */
+@Injectable()
+export class ReleaseFailures implements OnModuleInit {
+  constructor(
+    private readonly client: StoreClient,
+    private readonly writer: StoreWriter,
+    private readonly rows: LiveRows,
+    private readonly instances: Instances,
+    private readonly jobs: Jobs,
+  ) {}
+
+  onModuleInit(): void {
+    this.jobs.add<NamespaceId>({
+      name: 'release-failures',
+      trigger: () => this.rows.views$('instances').pipe(map((view, at) => suspects(view, at === 0))),
+      keyOf: markKey,
+      run: (id) => this.check(id),
+    });
+  }
+
+  /** Reports are untrusted, so the progress decides: it counts only readers, and only for their expected release. */
+  private async check(id: NamespaceId): Promise<void> {
+    const current = (await this.rows.view('config')).entries.get(currentKey(id));
+    const reports = (await this.instances.reports(id.env)).filter(({ row }) => failedNames(row).length > 0);
+    const scope = { isNamed: () => false, canView: () => false };
+    const { failed = 0, release } = await this.instances.progress(id, scope, reports);
+    if (current === undefined || failed === 0) return;
+    const mark = await this.client.kv.get(markKey(id));
+    if (mark?.text === release) return;
+    const conditions = [
+      compare.modRevision(markKey(id)).equals(mark?.modRevision ?? 0n),
+      compare.modRevision(currentKey(id)).equals(current.modRevision),
+      ...notDeleted(id),
+    ];
+    const entry = audited(centerActor, { action: 'release-failed', ...id, detail: release });
+    await this.writer.commit(conditions, [op.put(markKey(id), release), entry]);
+  }
+}
+
+/** It is purged with its namespace. */
+function markKey(id: NamespaceId): string {
+  return `${fleetRoot}${appPath(id)}${encodeSegment(id.namespace, 'namespace')}/failed`;
+}
+
+function suspects({ entries, changed }: StateView<LiveRow>, isFirst: boolean): readonly NamespaceId[] {
+  const rows = [...(isFirst ? entries.keys() : changed)].flatMap((key) => entries.get(key)?.value ?? []);
+  return ofKind(rows, 'instance').flatMap(({ key, row }) =>
+    failedNames(row).map((name) => ({ env: key.id.env, ...parseRef(name) })),
+  );
+}
+
+/** A canary's failure is left to its rollout. */
+function failedNames({ namespaces, restart }: InstanceRow): readonly string[] {
+  const names: string[] = [];
+  for (const [asked, applied] of namespaces) {
+    const hasFailedRestart = restart === 'failed' && applied.state === 'rejected';
+    const documents = [[asked, applied] as const, ...(applied.extends ?? [])];
+    if (documents.some(([, { gray }]) => gray !== undefined)) continue;
+    for (const [name, { outcome }] of documents)
+      if (hasFailedRestart || outcome?.state === 'failed') names.push(name);
+  }
+  return names;
+}

@@ -1,0 +1,22 @@
+import { type InstanceOutcome } from '@conclave/config-model';
+
+const causes: Readonly<Record<string, string>> = {
+  handler: 'a change handler is running',
+  restart: 'it is restarting',
+  'health-check': 'it awaits a health check',
+  'restart-needed': 'the changed keys apply only at a restart',
+  unused: 'the application does not read the changed keys',
+  unchecked: 'no change handler, restart or health check has tested it',
+  unhealthy: 'the application was already unhealthy',
+};
+
+/** A later center may send a cause that has no text here. */
+export function causeText(cause: string): string {
+  return Object.hasOwn(causes, cause) ? causes[cause]! : cause;
+}
+
+/** The reason of a failure, or what an instance waits for. */
+export function outcomeDetail({ state, cause, reason }: InstanceOutcome): string | undefined {
+  if (state !== 'failed') return cause && causeText(cause);
+  return cause === 'health-check' ? `it failed three health checks in a row (${reason})` : reason;
+}
