@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, type TestContext, vi } from 'vitest';
 import { freePorts, MemberProcess } from '../../members/member-process.js';
+import { runCommand } from '../server/command.js';
 import { LockProcess, type LockSetting } from './lock-process.js';
 
 const root = { name: 'root', password: 'a long root password' };
@@ -54,6 +55,20 @@ export class RunFixture {
       ...setting.environment,
     };
     return new LockProcess(test, flags, command, { subcommand: 'run', ...setting, environment });
+  }
+
+  /** A token like those of early releases, which cannot take locks. */
+  async tokenWithoutScope(): Promise<string> {
+    const { name, token } = await this.center.createAppToken({ app: 'shop', env: 'dev', rights: [] });
+    const connection = [`--endpoints=${this.member.address}`, `--user=${root.name}:${root.password}`];
+    const words = ['role', 'revoke-permission', name, '--prefix', '/conclave/scopes/dev/shop/'];
+    const { code, stderr } = await runCommand(process.execPath, [
+      this.member.program,
+      ...words,
+      ...connection,
+    ]);
+    expect(code, stderr).toBe(0);
+    return token;
   }
 
   /** The flags for a start while no member is reachable. */

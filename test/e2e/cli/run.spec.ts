@@ -143,16 +143,56 @@ describe.concurrent('restarts', () => {
     for (const run of runs) run.child.kill('SIGTERM');
   });
 
-  it('keeps its turn until the last good configuration has settled', async (test) => {
+  it('keeps its turn until the last good configuration has settled, with an explicit --stagger', async (test) => {
     const namespace = await fixture.namespace('turn', 'mode: one');
     const log = join(fixture.folder, 'turn.log');
     const script = `trap 'echo down >> ${log}; exit' TERM; [ $APP_MODE != bad ] || exit 9; sleep 0.3; echo up >> ${log}; sleep 170 & wait`;
-    const runs = [1, 2].map(() => fixture.run(test, `shop/turn ${restarting}`, script));
+    const runs = [1, 2].map(() => fixture.run(test, `shop/turn ${restarting} --stagger 2m`, script));
     await namespace.reports({ applied: 2 });
     await namespace.release('mode: bad');
     await test.expect.poll(() => readFileSync(log, 'utf8').split('\n')).toHaveLength(7);
     expect(readFileSync(log, 'utf8')).toBe('up\nup\ndown\nup\ndown\nup\n');
+    // One still has the turn. If it were killed, the other tests would wait for its lease.
     for (const run of runs) run.child.kill('SIGTERM');
+    await Promise.all(runs.map(({ status }) => status));
+  });
+
+  it('restarts no other instance for a release with which one was never up', async (test) => {
+    const namespace = await fixture.namespace('typo', 'mode: one');
+    // Like an application that retries its database, it outlives --settle.
+    const script = 'echo "start $APP_MODE"; [ $APP_MODE != typo ] || { sleep 3; exit 1; }; read x';
+    const health = ['--health', '[ $APP_MODE != typo ]'];
+    const runs = [1, 2].map(() =>
+      fixture.run(test, ['shop/typo', ...restarting.split(' '), ...health], script),
+    );
+    await namespace.reports({ applied: 2 });
+    await namespace.release('mode: typo');
+    await test.expect
+      .poll(() => fixture.center.progress(namespace.name))
+      .toMatchObject({
+        failed: 1,
+        pending: 1,
+        laggards: [{ error: expect.stringContaining('exited with 1 before it was up') }, {}],
+      });
+    await test.expect
+      .poll(() => runs.map(({ stderr }) => stderr).join())
+      .toContain('another instance has failed with it');
+    await test.expect
+      .poll(() => runs.map(({ stdout }) => stdout).sort())
+      .toEqual(['start one\n', 'start one\nstart typo\nstart one\n']);
+    await namespace.release('mode: two');
+    for (const run of runs) await run.prints('start two');
+    await namespace.reports({ applied: 2 });
+    expect(await fixture.center.progress(namespace.name)).not.toHaveProperty('notExercised');
+  });
+
+  it('warns when its token cannot see the restarts of other instances', async (test) => {
+    const namespace = await fixture.namespace('alone', 'mode: one');
+    const environment = { CONCLAVE_TOKEN: await fixture.tokenWithoutScope() };
+    const run = fixture.run(test, `shop/alone ${restarting}`, service, { environment });
+    await namespace.reports({ applied: 1 });
+    await namespace.release('mode: two');
+    await run.prints(/cannot wait for other instances \(.*permission/);
   });
 
   it('aborts a rollout whose canary crashes', async (test) => {
@@ -174,7 +214,8 @@ describe.concurrent('restarts', () => {
     const namespace = await fixture.namespace('sick', 'mode: one');
     const health = join(fixture.folder, 'health.sh');
     writeFileSync(health, '#!/bin/sh\n[ "$APP_MODE" != sick ] || { sleep 3; exit 1; }\n', { mode: 0o755 });
-    fixture.run(test, `shop/sick ${restarting} --health ${health}`, service);
+    // Its slow checks would keep the turn from the other tests, whose commands have the same name.
+    fixture.run(test, `shop/sick ${restarting} --stagger 0 --health ${health}`, service);
     await namespace.reports({ applied: 1 });
     await namespace.draft('mode: sick');
     const plan = { steps: ['1'], bakeMs: 1_000 };
@@ -196,9 +237,11 @@ describe.concurrent('ConclaveModule under conclave run', () => {
     const plan = { steps: ['1'], bakeMs: 1_000 };
     const rollout = await fixture.center.rollouts.start({ ...namespace.selection, plan });
     await run.prints('launched two');
-    await run.prints('applied shop/slow rollout');
     const reported = async () => JSON.stringify(await fixture.center.instances('dev', 'shop'));
-    await test.expect.poll(reported).toMatch(/"namespace":"slow","state":"pending","release":"0"/);
+    await test.expect
+      .poll(reported)
+      .toMatch(/"namespace":"slow","state":"pending","outcome":{"state":"in-progress"/);
+    expect(run.stderr).not.toContain('applied shop/slow rollout');
 
     run.child.stdin.write('restarted\n');
     await run.prints('restarted second');

@@ -288,7 +288,10 @@ describe.runIf(hasExample && process.env['CONCLAVE_FULL'] === '1')('in other set
     const [stopCanary, stopPreloaded] = [canaryUrl, preloadedUrl].map(sampleSessions);
     const rollOut = 'config release rolled/env --rollout 1 --bake 1s --wait --timeout 1m';
     await app.conclave(rollOut).exits(5);
-    expect(await rollout()).toMatchObject({ state: 'aborted', reason: { code: 'unhealthy' } });
+    expect(await rollout()).toMatchObject({
+      state: 'aborted',
+      reason: { code: 'rejected', detail: expect.stringContaining('--health exited with 1') },
+    });
     await app.reports('up-to-date', 'up-to-date');
 
     writeFileSync(app.path('healthy'), '');

@@ -10,13 +10,21 @@ import {
   instanceVariable,
   internal,
   type InternalConfigOptions,
+  internalsOf,
+  isReady,
   type SharedInstance,
 } from '@conclave/client/internal';
-import { appKeyFor, type ConnectionUrl, formatRef, parseRef } from '@conclave/config-model';
+import {
+  appKeyFor,
+  type ConnectionUrl,
+  formatRef,
+  parseRef,
+  type VariableOptions,
+} from '@conclave/config-model';
 import { createHash } from 'node:crypto';
 import { hostname } from 'node:os';
 import { basename, resolve } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
+import { setImmediate, setTimeout as delay } from 'node:timers/promises';
 import { type SharedFlags } from '../connection/options.js';
 import { lockExitCodes } from '../exit-codes.js';
 import { reportNotExecuted } from '../supervision/invocation.js';
@@ -30,10 +38,13 @@ import { Diagnostics } from './diagnostics.js';
 import { Installation } from './installation.js';
 import { ReleaseFollower } from './release-follower.js';
 import { render, type Rendering } from './rendering.js';
+import { RestartGate } from './restart-gate.js';
+import { RestartRecord } from './restart-record.js';
 import { RestartTurns } from './restart-turns.js';
 import { runCache } from './run-cache.js';
 import { type RunFlags } from './run-flags.js';
 import { planOf, type RunPlan } from './run-plan.js';
+import { untilUp } from './start-watch.js';
 
 type Documents = ReadonlyMap<string, DocumentView>;
 
@@ -45,6 +56,8 @@ const closeMs = 1_000;
 
 /** How long the wrapper and a module wait for each other, in addition to the limits in the flags. */
 const marginMs = 30_000;
+
+const wait = (ms: number, signal: AbortSignal): Promise<void> => delay(ms, undefined, { signal });
 
 /** Connects the SDK, this process's signals and the command. */
 export class ConfiguredRun {
@@ -90,9 +103,15 @@ export class ConfiguredRun {
       start: { timeout },
       report: true,
       restartsApplication: this.plan.restarts,
-      ...(this.channel && { [internal]: { members: this.channel } }),
+      [internal]: { ...(this.channel && { members: this.channel }), variables: this.onlyVariables() },
     };
     return { scope: 'app', onWarning, config };
+  }
+
+  /** Undefined when the command gets every key in a file. */
+  private onlyVariables(): VariableOptions | undefined {
+    const { file, format, variables } = this.plan;
+    return file === undefined || format === 'dotenv' ? variables : undefined;
   }
 
   private identity(): Pick<SharedInstance, 'app' | 'env' | 'instanceId' | 'labels' | 'build'> {
@@ -132,10 +151,11 @@ export class ConfiguredRun {
     const shared: SharedInstance = {
       ...this.identity(),
       namespaces: plan.namespaces,
+      variables: this.onlyVariables(),
       socket: channel.socket,
       cacheDir: this.flags.cacheDir && resolve(this.flags.cacheDir),
       // A candidate is checked after the change before it has settled.
-      decisionMs: plan.graceMs + plan.settleMs + plan.checkTimeoutMs + marginMs,
+      decisionMs: plan.graceMs + plan.presumedUpMs + plan.checkTimeoutMs + marginMs,
     };
     return { ...plan, credentials: { ...plan.credentials, [instanceVariable]: JSON.stringify(shared) } };
   }
@@ -145,7 +165,14 @@ export class ConfiguredRun {
     const { plan, checks, log } = this;
     const installation = new Installation(this.launchPlan(), this.file, () => follower.reconcileSoon());
     this.installation = installation;
-    const follower = new ReleaseFollower({ plan, installation, checks, log, turns: this.turns(client) });
+    const { outcomes } = internalsOf(client.config)!;
+    const turns = this.turns(client);
+    const follower = new ReleaseFollower({
+      ...{ plan, installation, checks, log, turns },
+      awaitUp: (rendering, signal) => this.awaitUp(rendering, signal),
+      onRestart: (state) => void (outcomes.restart = state),
+    });
+    void this.confirmFirstStart(client, installation, turns);
     installation.stopping.addEventListener('abort', () => {
       client.config.announceStop();
       follower.reconcileSoon();
@@ -192,7 +219,9 @@ export class ConfiguredRun {
       removeHealthCheck();
       removeHealthCheck = this.addHealthCheck(client, installation);
       try {
-        follower.accept(this.render(documents));
+        const rendering = this.render(documents);
+        follower.accept(rendering);
+        if (follower.takeRestart(rendering)) internalsOf(config)?.outcomes.restarted();
       } catch {
         // The validator or the status has the reason.
         follower.accept('none');
@@ -240,15 +269,41 @@ export class ConfiguredRun {
     return { ...render(this.plan, views), live: this.channel?.liveVariables ?? [] };
   }
 
-  private turns(client: ConclaveClient): RestartTurns {
-    const { command, staggerMs } = this.plan;
-    return new RestartTurns({
+  /** Call it after `--settle`. */
+  private awaitUp(rendering: Rendering, signal: AbortSignal): Promise<string | undefined> {
+    const { health, settleMs: elapsedMs, presumedUpMs: presumedMs } = this.plan;
+    const check = health === undefined ? undefined : () => this.checks.health(health, rendering);
+    const modules = (): readonly boolean[] => this.channel?.all.map(isReady) ?? [];
+    const now = (): number => this.terminal.now();
+    return untilUp({ elapsedMs, presumedMs, health: check, modules, now, wait }, signal);
+  }
+
+  /** A first start is accepted after `--settle`, because it has nothing to return to. It counts once it is up. */
+  private async confirmFirstStart(
+    client: ConclaveClient,
+    installation: Installation,
+    turns: RestartGate,
+  ): Promise<void> {
+    const { child, rendering, failure } = await installation.firstStart;
+    if (!this.plan.isService || (await failure) !== undefined) return;
+    if ((await this.awaitUp(rendering, child.exited)) !== undefined || !child.isRunning) return;
+    // The SDK processes the verdict first.
+    await setImmediate();
+    internalsOf(client.config)?.outcomes.started();
+    if (this.plan.restarts) await turns.report(rendering.id, 'started');
+  }
+
+  private turns(client: ConclaveClient): RestartGate {
+    const { command, staggerMs, awaitsConfirmation } = this.plan;
+    const turns = new RestartTurns({
       mutex: client.locks.mutex(`conclave-run/${basename(command[0])}`),
       staggerMs,
       random: Math.random,
       now: () => this.terminal.now(),
-      wait: (ms, signal) => delay(ms, undefined, { signal }),
+      wait,
     });
+    const record = new RestartRecord(client, this.plan);
+    return new RestartGate({ record, turns, awaitsConfirmation, log: this.log, wait });
   }
 
   private async conclude({ child, stopping, failure }: Installation): Promise<number> {

@@ -8,6 +8,15 @@ import { type RunPlan } from './run-plan.js';
 /** What it takes to give a configuration to the command. `unavailable` means a restart that is not allowed. */
 export type Step = 'start' | 'reload' | 'restart' | 'unavailable';
 
+/** Resolves to undefined when the application is up, and otherwise to the reason. The signal aborts at its end. */
+export type AwaitUp = (signal: AbortSignal) => Promise<string | undefined>;
+
+export interface Start {
+  readonly child: Child;
+  readonly rendering: Rendering;
+  readonly failure: Installation['failure'];
+}
+
 /** Requests to exit. SIGHUP is not among them, because it makes many servers reload. */
 const stopSignals: readonly NodeJS.Signals[] = ['SIGINT', 'SIGQUIT', 'SIGTERM'];
 
@@ -15,8 +24,10 @@ const stopSignals: readonly NodeJS.Signals[] = ['SIGINT', 'SIGQUIT', 'SIGTERM'];
 export class Installation {
   child: Child | undefined;
   current: Rendering | undefined;
-  /** Resolves when the last change has settled: to the reason if the command did not survive it. */
+  /** Resolves when the last change has settled: to the reason if the command did not survive it, or is not up. */
   failure: Promise<string | undefined> = Promise.resolve(undefined);
+  private onStart: (start: Start) => void = () => undefined;
+  readonly firstStart = new Promise<Start>((resolve) => (this.onStart = resolve));
   /** The number of restarts and settle times in progress. */
   private changes = 0;
   private readonly stop = new AbortController();
@@ -47,7 +58,7 @@ export class Installation {
   }
 
   /** If this rejects, the command and the file are unchanged. Calls must not overlap. */
-  async install(next: Rendering, step: Exclude<Step, 'unavailable'>): Promise<void> {
+  async install(next: Rendering, step: Exclude<Step, 'unavailable'>, awaitUp?: AwaitUp): Promise<void> {
     const { signal, isService } = this.plan;
     const mayFinish = this.child === undefined || !isService;
     if (step === 'reload') {
@@ -57,12 +68,9 @@ export class Installation {
     } else if (!(await this.launch(next))) return;
     this.current = next;
     this.forwarded.clear();
-    const exit = this.child?.exitWithin(this.plan.settleMs) ?? Promise.resolve(undefined);
     this.changes++;
-    this.failure = exit.then((outcome) => {
-      this.changes--;
-      return outcome && this.failureOf(outcome, mayFinish);
-    });
+    this.failure = this.settle(mayFinish, awaitUp).finally(() => this.changes--);
+    if (this.child !== undefined) this.onStart({ child: this.child, rendering: next, failure: this.failure });
   }
 
   writeFile({ content = '' }: Rendering): void {
@@ -98,11 +106,23 @@ export class Installation {
     }
   }
 
-  private failureOf(outcome: Outcome, mayFinish: boolean): string | undefined {
+  private async settle(mayFinish: boolean, awaitUp: AwaitUp | undefined): Promise<string | undefined> {
+    const { child, stopping, plan } = this;
+    const early = await child?.exitWithin(plan.settleMs);
+    if (early !== undefined)
+      return this.failureOf(early, mayFinish, `within ${plan.settleMs} ms of receiving it`);
+    if (child === undefined || awaitUp === undefined) return undefined;
+    const problem = await awaitUp(AbortSignal.any([child.exited, stopping]));
+    return problem === undefined || child.isRunning
+      ? problem
+      : this.failureOf(await child.outcome, false, 'before it was up');
+  }
+
+  private failureOf(outcome: Outcome, mayFinish: boolean, when: string): string | undefined {
     if (mayFinish && hasSucceeded(outcome)) return undefined;
     const signal =
       outcome.kind === 'exited' && 'signal' in outcome.status ? outcome.status.signal : undefined;
     if (signal !== undefined && this.forwarded.has(signal)) this.stop.abort(signal);
-    return `the command ${describeOutcome(outcome)} within ${this.plan.settleMs} ms of receiving it`;
+    return `the command ${describeOutcome(outcome)} ${when}`;
   }
 }

@@ -4,14 +4,17 @@ import { type Checks } from './checks.js';
 import { FileWriteError } from './config-file.js';
 import { type Installation } from './installation.js';
 import { isSame, type Rendering } from './rendering.js';
-import { type RestartTurns } from './restart-turns.js';
+import { type RestartGate } from './restart-gate.js';
 import { type RunPlan } from './run-plan.js';
 
 export interface FollowerContext {
   readonly plan: RunPlan;
   readonly installation: Installation;
   readonly checks: Checks;
-  readonly turns: RestartTurns;
+  readonly turns: RestartGate;
+  /** Resolves to undefined when the application is up with this configuration, and otherwise to the reason. */
+  readonly awaitUp: (rendering: Rendering, signal: AbortSignal) => Promise<string | undefined>;
+  readonly onRestart: (state: 'in-progress' | 'failed' | undefined) => void;
   readonly log: (message: string) => void;
 }
 
@@ -26,7 +29,7 @@ type OnChecked = (hasPassed: boolean) => void;
 
 /**
  * Applies releases to the command. It is the SDK's validator, so the SDK reports and caches a release only after
- * the command has survived it.
+ * the command has survived it, and after a restart only when the application is up.
  *
  * Invariants: one task runs at a time, and a change settles before the next begins. While no candidate is
  * queued, the command has the configuration that the SDK has accepted, or is on its way back to it.
@@ -46,12 +49,17 @@ export class ReleaseFollower {
   private failedCheck: Rendering | undefined;
   /** Set while this instance has the restart turn. */
   private endTurn: (() => void) | undefined;
+  /** Ends the wait for a restarted application, when another configuration is to replace it. */
+  private replaced = new AbortController();
+  /** The configuration with which the last restart has succeeded, until `takeRestart` is called. */
+  private restarted: Rendering | undefined;
 
   constructor(private readonly context: FollowerContext) {}
 
   /** Resolves to the violations. For a pending release it never settles; the SDK drops it for the next one. */
   async propose(candidate: Rendering, signal: AbortSignal, checked: OnChecked): Promise<readonly string[]> {
     this.candidates++;
+    if (!isSame(candidate, this.context.installation.current)) this.replaced.abort();
     try {
       const verdict = await this.enqueue(() => this.apply(candidate, signal, checked));
       if (verdict !== 'pending') return verdict;
@@ -68,6 +76,13 @@ export class ReleaseFollower {
     this.reconcileSoon();
   }
 
+  /** True once, for the configuration that a restart has confirmed. */
+  takeRestart(accepted: Rendering): boolean {
+    const isConfirmed = isSame(accepted, this.restarted);
+    if (isConfirmed) this.restarted = undefined;
+    return isConfirmed;
+  }
+
   reconcileSoon(): void {
     this.enqueue(() => this.reconcile()).catch((error: unknown) => this.onError(error));
   }
@@ -82,6 +97,7 @@ export class ReleaseFollower {
   private async apply(candidate: Rendering, superseded: AbortSignal, checked: OnChecked): Promise<Verdict> {
     const { installation } = this.context;
     if (await this.isOver()) return 'pending';
+    this.context.onRestart(undefined);
     if (isSame(candidate, installation.current)) {
       this.context.turns.reset();
       // Only live variables differ. The command needs no change, but its next start gets them.
@@ -119,7 +135,7 @@ export class ReleaseFollower {
   }
 
   private async change(candidate: Rendering, signal: AbortSignal, checked: OnChecked): Promise<Verdict> {
-    const { installation, checks, turns } = this.context;
+    const { installation, checks, turns, plan } = this.context;
     signal.throwIfAborted();
     const violations = await checks.validate(candidate, installation.current, signal);
     signal.throwIfAborted();
@@ -138,20 +154,46 @@ export class ReleaseFollower {
     }
     if (step === 'restart')
       this.context.log(`restarting for ${candidate.label} when it is this instance's turn`);
-    if (step === 'restart') this.endTurn ??= await turns.take(signal);
+    if (step === 'restart') this.endTurn ??= await turns.take(candidate.id, signal);
+    const before = installation.current;
+    const isFirst = installation.child === undefined;
+    let verdict: Verdict | undefined;
     try {
       signal.throwIfAborted();
-      const isFirst = installation.child === undefined;
-      await installation.install(candidate, step);
-      const verdict = await this.verdictOn(candidate);
+      if (plan.restarts && !isFirst && step !== 'reload') verdict = await this.restart(candidate, step);
+      else {
+        await installation.install(candidate, step);
+        verdict = await this.verdictOn(candidate);
+      }
       if (!isFirst && verdict.length === 0) this.context.log(`applied ${candidate.label}`);
       return verdict;
     } finally {
-      this.endTurnIfRunning();
+      if (verdict?.length === 0 || installation.current === before) this.endTurnIfRunning();
     }
   }
 
-  /** After a crash the turn continues, so that no other instance stops before this one has recovered. */
+  /** Restarts the command, and tells the center and the other instances the result. */
+  private async restart(candidate: Rendering, step: 'start' | 'restart'): Promise<Verdict> {
+    const { installation, turns, awaitUp, onRestart } = this.context;
+    const { signal: replaced } = (this.replaced = new AbortController());
+    let state: 'failed' | undefined;
+    onRestart('in-progress');
+    try {
+      await installation.install(candidate, step, (ended) =>
+        awaitUp(candidate, AbortSignal.any([ended, replaced])),
+      );
+      const verdict = await this.verdictOn(candidate);
+      if (verdict === 'pending' || (verdict.length > 0 && replaced.aborted)) return verdict;
+      if (verdict.length > 0) state = 'failed';
+      else this.restarted = candidate;
+      void turns.report(candidate.id, state ?? 'confirmed');
+      return verdict;
+    } finally {
+      onRestart(state);
+    }
+  }
+
+  /** After a failure the turn continues, so that no other instance stops before this one has recovered. */
   private endTurnIfRunning(): void {
     if (!this.context.installation.isRunning) return;
     this.endTurn?.();
@@ -184,7 +226,7 @@ export class ReleaseFollower {
     turns.reset();
     const isUnchecked = installation.child === undefined && accepted !== 'none';
     if (accepted === 'none' || isSame(accepted, isUnchecked ? this.failedCheck : installation.current))
-      return installation.isRunning ? undefined : this.end();
+      return installation.isRunning ? this.endTurnIfRunning() : this.end();
     const step = installation.stepTo(accepted);
     if (step === 'unavailable') return;
     this.context.log(`returning to the last good configuration: ${accepted.label}`);

@@ -1,5 +1,5 @@
 import { type DocumentView } from '@conclave/client';
-import { variablesToSet } from '@conclave/client/internal';
+import { identityOf, variablesToSet } from '@conclave/client/internal';
 import {
   type ConfigTree,
   type ConfigValue,
@@ -23,6 +23,8 @@ export interface Rendering {
   readonly secrets: readonly string[];
   /** Names the releases, for messages. */
   readonly label: string;
+  /** Identifies them, in the same way on every instance. */
+  readonly id: string;
 }
 
 /** Linux does not execute a command with a longer `NAME=value`. */
@@ -48,6 +50,7 @@ export function render(plan: RunPlan, views: readonly DocumentView[]): Rendering
     variables: variablesOf(plan, tree),
     content: plan.file && contentOf(plan, views, tree),
     secrets: views.flatMap(secretsOf),
+    id: views.map(identityOf).join('\n'),
     label: views.map((view, at) => `${plan.namespaces[at]} ${releaseName(view)}`).join(', '),
   };
 }

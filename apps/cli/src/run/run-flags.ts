@@ -45,10 +45,14 @@ export function addRunOptions(command: Command): Command {
     .option('--restart', 'restart the command after a change')
     .option(
       '--stagger <duration>',
-      'longest wait for other instances before a restart; 0 disables it (default: 1m)',
+      'longest wait for other instances before a restart; 0 disables it (default: 1m after one instance has confirmed the release)',
       parseOptionalWait,
     )
-    .option('--settle <duration>', 'time that the command must survive a change (default: 5s)', parseTimeout)
+    .option(
+      '--settle <duration>',
+      'time that the command must survive a change, and may take to start (default: 5s and 35s)',
+      parseTimeout,
+    )
     .option(
       '--grace <duration>',
       'time between SIGTERM and SIGKILL at a restart (default: 10s)',
@@ -56,7 +60,10 @@ export function addRunOptions(command: Command): Command {
     )
     .option('--check <command>', 'shell command that validates a candidate, also for preflight')
     .option('--check-timeout <duration>', 'time limit for --check (default: 30s)', parseTimeout)
-    .option('--health <command>', 'shell command that checks the running command, for rollouts')
+    .option(
+      '--health <command>',
+      'shell command that checks the running command, after each restart and release',
+    )
     .option(
       '--pass-credentials',
       'let the command inherit CONCLAVE_URL and the credential variables, for an SDK or a nested conclave',

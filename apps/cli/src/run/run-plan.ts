@@ -1,4 +1,10 @@
-import { filesIn, instanceVariable, type ProcessPlan, processPlanOf } from '@conclave/client/internal';
+import {
+  filesIn,
+  instanceVariable,
+  presumedStartMs,
+  type ProcessPlan,
+  processPlanOf,
+} from '@conclave/client/internal';
 import { type ConnectionUrl, supervisedVariable } from '@conclave/config-model';
 import { extname, resolve } from 'node:path';
 import { UsageError } from '../exit-codes.js';
@@ -23,7 +29,12 @@ export interface RunPlan extends ProcessPlan {
   readonly check: string | undefined;
   readonly health: string | undefined;
   readonly staggerMs: number;
+  /** False with an explicit `--stagger`. */
+  readonly awaitsConfirmation: boolean;
+  /** The least time that the command must survive a change. */
   readonly settleMs: number;
+  /** The time that a start may take. Without `--health` or an SDK, the command must survive it. */
+  readonly presumedUpMs: number;
   readonly graceMs: number;
   readonly checkTimeoutMs: number;
 }
@@ -75,7 +86,9 @@ export function planOf(
     format,
     isService: restarts || (signal ?? flags.settle) !== undefined,
     staggerMs: flags.stagger ?? 60_000,
+    awaitsConfirmation: flags.stagger === undefined,
     settleMs: flags.settle ?? 5_000,
+    presumedUpMs: flags.settle ?? presumedStartMs,
     graceMs: flags.grace ?? 10_000,
     checkTimeoutMs: flags.checkTimeout ?? 30_000,
   };

@@ -1,0 +1,108 @@
+import { fakeConclave, type FakeConclave } from '@conclave/client/testing';
+import { throwError } from 'rxjs';
+import { beforeEach, describe, expect, it } from 'vitest';
+import { RestartGate } from './restart-gate.js';
+import { RestartRecord } from './restart-record.js';
+import { RestartTurns } from './restart-turns.js';
+import { type StartSigns, untilUp } from './start-watch.js';
+
+let conclave: FakeConclave;
+let restarted: string[];
+beforeEach(() => void ([conclave, restarted] = [fakeConclave(), []]));
+
+const now = () => conclave.clock.monotonic();
+const wait = (ms: number, signal: AbortSignal) =>
+  new Promise<void>((resolve, reject) => {
+    signal.throwIfAborted();
+    conclave.clock.setTimer(ms, resolve);
+    signal.addEventListener('abort', () => reject(new Error('aborted')));
+  });
+
+/** An instance that wants to restart for a release. It keeps its turn until `end`. */
+async function instance(name: string, { awaitsConfirmation = true, isDenied = false } = {}) {
+  const client = conclave.client();
+  const record = new RestartRecord(client, { env: 'prod', app: 'shop' });
+  if (isDenied) record.state$ = () => throwError(() => new Error('permission denied'));
+  const turns = new RestartTurns({
+    mutex: client.locks.mutex('run'),
+    staggerMs: 60_000,
+    random: () => 0.5,
+    now,
+    wait,
+  });
+  const gate = new RestartGate({ record, turns, awaitsConfirmation, log: () => undefined, wait });
+  const turn = gate.take('release', new AbortController().signal).finally(() => restarted.push(name));
+  await conclave.advance('1s');
+  return { gate, end: async () => (await turn)() };
+}
+
+describe('restarts for one release', () => {
+  it('wait for the first instance to confirm it, and are staggered from then on', async () => {
+    const [first] = [await instance('a'), await instance('b'), await instance('c')];
+    await conclave.advance('10m');
+    expect(restarted).toEqual(['a']);
+    await first.gate.report('release', 'confirmed');
+    await first.end();
+    await conclave.advance('40s');
+    expect(restarted).toEqual(['a', 'b']);
+    await conclave.advance('10s');
+    expect(restarted).toEqual(['a', 'b', 'c']);
+  });
+
+  it('end with any failure, which no later success undoes', async () => {
+    const [first, second] = [await instance('a'), await instance('b'), await instance('c')];
+    await first.gate.report('release', 'confirmed');
+    await first.end();
+    await conclave.advance('5s');
+    await second.gate.report('release', 'failed');
+    await first.gate.report('release', 'started');
+    await second.end();
+    await instance('d');
+    await conclave.advance('10m');
+    expect(restarted).toEqual(['a', 'b']);
+  });
+
+  it('continue when a replacement of the first instance has started with it', async () => {
+    const [first, second] = [await instance('a'), await instance('b')];
+    await first.end();
+    await conclave.advance('10m');
+    expect(restarted).toEqual(['a']);
+    await second.gate.report('release', 'started');
+    await conclave.advance('1s');
+    expect(restarted).toEqual(['a', 'b']);
+  });
+
+  it.each([{ awaitsConfirmation: false }, { isDenied: true }])(
+    'are only staggered with %j',
+    async (options) => {
+      await instance('a');
+      await instance('b', options);
+      await conclave.advance('60s');
+      expect(restarted).toEqual(['a', 'b']);
+    },
+  );
+});
+
+const healthyFrom = (ms: number) => () =>
+  Promise.resolve({ healthy: now() >= ms, reason: '--health exited with 1' });
+
+it.each<[string, Partial<StartSigns>, number, string | undefined]>([
+  ['the default of --settle', {}, 30, undefined],
+  ['--health', { health: healthyFrom(20_000), modules: () => [true] }, 20, undefined],
+  [
+    'three failed checks after that time',
+    { health: healthyFrom(90_000) },
+    34,
+    'not up after 35000 ms: --health exited with 1',
+  ],
+  ['every module', { modules: () => [true, now() >= 90_000] }, 90, undefined],
+  ['a module, but not for ever', { modules: () => [false] }, 330, 'had not started 5 minutes after --settle'],
+])('a start waits for %s', async (_, signs, seconds, problem) => {
+  const defaults = { elapsedMs: 5_000, presumedMs: 35_000, health: undefined, modules: () => [], now, wait };
+  const result = untilUp({ ...defaults, ...signs }, new AbortController().signal).then((each) => [
+    now(),
+    each,
+  ]);
+  await conclave.advance('6m');
+  expect(await result).toEqual([seconds * 1_000, problem && expect.stringContaining(problem)]);
+});

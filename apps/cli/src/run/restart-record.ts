@@ -1,0 +1,75 @@
+import { compare, type Comparison, type ConclaveClient, op } from '@conclave/client';
+import { scopePrefix } from '@conclave/config-model';
+import { createHash, randomUUID } from 'node:crypto';
+import { distinctUntilChanged, map, type Observable } from 'rxjs';
+
+/** `own`: this instance is the first to try. `other`: another one is. */
+export type RestartState = 'none' | 'own' | 'other' | 'confirmed' | 'failed';
+
+/** Outlasts any restart. If the first instance vanishes without a replacement, another tries after this time. */
+const ttl = '1h';
+
+/** What the instances of an app have found out by restarting for a release. It is one key in the app's scope. */
+export class RestartRecord {
+  private readonly claim = `trying ${randomUUID()}`;
+  private readonly prefix: string;
+
+  constructor(
+    private readonly client: Pick<ConclaveClient, 'kv' | 'leases' | 'watch'>,
+    scope: { readonly env: string; readonly app: string },
+  ) {
+    this.prefix = `${scopePrefix({ kind: 'app', env: scope.env, app: scope.app })}restarts/`;
+  }
+
+  /** Emits the current state once the store has responded. Errors without the permission. */
+  state$(release: string): Observable<RestartState> {
+    const key = this.keyOf(release);
+    return this.client.watch.state(key).pipe(
+      map(({ entries }) => this.stateOf(entries.get(key)?.value)),
+      distinctUntilChanged(),
+    );
+  }
+
+  /** Makes this instance the first to try, unless another is. Only `state$` shows the result. */
+  async tryFirst(release: string): Promise<void> {
+    const key = this.keyOf(release);
+    await this.put(key, this.claim, compare.missing(key));
+  }
+
+  /** A failure is final, so a later success does not replace it. */
+  async report(release: string, state: 'confirmed' | 'failed'): Promise<void> {
+    const key = this.keyOf(release);
+    const entry = await this.client.kv.get(key);
+    if (entry?.text === state || entry?.text === 'failed') return;
+    if (!(await this.put(key, state, compare.modRevision(key).equals(entry?.modRevision ?? 0n))))
+      await this.report(release, state);
+  }
+
+  /** Confirms a release for the instances that wait, because the one that tried it first may be gone. */
+  async reportStart(release: string): Promise<void> {
+    if ((await this.client.kv.get(this.keyOf(release))) !== null) await this.report(release, 'confirmed');
+  }
+
+  private async put(key: string, value: string, condition: Comparison): Promise<boolean> {
+    const { kv, leases } = this.client;
+    const lease = await leases.grantOnce(ttl);
+    const { succeeded } = await kv
+      .txn()
+      .if(condition)
+      .do(op.put(key, value, { lease }))
+      .commit();
+    if (!succeeded) await leases.revoke(lease);
+    return succeeded;
+  }
+
+  private stateOf(value: Uint8Array | undefined): RestartState {
+    if (value === undefined) return 'none';
+    const text = new TextDecoder().decode(value);
+    if (text === 'confirmed' || text === 'failed') return text;
+    return text === this.claim ? 'own' : 'other';
+  }
+
+  private keyOf(release: string): string {
+    return this.prefix + createHash('sha256').update(release).digest('hex').slice(0, 32);
+  }
+}
