@@ -346,4 +346,14 @@ export const plantedBugs: readonly PlantedBug[] = [
     center: ({ app }) =>
       wrap(app.get(LinkedAccounts), 'isAmong', (_, user, names) => Promise.resolve(names.includes(user))),
   },
+  {
+    name: 'handlers-not-awaited',
+    signature: 'outcomes/working-without-success',
+    seed: 3,
+    operations: 30,
+    client: ({ config }) =>
+      wrap(config, 'onChange', (add, ref, handle) =>
+        add(ref, (change) => void Promise.resolve(handle(change)).catch(() => undefined)),
+      ),
+  },
 ];

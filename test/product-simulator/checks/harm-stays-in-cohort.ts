@@ -8,7 +8,7 @@ import { Checker } from './checker.js';
 import { editOf } from './edits.js';
 import { RolloutRecord } from './rollout-record.js';
 
-const failureReasons = ['rejected', 'unhealthy', 'restarted', 'absent', 'no-survivor'];
+const failureReasons = ['rejected', 'unhealthy', 'handler-failed', 'restarted', 'absent', 'no-survivor'];
 /** The driver learns of a canary's values through its report, which is delayed by up to this long. */
 const reportDelayMs = 3_000;
 

@@ -13,6 +13,7 @@ import { PastIsTrue } from './past-is-true.js';
 import { ReviewIsTheChange } from './review-is-the-change.js';
 import { SecretsStaySecret } from './secrets-stay-secret.js';
 import { StatusIsTrue } from './status-is-true.js';
+import { SuccessIsObserved } from './success-is-observed.js';
 import { TeamsAreIndependent } from './teams-are-independent.js';
 import { TwoPeople } from './two-people.js';
 import { WebhookMessages } from './webhook-messages.js';
@@ -34,6 +35,7 @@ export const invariants = {
   past: [PastIsTrue],
   emergency: [EmergenciesAreBounded],
   access: [AccessIsBounded],
+  outcomes: [SuccessIsObserved],
 } satisfies Record<string, readonly (new (world: World, report: Report) => Checker)[]>;
 
 export type Invariant = keyof typeof invariants;

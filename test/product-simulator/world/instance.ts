@@ -9,6 +9,7 @@ import { areSame, flatten, type Values } from '../model/values.js';
 import { type Build, type Harm, harmsOf, sizeViolations, totalViolations } from './builds.js';
 import { ownNamespaces, restartOnlyPath } from './cast.js';
 import { Connection } from './connection.js';
+import { Handlers } from './handlers.js';
 import { Process } from './time.js';
 import { type World } from './world.js';
 
@@ -45,6 +46,7 @@ const harmfulFreezeMs = 60_000;
 const startWaitMs = 5_000;
 /** No snapshot is emitted while another namespace loads, so a release that is kept after a rejection may never be seen. */
 export const unknownRelease = '?';
+const slowHandlerMs = 4_000;
 const restartDelayMs = 5_000;
 
 /** One process of an application, with the production SDK. */
@@ -64,6 +66,7 @@ export class Instance {
   readonly startup = new Map<string, unknown>();
   /** Validators see its released value. Keyed by namespace and revision. */
   private readonly released = new Map<string, unknown>();
+  handlers: Handlers | undefined;
   private readonly connection: Connection;
   private refs: readonly ConfigRef<object>[] = [];
   /** The harmful values that it runs, and whether they have taken effect. */
@@ -98,6 +101,10 @@ export class Instance {
   }
 
   get isHealthy(): boolean {
+    return this.passesCheck && this.handlers?.hasFailed !== true;
+  }
+
+  private get passesCheck(): boolean {
     return ![...this.harms.values()].some(({ isActive }) => isActive);
   }
 
@@ -130,7 +137,7 @@ export class Instance {
     const { config } = this.client;
     const { app, build, foreign } = this.options;
     const names = ownNamespaces(app);
-    config.addHealthCheck(() => this.isHealthy);
+    config.addHealthCheck(() => this.passesCheck);
     config.addValidator((views, { purpose }) => {
       for (const [name, { revision, values }] of purpose === 'release' ? this.byFullName(views) : [])
         this.released.set(`${name} ${revision}`, values.get(restartOnlyPath));
@@ -147,12 +154,22 @@ export class Instance {
     this.state = 'running';
     if (this.world.hasRestartOnlyKey(app))
       names.forEach((name, at) => this.startup.set(name, flatten(this.refs[at].value).get(restartOnlyPath)));
+    // Its classes declare only `size`, but it uses every key.
+    for (const name of names) config.current(name);
+    if (this.world.hasHandlers && this.options.isProbe !== true) this.addHandlers(names);
     // After a rejection, the SDK can emit the views before the config classes have their values.
     config.snapshot$().subscribe((views) => queueMicrotask(() => this.onViews(this.byFullName(views))));
     config.status$.subscribe((status) => this.onStatus(this.byFullName(status)));
     // The first views are queued, and `started` promises them.
     await Promise.resolve();
     if (foreign !== undefined) config.ref(classOf(foreign, 'lenient')).catch(() => undefined);
+  }
+
+  private addHandlers(names: readonly string[]): void {
+    const delayMs = Number(this.options.id.at(-1)) % 2 === 0 ? 10 : slowHandlerMs;
+    const failed = (harm: Harm): void => void (this.state === 'ended' || this.emit({ kind: 'harmed', harm }));
+    const handlers = (this.handlers = new Handlers(this.client, this.process, delayMs, failed));
+    names.forEach((name, at) => handlers.follow(name, this.refs[at]));
   }
 
   /** The SDK omits the instance's own app from names. */

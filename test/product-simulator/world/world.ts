@@ -34,6 +34,8 @@ export interface WorldOptions {
 
 /** One store, two centers and a fleet on one simulated clock. */
 export class World {
+  /** True when instances have change handlers, some of them slow. */
+  readonly hasHandlers: boolean;
   readonly time = new Time();
   readonly model = new Model();
   readonly api = new Api(this);
@@ -58,6 +60,7 @@ export class World {
 
   private constructor(private readonly options: WorldOptions) {
     this.fate = new Fate(options.seed);
+    this.hasHandlers = options.seed % 5 >= 3;
     this.trace = new Trace(options.print);
     this.plant = options.plant;
   }
