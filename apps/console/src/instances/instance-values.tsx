@@ -57,8 +57,9 @@ export function InstanceValues({
   );
 }
 
+/** Instances often leave many keys unread, and those would hide the real differences. */
 function deviates({ cause, expected }: ExplainedValue): boolean {
-  return cause !== undefined || expected !== undefined;
+  return cause !== 'unused' && (cause !== undefined || expected !== undefined);
 }
 
 function rowsOf(namespaces: readonly ExplainedNamespace[], filter: string): readonly Row[] {

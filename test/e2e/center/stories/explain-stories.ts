@@ -34,7 +34,7 @@ export function explainStories(ui: ProductionConsole): void {
       .poll(() => details.locator('tbody tr').allInnerTexts())
       .toEqual([
         expect.stringMatching(/retry\.max\s+not reported local override\s+variable RETRY_MAX\s+Expected: 3/),
-        expect.stringMatching(/currency\s+EUR\s+release 1/),
+        expect.stringMatching(/currency\s.*not read by the application\s.*Expected: EUR · release 1/s),
       ]);
     expect(await page.locator('.instance-list a').allInnerTexts()).toEqual(['pod-2', 'pod-1']);
     expect(await obstacles(page)).toEqual([]);
