@@ -17,6 +17,8 @@ const counts = new Map([
   [2, 140],
   [368, 140],
   [797, 12],
+  // A webhook driver wakes from a freeze after another has taken over.
+  [1000160, 200],
 ]);
 const seeds = [...counts.keys()];
 const results = new Map<number, RunResult>();

@@ -33,6 +33,8 @@ export interface DeliveryContext {
 /** The cursor is also stored after this many entries that do not match, so that a new driver reads few again. */
 const skippedMax = 100;
 const logIntervalMs = 600_000;
+/** A lost term ends within this time. */
+const lostTermMs = 1_000;
 
 /**
  * Delivers one webhook's events in order. The cursor moves after the response, so a crash repeats a message.
@@ -138,6 +140,8 @@ export class DeliveryQueue {
     const gone = this.goneAttempt(progress);
     const pauseMs = gone === undefined ? await pacer.claim(this.row, progress.attemptTimes) : 0;
     if (pauseMs > 0) return pauseMs;
+    // Another center has taken over from a frozen one, and may have sent this message already.
+    if (!term.isHeld()) return lostTermMs;
     const [{ revision, key }, ...rest] = page.entries;
     const signal = AbortSignal.any([this.stopped.signal, term.signal]);
     const lastAttempt = gone ?? (await sender.send(this.row, messageOf(this.row, key, payload), signal));

@@ -8,6 +8,8 @@ export interface Term {
   readonly signal: AbortSignal;
   /** Add it to every commit. The store then rejects the writes of a center whose term has ended. */
   readonly fence: readonly Comparison[];
+  /** Check it before an effect outside the store. After a freeze it is false at once, while `signal` waits for a timer. */
+  readonly isHeld: () => boolean;
 }
 
 /** Background work. A job handles no errors and sets no timers: `Jobs` retries, logs and reports. */

@@ -69,7 +69,7 @@ export class Jobs implements OnModuleDestroy {
       return this.running.add(this.elected(job, job.electedWhile$, record).subscribe());
     const stopping = new AbortController();
     this.running.add(() => stopping.abort());
-    const term = { signal: stopping.signal, fence: [] };
+    const term = { signal: stopping.signal, fence: [], isHeld: () => true };
     const queue = new TaskQueue(job, term, record, this.clock);
     this.running.add(triggered(job, term, queue, record).pipe(this.retried(record, triggerPart)).subscribe());
     return queue;
@@ -106,11 +106,16 @@ export class Jobs implements OnModuleDestroy {
     try {
       record.phase = 'standby';
       const election = this.client.elections.election(electionOf(job.name), { raw: true, session });
-      const { key, token, signal: leading } = await election.campaign({ signal: needed });
+      const leadership = await election.campaign({ signal: needed });
+      const { key, token, signal: leading } = leadership;
       const signal = AbortSignal.any([leading, needed, ended.signal]);
       if (signal.aborted) return;
       record.phase = 'active';
-      const term = { signal, fence: [compare.createRevision(key).equals(token)] };
+      const term = {
+        signal,
+        fence: [compare.createRevision(key).equals(token)],
+        isHeld: () => leadership.isHeld(),
+      };
       const work$ = triggered(job, term, new TaskQueue(job, term, record, this.clock), record);
       await lastValueFrom(merge(work$, NEVER).pipe(takeUntil(fromEvent(signal, 'abort'))), {
         defaultValue: [],
