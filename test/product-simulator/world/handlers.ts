@@ -1,5 +1,5 @@
 import { type ConclaveClient, type ConfigRef } from '@conclave/client';
-import { flatten } from '../model/values.js';
+import { areSame, flatten, type Values } from '../model/values.js';
 import { type Harm, harmsOf } from './builds.js';
 import { type Process } from './time.js';
 
@@ -8,6 +8,8 @@ interface Followed {
   release: string;
   /** The own releases that have changed values, and for which no call has succeeded. */
   readonly unfinished: Set<string>;
+  /** What the last call has succeeded with; undefined during a call and after a failure. */
+  working: Values | undefined;
   hasFailed: boolean;
 }
 
@@ -40,24 +42,40 @@ export class Handlers {
   follow(name: string, ref: ConfigRef<object>): void {
     const { config } = this.client;
     const current = (): string => `${config.current(name)?.release} ${config.current(name)?.sha256}`;
-    const followed: Followed = { release: current(), unfinished: new Set(), hasFailed: false };
+    const followed: Followed = {
+      release: current(),
+      unfinished: new Set(),
+      working: flatten(ref.value),
+      hasFailed: false,
+    };
     this.followed.set(name, followed);
     ref.changes$.subscribe(() => {
       if (current().split(' ')[1] !== followed.release.split(' ')[1]) followed.unfinished.add(current());
+      finishIfWorking(followed, ref);
     });
     // It emits after the classes, and also for a release that changes none of their values.
     config.current$(name).subscribe(() => (followed.release = current()));
-    config.onChange(ref, ({ current: values }) => this.handle(followed, values));
+    config.onChange(ref, ({ current: values }) => this.handle(followed, ref, values));
   }
 
-  private async handle(followed: Followed, values: object): Promise<void> {
+  private async handle(followed: Followed, ref: ConfigRef<object>, values: object): Promise<void> {
     const covered = [...followed.unfinished];
+    followed.working = undefined;
     await new Promise<void>((resolve) => this.process.setTimer(this.delayMs, resolve));
     const harm = harmsOf(flatten(values)).find(({ kind }) => kind === 'unhealthy');
     followed.hasFailed = harm !== undefined;
-    if (harm === undefined) return covered.forEach((release) => followed.unfinished.delete(release));
+    if (harm === undefined) {
+      for (const release of covered) followed.unfinished.delete(release);
+      followed.working = flatten(values);
+      return finishIfWorking(followed, ref);
+    }
     this.hasEverFailed = true;
     this.onFailure(harm);
     throw new Error('cannot reconnect');
   }
+}
+
+/** A rollback can bring back the values with which the handler has just succeeded, and those need no other call. */
+function finishIfWorking({ working, unfinished }: Followed, ref: ConfigRef<object>): void {
+  if (working !== undefined && areSame(working, flatten(ref.value))) unfinished.clear();
 }
