@@ -106,3 +106,20 @@ it.each<[string, Partial<StartSigns>, number, string | undefined]>([
   await conclave.advance('6m');
   expect(await result).toEqual([seconds * 1_000, problem && expect.stringContaining(problem)]);
 });
+
+it.each([
+  ['failed', true, 1],
+  ['confirmed', true, 1],
+  ['started', true, 0],
+  ['failed', false, 0],
+] as const)(
+  'a lost %s result (others wait: %s) logs %i warnings',
+  async (result, awaitsConfirmation, count) => {
+    const lines: string[] = [];
+    const reject = () => Promise.reject(new Error('permission denied'));
+    const context = { record: { report: reject, reportStart: reject }, awaitsConfirmation };
+    const gate = new RestartGate({ ...context, log: (line: string) => lines.push(line) } as never);
+    await gate.report('1', result);
+    expect(lines).toEqual(Array(count).fill(expect.stringContaining(`is ${result} (permission denied)`)));
+  },
+);

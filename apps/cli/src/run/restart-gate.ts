@@ -64,14 +64,25 @@ export class RestartGate {
   /** `started`: the first start of the command has succeeded. Never rejects. */
   async report(release: string, result: 'confirmed' | 'failed' | 'started'): Promise<void> {
     const { record, wait } = this.context;
-    for (let attempt = 1; attempt <= reportAttempts; attempt += 1) {
+    for (let attempt = 1; ; attempt += 1) {
       try {
         return await (result === 'started' ? record.reportStart(release) : record.report(release, result));
       } catch (error) {
-        if (!isTemporary(error)) return;
+        if (!isTemporary(error) || attempt === reportAttempts) return this.warnUnreported(result, error);
         await wait(retryMs * attempt, never);
       }
     }
+  }
+
+  /** Other instances wait for the result of a restart, so an operator needs to know when it is lost. */
+  private warnUnreported(result: 'confirmed' | 'failed' | 'started', error: unknown): void {
+    const { awaitsConfirmation, log } = this.context;
+    const isShuttingDown = isConclaveError(error) && error.code === 'closed';
+    if (!awaitsConfirmation || result === 'started' || isShuttingDown) return;
+    const reason = error instanceof Error ? error.message : String(error);
+    log(
+      `warning: cannot tell other instances that the restart is ${result} (${reason}); check them with \`conclave config instances\``,
+    );
   }
 
   /** Undefined when the signal aborts first, or the claim has to be repeated. */
