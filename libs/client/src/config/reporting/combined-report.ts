@@ -152,7 +152,7 @@ function worse(known: AppliedRelease | undefined, member: AppliedRelease): Appli
   return { ...withWorseOutcome(member, known), ...(member.extends && { extends: new Map(extended) }) };
 }
 
-/** A client that has not tested a release takes nothing from the success of another, unless it awaits a restart. */
+/** A client that has not tested a release does not lower another's success, unless it awaits a restart. */
 function withWorseOutcome<T extends ExtendedRelease>(own: T, other: ExtendedRelease | undefined): T {
   const rank = ({ state, cause }: InstanceOutcome): number =>
     outcomeOrder.findIndex((each) => each === state || each === cause);
