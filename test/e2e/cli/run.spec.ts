@@ -131,6 +131,27 @@ describe.concurrent('restarts', () => {
     expect(await job.result()).toEqual({ status: 9, stdout: 'start bad\n', stderr: '' });
   });
 
+  it.for([
+    ['two', 'start two\n'],
+    ['bad', 'start bad\nstart one\n'],
+  ])(
+    'tries the pending release %s without the store, and then the last that ran',
+    async ([mode, stdout], test) => {
+      const namespace = await fixture.namespace(`pending-${mode}`, 'mode: one');
+      const flags = [`shop/pending-${mode}`, '--prefix=APP', '--settle=1s'];
+      const first = fixture.run(test, flags, service);
+      await namespace.reports({ applied: 1 });
+      await namespace.release(`mode: ${mode}`);
+      await first.prints('takes effect at the next start');
+      first.child.kill('SIGTERM');
+      await first.status;
+      const offline = fixture.run(test, [...flags, ...(await fixture.outage())], service);
+      await offline.prints(stdout);
+      offline.child.kill('SIGTERM');
+      expect(await offline.result()).toMatchObject({ stdout });
+    },
+  );
+
   it('restarts one instance at a time with a default app token', async (test) => {
     const namespace = await fixture.namespace('fleet', 'mode: one');
     const log = join(fixture.folder, 'fleet.log');

@@ -1,5 +1,5 @@
 import { type Launch, type Outcome, type SignalTarget } from '../supervision/messages.js';
-import { type Supervisor } from '../supervision/supervisor.js';
+import { type Launcher, type RunHost } from './run-host.js';
 
 /** One run of the command. */
 export class Child {
@@ -10,8 +10,9 @@ export class Child {
   readonly exited: AbortSignal = this.exit.signal;
 
   constructor(
-    private readonly supervisor: Supervisor,
+    private readonly supervisor: Launcher,
     launch: Launch,
+    private readonly wait: RunHost['wait'],
   ) {
     const onExit = (): void => this.exit.abort();
     this.outcome = supervisor.run({ ...launch, stopsLeftovers: true }, onExit).finally(onExit);
@@ -22,11 +23,9 @@ export class Child {
   }
 
   /** Resolves to the outcome if the command exits within this time. */
-  exitWithin(ms: number): Promise<Outcome | undefined> {
-    return new Promise((resolve) => {
-      const timer = setTimeout(() => this.isRunning && resolve(undefined), ms);
-      void this.outcome.then(resolve).then(() => clearTimeout(timer));
-    });
+  async exitWithin(ms: number): Promise<Outcome | undefined> {
+    await this.wait(ms, this.exited).catch(() => undefined);
+    return this.isRunning ? undefined : this.outcome;
   }
 
   signal(signal: NodeJS.Signals, target: SignalTarget): void {

@@ -1,30 +1,16 @@
+import { type ClientOptions, type ClientWarning, type ConclaveClient } from '@conclave/client';
 import {
-  type ClientOptions,
-  type ClientWarning,
-  type ConclaveClient,
-  type DocumentView,
-} from '@conclave/client';
-import {
-  identityOf,
   InstanceChannel,
   instanceVariable,
   internal,
   type InternalConfigOptions,
-  internalsOf,
-  isReady,
   type SharedInstance,
+  thisProcess,
 } from '@conclave/client/internal';
-import {
-  appKeyFor,
-  type ConnectionUrl,
-  formatRef,
-  parseRef,
-  type VariableOptions,
-} from '@conclave/config-model';
+import { appKeyFor, type ConnectionUrl, type VariableOptions } from '@conclave/config-model';
 import { createHash } from 'node:crypto';
 import { hostname } from 'node:os';
 import { basename, resolve } from 'node:path';
-import { setImmediate, setTimeout as delay } from 'node:timers/promises';
 import { type SharedFlags } from '../connection/options.js';
 import { lockExitCodes } from '../exit-codes.js';
 import { reportNotExecuted } from '../supervision/invocation.js';
@@ -33,23 +19,14 @@ import { adoptExitStatus, forwardedSignals, onSignals } from '../supervision/sig
 import { type Terminal } from '../terminal.js';
 import { Checks } from './checks.js';
 import { hasSucceeded } from './child.js';
+import { CommandInstance } from './command-instance.js';
 import { ConfigFile } from './config-file.js';
 import { Diagnostics } from './diagnostics.js';
-import { Installation } from './installation.js';
-import { ReleaseFollower } from './release-follower.js';
-import { render, type Rendering } from './rendering.js';
-import { RestartGate } from './restart-gate.js';
-import { RestartRecord } from './restart-record.js';
-import { RestartTurns } from './restart-turns.js';
+import { type Installation } from './installation.js';
 import { runCache } from './run-cache.js';
 import { type RunFlags } from './run-flags.js';
+import { systemHost } from './run-host.js';
 import { planOf, type RunPlan } from './run-plan.js';
-import { untilUp } from './start-watch.js';
-
-type Documents = ReadonlyMap<string, DocumentView>;
-
-/** The longest timer. Checks and restarts have their own limits, and a pending release has none. */
-const validatorTimeoutMs = 2 ** 31 - 1;
 
 /** An unreachable store must not delay the exit. The leases then expire by themselves. */
 const closeMs = 1_000;
@@ -57,9 +34,7 @@ const closeMs = 1_000;
 /** How long the wrapper and a module wait for each other, in addition to the limits in the flags. */
 const marginMs = 30_000;
 
-const wait = (ms: number, signal: AbortSignal): Promise<void> => delay(ms, undefined, { signal });
-
-/** Connects the SDK, this process's signals and the command. */
+/** Connects this process, with its flags, signals and exit status, to the instance that runs the command. */
 export class ConfiguredRun {
   private readonly plan: RunPlan;
   private readonly file: ConfigFile | undefined;
@@ -69,7 +44,7 @@ export class ConfiguredRun {
   private hasCrashed = false;
   /** Receives the reports of SDKs in the command. */
   private channel: InstanceChannel | undefined;
-  private installation: Installation | undefined;
+  private instance: CommandInstance | undefined;
 
   /** @throws UsageError */
   constructor(
@@ -103,7 +78,12 @@ export class ConfiguredRun {
       start: { timeout },
       report: true,
       restartsApplication: this.plan.restarts,
-      [internal]: { ...(this.channel && { members: this.channel }), variables: this.onlyVariables() },
+      [internal]: {
+        ...(this.channel && { members: this.channel }),
+        variables: this.onlyVariables(),
+        process: thisProcess(`run-${basename(this.plan.command[0])}`),
+        hasRun: () => this.instance?.hasRun === true,
+      },
     };
     return { scope: 'app', onWarning, config };
   }
@@ -134,7 +114,7 @@ export class ConfiguredRun {
       this.log(
         `warning: a ConclaveModule in the command has not reconnected within ${rejoinMs} ms, so the instance reports without it; if the command needs longer to start, increase --settle`,
       );
-    const isRestarting = (): boolean => this.installation?.isChanging === true;
+    const isRestarting = (): boolean => this.instance?.installation.isChanging === true;
     try {
       const channel = (this.channel = new InstanceChannel({ rejoinMs, isRestarting, failed, dropped }));
       // The client may fail to start, and then `run` is not called.
@@ -162,148 +142,37 @@ export class ConfiguredRun {
 
   /** Returns the exit code. */
   async run(client: ConclaveClient): Promise<number> {
-    const { plan, checks, log } = this;
-    const installation = new Installation(this.launchPlan(), this.file, () => follower.reconcileSoon());
-    this.installation = installation;
-    const { outcomes } = internalsOf(client.config)!;
-    const turns = this.turns(client);
-    const follower = new ReleaseFollower({
-      ...{ plan, installation, checks, log, turns },
-      awaitUp: (rendering, signal) => this.awaitUp(rendering, signal),
-      onRestart: (state) => void (outcomes.restart = state),
+    const { file, checks, channel, diagnostics, log } = this;
+    const host = systemHost(() => this.terminal.now());
+    const instance = new CommandInstance(client, {
+      plan: this.launchPlan(),
+      file,
+      checks,
+      channel,
+      diagnostics,
+      host,
     });
-    void this.confirmFirstStart(client, installation, turns);
-    installation.stopping.addEventListener('abort', () => {
-      client.config.announceStop();
-      follower.reconcileSoon();
-    });
+    const { installation } = (this.instance = instance);
     const stopForwarding = onSignals(forwardedSignals, (signal) => installation.forward(signal));
     // Ctrl+Z would pause this process, but not the command.
     const allowSuspending = onSignals(['SIGTSTP'], () => log('cannot suspend; press Ctrl+C to stop'));
     try {
-      this.follow(client, installation, follower);
-      await follower.finished;
+      diagnostics.checkTokenEnv(this.plan.env, this.flags.user);
+      diagnostics.checkSchema(this.plan.check);
+      diagnostics.observe(client);
+      await instance.follow();
       return await this.conclude(installation);
     } catch (error) {
       log(`${(error as Error).message}; the command is not running`);
       return lockExitCodes.failed;
     } finally {
       checks.close();
-      this.file?.close();
-      this.channel?.close();
+      file?.close();
+      channel?.close();
       stopForwarding();
       allowSuspending();
       await client.close({ drain: closeMs, crashed: this.hasCrashed });
     }
-  }
-
-  private follow(client: ConclaveClient, installation: Installation, follower: ReleaseFollower): void {
-    const { config } = client;
-    const { namespaces } = this.plan;
-    this.diagnostics.checkTokenEnv(this.plan.env, this.flags.user);
-    this.diagnostics.checkSchema(this.plan.check);
-    this.diagnostics.observe(client);
-    config.addValidator(
-      async (documents, { purpose, signal }) => {
-        if (purpose === 'preflight')
-          return this.checks.validate(this.render(documents), installation.current, signal);
-        return this.diagnostics.remember(await this.propose(follower, documents, signal));
-      },
-      { timeout: validatorTimeoutMs, countsAsCheck: this.plan.check !== undefined },
-    );
-    for (const namespace of namespaces) config.document$(namespace).subscribe();
-    let removeHealthCheck = this.addHealthCheck(client, installation);
-    config.snapshot$().subscribe((documents) => {
-      this.channel?.announce({ current: [...documents.values()].map(identityOf) });
-      // A new check has no result yet, so an applied release is not reported with the health of its predecessor.
-      removeHealthCheck();
-      removeHealthCheck = this.addHealthCheck(client, installation);
-      try {
-        const rendering = this.render(documents);
-        follower.accept(rendering);
-        if (follower.takeRestart(rendering)) internalsOf(config)?.outcomes.restarted();
-      } catch {
-        // The validator or the status has the reason.
-        follower.accept('none');
-      }
-    });
-  }
-
-  /** A module in the command waits for the result of the checks, which is known before any restart. */
-  private async propose(
-    follower: ReleaseFollower,
-    documents: Documents,
-    signal: AbortSignal,
-  ): Promise<readonly string[]> {
-    const views = [...documents.values()].map(identityOf);
-    const checked = (hasPassed: boolean): void => {
-      if (!signal.aborted)
-        this.channel?.announce(hasPassed ? { passed: views, rejected: [] } : { rejected: views });
-    };
-    try {
-      return await follower.propose(this.render(documents), signal, checked);
-    } catch (error) {
-      checked(false);
-      return [(error as Error).message];
-    }
-  }
-
-  private addHealthCheck({ config }: ConclaveClient, installation: Installation): () => void {
-    const { health } = this.plan;
-    if (health === undefined) return () => undefined;
-    return config.addHealthCheck(() => {
-      const { current, isChanging } = installation;
-      return current === undefined || isChanging || this.checks.health(health, current);
-    });
-  }
-
-  private render(documents: Documents): Rendering {
-    const { app, namespaces } = this.plan;
-    const views = namespaces.map((name) => {
-      const ref = parseRef(name);
-      // The SDK omits the instance's own app from names.
-      const view = documents.get(ref.app === app ? ref.namespace : formatRef(ref));
-      if (view === undefined) throw new Error(`the command also needs ${name}, which is unavailable`);
-      return view;
-    });
-    return { ...render(this.plan, views), live: this.channel?.liveVariables ?? [] };
-  }
-
-  /** Call it after `--settle`. */
-  private awaitUp(rendering: Rendering, signal: AbortSignal): Promise<string | undefined> {
-    const { health, settleMs: elapsedMs, presumedUpMs: presumedMs } = this.plan;
-    const check = health === undefined ? undefined : () => this.checks.health(health, rendering);
-    const modules = (): readonly boolean[] => this.channel?.all.map(isReady) ?? [];
-    const now = (): number => this.terminal.now();
-    return untilUp({ elapsedMs, presumedMs, health: check, modules, now, wait }, signal);
-  }
-
-  /** A first start is accepted after `--settle`, because it has nothing to return to. It counts once it is up. */
-  private async confirmFirstStart(
-    client: ConclaveClient,
-    installation: Installation,
-    turns: RestartGate,
-  ): Promise<void> {
-    const { child, rendering, failure } = await installation.firstStart;
-    if (!this.plan.isService || (await failure) !== undefined) return;
-    if ((await this.awaitUp(rendering, child.exited)) !== undefined || !child.isRunning) return;
-    // The SDK processes the verdict first.
-    await setImmediate();
-    internalsOf(client.config)?.outcomes.started();
-    if (this.plan.restarts) await turns.report(rendering.id, 'started');
-  }
-
-  private turns(client: ConclaveClient): RestartGate {
-    const { command, staggerMs, awaitsConfirmation } = this.plan;
-    const turns = new RestartTurns({
-      mutex: client.locks.mutex(`conclave-run/${basename(command[0])}`),
-      staggerMs,
-      random: Math.random,
-      now: () => this.terminal.now(),
-      wait,
-    });
-    const record = new RestartRecord(client, this.plan);
-    return new RestartGate({ record, turns, awaitsConfirmation, log: this.log, wait });
   }
 
   private async conclude({ child, stopping, failure }: Installation): Promise<number> {

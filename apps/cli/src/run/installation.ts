@@ -1,8 +1,8 @@
 import { type Outcome } from '../supervision/messages.js';
-import { Supervisor } from '../supervision/supervisor.js';
 import { Child, describeOutcome, hasSucceeded } from './child.js';
 import { type ConfigFile } from './config-file.js';
 import { environmentWith, type Rendering, sameVariables } from './rendering.js';
+import { type RunHost } from './run-host.js';
 import { type RunPlan } from './run-plan.js';
 
 /** What it takes to give a configuration to the command. `unavailable` means a restart that is not allowed. */
@@ -26,6 +26,8 @@ export class Installation {
   current: Rendering | undefined;
   /** Resolves when the last change has settled: to the reason if the command did not survive it, or is not up. */
   failure: Promise<string | undefined> = Promise.resolve(undefined);
+  /** When the command got its current configuration. */
+  changedAt = 0;
   private onStart: (start: Start) => void = () => undefined;
   readonly firstStart = new Promise<Start>((resolve) => (this.onStart = resolve));
   /** The number of restarts and settle times in progress. */
@@ -38,6 +40,7 @@ export class Installation {
   constructor(
     private readonly plan: RunPlan,
     private readonly file: ConfigFile | undefined,
+    private readonly host: RunHost,
     private readonly onExit: () => void,
   ) {}
 
@@ -67,10 +70,17 @@ export class Installation {
       if (signal !== undefined) this.child?.signal(signal, 'leader');
     } else if (!(await this.launch(next))) return;
     this.current = next;
+    this.changedAt = this.host.now();
     this.forwarded.clear();
     this.changes++;
     this.failure = this.settle(mayFinish, awaitUp).finally(() => this.changes--);
     if (this.child !== undefined) this.onStart({ child: this.child, rendering: next, failure: this.failure });
+  }
+
+  /** Waits again for a start whose wait was interrupted. */
+  resume(awaitUp: AwaitUp): void {
+    this.changes++;
+    this.failure = this.untilUp(awaitUp).finally(() => this.changes--);
   }
 
   writeFile({ content = '' }: Rendering): void {
@@ -88,7 +98,7 @@ export class Installation {
   private async launch(next: Rendering): Promise<boolean> {
     const { command, graceMs } = this.plan;
     const environment = { ...environmentWith(this.plan, next), ...this.plan.credentials };
-    const supervisor = await Supervisor.start();
+    const supervisor = await this.host.startLauncher();
     const previous = this.child;
     this.changes++;
     try {
@@ -97,7 +107,7 @@ export class Installation {
       await previous?.stop();
       if (this.stopping.aborted) return false;
       const launch = { command, graceMs, environment };
-      this.child = new Child(supervisor, launch);
+      this.child = new Child(supervisor, launch, this.host.wait);
       void this.child.outcome.then(this.onExit);
       return true;
     } finally {
@@ -107,11 +117,16 @@ export class Installation {
   }
 
   private async settle(mayFinish: boolean, awaitUp: AwaitUp | undefined): Promise<string | undefined> {
-    const { child, stopping, plan } = this;
+    const { child, plan } = this;
     const early = await child?.exitWithin(plan.settleMs);
     if (early !== undefined)
       return this.failureOf(early, mayFinish, `within ${plan.settleMs} ms of receiving it`);
-    if (child === undefined || awaitUp === undefined) return undefined;
+    return awaitUp && this.untilUp(awaitUp);
+  }
+
+  private async untilUp(awaitUp: AwaitUp): Promise<string | undefined> {
+    const { child, stopping } = this;
+    if (child === undefined) return undefined;
     const problem = await awaitUp(AbortSignal.any([child.exited, stopping]));
     return problem === undefined || child.isRunning
       ? problem

@@ -1,16 +1,19 @@
-import { setImmediate, setTimeout as delay } from 'node:timers/promises';
+import { once } from 'node:events';
 import { isDeepStrictEqual } from 'node:util';
 import { type Checks } from './checks.js';
 import { FileWriteError } from './config-file.js';
-import { type Installation } from './installation.js';
+import { type AwaitUp, type Installation } from './installation.js';
 import { isSame, type Rendering } from './rendering.js';
 import { type RestartGate } from './restart-gate.js';
+import { type Turn } from './restart-turns.js';
+import { type RunHost } from './run-host.js';
 import { type RunPlan } from './run-plan.js';
 
 export interface FollowerContext {
   readonly plan: RunPlan;
   readonly installation: Installation;
-  readonly checks: Checks;
+  readonly checks: Pick<Checks, 'validate'>;
+  readonly wait: RunHost['wait'];
   readonly turns: RestartGate;
   /** Resolves to undefined when the application is up with this configuration, and otherwise to the reason. */
   readonly awaitUp: (rendering: Rendering, signal: AbortSignal) => Promise<string | undefined>;
@@ -28,7 +31,7 @@ type Verdict = readonly string[] | 'pending';
 type OnChecked = (hasPassed: boolean) => void;
 
 /**
- * Applies releases to the command. It is the SDK's validator, so the SDK reports and caches a release only after
+ * Applies releases to the command. It is the SDK's validator, so the SDK reports a release only after
  * the command has survived it, and after a restart only when the application is up.
  *
  * Invariants: one task runs at a time, and a change settles before the next begins. While no candidate is
@@ -48,9 +51,11 @@ export class ReleaseFollower {
   private accepted: Rendering | 'none' | undefined;
   private failedCheck: Rendering | undefined;
   /** Set while this instance has the restart turn. */
-  private endTurn: (() => void) | undefined;
+  private turn: Turn | undefined;
   /** Ends the wait for a restarted application, when another configuration is to replace it. */
   private replaced = new AbortController();
+  /** The configuration of a restart whose wait has ended that way, so that it has no result. */
+  private interrupted: Rendering | undefined;
   /** The configuration with which the last restart has succeeded, until `takeRestart` is called. */
   private restarted: Rendering | undefined;
 
@@ -76,6 +81,11 @@ export class ReleaseFollower {
     this.reconcileSoon();
   }
 
+  /** False while the command has a configuration that the SDK does not report. */
+  get runsAccepted(): boolean {
+    return typeof this.accepted === 'object' && isSame(this.accepted, this.context.installation.current);
+  }
+
   /** True once, for the configuration that a restart has confirmed. */
   takeRestart(accepted: Rendering): boolean {
     const isConfirmed = isSame(accepted, this.restarted);
@@ -90,7 +100,7 @@ export class ReleaseFollower {
   private enqueue<T>(task: () => Promise<T>): Promise<T> {
     const result = this.queue.then(task);
     // The SDK processes a verdict before the next task begins.
-    this.queue = result.catch(() => undefined).then(() => setImmediate());
+    this.queue = result.catch(() => undefined).then(() => this.context.wait(0));
     return result;
   }
 
@@ -105,7 +115,10 @@ export class ReleaseFollower {
         ? []
         : await this.context.checks.validate(candidate, installation.current, superseded);
       checked(violations.length === 0);
-      return violations.length > 0 ? violations : this.verdictOn(candidate);
+      if (violations.length > 0) return violations;
+      return this.interrupted === installation.current && !superseded.aborted
+        ? this.restart(candidate, 'resume')
+        : this.verdictOn(candidate);
     }
     const exited = installation.isRunning && installation.child ? [installation.child.exited] : [];
     const signal = AbortSignal.any([superseded, installation.stopping, ...exited]);
@@ -129,13 +142,13 @@ export class ReleaseFollower {
       } catch (error) {
         if (!(error instanceof FileWriteError) || !this.context.installation.isRunning) throw error;
         this.context.log(`${error.message}; retrying ${candidate.label} in ${waitMs / 1_000} s`);
-        await delay(waitMs, undefined, { signal });
+        await this.context.wait(waitMs, signal);
       }
     }
   }
 
   private async change(candidate: Rendering, signal: AbortSignal, checked: OnChecked): Promise<Verdict> {
-    const { installation, checks, turns, plan } = this.context;
+    const { installation, checks, plan } = this.context;
     signal.throwIfAborted();
     const violations = await checks.validate(candidate, installation.current, signal);
     signal.throwIfAborted();
@@ -152,9 +165,7 @@ export class ReleaseFollower {
       );
       return 'pending';
     }
-    if (step === 'restart')
-      this.context.log(`restarting for ${candidate.label} when it is this instance's turn`);
-    if (step === 'restart') this.endTurn ??= await turns.take(candidate.id, signal);
+    if (step === 'restart' && !(await this.takeTurn(candidate, signal))) return 'pending';
     const before = installation.current;
     const isFirst = installation.child === undefined;
     let verdict: Verdict | undefined;
@@ -172,18 +183,39 @@ export class ReleaseFollower {
     }
   }
 
+  /** For a release with which another instance has failed, it resolves to false if this one must recover, or never. */
+  private async takeTurn(candidate: Rendering, signal: AbortSignal): Promise<boolean> {
+    const { installation, turns, awaitUp, log } = this.context;
+    log(`restarting for ${candidate.label} when it is this instance's turn`);
+    const turn = await turns.take(candidate.id, signal, this.turn);
+    this.turn = turn ?? this.turn;
+    if (turn !== undefined) return true;
+    const { interrupted } = this;
+    if (interrupted !== undefined && interrupted === installation.current) {
+      installation.resume((ended) => awaitUp(interrupted, AbortSignal.any([ended, signal])));
+      if ((await installation.failure) !== undefined) return false;
+      this.interrupted = undefined;
+    }
+    this.endTurnIfRunning();
+    signal.throwIfAborted();
+    await once(signal, 'abort');
+    return false;
+  }
+
   /** Restarts the command, and tells the center and the other instances the result. */
-  private async restart(candidate: Rendering, step: 'start' | 'restart'): Promise<Verdict> {
+  private async restart(candidate: Rendering, step: 'start' | 'restart' | 'resume'): Promise<Verdict> {
     const { installation, turns, awaitUp, onRestart } = this.context;
     const { signal: replaced } = (this.replaced = new AbortController());
     let state: 'failed' | undefined;
     onRestart('in-progress');
     try {
-      await installation.install(candidate, step, (ended) =>
-        awaitUp(candidate, AbortSignal.any([ended, replaced])),
-      );
+      const isUp: AwaitUp = (ended) => awaitUp(candidate, AbortSignal.any([ended, replaced]));
+      if (step === 'resume') installation.resume(isUp);
+      else await installation.install(candidate, step, isUp);
       const verdict = await this.verdictOn(candidate);
-      if (verdict === 'pending' || (verdict.length > 0 && replaced.aborted)) return verdict;
+      const isInterrupted = verdict !== 'pending' && verdict.length > 0 && replaced.aborted;
+      this.interrupted = isInterrupted ? installation.current : undefined;
+      if (verdict === 'pending' || isInterrupted) return verdict;
       if (verdict.length > 0) state = 'failed';
       else this.restarted = candidate;
       void turns.report(candidate.id, state ?? 'confirmed');
@@ -196,8 +228,8 @@ export class ReleaseFollower {
   /** After a failure the turn continues, so that no other instance stops before this one has recovered. */
   private endTurnIfRunning(): void {
     if (!this.context.installation.isRunning) return;
-    this.endTurn?.();
-    this.endTurn = undefined;
+    this.turn?.end();
+    this.turn = undefined;
   }
 
   private async verdictOn(candidate: Rendering): Promise<Verdict> {

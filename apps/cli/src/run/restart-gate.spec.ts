@@ -14,8 +14,9 @@ const now = () => conclave.clock.monotonic();
 const wait = (ms: number, signal: AbortSignal) =>
   new Promise<void>((resolve, reject) => {
     signal.throwIfAborted();
-    conclave.clock.setTimer(ms, resolve);
-    signal.addEventListener('abort', () => reject(new Error('aborted')));
+    const abort = () => reject(new Error('aborted'));
+    conclave.clock.setTimer(ms, () => resolve(signal.removeEventListener('abort', abort)));
+    signal.addEventListener('abort', abort);
   });
 
 /** An instance that wants to restart for a release. It keeps its turn until `end`. */
@@ -31,9 +32,12 @@ async function instance(name: string, { awaitsConfirmation = true, isDenied = fa
     wait,
   });
   const gate = new RestartGate({ record, turns, awaitsConfirmation, log: () => undefined, wait });
-  const turn = gate.take('release', new AbortController().signal).finally(() => restarted.push(name));
+  const turn = gate.take('release', new AbortController().signal).then((taken) => {
+    if (taken) restarted.push(name);
+    return taken;
+  });
   await conclave.advance('1s');
-  return { gate, end: async () => (await turn)() };
+  return { gate, end: async () => (await turn)?.end(), turn };
 }
 
 describe('restarts for one release', () => {
@@ -60,6 +64,18 @@ describe('restarts for one release', () => {
     await instance('d');
     await conclave.advance('10m');
     expect(restarted).toEqual(['a', 'b']);
+  });
+
+  it('begin with the instance that is still down from the release before', async () => {
+    const [down, serving] = [await instance('a'), await instance('b')];
+    const { signal } = new AbortController();
+    void serving.gate.take('correction', signal).then(() => restarted.push('b corrected'));
+    await conclave.advance('2m');
+    void down.gate.take('correction', signal, await down.turn).then(() => restarted.push('a corrected'));
+    await conclave.advance('1s');
+    await down.end();
+    await conclave.advance('10m');
+    expect(restarted).toEqual(['a', 'a corrected']);
   });
 
   it('continue when a replacement of the first instance has started with it', async () => {

@@ -1,9 +1,9 @@
 import { isConclaveError } from '@conclave/client';
 import { type RestartRecord, type RestartState } from './restart-record.js';
-import { type RestartTurns } from './restart-turns.js';
+import { type RestartTurns, type Turn } from './restart-turns.js';
 
 export interface GateContext {
-  readonly record: Pick<RestartRecord, 'state$' | 'tryFirst' | 'report' | 'reportStart'>;
+  readonly record: Pick<RestartRecord, 'state$' | 'tryFirst' | 'takeOver' | 'report' | 'reportStart'>;
   readonly turns: Pick<RestartTurns, 'take' | 'reset'>;
   /** False with an explicit `--stagger`, which is the longest wait whatever the other instances do. */
   readonly awaitsConfirmation: boolean;
@@ -12,7 +12,16 @@ export interface GateContext {
   readonly wait: (ms: number, signal: AbortSignal) => Promise<void>;
 }
 
+interface Attempt {
+  readonly release: string;
+  readonly state: RestartState | 'unknown' | 'denied';
+  readonly deny: (error: Error) => void;
+  readonly held: Turn | undefined;
+}
+
 const retryMs = 1_000;
+/** The store normally responds at once. */
+const silenceMs = 10_000;
 const reportAttempts = 5;
 const never = new AbortController().signal;
 
@@ -26,11 +35,15 @@ const notes: Readonly<Partial<Record<RestartState, string>>> = {
 export class RestartGate {
   constructor(private readonly context: GateContext) {}
 
-  /** Resolves to a function that ends the turn. Rejects only when the signal aborts. */
-  async take(release: string, signal: AbortSignal): Promise<() => void> {
+  /**
+   * Resolves to undefined when an instance has failed with the release. Rejects only when the signal aborts.
+   *
+   * @param held the turn of an earlier restart that is not up. This instance may be down already, so it tries first.
+   */
+  async take(release: string, signal: AbortSignal, held?: Turn): Promise<Turn | undefined> {
     const { record, turns, awaitsConfirmation, log } = this.context;
-    if (!awaitsConfirmation) return turns.take(signal);
-    let state: RestartState | 'unknown' | 'denied' = 'unknown';
+    if (!awaitsConfirmation) return held ?? turns.take(signal);
+    let state: Attempt['state'] = 'unknown';
     let changed = new AbortController();
     const update = (next: typeof state): void => {
       if (state === 'failed' || state === 'denied') return;
@@ -45,12 +58,15 @@ export class RestartGate {
     };
     const subscription = record.state$(release).subscribe({ next: update, error: deny });
     try {
-      for (; ; signal.throwIfAborted()) {
+      for (; (state as string) !== 'failed'; signal.throwIfAborted()) {
         changed = new AbortController();
-        const end = await this.attempt(release, state, AbortSignal.any([signal, changed.signal]), deny);
-        if (end !== undefined && (state as string) !== 'failed') return end;
-        end?.();
+        const step = { release, state, deny, held: keptIfExclusive(held) };
+        const turn = await this.attempt(step, AbortSignal.any([signal, changed.signal]));
+        if (turn !== undefined && (state as string) !== 'failed') return turn;
+        turn?.end();
       }
+      turns.reset();
+      return undefined;
     } finally {
       subscription.unsubscribe();
     }
@@ -87,21 +103,41 @@ export class RestartGate {
 
   /** Undefined when the signal aborts first, or the claim has to be repeated. */
   private async attempt(
-    release: string,
-    state: RestartState | 'unknown' | 'denied',
+    { release, state, deny, held }: Attempt,
     signal: AbortSignal,
-    deny: (error: Error) => void,
-  ): Promise<(() => void) | undefined> {
+  ): Promise<Turn | undefined> {
     const { record, turns, wait } = this.context;
+    // The first to try must not stop while another instance is still down from an earlier release.
     if (state === 'own' || state === 'confirmed' || state === 'denied')
-      return turns.take(signal).catch(() => undefined);
+      return held ?? turns.take(signal, state === 'own').catch(() => undefined);
     // The staggering begins with the confirmation.
-    if (state === 'other' || state === 'failed') turns.reset();
-    if (state === 'none')
-      await record.tryFirst(release).catch((error: Error) => void (isTemporary(error) || deny(error)));
-    await wait(state === 'none' ? retryMs : 3_600_000, signal).catch(() => undefined);
+    if (state === 'other') turns.reset();
+    const claims = state === 'none' || (state === 'other' && held !== undefined);
+    if (claims)
+      await (held ? record.takeOver(release) : record.tryFirst(release)).catch(
+        (error: Error) => void (isTemporary(error) || deny(error)),
+      );
+    if (state === 'unknown') await this.warnOfSilence(signal);
+    await wait(claims ? retryMs : 3_600_000, signal).catch(() => undefined);
     return undefined;
   }
+
+  private warnOfSilence(signal: AbortSignal): Promise<void> {
+    const { wait, log } = this.context;
+    const message =
+      'warning: the store does not respond, so the restart waits for it; the command keeps running';
+    return wait(silenceMs, signal).then(
+      () => log(message),
+      () => undefined,
+    );
+  }
+}
+
+/** A lock that is in doubt is released, because this instance would otherwise queue behind it. */
+function keptIfExclusive(turn: Turn | undefined): Turn | undefined {
+  if (turn?.isExclusive() === true) return turn;
+  turn?.end();
+  return undefined;
 }
 
 function isTemporary(error: unknown): boolean {

@@ -36,6 +36,14 @@ export class RestartRecord {
     await this.put(key, this.claim, compare.missing(key));
   }
 
+  /** Like `tryFirst`, but it replaces the claim of another instance. */
+  async takeOver(release: string): Promise<void> {
+    const key = this.keyOf(release);
+    const entry = await this.client.kv.get(key);
+    if (entry?.text === 'confirmed' || entry?.text === 'failed') return;
+    await this.put(key, this.claim, compare.modRevision(key).equals(entry?.modRevision ?? 0n));
+  }
+
   /** A failure is final, so a later success does not replace it. */
   async report(release: string, state: 'confirmed' | 'failed'): Promise<void> {
     const key = this.keyOf(release);

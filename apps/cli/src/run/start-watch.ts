@@ -1,3 +1,5 @@
+import { failuresMax } from '@conclave/client/internal';
+
 type HealthCheck = () => Promise<{ readonly healthy: boolean; readonly reason: string }>;
 
 export interface StartSigns {
@@ -19,7 +21,6 @@ const moduleLimitMs = 5 * 60_000;
 const moduleIntervalMs = 200;
 /** As for the SDK's health checks. */
 const healthIntervalMs = 2_000;
-const failuresMax = 3;
 
 /** Resolves to undefined when the application is up, and otherwise to the reason. Never rejects. */
 export async function untilUp(signs: StartSigns, signal: AbortSignal): Promise<string | undefined> {

@@ -87,7 +87,11 @@ export class ClientConfigs implements Configs {
     const parts = { settings, validators, secrets, declarations, startup, outcomes };
     const namespaceOf = (ref: object): string | undefined => this.classes.namespaceOf(ref);
     this.handlers = new ChangeHandlers({ ...context, ...parts, namespaceOf });
-    attachInternals(this, { startup, outcomes, handlers: this.handlers, peek: (name) => this.peek(name) });
+    attachInternals(this, {
+      ...{ startup, outcomes, handlers: this.handlers },
+      cacheCandidate: () => this.reading?.reader.cacheCandidate(),
+      peek: (name) => this.peek(name),
+    });
     this.reporter = new InstanceReporter(context, {
       ...parts,
       classes: () => this.classes,
@@ -237,7 +241,7 @@ export class ClientConfigs implements Configs {
       classRejection: (name, view) => rejectionOf(classes.of(name), view),
       usesNewest: (): boolean =>
         reader.asked.every(({ name, current }) => !current || delivery.withheld(name, current).length === 0),
-      isWorking: () => outcomes.isWorking,
+      isWorking: settings.wiring.hasRun ?? (() => outcomes.isWorking),
     });
     if (settings.wiring.link !== undefined) awaitWrapperCheck(settings.wiring.link, this.validators, reader);
     const freezes = new FreezeWatch(context, reader);

@@ -8,6 +8,8 @@ export interface ConfigInternals {
   readonly startup: StartupValues;
   readonly outcomes: Outcomes;
   readonly handlers: ChangeHandlers;
+  /** Caches the releases that a validator is still applying, until it has decided. */
+  readonly cacheCandidate: () => void;
   /** Like `current`, but it does not declare that the application may read every key. */
   readonly peek: (namespace: string) => DocumentView | undefined;
 }

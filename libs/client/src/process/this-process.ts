@@ -6,11 +6,8 @@ import { nodeRuntime } from '../base/runtime.js';
 const slot = Symbol.for('@conclave/client/started-at');
 const holder = globalThis as { [slot]?: number };
 
-export function thisProcess(): ProcessIdentity {
-  const program =
-    basename(process.argv[1] ?? '')
-      .replace(/[^\w.-]/g, '_')
-      .slice(-40) || 'node';
+export function thisProcess(name = basename(process.argv[1] ?? '')): ProcessIdentity {
+  const program = name.replace(/[^\w.-]/g, '_').slice(-40) || 'node';
   return { program, pid: process.pid, startedAt: (holder[slot] ??= nodeRuntime.clock.wall()), isAlive };
 }
 

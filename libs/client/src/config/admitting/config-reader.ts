@@ -56,6 +56,8 @@ export class ConfigReader {
   private readonly cache: StateCache | undefined;
   /** The same cache, if this client learns whether the application has started. */
   readonly lastRun: LastRunCache | undefined;
+  /** The rows that the cache gets instead of the accepted ones, until the validators have decided. */
+  private candidate: ReadonlyMap<string, StoredRows> | undefined;
   private readonly identity: CacheIdentity | undefined;
   private readonly files: LocalFiles;
   readonly dataKeys: DataKeys;
@@ -94,12 +96,14 @@ export class ConfigReader {
         this.news.next();
       },
     });
-    const collect = (): ReadonlyMap<string, StoredRows> => this.rowsToKeep();
+    const collect = (): ReadonlyMap<string, StoredRows> =>
+      this.candidate ?? this.rowsOf(({ goodRows }) => goodRows);
     const state =
       cache && inScope({ store: cache, id, clock, traits, warn, collect }, cacheScopeOf(settings));
-    // The cache of `conclave run` has only releases that have run, and a client in its command follows that.
+    const usesNewest = (): boolean => this.candidate === undefined && application.usesNewest();
+    // A client in the command of `conclave run` follows the choice of that.
     if (state !== undefined && wiring.process !== undefined && wiring.link === undefined)
-      this.lastRun = new LastRunCache(state, { ...application, process: wiring.process });
+      this.lastRun = new LastRunCache(state, { ...application, usesNewest, process: wiring.process });
     this.cache = this.lastRun ?? (state && new StateCache(state));
     this.identity = this.cache && new CacheIdentity(context, settings, this.cache);
     this.files = new LocalFiles(settings, id, clock, () => this.refresh('change'));
@@ -234,6 +238,12 @@ export class ConfigReader {
     return parts && documentOrRefusal(parts).view;
   }
 
+  /** Caches the releases that are being validated, because a start without the store may need their values. */
+  cacheCandidate(): void {
+    this.candidate = this.rowsOf(({ liveRows, goodRows }) => liveRows ?? goodRows);
+    this.cache?.saveSoon();
+  }
+
   /** Saves at once, for a process that may exit without closing its client. */
   async saveCache(): Promise<void> {
     if (this.identity?.isMissing === true) await this.identity.wait();
@@ -327,6 +337,7 @@ export class ConfigReader {
 
   private commit(updates: readonly Update[], cause: BatchCause): void {
     const views = new Map<string, DocumentView>();
+    this.candidate = undefined;
     for (const { tracked, parts, view: made, refusal } of updates) {
       const isKnown = tracked.parts === parts && tracked.refusal === refusal;
       if (refusal !== undefined && !isKnown) this.warnOfRejection(tracked.name, refusal);
@@ -343,13 +354,18 @@ export class ConfigReader {
   }
 
   private cachedInstead(name: string): DocumentView | undefined {
+    // The newest cached release can be a candidate that has never run.
+    if (this.settings.wiring.hasRun !== undefined) this.lastRun?.useLastRun();
     return this.settings.mode === 'require-live' ? undefined : this.cachedView(name);
   }
 
-  private rowsToKeep(): ReadonlyMap<string, StoredRows> {
+  private rowsOf(
+    pick: (tracked: TrackedNamespace) => StoredRows | undefined,
+  ): ReadonlyMap<string, StoredRows> {
     const kept = new Map<string, StoredRows>();
     for (const tracked of this.tracked.values()) {
-      if (tracked.goodRows !== undefined) kept.set(tracked.name, tracked.goodRows);
+      const rows = pick(tracked);
+      if (rows !== undefined) kept.set(tracked.name, rows);
     }
     return kept;
   }

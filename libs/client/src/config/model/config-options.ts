@@ -121,6 +121,8 @@ export interface ProcessWiring {
   readonly variables?: VariableOptions | undefined;
   /** Set when the client learns whether this process has started, so that its cache can keep the last run. */
   readonly process?: ProcessIdentity | undefined;
+  /** Set when a validator applies releases. True when the application has run with the last one that it has accepted. */
+  readonly hasRun?: () => boolean;
   /** How long the first report waits. */
   readonly quietMs?: number;
   /** Clients in other processes that belong to this instance. */

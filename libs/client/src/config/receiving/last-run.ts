@@ -75,6 +75,11 @@ export class LastRunCache extends StateCache {
     return (this.fallback === undefined ? undefined : this.lastRun.namespace(name)) ?? super.namespace(name);
   }
 
+  /** Falls back to the last run during this start. */
+  useLastRun(): void {
+    if (this.start?.usesLastRun === false) void this.record({ ...this.start, usesLastRun: true });
+  }
+
   override identify(clusterId: bigint): void {
     this.lastRun.identify(clusterId);
     super.identify(clusterId);

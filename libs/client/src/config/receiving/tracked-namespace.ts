@@ -159,17 +159,21 @@ export class TrackedNamespace {
       if (tracked !== undefined) tracked.goodRows = undefined;
   }
 
-  /** Remembers the current rows as good, unless they are refused. */
-  keepRows(): void {
+  /** The store's rows, if they may be cached. */
+  get liveRows(): StoredRows | undefined {
     const { live } = this;
-    if (live === undefined || this.isRejected || (live.rejected !== undefined && live.release === undefined))
-      return;
-    if (this.isValidating) return;
-    // A trial ends with its lease. A start without the store could not notice that, so the rows of a trial
-    // are not cached.
-    if (live.release?.isTrial === true) return;
-    this.goodRelease = live.release;
+    if (live === undefined || (live.rejected !== undefined && live.release === undefined)) return undefined;
+    // A trial ends with its lease, which a start without the store could not notice.
+    if (live.release?.isTrial === true) return undefined;
     const content = live.release?.contentRow;
-    this.goodRows = content === undefined ? live.rows : new Map([...live.rows, [content.key, content]]);
+    return content === undefined ? live.rows : new Map([...live.rows, [content.key, content]]);
+  }
+
+  /** Remembers the current rows as good, unless they are rejected. */
+  keepRows(): void {
+    const rows = this.isRejected || this.isValidating ? undefined : this.liveRows;
+    if (rows === undefined) return;
+    this.goodRelease = this.live?.release;
+    this.goodRows = rows;
   }
 }

@@ -13,6 +13,9 @@ import { type Outcomes } from '../serving/outcomes.js';
  */
 export type HealthCheck = () => unknown;
 
+/** The result of a check that cannot test the application now. Its round is repeated. */
+export const noResult = Symbol('no result');
+
 /** The rollouts in the namespaces of this instance. */
 export interface RolloutPresence {
   /** True while any of its namespaces is in a rollout. */
@@ -142,7 +145,8 @@ export class HealthChecks {
     this.isRunning = false;
     if (this.isStopped) return;
     if (this.isIncomplete) return this.schedule(0);
-    const reason = reasons.find((each) => each !== undefined)?.slice(0, outcomeReasonMax);
+    if (reasons.includes(noResult)) return this.schedule(activeIntervalMs);
+    const reason = reasons.find((each) => typeof each === 'string')?.slice(0, outcomeReasonMax);
     const before = JSON.stringify(this.health);
     const failures = (this.last?.received === received ? this.last.failures : 0) + 1;
     this.last = reason === undefined ? { received, failures: 0 } : { received, failures, reason };
@@ -156,13 +160,13 @@ export class HealthChecks {
   }
 
   /** Resolves to the reason of a failure. Never rejects. */
-  private failureOf(check: HealthCheck): Promise<string | undefined> {
+  private failureOf(check: HealthCheck): Promise<string | typeof noResult | undefined> {
     const { secrets } = this.context;
     return new Promise((resolve) => {
       const timer = this.context.clock.setTimer(timeoutMs, () => resolve(`no result within ${timeoutMs} ms`));
       void Promise.resolve()
         .then(check)
-        .then((result) => reasonOfResult(result, secrets.all))
+        .then((result) => (result === noResult ? noResult : reasonOfResult(result, secrets.all)))
         .catch((error: unknown) => reasonOfError(error, secrets.all))
         .then(resolve)
         .finally(() => timer.cancel());

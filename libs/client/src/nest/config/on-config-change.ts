@@ -1,5 +1,6 @@
 import { settledWithin } from '../../base/cancellation.js';
 import { InvalidArgumentError } from '../../base/errors.js';
+import { type Clock } from '../../base/runtime.js';
 import { type ConfigClassRef } from '../../config/model/config-class.js';
 import { type ConfigChange, type ConfigRef } from '../../config/serving/config-ref.js';
 import { namesOf } from '../../base/unknown-options.js';
@@ -14,7 +15,7 @@ import {
   type ConfigChangeHandler,
   handlerTimes,
 } from '../../config/serving/change-handler.js';
-import { detachedHandlers } from '../../config/serving/change-handlers.js';
+import { type ChangeHandlers, detachedHandlers } from '../../config/serving/change-handlers.js';
 import { changeNames } from '../../option-names.js';
 import { type ConnectionChoice } from '../module/options.js';
 import { checkOptions, choiceNames, chosenConnection } from '../module/option-checks.js';
@@ -70,7 +71,7 @@ function bindHandler(target: FeatureTarget, { configClass, options }: Handled): 
   const name = chosenConnection('@OnConfigChange', options);
   const settings = connections.options(name);
   const clock = clockOf(settings);
-  const handlers = internalsOf(connections.client(name).config)?.handlers ?? detachedHandlers(clock);
+  const handlers = internalsOf(connections.client(name).config)?.handlers ?? unreported(target, clock);
   const ref = refOf(target, configClass, name);
   const handler = handlers.create(
     ref,
@@ -83,6 +84,13 @@ function bindHandler(target: FeatureTarget, { configClass, options }: Handled): 
   connections.lifecycle.onStart(() => handler.start());
   connections.lifecycle.onStop(stop);
   stopWithInstance(instance, stop);
+}
+
+function unreported(target: FeatureTarget, clock: Clock): ChangeHandlers {
+  logger.warn(
+    `the results of ${shownTarget(target)} do not count for releases, because its client comes from another copy of @conclave/client; install only one copy`,
+  );
+  return detachedHandlers(clock);
 }
 
 function shownTarget({ instance, methodName }: FeatureTarget): string {

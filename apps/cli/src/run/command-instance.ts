@@ -1,0 +1,181 @@
+import { type ConclaveClient, type DocumentView } from '@conclave/client';
+import {
+  type ConfigInternals,
+  identityOf,
+  type InstanceChannel,
+  internalsOf,
+  isReady,
+  noResult,
+} from '@conclave/client/internal';
+import { formatRef, parseRef } from '@conclave/config-model';
+import { basename } from 'node:path';
+import { type Checks } from './checks.js';
+import { hasSucceeded } from './child.js';
+import { type ConfigFile } from './config-file.js';
+import { type Diagnostics } from './diagnostics.js';
+import { Installation } from './installation.js';
+import { ReleaseFollower } from './release-follower.js';
+import { isSame, render, type Rendering } from './rendering.js';
+import { RestartGate } from './restart-gate.js';
+import { RestartRecord } from './restart-record.js';
+import { RestartTurns } from './restart-turns.js';
+import { type RunHost } from './run-host.js';
+import { type RunPlan } from './run-plan.js';
+import { untilUp } from './start-watch.js';
+
+type Documents = ReadonlyMap<string, DocumentView>;
+
+export interface InstanceParts {
+  readonly plan: RunPlan;
+  readonly file: ConfigFile | undefined;
+  readonly checks: Pick<Checks, 'validate' | 'health'>;
+  /** Receives the reports of SDKs in the command. */
+  readonly channel: InstanceChannel | undefined;
+  readonly diagnostics: Pick<Diagnostics, 'log' | 'remember'>;
+  readonly host: RunHost;
+}
+
+/** The longest timer. Checks and restarts have their own limits, and a pending release has none. */
+const validatorTimeoutMs = 2 ** 31 - 1;
+
+/** Makes a command the application of an SDK client: its validator, its health check and the source of its outcomes. */
+export class CommandInstance {
+  readonly installation: Installation;
+  /** False until the first start is up or has finished, or the command has survived a later configuration. */
+  hasRun = false;
+  private readonly follower: ReleaseFollower;
+  private readonly turns: RestartGate;
+  private readonly internals: ConfigInternals;
+  private first: Rendering | undefined;
+
+  constructor(
+    private readonly client: ConclaveClient,
+    private readonly parts: InstanceParts,
+  ) {
+    const { plan, file, checks, diagnostics, host } = parts;
+    const log = (message: string): void => diagnostics.log(message);
+    const installation = new Installation(plan, file, host, () => this.follower.reconcileSoon());
+    const mutex = client.locks.mutex(`conclave-run/${basename(plan.command[0])}`);
+    this.installation = installation;
+    this.internals = internalsOf(client.config)!;
+    this.turns = new RestartGate({
+      record: new RestartRecord(client, plan),
+      turns: new RestartTurns({ ...host, mutex, staggerMs: plan.staggerMs }),
+      ...{ awaitsConfirmation: plan.awaitsConfirmation, log, wait: host.wait },
+    });
+    this.follower = new ReleaseFollower({
+      ...{ plan, installation, checks, log, turns: this.turns, wait: host.wait },
+      awaitUp: (rendering, signal) => this.awaitUp(rendering, signal),
+      onRestart: (state) => void (this.internals.outcomes.restart = state),
+    });
+  }
+
+  /** Runs the command with each release. Resolves when it is not running, and will not be started again. */
+  async follow(): Promise<void> {
+    const { installation, follower } = this;
+    const { config } = this.client;
+    const { plan, checks, diagnostics } = this.parts;
+    void this.confirmFirstStart();
+    installation.stopping.addEventListener('abort', () => {
+      config.announceStop();
+      follower.reconcileSoon();
+    });
+    config.addValidator(
+      async (documents, { purpose, signal }) =>
+        purpose === 'preflight'
+          ? checks.validate(this.render(documents), installation.current, signal)
+          : diagnostics.remember(await this.propose(documents, signal)),
+      { timeout: validatorTimeoutMs, countsAsCheck: plan.check !== undefined },
+    );
+    for (const namespace of plan.namespaces) config.document$(namespace).subscribe();
+    let removeHealthCheck = this.addHealthCheck();
+    config.snapshot$().subscribe((documents) => {
+      // A new check has no result yet, so an applied release is not reported with the health of its predecessor.
+      removeHealthCheck();
+      removeHealthCheck = this.addHealthCheck();
+      this.accept(documents);
+    });
+    await follower.finished;
+    const outcome = await installation.child?.outcome;
+    if (outcome !== undefined && hasSucceeded(outcome) && !installation.stopping.aborted) this.noteRun();
+  }
+
+  /** A module in the command waits for the result of the checks, which is known before any restart. */
+  private async propose(documents: Documents, signal: AbortSignal): Promise<readonly string[]> {
+    const views = [...documents.values()].map(identityOf);
+    const checked = (hasPassed: boolean): void => {
+      if (signal.aborted) return;
+      this.parts.channel?.announce(hasPassed ? { passed: views, rejected: [] } : { rejected: views });
+      if (hasPassed) this.internals.cacheCandidate();
+    };
+    try {
+      return await this.follower.propose(this.render(documents), signal, checked);
+    } catch (error) {
+      checked(false);
+      return [(error as Error).message];
+    }
+  }
+
+  private accept(documents: Documents): void {
+    this.parts.channel?.announce({ current: [...documents.values()].map(identityOf) });
+    try {
+      const rendering = this.render(documents);
+      this.follower.accept(rendering);
+      if (this.follower.takeRestart(rendering)) this.internals.outcomes.restarted();
+      if (!isSame(rendering, (this.first ??= rendering))) this.noteRun();
+    } catch {
+      // The validator or the status has the reason.
+      this.follower.accept('none');
+    }
+  }
+
+  private noteRun(): void {
+    this.hasRun = true;
+    this.internals.outcomes.changed();
+  }
+
+  private addHealthCheck(): () => void {
+    const { plan, checks } = this.parts;
+    const { health } = plan;
+    if (health === undefined) return () => undefined;
+    return this.client.config.addHealthCheck(() => {
+      const { current, isChanging } = this.installation;
+      const isTestable = current !== undefined && !isChanging && this.follower.runsAccepted;
+      return isTestable ? checks.health(health, current) : noResult;
+    });
+  }
+
+  private render(documents: Documents): Rendering {
+    const { plan, channel } = this.parts;
+    const views = plan.namespaces.map((name) => {
+      const ref = parseRef(name);
+      // The SDK omits the instance's own app from names.
+      const view = documents.get(ref.app === plan.app ? ref.namespace : formatRef(ref));
+      if (view === undefined) throw new Error(`the command also needs ${name}, which is unavailable`);
+      return view;
+    });
+    return { ...render(plan, views), live: channel?.liveVariables ?? [] };
+  }
+
+  private awaitUp(rendering: Rendering, signal: AbortSignal): Promise<string | undefined> {
+    const { plan, checks, channel, host } = this.parts;
+    const { health, presumedUpMs: presumedMs } = plan;
+    const elapsedMs = host.now() - this.installation.changedAt;
+    const check = health === undefined ? undefined : () => checks.health(health, rendering);
+    const modules = (): readonly boolean[] => channel?.all.map(isReady) ?? [];
+    return untilUp({ ...host, elapsedMs, presumedMs, health: check, modules }, signal);
+  }
+
+  /** A first start is accepted after `--settle`, because it has nothing to return to. It counts once it is up. */
+  private async confirmFirstStart(): Promise<void> {
+    const { plan, host } = this.parts;
+    const { child, rendering, failure } = await this.installation.firstStart;
+    if ((await failure) !== undefined) return;
+    if ((await this.awaitUp(rendering, child.exited)) !== undefined || !child.isRunning) return;
+    // The SDK processes the verdict first.
+    await host.wait(0);
+    this.noteRun();
+    if (plan.isService) this.internals.outcomes.started();
+    if (plan.restarts) await this.turns.report(rendering.id, 'started');
+  }
+}
