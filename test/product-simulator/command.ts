@@ -1,6 +1,6 @@
 import { parseArgs } from 'node:util';
 import { describe } from './operations/operation.js';
-import { planOf } from './operations/plan.js';
+import { planOf, restartPlanOf } from './operations/plan.js';
 import { plantedBugs } from './planted-bugs.js';
 import { run, type RunOptions, type RunResult, type Violation } from './run.js';
 import { shrink } from './shrink.js';
@@ -9,6 +9,7 @@ const flags = {
   seed: { type: 'string', default: '1' },
   seeds: { type: 'string' },
   operations: { type: 'string', default: '200' },
+  restarts: { type: 'string', default: '24' },
   find: { type: 'string' },
   planted: { type: 'string' },
   'keep-going': { type: 'boolean' },
@@ -26,24 +27,32 @@ const print = (line: string): void => void process.stdout.write(`${line}\n`);
 export async function main(args: string[]): Promise<number> {
   const { values } = parseArgs({ args, options: flags });
   const [first, last = first] = (values.seeds ?? values.seed).split('..').map(Number);
-  if (![first, last, Number(values.operations)].every(Number.isInteger) || last < first)
+  if (
+    ![first, last, Number(values.operations), Number(values.restarts)].every(Number.isInteger) ||
+    last < first
+  )
     throw new Error('expected integers, as in --seeds=1..1000 --operations=200');
-  const results = new Map<number, RunResult>();
+  const results = new Map<number, readonly RunResult[]>();
   const startedAt = performance.now();
   let hasFailed = false;
   for (let seed = first; seed <= last && (!hasFailed || values['keep-going']); seed += 1) {
-    const { result, isFailure } = await runSeed(seed, values);
-    results.set(seed, result);
-    hasFailed ||= isFailure;
+    for (const options of runsOf(seed, values)) {
+      const { result, isFailure } = await runChecked(options, values);
+      results.set(seed, [...(results.get(seed) ?? []), result]);
+      hasFailed ||= isFailure;
+    }
   }
   if (last > first) printSummary(results, performance.now() - startedAt);
   return hasFailed ? 1 : 0;
 }
 
-async function runSeed(seed: number, values: Flags): Promise<{ result: RunResult; isFailure: boolean }> {
+async function runChecked(
+  options: RunOptions,
+  values: Flags,
+): Promise<{ result: RunResult; isFailure: boolean }> {
   const fails = ({ signature, message }: Violation): boolean =>
     new RegExp(values.find ?? '').test(`${signature}: ${message}`);
-  const options = optionsOf(seed, values);
+  const { seed } = options;
   const result = await run({
     ...options,
     ...(values['keep-going'] ? {} : { stopsAt: fails }),
@@ -64,11 +73,15 @@ async function runSeed(seed: number, values: Flags): Promise<{ result: RunResult
   return { result, isFailure: violation !== undefined || differs };
 }
 
-function optionsOf(seed: number, { operations, planted }: Flags): RunOptions {
+function runsOf(seed: number, { operations, restarts, planted }: Flags): readonly RunOptions[] {
   const plant = plantedBugs.find(({ name }) => name === planted);
   if (planted !== undefined && plant === undefined)
     throw new Error(`--planted must be one of: ${plantedBugs.map(({ name }) => name).join(', ')}`);
-  return { seed, operations: planOf(seed, Number(operations)), plant };
+  const plans = [
+    ...(Number(operations) > 0 ? [planOf(seed, Number(operations))] : []),
+    ...(Number(restarts) > 0 ? [restartPlanOf(seed, Number(restarts))] : []),
+  ];
+  return plans.map((plan) => ({ seed, operations: plan, plant }));
 }
 
 async function printShrunk(
@@ -82,15 +95,17 @@ async function printShrunk(
   print(`  ${violation.signature}: ${violation.message}`);
 }
 
-function printSummary(results: ReadonlyMap<number, RunResult>, elapsedMs: number): void {
+function printSummary(results: ReadonlyMap<number, readonly RunResult[]>, elapsedMs: number): void {
   const found = new Map<string, { seed: number; step: number }[]>();
   const succeeded = new Map<string, boolean>();
-  for (const [seed, { violations, routes }] of results) {
+  for (const [seed, runs] of results) {
+    const violations = runs.flatMap((each) => each.violations);
     for (const signature of new Set(violations.map((each) => each.signature))) {
       const { step } = violations.find((each) => each.signature === signature)!;
       found.set(signature, [...(found.get(signature) ?? []), { seed, step }]);
     }
-    for (const [route, isOk] of routes) succeeded.set(route, isOk || succeeded.get(route) === true);
+    for (const [route, isOk] of runs.flatMap(({ routes }) => [...routes]))
+      succeeded.set(route, isOk || succeeded.get(route) === true);
   }
   print(`\n${results.size} seeds, ${(elapsedMs / results.size / 1_000).toFixed(2)} s per seed`);
   if (found.size > 0) print('\n| Signature | Seeds | Earliest (seed@operation) |\n|---|---|---|');

@@ -25,7 +25,10 @@ import { EffectiveSecrets } from '../../apps/center/src/release/restore/effectiv
 import { type RolloutRow } from '../../apps/center/src/release/rollout/rollout-row.js';
 import { RolloutStarts } from '../../apps/center/src/release/rollout/rollout-starts.js';
 import { type TestCenter } from '../../apps/center/src/testing/test-center.js';
+import { type RestartGate } from '../../apps/cli/src/run/restart-gate.js';
 import { type Invariant } from './checks/invariants.js';
+import { type Operation } from './operations/operation.js';
+import { planOf, restartPlanOf } from './operations/plan.js';
 import { nameOf } from './world/cast.js';
 import { type Plant } from './world/world.js';
 
@@ -36,6 +39,11 @@ export interface PlantedBug extends Plant {
   readonly seed: number;
   /** The number of operations that the seed needs for that. */
   readonly operations: number;
+}
+
+/** A bug in `conclave run` needs the seed's second run. */
+export function operationsFor({ seed, operations, wrapper }: PlantedBug): readonly Operation[] {
+  return (wrapper === undefined ? planOf : restartPlanOf)(seed, operations);
 }
 
 type Method<T> = Extract<T, (...args: never[]) => unknown>;
@@ -354,6 +362,23 @@ export const plantedBugs: readonly PlantedBug[] = [
     client: ({ config }) =>
       wrap(config, 'onChange', (add, ref, handle) =>
         add(ref, (change) => void Promise.resolve(handle(change)).catch(() => undefined)),
+      ),
+  },
+  {
+    name: 'restart-not-awaited',
+    signature: 'outcomes/working-without-start',
+    seed: 4,
+    operations: 6,
+    wrapper: (instance) => Reflect.set(instance, 'awaitUp', () => Promise.resolve()),
+  },
+  {
+    name: 'failed-restart-counts-as-confirmed',
+    signature: 'outcomes/failed-restart-spreads',
+    seed: 1,
+    operations: 6,
+    wrapper: (instance) =>
+      wrap(Reflect.get(instance, 'turns') as RestartGate, 'report', (report, release) =>
+        report(release, 'confirmed'),
       ),
   },
 ];

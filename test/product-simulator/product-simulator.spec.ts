@@ -4,9 +4,9 @@ import { openTestCenter } from '../../apps/center/src/testing/test-center.js';
 import { Contract } from '../isolation/contract.js';
 import { invariants } from './checks/invariants.js';
 import { exemptRoutes } from './operations/exempt-routes.js';
-import { planOf, routineOf } from './operations/plan.js';
+import { planOf, restartPlanOf, routineOf } from './operations/plan.js';
 import { variableKinds } from './operations/variables.js';
-import { plantedBugs } from './planted-bugs.js';
+import { operationsFor, plantedBugs } from './planted-bugs.js';
 import { run, type RunResult, type Violation } from './run.js';
 import { shrink } from './shrink.js';
 
@@ -89,6 +89,12 @@ it.each([
   expect((await run({ seed, operations })).violations).toEqual([]);
 });
 
+// 9: a health check passed while the command was starting. 17 and 43: a release interrupted a start.
+it.each([9, 17, 43])('the restarts of seed %i violate no invariant', async (seed) => {
+  const { violations } = await run({ seed, operations: restartPlanOf(seed, 24) });
+  expect(violations, `npm run sim:product -- --seed=${seed} --operations=0 --shrink`).toEqual([]);
+});
+
 describe('planted bugs', () => {
   it('has one for each invariant', () => {
     const covered = new Set(plantedBugs.map(({ signature }) => signature.split('/')[0]));
@@ -97,7 +103,7 @@ describe('planted bugs', () => {
 
   it.each(plantedBugs)('finds $name as $signature', async (plant) => {
     const { seed, signature } = plant;
-    const operations = planOf(seed, plant.operations);
+    const operations = operationsFor(plant);
     const stopsAt = hasSignature(signature);
     const found = (await run({ seed, operations, plant, stopsAt })).violations.find(stopsAt);
     expect(found).toBeDefined();

@@ -1,5 +1,5 @@
 import { type Checker, settleMs } from './checks/checker.js';
-import { invariants } from './checks/invariants.js';
+import { invariants, restartInvariants } from './checks/invariants.js';
 import { describe, type Operation } from './operations/operation.js';
 import { kinds } from './operations/plan.js';
 import { type Exchange } from './world/api.js';
@@ -59,7 +59,8 @@ export async function run(options: RunOptions): Promise<RunResult> {
   });
   try {
     await setUp(world);
-    const checkers = Object.entries(invariants).flatMap(([name, types]) =>
+    const hasRestarts = options.operations.some(({ kind }) => kind === 'start-wrappers');
+    const checkers = Object.entries(hasRestarts ? restartInvariants : invariants).flatMap(([name, types]) =>
       types.map((Type): Checker => new Type(world, (kind, message) => report(`${name}/${kind}`, message))),
     );
     world.observers.push(...checkers);

@@ -45,7 +45,9 @@ async function removeGroups(current: Current, accepts: Accepts): Promise<void> {
     for (const value of new Set(current().map((each) => each[field]))) {
       const rest = current().filter(
         (each) =>
-          each[field] !== value || each.kind === 'wait' || (field === 'name' && each.kind === 'start'),
+          each[field] !== value ||
+          each.kind === 'wait' ||
+          (field === 'name' && each.kind.startsWith('start')),
       );
       if (rest.length < current().length) await accepts(rest);
     }

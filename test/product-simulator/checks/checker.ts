@@ -2,8 +2,10 @@ import { type EnvFileExport } from '@conclave/center-api/archive';
 import { type Commit, type Model } from '../model/model.js';
 import { type Exchange, type Request } from '../world/api.js';
 import { type Place } from '../world/cast.js';
+import { type Command } from '../world/command.js';
 import { type Instance, type InstanceEvent } from '../world/instance.js';
 import { type World } from '../world/world.js';
+import { type Wrapper } from '../world/wrapper.js';
 
 /** A user's export of a namespace as a `.env` file. */
 export interface Export extends Place {
@@ -20,6 +22,7 @@ export interface Observer {
   onExchange?(exchange: Exchange): void;
   onCommit?(commit: Commit): void;
   onInstance?(instance: Instance, event: InstanceEvent): void;
+  onLaunch?(wrapper: Wrapper, command: Command): void;
   onWebhook?(name: string, body: string): void;
   onExport?(exported: Export): void;
   onMalformedReport?(app: string): void;

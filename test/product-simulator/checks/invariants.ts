@@ -10,6 +10,7 @@ import { NewInstanceCanStart } from './new-instance-can-start.js';
 import { NoEditIsLost } from './no-edit-is-lost.js';
 import { OnlyReleasesChangeValues } from './only-releases-change-values.js';
 import { PastIsTrue } from './past-is-true.js';
+import { RestartsAreConfirmed } from './restarts-are-confirmed.js';
 import { ReviewIsTheChange } from './review-is-the-change.js';
 import { SecretsStaySecret } from './secrets-stay-secret.js';
 import { StatusIsTrue } from './status-is-true.js';
@@ -18,6 +19,8 @@ import { TeamsAreIndependent } from './teams-are-independent.js';
 import { TwoPeople } from './two-people.js';
 import { WebhookMessages } from './webhook-messages.js';
 import { WorkEnds } from './work-ends.js';
+
+type Checkers = Readonly<Record<string, readonly (new (world: World, report: Report) => Checker)[]>>;
 
 /** The checkers of each invariant, by the name that begins its signatures. */
 export const invariants = {
@@ -36,6 +39,13 @@ export const invariants = {
   emergency: [EmergenciesAreBounded],
   access: [AccessIsBounded],
   outcomes: [SuccessIsObserved],
-} satisfies Record<string, readonly (new (world: World, report: Report) => Checker)[]>;
+} satisfies Checkers;
+
+/** For a fleet under `conclave run`. The other checkers expect instances that apply a release at once. */
+export const restartInvariants: Checkers = {
+  outcomes: [RestartsAreConfirmed],
+  secrets: [SecretsStaySecret],
+  work: [WorkEnds],
+};
 
 export type Invariant = keyof typeof invariants;

@@ -1,5 +1,5 @@
 import { type Draw, Fate } from '../../simulator/world/fate.js';
-import { appOf, apps, envs, namespaces, type Place } from '../world/cast.js';
+import { appOf, apps, common, envs, namespaces, ownNamespaces, type Place } from '../world/cast.js';
 import { accessKinds } from './access.js';
 import { administrationKinds } from './administration.js';
 import { draftKinds } from './drafts.js';
@@ -8,6 +8,7 @@ import { incidentKinds } from './incidents.js';
 import { keyKinds } from './keys.js';
 import { type Kinds, type Operation, type Target } from './operation.js';
 import { releaseKinds } from './releases.js';
+import { wrapperKinds } from './restarts.js';
 import { leaderKinds, scenarioKinds } from './scenarios.js';
 import { variableKinds } from './variables.js';
 
@@ -26,6 +27,7 @@ export const kinds: Kinds = {
   ...scenarioKinds,
   ...leaderKinds,
   ...variableKinds,
+  ...wrapperKinds,
 };
 
 /** Before this many operations there is little to restore. */
@@ -57,6 +59,51 @@ export function planOf(seed: number, count: number): readonly Operation[] {
   const operations = withAccess(withIncidents(routine, fate.draw('incidents')), fate.draw('access'));
   const all = withLeaderChanges(withScenarios(operations, fate.draw('scenarios')), fate.draw('leaders'));
   return withVariables(all, fate.draw('variables'));
+}
+
+/** The usual sequences around a fleet under `conclave run --restart`, with their weights. */
+const restartChains: ReadonlyMap<readonly string[], number> = new Map([
+  [['set-note', 'release', 'await-restarts'], 5],
+  [['set-note', 'release'], 2],
+  [['set-secret', 'release', 'await-restarts'], 1],
+  [['set-note', 'rollout', 'await-restarts'], 1],
+  [['set-harmful', 'release', 'await-restarts', 'rollback'], 4],
+  [['set-harmful', 'release', 'await-restarts'], 0.5],
+  [['set-harmful', 'rollout', 'await-restarts', 'discard'], 1],
+  [
+    [
+      'set-harmful',
+      'release',
+      'await-restarts',
+      'set-harmful',
+      'release',
+      'await-restarts',
+      'rollback',
+      'rollback',
+    ],
+    1,
+  ],
+  [['rollback', 'await-restarts'], 0.5],
+]);
+const restartFaults = ['stop-wrapper', 'crash-wrapper', 'freeze-wrapper', 'change-leader', 'lose-response'];
+
+/** Draws the operations of a seed's second run, in which one app's instances restart for each release. */
+export function restartPlanOf(seed: number, count: number): readonly Operation[] {
+  const draw = new Fate(seed).draw('restarts');
+  const env = draw.pick(envs);
+  const names = ownNamespaces('blog');
+  const faults = restartFaults.filter(() => draw.chance(0.5));
+  const operations = [drawn(draw, 'start-wrappers', { env, name: names[0], serial: 1 })];
+  const add = (kind: string, name: string): void =>
+    void operations.push(drawn(draw, kind, { env, name, serial: operations.length + 1 }));
+  while (operations.length < count) {
+    const name = draw.pick([...names, names[0], common]);
+    for (const kind of weighted(draw, restartChains)) {
+      add(kind, name);
+      if (faults.length > 0 && draw.chance(0.12)) add(draw.pick(faults), name);
+    }
+  }
+  return operations.slice(0, count);
 }
 
 /** The operations of a seed without those that come in addition. */

@@ -1,5 +1,6 @@
 import { type ConclaveClient } from '@conclave/client';
 import { type TestCenter } from '../../../apps/center/src/testing/test-center.js';
+import { type CommandInstance } from '../../../apps/cli/src/run/command-instance.js';
 import { type Draw, Fate } from '../../simulator/world/fate.js';
 import { Trace } from '../../simulator/world/trace.js';
 import { type Observer } from '../checks/checker.js';
@@ -11,14 +12,16 @@ import { Fleet } from './fleet.js';
 import { Identities } from './identities.js';
 import { type LeaderChange, Store } from './store.js';
 import { Process, Time } from './time.js';
+import { type Wrapper } from './wrapper.js';
 
 /** Two election timeouts at their longest. */
 const electionMaxMs = 4_000;
 
-/** A bug that a test adds to each center or SDK client. */
+/** A bug that a test adds to each center, SDK client or `conclave run`. */
 export interface Plant {
   readonly center?: (center: TestCenter, world: World) => void;
   readonly client?: (client: ConclaveClient) => void;
+  readonly wrapper?: (instance: CommandInstance) => void;
 }
 
 export interface WorldOptions {
@@ -40,6 +43,8 @@ export class World {
   readonly model = new Model();
   readonly api = new Api(this);
   readonly fleet = new Fleet(this);
+  /** The instances of `conclave run`, including those that have ended. */
+  readonly wrappers: Wrapper[] = [];
   readonly identities = new Identities(this);
   readonly trace: Trace;
   readonly observers: Observer[] = [];
