@@ -133,6 +133,7 @@ const elsewhere: Readonly<Record<string, readonly string[]>> = {
     'conclave_center_webhooks',
     'conclave_center_keyring_needed_keys',
     'conclave_center_keyring_missing_keys',
+    'conclave_center_instance_outcomes',
     'conclave_center_instances',
   ],
   'test/security/certificate-renewal.spec.ts': ['conclave_certificate_expiry_timestamp_seconds'],

@@ -7,6 +7,7 @@ const causes: Readonly<Record<string, string>> = {
   'restart-needed': 'the changed keys apply only at a restart',
   unused: 'the application does not read the changed keys',
   unchecked: 'no change handler, restart or health check has tested it',
+  'held-back': 'the instance rejects another release of the same configuration',
   unhealthy: 'the application was already unhealthy',
 };
 

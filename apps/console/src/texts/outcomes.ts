@@ -13,6 +13,7 @@ export const outcomesEn = {
   outcomeCause_unused: 'The application does not read the changed keys.',
   outcomeCause_unchecked: 'No change handler, restart or health check has tested it.',
   outcomeCause_unhealthy: 'The application was already unhealthy.',
+  'outcomeCause_held-back': 'The instance rejects another release of the same configuration.',
   outcomeOlderSdk: 'Its SDK does not report whether the application works.',
   outcomeHealthFailed:
     'Three health checks in a row failed after the release, which can be a coincidence: {{reason}}',
@@ -36,6 +37,7 @@ export const outcomesZh: Readonly<Record<keyof typeof outcomesEn, string>> = {
   outcomeCause_unused: '应用不读取变更的配置项。',
   outcomeCause_unchecked: '没有变更处理函数、重启或健康检查验证过它。',
   outcomeCause_unhealthy: '应用在发布前已不健康。',
+  'outcomeCause_held-back': '实例拒绝了同一配置的另一个发布。',
   outcomeOlderSdk: '其 SDK 不上报应用是否运行正常。',
   outcomeHealthFailed: '发布后连续三次健康检查失败，也可能是巧合：{{reason}}',
   outcomeFailing_one: '{{count, number}} 个实例使用 {{name}} 时失败',

@@ -12,6 +12,7 @@ const causes = [
   'unused',
   'unchecked',
   'unhealthy',
+  'held-back',
 ] as const;
 
 export const outcomeReasonMax = 200;
@@ -22,7 +23,8 @@ export interface InstanceOutcome {
   readonly state: (typeof states)[number];
   /**
    * What is in progress or has failed: a `handler`, a `restart` or a `health-check`. Or why nothing has tested the
-   * release: `restart-needed`, the keys are `unused`, the application is `unchecked`, or it was `unhealthy` before.
+   * release: `restart-needed`, the keys are `unused`, the application is `unchecked`, it was `unhealthy` before, or
+   * the release is `held-back` with another one that the instance rejects.
    */
   readonly cause?: (typeof causes)[number];
   /** For a failure. It never has the message of an error. */

@@ -13,6 +13,10 @@ export const centerMetrics = {
   conclave_center_webhooks: ['gauge', 'Webhooks in the cluster, by delivery state.'],
   conclave_center_keyring_needed_keys: ['gauge', 'Master keys that the stored data needs.'],
   conclave_center_keyring_missing_keys: ['gauge', 'Needed master keys that this config center cannot read.'],
+  conclave_center_instance_outcomes: [
+    'gauge',
+    'Application instances in the cluster, by the outcomes of their releases.',
+  ],
   conclave_center_instances: ['gauge', 'Application instances in the cluster, by state.'],
 } as const;
 

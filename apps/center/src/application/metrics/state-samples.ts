@@ -1,5 +1,6 @@
-import { instanceProblems, type InstanceState } from '@conclave/center-api';
+import { type Instance, instanceProblems, type InstanceState } from '@conclave/center-api';
 import { type StateView } from '@conclave/client';
+import { type InstanceOutcome } from '@conclave/config-model';
 import { type INestApplicationContext } from '@nestjs/common';
 import { firstValueFrom, type Observable } from 'rxjs';
 import { WebhookService } from '../../activity/webhook/webhook.service.js';
@@ -27,6 +28,12 @@ const noInstances: Record<InstanceState, number> = {
   unhealthy: 0,
   rejected: 0,
   missing: 0,
+};
+const noOutcomes: Record<InstanceOutcome['state'], number> = {
+  'in-progress': 0,
+  working: 0,
+  failed: 0,
+  'not-exercised': 0,
 };
 
 /** Counts the state of all teams. A method resolves to undefined while its watched rows may be out of date. */
@@ -97,20 +104,30 @@ export class StateSamples {
   /** An instance counts in every state that applies, so that a rejection does not hide a failed health check. */
   private async countInstances(): Promise<readonly CenterSample[]> {
     const [rows, instances] = [this.app.get(LiveRows), this.app.get(Instances)];
-    const [production, other] = [{ ...noInstances }, { ...noInstances }];
+    const [production, other]: [(readonly Instance[])[], (readonly Instance[])[]] = [[], []];
     for (const { key, row } of ofKind(await rows.read('catalogue'), 'env')) {
-      const counts = row.production ? production : other;
       const reports = await instances.select({ env: key.env, app: undefined }, () => true, true);
-      for (const problems of (await instances.describe(key.env, reports)).map(instanceProblems)) {
-        if (problems.length === 0) counts['up-to-date'] += 1;
-        for (const state of problems) counts[state] += 1;
-      }
+      (row.production ? production : other).push(await instances.describe(key.env, reports));
     }
-    return [
-      ...byState('conclave_center_instances', production, { production: 'true' }),
-      ...byState('conclave_center_instances', other, { production: 'false' }),
-    ];
+    return [...instanceSamples(production.flat(), 'true'), ...instanceSamples(other.flat(), 'false')];
   }
+}
+
+function instanceSamples(instances: readonly Instance[], production: string): readonly CenterSample[] {
+  const [states, outcomes] = [{ ...noInstances }, { ...noOutcomes }];
+  for (const instance of instances) {
+    const problems = instanceProblems(instance);
+    if (problems.length === 0) states['up-to-date'] += 1;
+    for (const state of problems) states[state] += 1;
+    if (instance.missingSince !== undefined) continue;
+    const releases = instance.namespaces.flatMap((running) => [running, ...(running.extends ?? [])]);
+    for (const state of new Set(releases.flatMap(({ outcome }) => outcome?.state ?? [])))
+      outcomes[state] += 1;
+  }
+  return [
+    ...byState('conclave_center_instances', states, { production }),
+    ...byState('conclave_center_instance_outcomes', outcomes, { production }),
+  ];
 }
 
 function isLive({ freshness }: StateView<unknown>): boolean {

@@ -16,6 +16,7 @@ import {
   type InstanceOutcome,
   type InstanceRow,
   type NamespaceRef,
+  outcomesCapability,
   parseRef,
   reportedTraits,
 } from '@conclave/config-model';
@@ -61,7 +62,7 @@ function runningNamespace(
     app,
     namespace,
     state: shown,
-    ...outcomeIn(shown === 'rejected' && !isCause ? 'applied' : shown, applied, report),
+    ...outcomeIn(shown === 'rejected' && !isCause ? 'applied' : shown, applied, report, state === 'rejected'),
     release: release.toString(),
     ...(applied.running === undefined ? {} : { keptRelease: applied.running.release.toString() }),
     ...(gray === undefined ? {} : { gray }),
@@ -79,9 +80,15 @@ function runningNamespace(
 function outcomeIn(
   state: TakenRelease['state'],
   { outcome }: ExtendedRelease,
-  { row: { restart } }: Report,
+  { row: { restart, capabilities } }: Report,
+  isHeldBack: boolean,
 ): { readonly outcome?: InstanceOutcome } {
-  if (state === 'applied') return outcome === undefined ? {} : { outcome };
+  if (state === 'applied' && outcome !== undefined) return { outcome };
+  // A rejection has no outcomes, so its other documents would look like those of an older SDK.
+  if (state === 'applied')
+    return isHeldBack && capabilities?.includes(outcomesCapability) === true
+      ? { outcome: { state: 'not-exercised', cause: 'held-back' } }
+      : {};
   const isRestart = restart === 'failed' ? state === 'rejected' : state === 'pending';
   return restart !== undefined && isRestart ? { outcome: { state: restart, cause: 'restart' } } : {};
 }
@@ -140,7 +147,7 @@ function extendedNamespaces(
     return {
       ...parseRef(below),
       state,
-      ...outcomeIn(state, running, report),
+      ...outcomeIn(state, running, report, applied.state === 'rejected'),
       release: running.release.toString(),
       ...(running.awaitsRestart === undefined ? {} : { awaitsRestart: running.awaitsRestart }),
       ...trialOf(expected),
