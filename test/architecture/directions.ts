@@ -24,7 +24,14 @@ const configBase = sdkFolders('base', 'cache', 'kv', 'lease', 'watch');
 const configPackages = [protocol, model, 'rxjs', 'node:crypto', 'node:os', buffer];
 
 /** The folders of `config/` follow a release. Each may import from those before it, and types count as imports. */
-const configDirections: readonly Direction[] = ['model', 'receiving', 'admitting', 'serving', 'reporting']
+const configDirections: readonly Direction[] = [
+  'model',
+  'receiving',
+  'admitting',
+  'serving',
+  'resources',
+  'reporting',
+]
   .map((name) => `${sdk}/config/${name}`)
   .map((folder, at, all) => ({
     folder,

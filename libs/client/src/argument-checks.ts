@@ -234,6 +234,7 @@ const configMethods = (): Checked =>
     whenLive: promises(options),
     close: promises(unchecked),
     onChange: gives(configRef, callback('handler'), options),
+    resource: promises(configRef, object('options')),
     addValidator: gives(callback('validator'), options),
     value$: gives(text('key'), object('options')),
   });

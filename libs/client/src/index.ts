@@ -189,6 +189,12 @@ export {
 } from './watch/watches.js';
 export { type ChangeOptions, type ConfigChangeHandler } from './config/serving/change-handler.js';
 export { type OnChangeOptions } from './config/serving/change-handlers.js';
+export {
+  type BuildContext,
+  type HeldResource,
+  type Resource,
+  type ResourceOptions,
+} from './config/resources/resource.js';
 export { type HealthCheck } from './config/reporting/health-checks.js';
 export {
   /** @deprecated Internal to Conclave. The SDK decrypts secrets with the `appKey` option. */

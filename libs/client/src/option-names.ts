@@ -10,6 +10,7 @@ import { type ReadWriteLock } from './concurrency/rwlock.js';
 import { type MigrationOptions } from './concurrency/scopes.js';
 import { type Configs } from './config/configs.js';
 import { type ConfigOptions } from './config/model/config-options.js';
+import { type ResourceOptions } from './config/resources/resource.js';
 import { type ChangeOptions } from './config/serving/change-handler.js';
 import { type Kv } from './kv/kv.js';
 import { deleteNames, putNames, rangeNames, readNames, selectionNames } from './kv/operations.js';
@@ -103,6 +104,17 @@ export const changeNames = namesOf<ChangeOptions>()({
   debounce: true,
   concurrency: true,
   timeout: true,
+});
+
+export const resourceNames = namesOf<ResourceOptions<object, unknown>>()({
+  name: true,
+  keys: true,
+  create: true,
+  verify: true,
+  dispose: true,
+  drain: true,
+  timeout: true,
+  preflight: true,
 });
 
 export const clientNames = namesOf<ClientOptions>()({ ...connectionNames, config: configNames });
@@ -219,6 +231,7 @@ export const methodOptions = {
     whenLive: { timeout: true, signal: true },
     addValidator: { timeout: true, countsAsCheck: true },
     onChange: { ...changeNames, name: true },
+    resource: resourceNames,
     value$: { codec: true, default: true },
     close: { crashed: true },
   }),

@@ -87,6 +87,7 @@ export {
   encodeCandidate,
   encodeCheck,
   encodeVerdict,
+  type ResourceResult,
   type RestartKey,
   preflightCapability,
   probeCapability,
@@ -216,6 +217,12 @@ export { type ConfigTree, type ConfigValue, isTree, sameValue, setMember } from 
 export { atOnce } from './steps.js';
 export { rolloutOfRule, rolloutRulePrefix } from './gray/rollout-rule.js';
 export { type InstanceHealth, isFailing } from './rows/instance-health.js';
+export {
+  type RotatedPath,
+  rotatedPathsMax,
+  rotatedStates,
+  rotationsCapability,
+} from './rows/rotated-path.js';
 export { type InstanceOutcome, outcomeReasonMax, outcomesCapability } from './rows/instance-outcome.js';
 export {
   type AppId,

@@ -38,10 +38,11 @@ export class DatabaseProcess {
     if (uid !== undefined && gid !== undefined) chownSync(this.folder, uid, gid);
   }
 
-  /** Runs a program that prepares the folder, and waits for its end. */
-  prepare(program: string, options: readonly string[]): void {
+  /** Runs a program that prepares the folder, and returns its output. */
+  prepare(program: string, options: readonly string[]): string {
     const made = spawnSync(program, options, { ...this.identity, cwd: this.folder, encoding: 'utf8' });
     if (made.status !== 0) throw new Error(`${program}: ${made.stderr}`);
+    return made.stdout;
   }
 
   async start({ program, options, readyLine }: DatabaseCommand): Promise<void> {

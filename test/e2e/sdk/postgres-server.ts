@@ -56,12 +56,12 @@ export class PostgresServer {
     this.execute(`CREATE DATABASE "${name}"`);
   }
 
-  /** Runs each statement as the superuser. */
-  execute(...statements: readonly string[]): void {
+  /** Runs each statement as the superuser, and returns the rows as text. */
+  execute(...statements: readonly string[]): string {
     const connection = ['-h', this.folder, '-p', String(this.port), '-U', 'postgres'];
     const commands = statements.flatMap((statement) => ['-c', statement]);
-    this.process.prepare(join(postgresPrograms ?? '', 'psql'), [
-      '-X',
+    return this.process.prepare(join(postgresPrograms ?? '', 'psql'), [
+      '-Xqt',
       '-v',
       'ON_ERROR_STOP=1',
       ...connection,

@@ -121,12 +121,17 @@ export class CommandInstance {
     try {
       const rendering = this.render(documents);
       this.follower.accept(rendering);
-      if (this.follower.takeRestart(rendering)) this.internals.outcomes.restarted();
+      if (this.follower.takeRestart(rendering)) this.noteRestart();
       if (!isSame(rendering, (this.first ??= rendering))) this.noteRun();
     } catch {
       // The validator or the status has the reason.
       this.follower.accept('none');
     }
+  }
+
+  private noteRestart(): void {
+    this.internals.rotations.clear();
+    this.internals.outcomes.restarted();
   }
 
   private noteRun(): void {

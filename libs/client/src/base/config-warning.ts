@@ -19,7 +19,9 @@ export type ConfigWarningCode =
   /** A release has changed keys that keep their startup value. */
   | 'restart-needed'
   /** A handler of `config.onChange` has thrown. */
-  | 'handler-failed';
+  | 'handler-failed'
+  /** A resource could not be rebuilt or closed, or was closed while in use. */
+  | 'resource-failed';
 
 export interface ConfigWarning {
   readonly code: ConfigWarningCode;

@@ -22,6 +22,9 @@ import { type HealthCheck } from './reporting/health-checks.js';
 import { KnownSecrets } from './model/known-secrets.js';
 import { plainValue } from './serving/plain-keys.js';
 import { attachInternals } from './config-internals.js';
+import { type Resource, type ResourceOptions } from './resources/resource.js';
+import { Resources } from './resources/resources.js';
+import { Rotations } from './resources/rotations.js';
 import { type ConfigChangeHandler } from './serving/change-handler.js';
 import { ChangeHandlers, type OnChangeOptions } from './serving/change-handlers.js';
 import { isTouched } from './serving/environment-layer.js';
@@ -57,6 +60,7 @@ export class ClientConfigs implements Configs {
   private readonly startup: StartupValues;
   private readonly outcomes: Outcomes;
   private readonly handlers: ChangeHandlers;
+  private readonly resources: Resources;
   private readonly reporter: InstanceReporter;
   private readonly classes: ClassRefs;
   private readonly delivery: ViewDelivery;
@@ -81,19 +85,26 @@ export class ClientConfigs implements Configs {
       clock: context.clock,
       hasChecks: () => this.reporter.healthChecks.hasChecks,
       effective: (name, view) => this.startup.effective(name, view),
-      usesAny: (name, view, paths) => this.usesAny(name, view, paths),
+      useOf: (name, view) => this.useOf(name, view),
+      onValues: (change) => rotations.record(change),
     });
     const { settings, validators, declarations, startup, outcomes } = this;
     const parts = { settings, validators, secrets, declarations, startup, outcomes };
     const namespaceOf = (ref: object): string | undefined => this.classes.namespaceOf(ref);
     this.handlers = new ChangeHandlers({ ...context, ...parts, namespaceOf });
+    const resources = (this.resources = new Resources({
+      ...{ ...context, secrets, namespaceOf, handlers: this.handlers },
+      isRestartOnly: (name, path) => this.isRestartOnly(name, path),
+      changed: () => this.reporter.due(),
+    }));
+    const rotations = new Rotations(resources);
     attachInternals(this, {
-      ...{ startup, outcomes, handlers: this.handlers },
+      ...{ startup, outcomes, resources, rotations, handlers: this.handlers },
       cacheCandidate: () => this.reading?.reader.cacheCandidate(),
       peek: (name) => this.peek(name),
     });
     this.reporter = new InstanceReporter(context, {
-      ...parts,
+      ...{ ...parts, resources, rotations },
       classes: () => this.classes,
       delivery: () => this.delivery,
     });
@@ -185,6 +196,14 @@ export class ClientConfigs implements Configs {
     return this.handlers.add(ref, handler, options);
   }
 
+  async resource<C extends object, T>(
+    ref: ConfigRef<C>,
+    options: ResourceOptions<C, T>,
+  ): Promise<Resource<T>> {
+    this.checkOpen();
+    return this.resources.add(ref, options);
+  }
+
   addHealthCheck(check: HealthCheck): () => void {
     return this.reporter.healthChecks.add(check);
   }
@@ -205,11 +224,13 @@ export class ClientConfigs implements Configs {
     this.subscriptions.unsubscribe();
     this.classes.closeSources();
     this.reading?.freezes.close();
+    const disposed = this.resources.close();
     await this.reporter.close(options.crashed !== true);
     await this.reading?.reader.close();
     this.classes.closeRefs();
     this.delivery.close();
     this.outcomes.close();
+    await disposed;
   }
 
   /** Keeps the process running while there is a subscriber. The reading itself continues in the background. */
@@ -217,10 +238,16 @@ export class ClientConfigs implements Configs {
     return defer(() => heldWhileSubscribed(this.context.holder, source(this.use().streams)));
   }
 
-  private usesAny(name: string, view: DocumentView, paths: readonly string[]): boolean {
-    if (paths.length === 0) return false;
-    const [isUsed, overridden] = [this.declarations.useOf(name), this.delivery.variablePaths(name, view)];
-    return paths.some((path) => isUsed(path) && !isTouched(overridden, path));
+  private useOf(name: string, view: DocumentView): (path: string) => boolean {
+    const isUsed = this.declarations.useOf(name);
+    let overridden: readonly string[] | undefined;
+    return (path) =>
+      isUsed(path) && !isTouched((overridden ??= this.delivery.variablePaths(name, view)), path);
+  }
+
+  private isRestartOnly(name: string, path: string): boolean {
+    const view = this.reading?.reader.view(name);
+    return view !== undefined && this.startup.isRestartOnly(name, path, view);
   }
 
   private checkOpen(): void {

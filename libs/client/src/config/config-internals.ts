@@ -1,4 +1,6 @@
 import { type DocumentView } from './model/document-view.js';
+import { type Resources } from './resources/resources.js';
+import { type Rotations } from './resources/rotations.js';
 import { type ChangeHandlers } from './serving/change-handlers.js';
 import { type Outcomes } from './serving/outcomes.js';
 import { type StartupValues } from './serving/startup-values.js';
@@ -8,6 +10,8 @@ export interface ConfigInternals {
   readonly startup: StartupValues;
   readonly outcomes: Outcomes;
   readonly handlers: ChangeHandlers;
+  readonly resources: Resources;
+  readonly rotations: Rotations;
   /** Caches the releases that a validator is still applying, until it has decided. */
   readonly cacheCandidate: () => void;
   /** Like `current`, but it does not declare that the application may read every key. */

@@ -2,6 +2,7 @@ import { type Observable } from 'rxjs';
 import { type Duration } from '../base/duration.js';
 import { type Codec } from '../watch/state.js';
 import { type ConfigClassRef } from './model/config-class.js';
+import { type Resource, type ResourceOptions } from './resources/resource.js';
 import { type ConfigChangeHandler } from './serving/change-handler.js';
 import { type OnChangeOptions } from './serving/change-handlers.js';
 import { type ConfigRef } from './serving/config-ref.js';
@@ -85,6 +86,14 @@ export interface Configs {
     handler: ConfigChangeHandler<C>,
     options?: OnChangeOptions<C>,
   ): () => Promise<void>;
+  /**
+   * Builds an object, such as a connection pool, from a config class. When its keys change, a new one is built and
+   * verified, and the old one is disposed of after its users have finished. A failure keeps the old one, fails the
+   * release on this instance, and is retried. The process keeps running until the resource is closed.
+   *
+   * @throws InvalidArgumentError, ClosedError, or the error of the first build (rejects).
+   */
+  resource<C extends object, T>(ref: ConfigRef<C>, options: ResourceOptions<C, T>): Promise<Resource<T>>;
   /**
    * Adds a health check, which runs every 2 s after a change and during a rollout, and every 30 s otherwise. Three
    * consecutive failures after a change fail its release, and abort its rollout.

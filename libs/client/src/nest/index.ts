@@ -33,6 +33,7 @@ export {
   InjectElection,
   InjectLock,
   type InjectOptions,
+  InjectResource,
 } from './module/inject.js';
 export {
   type ConclaveModuleAsyncOptions,
@@ -41,9 +42,22 @@ export {
   type ConnectionChoice,
   type FeatureOptions,
   type NamedScopes,
+  type ResourceModuleOptions,
   type RoleOptions,
 } from './module/options.js';
-export { getConclaveToken, getConfigToken, getElectionToken, getLockToken } from './module/tokens.js';
+export {
+  getConclaveToken,
+  getConfigToken,
+  getElectionToken,
+  getLockToken,
+  getResourceToken,
+} from './module/tokens.js';
+export {
+  type DatabaseLogin,
+  liveDataSource,
+  type LiveDataSourceOptions,
+  type TypeOrmAsyncOptions,
+} from './resources/live-data-source.js';
 export { type CronOptions } from './schedules/cron-options.js';
 export { CronOnce, type CronOnceOptions } from './schedules/cron-once.js';
 export { LeaderCron, type LeaderCronOptions } from './schedules/leader-cron.js';

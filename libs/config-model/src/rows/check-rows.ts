@@ -28,6 +28,11 @@ export interface CheckRow {
    * them. Absent from older centers, which also take the first verdict as final.
    */
   readonly revisions?: ReadonlyMap<string, bigint>;
+  /**
+   * Lets the target build the resources that these candidates change, by `app/namespace`. A candidate can name any
+   * host, so the center sets it only for a change that the caller could release.
+   */
+  readonly connect?: readonly string[];
 }
 
 /** A document as it would be after a release. Its secrets are encrypted. */
@@ -55,6 +60,17 @@ export interface RestartKey {
   readonly path: string;
 }
 
+const resourceStates = ['passed', 'rejected', 'timeout'] as const;
+
+/** A resource that has opted in to preflight, and that the candidates would rebuild. */
+export interface ResourceResult {
+  /** `app/namespace`. */
+  readonly namespace: string;
+  readonly name: string;
+  /** Absent unless the instance has tried it. A rejection also has a violation. */
+  readonly state?: (typeof resourceStates)[number];
+}
+
 /** The response of one instance. */
 export interface VerdictRow {
   readonly hash: string;
@@ -64,6 +80,7 @@ export interface VerdictRow {
   readonly restartKeys?: readonly RestartKey[];
   /** The changed values that no config class or validator covers. Absent for older SDKs. */
   readonly uncheckedKeys?: readonly RestartKey[];
+  readonly resources?: readonly ResourceResult[];
   /** Set while the instance finds out which violations are new. Another verdict follows. */
   readonly isProvisional?: true;
   /** In the response to a probe, identifies the process like its report does. */
@@ -71,6 +88,8 @@ export interface VerdictRow {
 }
 
 const violationsMax = 50;
+const resourcesMax = 20;
+const resourceNameMax = 100;
 const messageLengthMax = 1_000;
 
 export function encodeCheck(row: CheckRow): string {
@@ -94,6 +113,7 @@ export function decodeCheck(text: string): CheckRow {
     hash: row.string('hash'),
     verdictLease: BigInt(lease),
     ...(row.has('revisions') ? { revisions: readReleaseNumbers(row, 'revisions') } : {}),
+    ...(row.has('connect') ? { connect: row.strings('connect') } : {}),
   };
 }
 
@@ -132,15 +152,26 @@ export function decodeVerdict(text: string): VerdictRow {
     return { ...(typeof namespace === 'string' ? { namespace } : {}), message, isNew: isNew !== false };
   });
   const [restartKeys, uncheckedKeys] = [keysOf(row.raw('restartKeys')), keysOf(row.raw('uncheckedKeys'))];
+  const resources = resourcesOf(row.raw('resources'));
   return {
     hash: row.string('hash'),
     validators: row.integer('validators'),
     violations: bounded(violations),
     ...(restartKeys && { restartKeys }),
     ...(uncheckedKeys && { uncheckedKeys }),
+    ...(resources.length > 0 && { resources }),
     ...(row.raw('isProvisional') === true ? { isProvisional: true } : {}),
     ...(row.has('startedAt') ? { startedAt: row.integer('startedAt') } : {}),
   };
+}
+
+function resourcesOf(list: ConfigValue | undefined): readonly ResourceResult[] {
+  const items = Array.isArray(list) ? (list as readonly ConfigValue[]).slice(0, resourcesMax) : [];
+  return items.filter(isTree).flatMap(({ namespace, name, state: given }) => {
+    if (typeof namespace !== 'string' || typeof name !== 'string') return [];
+    const state = resourceStates.find((known) => known === given);
+    return { namespace, name: name.slice(0, resourceNameMax), ...(state && { state }) };
+  });
 }
 
 function keysOf(list: ConfigValue | undefined): readonly RestartKey[] | undefined {

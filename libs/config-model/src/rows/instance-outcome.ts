@@ -6,6 +6,7 @@ export const outcomesCapability = 'outcomes';
 const states = ['in-progress', 'working', 'failed', 'not-exercised'] as const;
 const causes = [
   'handler',
+  'resource',
   'restart',
   'health-check',
   'restart-needed',
@@ -22,7 +23,7 @@ export interface InstanceOutcome {
   /** `working`: everything that uses the changed values has succeeded with them, and at least one thing has. */
   readonly state: (typeof states)[number];
   /**
-   * What is in progress or has failed: a `handler`, a `restart` or a `health-check`. Or why nothing has tested the
+   * What is in progress or has failed: a `handler`, a `resource`, a `restart` or a `health-check`. Or why nothing has tested the
    * release: `restart-needed`, the keys are `unused`, the application is `unchecked`, it was `unhealthy` before, or
    * the release is `held-back` with another one that the instance rejects.
    */

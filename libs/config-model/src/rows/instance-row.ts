@@ -7,6 +7,7 @@ import { type Coordination, coordinationField, coordinationOf } from './coordina
 import { healthOf, type InstanceHealth } from './instance-health.js';
 import { type InstanceOutcome, outcomeOf } from './instance-outcome.js';
 import { isShortString, type LocalSource, localSourcesOf, sourceLimits } from './local-sources.js';
+import { type RotatedPath, rotatedOf } from './rotated-path.js';
 import { RowReader, rowVersion } from './row-reader.js';
 
 /** The source of an instance's configuration. */
@@ -23,10 +24,14 @@ export interface ExtendedRelease {
   /** The inherited paths among those of {@link AppliedRelease.awaitsRestart}. */
   readonly awaitsRestart?: readonly string[];
   readonly outcome?: InstanceOutcome;
+  readonly rotated?: readonly RotatedPath[];
 }
 
 /** The configuration that an instance keeps while it rejects a newer one. */
-export interface KeptRelease extends Omit<ExtendedRelease, 'error' | 'awaitsRestart' | 'outcome'> {
+export interface KeptRelease extends Omit<
+  ExtendedRelease,
+  'error' | 'awaitsRestart' | 'outcome' | 'rotated'
+> {
   readonly extends?: ReadonlyMap<string, ExtendedRelease>;
 }
 
@@ -75,6 +80,8 @@ export interface AppliedRelease {
   readonly isPartial?: true;
   /** For the namespace's own release in the state `applied`; each base has its own. Absent for older SDKs. */
   readonly outcome?: InstanceOutcome;
+  /** The paths that the namespace's own releases have changed; each base has its own. Only in the state `applied`. */
+  readonly rotated?: readonly RotatedPath[];
 }
 
 /** The capability of an instance that restarts its application for a release, like `conclave run --restart`. */
@@ -266,6 +273,7 @@ function detailsOf(name: string, applied: ConfigTree): Partial<AppliedRelease> {
     ...awaitedOf(applied),
     ...sourcesOf(name, applied),
     ...outcomeOf(applied['outcome']),
+    ...rotatedOf(applied['rotated']),
     ...(applied['isGrayWithheld'] === true ? { isGrayWithheld: true } : {}),
   };
 }
@@ -298,6 +306,7 @@ function extendsOf({ extends: below = null }: ConfigTree): Pick<AppliedRelease, 
     ...releaseOf(name, base),
     ...awaitedOf(base),
     ...outcomeOf(base['outcome']),
+    ...rotatedOf(base['rotated']),
   });
   return { extends: new Map(extended.map(([name, each]) => [name, baseOf(name, isTree(each) ? each : {})])) };
 }

@@ -171,6 +171,16 @@ export const optionCalls: Readonly<Record<string, OptionCall>> = {
     'debounce',
     (typo, { client }) => client.config.onChange({ changes$: NEVER } as never, () => undefined, typo)(),
   ],
+  'Configs.resource': [
+    'drain',
+    (typo, { client }) =>
+      client.config.resource({ changes$: NEVER, value: {} } as never, {
+        name: 'a',
+        create: () => 1,
+        dispose: unused,
+        ...typo,
+      }),
+  ],
   'Configs.value$': ['codec', (typo, { client }) => client.config.value$('a', { default: '', ...typo })],
   'Configs.close': ['crashed', (typo, { client }) => client.config.close(typo)],
   configClass: ['onInvalid', (typo) => configClass({ ...definition, ...typo })],
@@ -194,6 +204,13 @@ export const optionCalls: Readonly<Record<string, OptionCall>> = {
     (typo, { connection }) =>
       started(nest.ConclaveModule.forRootAsync({ useFactory: () => ({ ...connection, ...typo }) })),
   ],
+  'ConclaveModule.forResource': [
+    'drain',
+    (typo) =>
+      nest.ConclaveModule.forResource(Billing, { name: 'a', create: unused, dispose: unused, ...typo }),
+  ],
+  liveDataSource: ['drain', (typo) => nest.liveDataSource(Billing, { useFactory: unused }, typo)],
+  InjectResource: ['connection', (typo) => nest.InjectResource('a', typo)],
   'ConclaveModule.forFeature': ['locks', (typo) => nest.ConclaveModule.forFeature([], typo)],
   configCenterLoader: ['app', (typo) => nest.configCenterLoader({ namespaces: [], ...typo })],
   'ConclaveHealthIndicator.isHealthy': [

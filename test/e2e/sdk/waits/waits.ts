@@ -231,6 +231,15 @@ export const follows: Readonly<Record<string, Wait>> = {
     await world.back;
     await stop();
   }),
+  'Configs.resource': refThat((ref) => async (world) => {
+    const resource = await world.client.config.resource(ref, {
+      name: 'n',
+      create: nothing,
+      dispose: nothing,
+    });
+    await world.back;
+    await resource.close();
+  }),
   'ConfigRef.select': refThat((ref) => subscribed(() => ref.select((value) => value.n))),
   configCenterLoader: async (world) => (await nest()).configurationLoader(world),
   'start of a Nest application': async (world) => (await nest()).applicationStart(world),
@@ -275,6 +284,9 @@ export const others: Readonly<Record<string, string>> = {
   'RegisterOptions.healthy$': theirs,
   'ConclaveModuleAsyncOptions.useFactory': theirs,
   'ScrapedRegistry.metrics': theirs,
+  'ResourceOptions.create': theirs,
+  'TypeOrmAsyncOptions.useFactory': theirs,
+  ...all('Resource', ['use', 'close'], "waits for the application's own code"),
   'ConclaveMetrics.text': 'the registry of prom-client answers',
   ...all(
     'CacheFiles',

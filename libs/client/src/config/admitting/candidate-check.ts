@@ -1,6 +1,7 @@
 import {
   type CandidateRow,
   formatRef,
+  type ResourceResult,
   type RestartKey,
   type VerdictRow,
   type Violation,
@@ -30,6 +31,14 @@ export interface CheckContext {
     before: () => DocumentView | undefined,
     after: DocumentView,
   ) => readonly string[];
+  readonly resources: (name: string, view: DocumentView) => readonly ResourceCandidate[];
+}
+
+/** A resource that has opted in to preflight, and that a candidate would rebuild. */
+export interface ResourceCandidate {
+  readonly name: string;
+  /** Never rejects. */
+  readonly try: () => Promise<{ readonly state: ResourceResult['state']; readonly reason?: string }>;
 }
 
 export interface LoadedCandidate {
@@ -41,6 +50,15 @@ export interface LoadedCandidate {
 export type Verdict = Omit<VerdictRow, 'hash'>;
 type Finding = Omit<Violation, 'isNew'>;
 type FindRelease = (name: string) => LoadedRelease | undefined;
+
+interface Scope {
+  readonly current: FindRelease;
+  readonly proposed: FindRelease;
+  /** The requested namespaces that the candidates change. */
+  readonly affected: readonly string[];
+  /** The candidates among a requested namespace and its bases. */
+  readonly changedIn: (name: string) => readonly string[];
+}
 
 interface Findings {
   readonly validators: number;
@@ -70,22 +88,17 @@ export async function checkCandidates(
   signal: AbortSignal,
   sendEarly?: (verdict: Verdict) => Promise<void>,
 ): Promise<Verdict> {
-  const { reader } = context;
-  // Data keys are written before the check, but its watch can be faster than theirs.
-  if (candidates.some(({ release }) => reader.dataKeys.lacks(release.text)))
-    await reader.dataKeys.fetch(signal);
-  const current: FindRelease = (name) => reader.find(name)?.live?.release;
-  const proposed: FindRelease = (name) => {
-    const candidate = candidates.find((one) => one.name === name);
-    return candidate?.isBase === false ? candidate.release : (current(name) ?? candidate?.release);
-  };
-  const changed = new Set(candidates.filter(({ isBase }) => !isBase).map(({ name }) => name));
-  const affected = reader.asked
-    .map(({ name }) => name)
-    .filter((name) => documentsOf(reader.partsWith(name, proposed)).some((one) => changed.has(one.name)));
+  const { current, proposed, affected } = await scopeOf(candidates, context, signal);
   if (affected.length === 0) return { validators: 0, violations: [] };
   const after = await findings(affected, proposed, context, signal);
-  const summary = { validators: after.validators, ...changedKeysOf(after.views, current, context) };
+  const resources = after.views.flatMap(([namespace, view]) =>
+    context.resources(namespace, view).map(({ name }) => ({ namespace, name })),
+  );
+  const summary = {
+    validators: after.validators,
+    ...changedKeysOf(after.views, current, context),
+    ...(resources.length > 0 && { resources }),
+  };
   if (after.found.length > 0 && context.validators.count > 0) {
     const violations = after.found.map((finding) => ({ ...finding, isNew: true }));
     await sendEarly?.({ ...summary, violations, isProvisional: true });
@@ -96,6 +109,54 @@ export async function checkCandidates(
     before.some((known) => known.namespace === namespace && known.message === message);
   const violations = after.found.map((finding) => ({ ...finding, isNew: !isKnown(finding) }));
   return { ...summary, violations };
+}
+
+/**
+ * Builds the resources that the candidates would change, and disposes of them.
+ *
+ * @param marked the candidates that may make it connect. A document that has another one is left out.
+ */
+export async function tryResources(
+  candidates: readonly LoadedCandidate[],
+  marked: readonly string[],
+  context: CheckContext,
+  signal: AbortSignal,
+): Promise<Verdict> {
+  const { proposed, affected, changedIn } = await scopeOf(candidates, context, signal);
+  const permitted = affected.filter((name) => changedIn(name).every((each) => marked.includes(each)));
+  const attempts = permitted.flatMap((namespace) => {
+    const { view } = documentOrRefusal(context.reader.partsWith(namespace, proposed));
+    const resources = view === undefined ? [] : context.resources(namespace, view);
+    return resources.map(async (each) => ({ namespace, name: each.name, ...(await each.try()) }));
+  });
+  const results = await Promise.all(attempts);
+  return {
+    validators: results.length,
+    violations: results.flatMap(({ namespace, reason: message }) =>
+      message === undefined ? [] : { namespace, message, isNew: true },
+    ),
+    resources: results.map(({ namespace, name, state }) => ({ namespace, name, state })),
+  };
+}
+
+async function scopeOf(
+  candidates: readonly LoadedCandidate[],
+  { reader }: CheckContext,
+  signal: AbortSignal,
+): Promise<Scope> {
+  // Data keys are written before the check, but its watch can be faster than theirs.
+  if (candidates.some(({ release }) => reader.dataKeys.lacks(release.text)))
+    await reader.dataKeys.fetch(signal);
+  const current: FindRelease = (name) => reader.find(name)?.live?.release;
+  const proposed: FindRelease = (name) => {
+    const candidate = candidates.find((one) => one.name === name);
+    return candidate?.isBase === false ? candidate.release : (current(name) ?? candidate?.release);
+  };
+  const changed = new Set(candidates.filter(({ isBase }) => !isBase).map(({ name }) => name));
+  const changedIn = (name: string): readonly string[] =>
+    documentsOf(reader.partsWith(name, proposed)).flatMap((one) => (changed.has(one.name) ? one.name : []));
+  const affected = reader.asked.map(({ name }) => name).filter((name) => changedIn(name).length > 0);
+  return { current, proposed, affected, changedIn };
 }
 
 function changedKeysOf(

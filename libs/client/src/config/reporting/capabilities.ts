@@ -1,4 +1,9 @@
-import { outcomesCapability, sourcesCapability, stopCapability } from '@conclave/config-model';
+import {
+  outcomesCapability,
+  rotationsCapability,
+  sourcesCapability,
+  stopCapability,
+} from '@conclave/config-model';
 
 /** The optional protocols that this SDK implements. The center uses one only with instances that report it. */
 export const capabilities: readonly string[] = [
@@ -7,4 +12,5 @@ export const capabilities: readonly string[] = [
   stopCapability,
   sourcesCapability,
   outcomesCapability,
+  rotationsCapability,
 ];

@@ -10,6 +10,7 @@ import {
 } from '@conclave/config-model';
 import { type ReportLink, type ReportMember } from '../../base/shared-report.js';
 import { type Verdict } from '../admitting/candidate-check.js';
+import { withRotations } from './combined-rotations.js';
 import { type Placement } from './row-placement.js';
 
 const healthOrder: readonly InstanceHealth['state'][] = ['unhealthy', 'failing', 'unknown', 'healthy'];
@@ -29,7 +30,8 @@ const outcomeOrder: readonly (InstanceOutcome['state'] | InstanceOutcome['cause'
  * pending while one is missing, starting or unreadable.
  */
 export function combinedRow(own: InstanceRow, members: readonly ReportMember[]): InstanceRow {
-  const row = members.flatMap((member) => decoded(member.row) ?? []).reduce(withMember, own);
+  const rows = members.flatMap((member) => decoded(member.row) ?? []);
+  const row = withRotations(rows.reduce(withMember, own), own, rows);
   const awaited = members.filter((member) => !isReady(member));
   if (awaited.length === 0) return row;
   // Otherwise the center would conclude that the instance has stopped reading the member's namespaces.
@@ -66,6 +68,7 @@ export function combinedVerdict(
 
 function merged(verdicts: readonly Verdict[]): Verdict {
   const restartKeys = distinct(verdicts.flatMap((verdict) => verdict.restartKeys ?? []));
+  const resources = verdicts.flatMap((verdict) => verdict.resources ?? []);
   const [first = [], ...others] = verdicts.map((verdict) => verdict.uncheckedKeys ?? []);
   const uncheckedKeys = first.filter(({ namespace, path }) =>
     others.every((keys) => keys.some((key) => key.namespace === namespace && key.path === path)),
@@ -75,6 +78,7 @@ function merged(verdicts: readonly Verdict[]): Verdict {
     violations: distinct(verdicts.flatMap(({ violations }) => violations)),
     ...(restartKeys.length === 0 ? {} : { restartKeys }),
     ...(uncheckedKeys.length === 0 ? {} : { uncheckedKeys }),
+    ...(resources.length === 0 ? {} : { resources }),
   };
 }
 

@@ -15,6 +15,8 @@ import { InstanceReport } from './instance-report.js';
 import { type KnownSecrets } from '../model/known-secrets.js';
 import { PreflightResponder } from './preflight-responder.js';
 import { type Preloaded } from '../model/preloaded.js';
+import { type Resources } from '../resources/resources.js';
+import { type Rotations } from '../resources/rotations.js';
 import { type Outcomes, presumedStartMs } from '../serving/outcomes.js';
 import { changedPaths } from '../serving/view-changes.js';
 import { rolloutPresence } from './rollout-presence.js';
@@ -44,6 +46,8 @@ export interface ReportedParts {
   readonly declarations: Declarations;
   readonly startup: StartupValues;
   readonly outcomes: Outcomes;
+  readonly resources: Resources;
+  readonly rotations: Rotations;
   /** Functions, because these two count their consumers here and are created later. */
   readonly classes: () => ClassRefs;
   readonly delivery: () => ViewDelivery;
@@ -68,6 +72,7 @@ export class InstanceReporter {
       withheld: (name, view) => parts.delivery().withheld(name, view),
       sources: (tracked, view, reader) => this.sources(tracked, view, reader),
       outcomes: parts.outcomes,
+      rotations: parts.rotations,
       hasValidators: () => parts.validators.count > 0,
       changed: () => this.due(),
     });
@@ -115,7 +120,7 @@ export class InstanceReporter {
     this.due();
   }
 
-  /** Earlier centers know no outcomes, so a handler's failure shows here too. */
+  /** Earlier centers know no outcomes, so the failure of a handler or resource shows here too. */
   private health(): InstanceHealth | undefined {
     const reason = this.parts.outcomes.failure();
     return reason === undefined ? this.healthChecks.health : { state: 'unhealthy', reason };
@@ -216,7 +221,7 @@ export class InstanceReporter {
   }
 
   private startResponding(reader: ConfigReader, report: InstanceReport): void {
-    const { validators, classes, delivery, declarations } = this.parts;
+    const { validators, classes, delivery, declarations, resources } = this.parts;
     this.responder = new PreflightResponder({
       ...this.context,
       settings: reader.settings,
@@ -231,6 +236,7 @@ export class InstanceReporter {
         return changedPaths(before, view).flatMap((path) => (isValidated(path) ? [] : plainPath(path)));
       },
       restartPaths: (name, before, view) => delivery().restartPaths(name, before, view),
+      resources: (name, view) => resources.candidates(name, view),
       report,
       passesHealthCheck: () => this.healthChecks.passesNow(),
       failed: () => report.due(),

@@ -21,6 +21,7 @@ import {
   type CheckContext,
   loadCandidate,
   type LoadedCandidate,
+  tryResources,
   type Verdict,
 } from '../admitting/candidate-check.js';
 import { type ConfigReader } from '../admitting/config-reader.js';
@@ -143,6 +144,7 @@ export class PreflightResponder {
     if (texts === undefined) return undefined;
     const candidates = await abortable(this.parsed(texts), signal);
     await this.catchUp(row, signal);
+    if (row.connect !== undefined) return tryResources(candidates, row.connect, this.context, signal);
     return checkCandidates(candidates, this.context, signal, sendEarly);
   }
 

@@ -5,6 +5,7 @@ import {
   type KeptRelease,
   type ReleaseSource,
   restartLimits,
+  type RotatedPath,
 } from '@conclave/config-model';
 import { type ConfigSource, type DocumentView } from '../model/document-view.js';
 import { type DocumentLayers, extendedNames, inputsOf } from '../receiving/effective-document.js';
@@ -21,6 +22,7 @@ export interface ReleaseContext {
   readonly withheld: (view: DocumentView) => readonly WithheldPath[];
   /** @param document the namespace itself, or one of its bases. */
   readonly outcome: (document: string, withheld: readonly WithheldPath[]) => InstanceOutcome;
+  readonly rotated: (document: string) => readonly RotatedPath[];
   /** The reason why a config class could not start with the current view. */
   readonly failedStart: string | undefined;
   /** True when the application has a validator of all namespaces. */
@@ -65,11 +67,14 @@ export function runningRelease(
       return tracked.isValidating ? { state: 'applied', ...identityOf(undefined) } : undefined;
     const known = { ...identityOf(inputs?.release), ...details, ...incompleteness(details.extends) };
     if (!view.exists) return { state: 'missing', ...known };
-    const outcomeOf = (document: string): InstanceOutcome => context.outcome(document, withheld);
+    const effectOf = (document: string): Pick<AppliedRelease, 'outcome' | 'rotated'> => {
+      const rotated = context.rotated(document);
+      return { outcome: context.outcome(document, withheld), ...(rotated.length > 0 && { rotated }) };
+    };
     const bases = [...(details.extends ?? [])].map(
-      ([name, base]) => [name, { ...base, outcome: outcomeOf(name) }] as const,
+      ([name, base]) => [name, { ...base, ...effectOf(name) }] as const,
     );
-    return { state: 'applied', ...known, extends: new Map(bases), outcome: outcomeOf(tracked.name) };
+    return { state: 'applied', ...known, extends: new Map(bases), ...effectOf(tracked.name) };
   }
   const { release, sha256, gray, message: error } = rejection;
   const isKept = tracked.rejection !== undefined && view?.exists === true;

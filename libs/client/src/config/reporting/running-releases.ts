@@ -5,6 +5,7 @@ import { runningRelease } from './running-release.js';
 import { type SourceReport } from './source-report.js';
 import { type WithheldPath } from '../serving/startup-values.js';
 import { type ClassIdentity, type TrackedNamespace } from '../receiving/tracked-namespace.js';
+import { type Rotations } from '../resources/rotations.js';
 import { type Outcomes } from '../serving/outcomes.js';
 import { type Consumers } from '../serving/consumers.js';
 
@@ -16,6 +17,7 @@ export interface RunningDependencies {
   readonly withheld: (name: string, view: DocumentView) => readonly WithheldPath[];
   readonly sources: (tracked: TrackedNamespace, view: DocumentView, reader: ConfigReader) => SourceReport;
   readonly outcomes: Outcomes;
+  readonly rotations: Rotations;
   readonly hasValidators: () => boolean;
   readonly changed: () => void;
 }
@@ -94,6 +96,7 @@ export class RunningReleases implements Consumers {
         isFinal
           ? { state: 'not-exercised', cause: 'unchecked' }
           : this.context.outcomes.outcomeOf(tracked.name, document, withheld),
+      rotated: (document) => this.context.rotations.of(tracked.name, document),
       hasValidators: this.context.hasValidators(),
       failedStart: isCurrent ? `${failed.configClass.name}: ${failed.reason}` : undefined,
     });

@@ -3,7 +3,7 @@ import { type Duration, durationMs } from '../../base/duration.js';
 import { InvalidArgumentError } from '../../base/errors.js';
 import { type Clock, type Timer } from '../../base/runtime.js';
 import { type ConfigChange, type ConfigRef, keysThatDiffer } from './config-ref.js';
-import { type HandlerResult, type Ticket } from './namespace-outcomes.js';
+import { type HandlerResult, type Receiver, type Ticket } from './namespace-outcomes.js';
 
 export type ConfigChangeHandler<C> = (change: ConfigChange<C>) => void | Promise<void>;
 
@@ -28,6 +28,7 @@ export interface ChangeOptions<C extends object = object> {
 
 /** Receives what one handler does with each change. */
 export interface HandlerRecord {
+  readonly cause: Receiver;
   open(isInitial: boolean): Ticket;
   settle(tickets: readonly Ticket[], result: HandlerResult): void;
   /** The reason to report for an error. */

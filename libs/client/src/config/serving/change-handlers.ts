@@ -10,7 +10,7 @@ import {
   type HandlerRecord,
 } from './change-handler.js';
 import { type ConfigRef } from './config-ref.js';
-import { NamespaceOutcomes } from './namespace-outcomes.js';
+import { NamespaceOutcomes, type Receiver } from './namespace-outcomes.js';
 import { Outcomes } from './outcomes.js';
 
 export interface OnChangeOptions<C extends object = object> extends ChangeOptions<C> {
@@ -69,13 +69,14 @@ export class ChangeHandlers {
     return () => handler.stop().then(() => record.settle([], 'succeeded'));
   }
 
-  private recordOf(ref: object, name: string): HandlerRecord {
+  recordOf(ref: object, name: string, cause: Receiver = 'handler'): HandlerRecord {
     const { outcomes, secrets, namespaceOf } = this.context;
     const namespace = namespaceOf(ref);
     const target = namespace === undefined ? new NamespaceOutcomes('') : outcomes.of(namespace);
     const record: HandlerRecord = {
+      cause,
       open: (isInitial) => {
-        const ticket = target.open(isInitial);
+        const ticket = target.open(isInitial, cause);
         outcomes.changed();
         return ticket;
       },
@@ -95,7 +96,7 @@ export function detachedHandlers(clock: Clock): ChangeHandlers {
     clock,
     hasChecks: () => false,
     effective: (_, view) => view,
-    usesAny: () => false,
+    useOf: () => () => false,
   });
   const ignore = (): undefined => undefined;
   return new ChangeHandlers({

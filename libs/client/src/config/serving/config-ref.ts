@@ -118,6 +118,12 @@ export class LiveConfigRef<C extends object> implements ConfigRef<C> {
     return result.violations.length === 0 ? ['the configuration is invalid'] : result.violations;
   }
 
+  /** The value that a view would give it; undefined for an invalid one. */
+  valueWith(view: DocumentView): Readonly<C> | undefined {
+    const result = evaluateEffective(this.definition, view, this.source.effective(view), this.surroundings);
+    return 'violations' in result ? undefined : frozenValue(result.value);
+  }
+
   /** The paths whose values come from environment variables. */
   environmentPaths(view: DocumentView): readonly string[] {
     return environmentPaths(this.definition, view, this.surroundings);

@@ -7,9 +7,9 @@ import { changedDocuments } from './view-changes.js';
 export interface Evidence {
   /** Replaced by every change of values that are in use, so it also identifies that change. */
   health: HealthVerdict;
-  /** The changes that wait for a handler. */
-  pending: number;
-  /** True when a handler or a start has succeeded with the values. */
+  /** The changes that wait for a handler or a resource. */
+  readonly pending: Set<Ticket>;
+  /** True when a handler, a resource or a start has succeeded with the values. */
   isExercised: boolean;
   /** True while the values are those of the start. */
   isInitial: boolean;
@@ -17,10 +17,19 @@ export interface Evidence {
   isUnused: boolean;
 }
 
+/** What receives the changes of a config class. Below, a handler is either. */
+export type Receiver = 'handler' | 'resource';
+
 /** A change that waits for one handler, by document. */
 export interface Ticket {
   readonly changes: ReadonlyMap<string, HealthVerdict>;
-  isOpen: boolean;
+  readonly cause: Receiver;
+}
+
+interface Failure {
+  readonly cause: Receiver;
+  readonly reason: string;
+  readonly documents: ReadonlySet<string>;
 }
 
 /** `skipped`: the handler was not called. */
@@ -32,7 +41,7 @@ export class NamespaceOutcomes {
   accepted: DocumentView | undefined;
   readonly evidence = new Map<string, Evidence>();
   /** By handler, until it succeeds. */
-  readonly failures = new Map<object, { readonly reason: string; readonly documents: ReadonlySet<string> }>();
+  readonly failures = new Map<object, Failure>();
   private delivered: DocumentView | undefined;
   /** The documents that have caused the last delivery. */
   private causes: readonly string[] = [];
@@ -41,7 +50,7 @@ export class NamespaceOutcomes {
 
   of(document: string): Evidence {
     const evidence = this.evidence.get(document) ?? {
-      ...{ health: new HealthVerdict(false), pending: 0 },
+      ...{ health: new HealthVerdict(false), pending: new Set<Ticket>() },
       ...{ isExercised: false, isInitial: true, isUnused: false },
     };
     this.evidence.set(document, evidence);
@@ -55,21 +64,21 @@ export class NamespaceOutcomes {
   }
 
   /** @param isInitial true for a call with the first value, for which no base is to blame. */
-  open(isInitial: boolean): Ticket {
+  open(isInitial: boolean, cause: Receiver): Ticket {
     const documents = isInitial || this.causes.length === 0 ? [this.name] : this.causes;
-    for (const document of documents) this.of(document).pending += 1;
-    return { changes: new Map(documents.map((each) => [each, this.of(each).health])), isOpen: true };
+    const ticket = { changes: new Map(documents.map((each) => [each, this.of(each).health])), cause };
+    for (const document of documents) this.of(document).pending.add(ticket);
+    return ticket;
   }
 
   /** A ticket can be settled again, as when a call that took too long succeeds after all. */
-  settle(handler: object, tickets: readonly Ticket[], result: HandlerResult): void {
+  settle(handler: { readonly cause: Receiver }, tickets: readonly Ticket[], result: HandlerResult): void {
     for (const ticket of tickets) {
       for (const [document, change] of ticket.changes) {
         const evidence = this.of(document);
-        if (ticket.isOpen) evidence.pending -= 1;
+        evidence.pending.delete(ticket);
         if (result === 'succeeded' && evidence.health === change) evidence.isExercised = true;
       }
-      ticket.isOpen = false;
     }
     if (result === 'succeeded') this.failures.delete(handler);
     if (typeof result === 'string') return;
@@ -78,7 +87,8 @@ export class NamespaceOutcomes {
     const blamed = tickets
       .flatMap(({ changes }) => [...changes.keys()])
       .filter((document) => known === undefined || document === this.name);
-    this.failures.set(handler, { reason: result.reason, documents: new Set([...(known ?? []), ...blamed]) });
+    const documents = new Set([...(known ?? []), ...blamed]);
+    this.failures.set(handler, { cause: handler.cause, reason: result.reason, documents });
   }
 
   /** The outcome for the values that are in use. */
@@ -86,8 +96,9 @@ export class NamespaceOutcomes {
     const { pending, health, isExercised } = this.of(document);
     const failure = [...this.failures.values()].find(({ documents }) => documents.has(document));
     const checked = hasChecks ? health.state : undefined;
-    if (pending > 0) return { state: 'in-progress', cause: 'handler' };
-    if (failure !== undefined) return { state: 'failed', cause: 'handler', reason: failure.reason };
+    const [awaited] = pending;
+    if (awaited !== undefined) return { state: 'in-progress', cause: awaited.cause };
+    if (failure !== undefined) return { state: 'failed', cause: failure.cause, reason: failure.reason };
     if (checked === 'failed') return { state: 'failed', cause: 'health-check', reason: health.reason ?? '' };
     if (checked === 'due') return { state: 'in-progress', cause: 'health-check' };
     if (checked === 'inconclusive' || this.failures.size > 0)

@@ -13,15 +13,27 @@ export interface OutcomeDependencies {
   readonly hasChecks: () => boolean;
   /** The view with the startup values of restart-only paths. */
   readonly effective: (name: string, view: DocumentView) => DocumentView;
-  /** True when the application reads any of these paths, and no local value replaces it. */
-  readonly usesAny: (name: string, view: DocumentView, paths: readonly string[]) => boolean;
+  /** Returns a test of whether the application reads a path, and no local value replaces it. */
+  readonly useOf: (name: string, view: DocumentView) => (path: string) => boolean;
+  readonly onValues?: (change: ValueChange) => void;
+}
+
+/** A change of the values that the application gets from one requested namespace. */
+export interface ValueChange {
+  readonly name: string;
+  readonly before: DocumentView;
+  readonly after: DocumentView;
+  /** The namespace itself, or bases. */
+  readonly documents: readonly string[];
+  readonly paths: readonly string[];
+  readonly isUsed: (path: string) => boolean;
 }
 
 /** Without another sign, a process has started after this time. It outlasts TypeORM's 30 s of connection attempts. */
 export const presumedStartMs = 35_000;
 
 /**
- * Decides whether the application works with its releases, from its handlers, starts and health checks.
+ * Decides whether the application works with its releases, from its handlers, resources, starts and health checks.
  *
  * Invariant: a release is `working` only after something has succeeded with its values, and nothing waits or has failed.
  */
@@ -48,7 +60,7 @@ export class Outcomes {
 
   /** True while an outcome depends only on further health checks. */
   get awaitsHealth(): boolean {
-    return this.all().some(({ health, pending }) => health.state === 'due' && pending === 0);
+    return this.all().some(({ health, pending }) => health.state === 'due' && pending.size === 0);
   }
 
   /** True when the application has succeeded with all values that it has now. */
@@ -60,7 +72,7 @@ export class Outcomes {
     return states.length > 0 && states.every((state) => state === 'working');
   }
 
-  /** The reason of a handler that has failed and not succeeded since. @param name default: any namespace. */
+  /** The reason of a handler or resource that has failed and not succeeded since. @param name default: any namespace. */
   failure(name?: string): string | undefined {
     const among = [...this.namespaces].filter(([each]) => each === (name ?? each));
     return among.flatMap(([, { failures }]) => [...failures.values()]).at(0)?.reason;
@@ -93,15 +105,17 @@ export class Outcomes {
     outcomes.accepted = view;
     for (const document of documentsOf(inputsOf(view))) outcomes.of(document.name);
     if (before === undefined) return;
-    const { effective, usesAny } = this.context;
+    const { effective, useOf, onValues } = this.context;
     const documents = changedDocuments(name, before, view);
     const [was, is] = [effective(name, before), effective(name, view)];
-    if (effect === 'changed' || usesAny(name, view, changedPaths(was, is))) {
+    const [paths, isUsed] = [changedPaths(was, is), useOf(name, view)];
+    onValues?.({ name, before: was, after: is, documents, paths, isUsed });
+    if (effect === 'changed' || paths.some(isUsed)) {
       for (const { health } of this.all()) health.supersede();
       for (const document of documents.length === 0 ? [name] : documents) this.retest(outcomes.of(document));
       return;
     }
-    const isUnused = (was === before && is === view) || !usesAny(name, view, changedPaths(before, view));
+    const isUnused = (was === before && is === view) || !changedPaths(before, view).some(isUsed);
     for (const document of documents) outcomes.of(document).isUnused = isUnused;
   }
 
@@ -117,7 +131,7 @@ export class Outcomes {
 
   /** Call this when a round of health checks begins. The result takes the reason if it fails. */
   beginRound(): (reason: string | undefined) => void {
-    const tested = this.all().flatMap(({ health, pending }) => (pending === 0 ? health : []));
+    const tested = this.all().flatMap(({ health, pending }) => (pending.size === 0 ? health : []));
     return (reason) => {
       const before = tested.map(({ state }) => state);
       this.isHealthy = reason === undefined;

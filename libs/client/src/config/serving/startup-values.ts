@@ -82,6 +82,11 @@ export class StartupValues {
     return made;
   }
 
+  isRestartOnly(name: string, path: string, view: DocumentView): boolean {
+    const paths = [...view.values.keys()].filter((each) => isTouched([path], each));
+    return this.rulesOf(name).some(({ covers }) => paths.some((each) => covers(each, view)));
+  }
+
   withheld(name: string, view: DocumentView): readonly WithheldPath[] {
     const plain = this.plain.get(name);
     return [...this.differences(name, view)].map(([path, startup]) => ({

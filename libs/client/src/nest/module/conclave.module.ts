@@ -2,6 +2,8 @@ import { type DynamicModule, Module, type Provider } from '@nestjs/common';
 import { ModulesContainer } from '@nestjs/core';
 import { type ConclaveClient } from '../../client.js';
 import { type ConfigClassRef } from '../../config/model/config-class.js';
+import { type ConfigRef } from '../../config/serving/config-ref.js';
+import { resourceNames } from '../../option-names.js';
 import { namesOf } from '../../base/unknown-options.js';
 import { configProviders } from '../config/config-providers.js';
 import { configServiceAttached, configServiceModules } from '../config-service/config-service.module.js';
@@ -11,6 +13,7 @@ import {
   type ConclaveModuleAsyncOptions,
   type ConclaveModuleOptions,
   type FeatureOptions,
+  type ResourceModuleOptions,
 } from './options.js';
 import { fromClient } from './from-client.js';
 import { declareName } from './named-scopes.js';
@@ -19,9 +22,11 @@ import { startedClient } from './started-client.js';
 import {
   defaultConnection,
   getConclaveToken,
+  getConfigToken,
   getElectionToken,
   getLockToken,
   getOptionsToken,
+  getResourceToken,
   getStartedToken,
 } from './tokens.js';
 import { checkOptions, choiceNames, chosenConnection, nestOptionWarnings } from './option-checks.js';
@@ -33,6 +38,9 @@ class ConclaveConnectionModule {}
 /** The module that `forFeature` returns for one module of the application. */
 @Module({})
 class ConclaveFeatureModule {}
+
+@Module({})
+class ConclaveResourceModule {}
 
 const optionNames = namesOf<FeatureOptions>()({ ...choiceNames, locks: true, elections: true });
 
@@ -135,6 +143,35 @@ export class ConclaveModule {
       imports: [ConclaveCoreModule],
       providers: [...providers, registrationProvider({ name, classes: configClasses })],
       exports: providers.map((provider) => provider.provide),
+    };
+  }
+
+  /**
+   * Provides an object, such as a Redis client, that is rebuilt when its keys change. Inject it with
+   * `@InjectResource(name)`. Each call builds its own, so export the module to share one.
+   *
+   * @throws the errors of `forFeature`, or that of the first build (the start of the application fails).
+   */
+  static forResource<C extends object, T>(
+    configClass: ConfigClassRef<C>,
+    options: ResourceModuleOptions<C, T>,
+  ): DynamicModule {
+    checkOptions('forResource()', options, { ...resourceNames, connection: true });
+    const { connection = defaultConnection, ...resource } = options;
+    const provide = getResourceToken(resource.name, connection);
+    const useFactory = (ref: ConfigRef<C>, connections: Connections): Promise<unknown> =>
+      connections
+        .client(connection)
+        .config.resource(ref, resource)
+        .catch(async (error: unknown) => {
+          await connections.abandon();
+          throw error;
+        });
+    return {
+      module: ConclaveResourceModule,
+      imports: [ConclaveCoreModule, this.forFeature([configClass], { connection })],
+      providers: [{ provide, inject: [getConfigToken(configClass, connection), Connections], useFactory }],
+      exports: [provide],
     };
   }
 }

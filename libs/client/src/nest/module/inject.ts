@@ -9,6 +9,7 @@ import {
   getConfigToken,
   getElectionToken,
   getLockToken,
+  getResourceToken,
 } from './tokens.js';
 
 /** A decorator for a constructor parameter or a property. */
@@ -44,6 +45,11 @@ export function InjectLock(lock: string, options?: string | InjectOptions): Inje
 /** Injects the Election of this name, which `forFeature([], { elections: […] })` must name. */
 export function InjectElection(election: string, options?: string | InjectOptions): InjectDecorator {
   return Inject(getElectionToken(election, connectionOf('@InjectElection', options)));
+}
+
+/** Injects the Resource of this name, which the module must import with `ConclaveModule.forResource`. */
+export function InjectResource(resource: string, options?: string | InjectOptions): InjectDecorator {
+  return Inject(getResourceToken(resource, connectionOf('@InjectResource', options)));
 }
 
 /**

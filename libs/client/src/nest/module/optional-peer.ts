@@ -11,6 +11,8 @@ export type OptionalPeer =
   | '@nestjs/terminus'
   | 'class-transformer'
   | 'class-validator'
+  | 'mysql2'
+  | 'pg'
   | 'prom-client';
 
 /**
@@ -54,6 +56,10 @@ function load(name: OptionalPeer): unknown {
           : createRequire(import.meta.url)('class-transformer');
       case 'class-validator':
         return isFollowed ? require('class-validator') : createRequire(import.meta.url)('class-validator');
+      case 'mysql2':
+        return isFollowed ? require('mysql2') : createRequire(import.meta.url)('mysql2');
+      case 'pg':
+        return isFollowed ? require('pg') : createRequire(import.meta.url)('pg');
       case 'prom-client':
         return isFollowed ? require('prom-client') : createRequire(import.meta.url)('prom-client');
     }

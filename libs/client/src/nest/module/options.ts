@@ -4,6 +4,7 @@ import { type ClientOptions, type ConclaveClient } from '../../client.js';
 import { type MigrationOptions } from '../../concurrency/scopes.js';
 import { type ConfigOptions } from '../../config/model/config-options.js';
 import { type MetricsOptions } from '../metrics/metrics-options.js';
+import { type ResourceOptions } from '../../config/resources/resource.js';
 
 /**
  * The options of a connection: those of the client, and beside them those of the configuration (`app` and so
@@ -100,4 +101,9 @@ export interface FeatureOptions extends ConnectionChoice {
   readonly elections?: readonly string[];
   /** The locks that this module injects. Default: none. */
   readonly locks?: readonly string[];
+}
+
+export interface ResourceModuleOptions<C extends object, T> extends ResourceOptions<C, T> {
+  /** The name of the connection; default `default`. */
+  readonly connection?: string;
 }

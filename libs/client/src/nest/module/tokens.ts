@@ -18,6 +18,11 @@ export function getElectionToken(election: string, name: string = defaultConnect
   return token('election', name, election);
 }
 
+/** The token of the Resource of this name. */
+export function getResourceToken(resource: string, name: string = defaultConnection): symbol {
+  return token('resource', name, resource);
+}
+
 /** The token of the ConfigRef of a config class. */
 export function getConfigToken(
   configClass: ConfigClassRef<object>,

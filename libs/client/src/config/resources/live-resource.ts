@@ -1,0 +1,218 @@
+import { Subscription } from 'rxjs';
+import { Backoff } from '../../base/backoff.js';
+import { settledWithin } from '../../base/cancellation.js';
+import { durationMs } from '../../base/duration.js';
+import { ClosedError, InvalidArgumentError, UnavailableError } from '../../base/errors.js';
+import { type Clock, type Timer } from '../../base/runtime.js';
+import { type HandlerRecord } from '../serving/change-handler.js';
+import { type ConfigRef, keysThatDiffer } from '../serving/config-ref.js';
+import { type Ticket } from '../serving/namespace-outcomes.js';
+import { type Generation } from './generation.js';
+import { type OpenObject, ResourceBuilder } from './resource-builder.js';
+import { type BuildContext, type HeldResource, type Resource, type ResourceOptions } from './resource.js';
+
+export interface ResourceContext {
+  readonly clock: Clock;
+  readonly random: () => number;
+  readonly record: HandlerRecord;
+  readonly warn: (problem: string, error?: unknown) => void;
+  /** Called when the objects that are open have changed. */
+  readonly changed: () => void;
+  readonly onClosed: () => void;
+}
+
+/** The database may be down only briefly, but each attempt with a wrong password can count towards a lockout. */
+const retries = { baseMs: 1_000, maxMs: 60_000, jitter: 'decorrelated' } as const;
+
+/**
+ * Replaces an object when its keys change.
+ *
+ * Invariants: only a verified object with the newest values becomes `active`. Until then the tickets of those values
+ * are open or failed, and a build or a retry is under way.
+ */
+export class LiveResource<C extends object, T> implements Resource<T> {
+  private readonly builder: ResourceBuilder<C, T>;
+  private readonly backoff: Backoff;
+  private readonly drainMs: number;
+  private readonly timeoutMs: number;
+  private readonly subscription = new Subscription();
+  private active: Generation<C, T> | undefined;
+  private tickets: readonly Ticket[] = [];
+  /** The builds that have no result yet. */
+  private readonly builds = new Map<AbortController, BuildContext['purpose']>();
+  private retry: Timer | undefined;
+  private closing: Promise<void> | undefined;
+
+  /** @throws InvalidArgumentError */
+  constructor(
+    readonly ref: ConfigRef<C>,
+    readonly options: ResourceOptions<C, T>,
+    private readonly context: ResourceContext,
+  ) {
+    const { name, drain = '30s', timeout = '20s' } = options;
+    const { clock, warn, changed: onDisposed } = context;
+    const drainMs = (this.drainMs = durationMs(drain, `${name} drain`));
+    const timeoutMs = (this.timeoutMs = durationMs(timeout, `${name} timeout`));
+    if (timeoutMs === 0) throw new InvalidArgumentError(`${name} timeout: must be greater than 0`);
+    this.builder = new ResourceBuilder(options, { clock, warn, onDisposed, drainMs, timeoutMs });
+    this.backoff = new Backoff(retries, context.random);
+  }
+
+  get current(): T {
+    return this.generation().value;
+  }
+
+  get isClosed(): boolean {
+    return this.closing !== undefined;
+  }
+
+  /** The objects that may have connections, including one that is being built. */
+  get open(): readonly OpenObject<C>[] {
+    return this.builder.open;
+  }
+
+  hold(): HeldResource<T> {
+    return this.generation().hold();
+  }
+
+  async use<R>(operation: (value: T, signal: AbortSignal) => R | Promise<R>): Promise<R> {
+    const held = this.hold();
+    try {
+      return await operation(held.value, held.signal);
+    } finally {
+      held.release();
+    }
+  }
+
+  /** Builds the first object. Rejects with the error of that build, after closing. */
+  async start(): Promise<void> {
+    const onChange = this.ref.changes$.subscribe(({ previous, current }) => {
+      if (!this.differs(previous, current)) return;
+      this.tickets = [...this.tickets, this.context.record.open(false)];
+      this.backoff.reset();
+      if (this.active !== undefined) this.follow();
+    });
+    this.subscription.add(onChange);
+    try {
+      await this.build(this.ref.value, 'start', this.timeoutMs, (built) => (this.active = built));
+    } catch (error) {
+      void this.close();
+      throw error;
+    }
+    if (this.tickets.length > 0) this.follow();
+  }
+
+  /** True when an object from one of these values would not do for the other. */
+  differs(one: Readonly<C>, other: Readonly<C>): boolean {
+    return this.changedKeys(one, other).length > 0;
+  }
+
+  changedKeys(one: Readonly<C>, other: Readonly<C>): readonly (keyof C)[] {
+    const keys: readonly (keyof C)[] | undefined = this.options.keys;
+    return keysThatDiffer(one, other).filter((key) => keys?.includes(key) ?? true);
+  }
+
+  /** Builds and verifies an object that nothing uses. Rejects with the error of that build. */
+  try(config: Readonly<C>, limitMs: number): Promise<void> {
+    return this.build(config, 'preflight', limitMs, (built) => void this.builder.retire(built));
+  }
+
+  close(): Promise<void> {
+    this.closing ??= this.shutDown();
+    return this.closing;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  private generation(): Generation<C, T> {
+    if (this.active === undefined) throw new ClosedError(`the resource ${this.options.name} is closed`);
+    return this.active;
+  }
+
+  private follow(): void {
+    this.retry?.cancel();
+    for (const [build, purpose] of this.builds) if (purpose === 'release') build.abort(superseded);
+    if (this.active === undefined) return;
+    const config = this.ref.value;
+    // A rollback returns to the values of the object that is still in use.
+    if (!this.differs(this.active.config, config)) return this.succeed();
+    const replace = (built: Generation<C, T>): void => {
+      void this.builder.retire(this.generation());
+      this.active = built;
+      this.succeed();
+    };
+    this.build(config, 'release', this.timeoutMs, replace).catch((error: unknown) => {
+      if (this.active !== undefined && error !== superseded) this.fail(error);
+    });
+  }
+
+  private succeed(): void {
+    const { tickets } = this;
+    this.tickets = [];
+    this.context.record.settle(tickets, 'succeeded');
+  }
+
+  private fail(error: unknown): void {
+    const { clock, record, warn } = this.context;
+    const reason = error instanceof BuildTimeoutError ? error.message : record.reasonOf(error);
+    record.settle(this.tickets, { reason });
+    const waitMs = this.backoff.next();
+    warn(
+      `keeps its previous object, and retries in ${Math.round(waitMs / 1_000)} s; correct the values, or roll back`,
+      error,
+    );
+    this.retry = clock.setTimer(waitMs, () => this.follow());
+  }
+
+  /** Rejects with the reason of an abort, whatever the application's code makes of it. */
+  private async build(
+    config: Readonly<C>,
+    purpose: BuildContext['purpose'],
+    limitMs: number,
+    adopt: (built: Generation<C, T>) => void,
+  ): Promise<void> {
+    const build = new AbortController();
+    const { signal } = build;
+    const expire = (): void => build.abort(new BuildTimeoutError(this.options.name, limitMs));
+    const timer = this.context.clock.setTimer(limitMs, expire);
+    const end = (): void => {
+      timer.cancel();
+      this.builds.delete(build);
+    };
+    this.builds.set(build, purpose);
+    if (this.closing !== undefined) build.abort(new ClosedError());
+    try {
+      await this.builder.build(config, { purpose, signal }, (built) => {
+        end();
+        adopt(built);
+      });
+    } catch (error) {
+      throw signal.aborted ? signal.reason : error;
+    } finally {
+      end();
+    }
+  }
+
+  private async shutDown(): Promise<void> {
+    const { clock, record, onClosed } = this.context;
+    this.subscription.unsubscribe();
+    this.retry?.cancel();
+    if (this.active !== undefined) void this.builder.retire(this.active);
+    this.active = undefined;
+    for (const build of this.builds.keys()) build.abort(new ClosedError());
+    record.settle(this.tickets, 'skipped');
+    record.settle([], 'succeeded');
+    await settledWithin(clock, this.drainMs + this.timeoutMs, this.builder.settled());
+    onClosed();
+  }
+}
+
+const superseded = new ClosedError('a newer release has replaced these values');
+
+export class BuildTimeoutError extends UnavailableError {
+  constructor(name: string, limitMs: number) {
+    super(`${name} was not ready within ${limitMs} ms`);
+  }
+}

@@ -1,0 +1,52 @@
+import { type Duration } from '../../base/duration.js';
+
+export interface BuildContext {
+  /** `preflight`: the object is disposed of without being used. */
+  readonly purpose: 'start' | 'release' | 'preflight';
+  /** Aborts when the result is no longer needed: after the timeout, a newer release, or `close`. */
+  readonly signal: AbortSignal;
+}
+
+export interface ResourceOptions<C extends object, T> {
+  /** Names the resource in outcomes and logs. */
+  readonly name: string;
+  /** The properties that it is built from. Default: all. */
+  readonly keys?: readonly (keyof C & string)[];
+  /** Builds an object. If it throws, it must leave nothing open. No other build begins until it and `verify` have ended. */
+  readonly create: (config: Readonly<C>, context: BuildContext) => T | Promise<T>;
+  /** Tests a new object, such as by a query. It fails by throwing or by returning false. Default: no test. */
+  readonly verify?: (value: T, context: BuildContext) => unknown;
+  /** Closes an object. It is called exactly once for each result of `create`. */
+  readonly dispose: (value: T) => unknown;
+  /** How long users can hold a replaced object before it is disposed of anyway; default 30 s. */
+  readonly drain?: Duration;
+  /** The limit for `create` and `verify` together; default 20 s. */
+  readonly timeout?: Duration;
+  /** Lets preflight build and verify it with a candidate's values. Failed logins can lock an account. Default false. */
+  readonly preflight?: boolean;
+}
+
+/** One generation of a resource, which stays open until it is released or the `drain` time has passed. */
+export interface HeldResource<T> extends Disposable {
+  readonly value: T;
+  /** Aborts when the `drain` time ends the hold, just before the object is disposed of. */
+  readonly signal: AbortSignal;
+  /** Idempotent. */
+  release(): void;
+}
+
+/** An object, such as a connection pool, that is replaced when its configuration changes. */
+export interface Resource<T> extends AsyncDisposable {
+  /**
+   * The newest object. Nothing keeps it open, so do not use it after an `await`.
+   *
+   * @throws ClosedError
+   */
+  readonly current: T;
+  /** Holds the newest object until the operation has ended. @throws ClosedError (rejects). */
+  use<R>(operation: (value: T, signal: AbortSignal) => R | Promise<R>): Promise<R>;
+  /** Holds the newest object until you release it. @throws ClosedError */
+  hold(): HeldResource<T>;
+  /** Disposes of every generation, after its users or the `drain` time. Closing the client does this too. Never rejects. */
+  close(): Promise<void>;
+}

@@ -1,0 +1,171 @@
+import { plainPath, type RotatedPath } from '@conclave/config-model';
+import { type OnConfigWarning } from '../../base/config-warning.js';
+import { InvalidArgumentError } from '../../base/errors.js';
+import { type Clock } from '../../base/runtime.js';
+import { type ResourceCandidate } from '../admitting/candidate-check.js';
+import { type DocumentView } from '../model/document-view.js';
+import { type KnownSecrets } from '../model/known-secrets.js';
+import { redactReason } from '../model/redaction.js';
+import { type ChangeHandlers } from '../serving/change-handlers.js';
+import { type ConfigRef, LiveConfigRef } from '../serving/config-ref.js';
+import { isTouched } from '../serving/environment-layer.js';
+import { BuildTimeoutError, LiveResource } from './live-resource.js';
+import { type Resource, type ResourceOptions } from './resource.js';
+
+export interface ResourceDependencies {
+  readonly clock: Clock;
+  readonly random: () => number;
+  readonly warn: OnConfigWarning;
+  readonly secrets: KnownSecrets;
+  readonly handlers: ChangeHandlers;
+  /** Undefined for plain keys, which have no releases. */
+  readonly namespaceOf: (ref: object) => string | undefined;
+  readonly isRestartOnly: (name: string, path: string) => boolean;
+  readonly changed: () => void;
+}
+
+interface Entry {
+  readonly resource: LiveResource<object, unknown>;
+  readonly namespace: string | undefined;
+  readonly reasonOf: (error: unknown) => string;
+  readonly outlivesClient: boolean;
+}
+
+/** The center waits a little longer. */
+const preflightMs = 5_000;
+
+/** The resources of one client. */
+export class Resources {
+  private readonly entries = new Set<Entry>();
+
+  constructor(private readonly context: ResourceDependencies) {}
+
+  /** @param outlivesClient true when its owner closes it, possibly after the client. */
+  async add<C extends object, T>(
+    ref: ConfigRef<C>,
+    options: ResourceOptions<C, T>,
+    outlivesClient = false,
+  ): Promise<Resource<T>> {
+    checkOptions(ref, options);
+    const { handlers, namespaceOf } = this.context;
+    const record = handlers.recordOf(ref, options.name, 'resource');
+    const resource = new LiveResource(ref, options, {
+      ...this.context,
+      record,
+      warn: (problem, error) => this.warn(options.name, problem, error),
+      onClosed: () => void this.entries.delete(entry),
+    });
+    const entry: Entry = {
+      resource: resource as unknown as Entry['resource'],
+      namespace: namespaceOf(ref),
+      reasonOf: (error) => record.reasonOf(error),
+      outlivesClient,
+    };
+    this.entries.add(entry);
+    this.warnOfRestartOnly(entry);
+    await resource.start();
+    return resource;
+  }
+
+  /** Whether objects with an earlier value of a path are open. Undefined when no resource is built from the path. */
+  stateOf(namespace: string, path: string): RotatedPath['state'] | undefined {
+    const users = this.of(namespace).filter((entry) => isTouched(pathsOf(entry), path));
+    const stale = users.flatMap((entry) => {
+      const { resource } = entry;
+      const isStale = (config: object): boolean =>
+        isTouched(pathsOf(entry, resource.changedKeys(config, resource.ref.value)), path);
+      return resource.open.filter(({ config }) => isStale(config));
+    });
+    if (stale.length === 0) return users.length === 0 ? undefined : 'closed';
+    return stale.every(({ isUnclosed }) => isUnclosed) ? 'unclosed' : 'open';
+  }
+
+  /** The resources that have opted in to preflight, and that this view would rebuild. */
+  candidates(namespace: string, view: DocumentView): readonly ResourceCandidate[] {
+    return this.of(namespace).flatMap((entry): readonly ResourceCandidate[] => {
+      const { resource } = entry;
+      const { ref, options } = resource;
+      const config =
+        options.preflight === true && ref instanceof LiveConfigRef ? ref.valueWith(view) : undefined;
+      if (config === undefined || !resource.differs(ref.value, config)) return [];
+      const attempt = (): ReturnType<ResourceCandidate['try']> => {
+        // An error can quote a secret of the candidate.
+        this.context.secrets.remember([view], 'candidate');
+        return tryEntry(entry, config);
+      };
+      return [{ name: options.name, try: attempt }];
+    });
+  }
+
+  /** Never rejects. */
+  async close(): Promise<void> {
+    const owned = [...this.entries].filter(({ outlivesClient }) => !outlivesClient);
+    await Promise.all(owned.map(({ resource }) => resource.close()));
+  }
+
+  private of(namespace: string): readonly Entry[] {
+    return [...this.entries].filter((entry) => entry.namespace === namespace);
+  }
+
+  private warnOfRestartOnly(entry: Entry): void {
+    const { namespace, resource } = entry;
+    const paths = pathsOf(entry).filter((path) => namespace && this.context.isRestartOnly(namespace, path));
+    if (paths.length === 0) return;
+    this.context.warn({
+      code: 'restart-needed',
+      message: `the resource ${resource.options.name} does not follow ${paths.join(', ')}, which only a restart changes; add variables to liveVariables, and remove restartOnly from other keys`,
+    });
+  }
+
+  private warn(name: string, problem: string, error: unknown): void {
+    const { warn, secrets } = this.context;
+    const cause = error === undefined ? '' : ` (${redactReason(describe(error), secrets.all)})`;
+    warn({ code: 'resource-failed', message: `the resource ${name} ${problem}${cause}` });
+  }
+}
+
+async function tryEntry({ resource, reasonOf }: Entry, config: object): ReturnType<ResourceCandidate['try']> {
+  try {
+    await resource.try(config, preflightMs);
+    return { state: 'passed' };
+  } catch (error) {
+    return isTimeout(error) || resource.isClosed
+      ? { state: 'timeout' }
+      : { state: 'rejected', reason: reasonOf(error) };
+  }
+}
+
+/** Drivers share no code for it, and `pg` has none at all. */
+function isTimeout(error: unknown): boolean {
+  return error instanceof BuildTimeoutError || /time(d ?)?out/i.test(describe(error));
+}
+
+function describe(error: unknown): string {
+  const { code } = (error ?? {}) as { readonly code?: unknown };
+  const text = String(error);
+  return typeof code === 'string' && !text.includes(code) ? `${text}, ${code}` : text;
+}
+
+/** The paths of these properties, without escapes. Default: those that the resource is built from. */
+function pathsOf({ resource: { ref, options } }: Entry, keys?: readonly PropertyKey[]): readonly string[] {
+  const { properties } = ref instanceof LiveConfigRef ? ref.definition : {};
+  const all = keys ?? options.keys ?? Object.keys(properties ?? ref.value);
+  return all.map((key) => plainPath(properties?.[String(key)]?.path ?? String(key)));
+}
+
+function checkOptions<C extends object, T>(ref: ConfigRef<C>, options: ResourceOptions<C, T>): void {
+  const { name, keys } = options;
+  if (typeof name !== 'string' || name === '')
+    throw new InvalidArgumentError("config.resource: pass a name, such as { name: 'database' }");
+  for (const option of ['create', 'dispose', ...(options.verify === undefined ? [] : ['verify'])])
+    if (typeof Reflect.get(options, option) !== 'function')
+      throw new InvalidArgumentError(`the resource ${name}: ${option} must be a function`);
+  if (keys === undefined) return;
+  const { properties } = ref instanceof LiveConfigRef ? ref.definition : {};
+  const known = properties && [...new Set([...Object.keys(properties), ...Object.keys(ref.value)])];
+  const listed: unknown = keys;
+  if (!Array.isArray(listed) || keys.length === 0 || keys.some((key) => known?.includes(key) === false))
+    throw new InvalidArgumentError(
+      `the resource ${name}: keys must list properties of its config class${known ? ` (${known.join(', ')})` : ''}`,
+    );
+}
