@@ -10,6 +10,7 @@ export const auditActions = [
   'trial-ended',
   'preflight-overridden',
   'preflight-acknowledged',
+  'preflight-connected',
   'link-approved',
   'link-rejected',
   'grant-added',

@@ -25,6 +25,7 @@ export {
 } from './draft-changes.js';
 export * from './failure.js';
 export * from './instance.js';
+export * from './rotation.js';
 export type * from './jobs.js';
 export * from './lifecycle.js';
 export { LifecycleClient } from './lifecycle-client.js';

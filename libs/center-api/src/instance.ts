@@ -5,6 +5,7 @@ import {
   type ReleaseSource,
 } from '@conclave/config-model';
 import { type Int64 } from './namespace.js';
+import { type Rotation } from './rotation.js';
 
 /** A release of a namespace, by its number. */
 export interface NumberedRelease {
@@ -147,7 +148,7 @@ export interface Instance {
   readonly capabilities?: readonly string[];
   /** Identifies the application's code. Absent for older SDKs. */
   readonly build?: string;
-  /** Absent without a health check, unless a change handler has failed. */
+  /** Absent without a health check, unless a change handler or a resource has failed. */
   readonly health?: InstanceHealth | undefined;
   /** When its report ended without an announced stop. The other fields are from its last report. */
   readonly missingSince?: number;
@@ -170,7 +171,7 @@ export interface Progress {
   readonly pending: number;
   /** Includes those that have failed with the release. */
   readonly rejected: number;
-  /** The rejected instances whose handler, restart or health checks have failed. Each of these fields is absent for 0. */
+  /** The rejected instances whose handler, resource, restart or health checks have failed. Each of these fields is absent for 0. */
   readonly failed?: number;
   /** The pending instances that are restarting their application. */
   readonly restarting?: number;
@@ -187,6 +188,8 @@ export interface Progress {
   readonly restartNeeded?: { readonly instances: number; readonly paths: readonly string[] };
   /** The applied instances that override values locally, and at most 50 of those paths. */
   readonly overridden?: { readonly instances: number; readonly paths: readonly string[] };
+  /** The paths that resources have followed, newest first; at most 20. */
+  readonly rotations?: readonly Rotation[];
   /** The instances that do not run the release yet, at most a hundred. */
   readonly laggards: readonly {
     /** The app of the instance; absent when it is the app of the namespace. */

@@ -6,6 +6,24 @@ export interface PreflightOptions {
   readonly override?: string;
   /** Other apps whose rejections you accept. The audit log records them. */
   readonly acknowledge?: readonly string[];
+  /**
+   * Lets a dry run try the resources that have opted in, as a release does that rejections would block. Each attempt
+   * is audited, and a failed login can lock an account. Default false.
+   */
+  readonly connect?: boolean;
+}
+
+/** A resource, such as a connection pool, that has opted in to preflight, and that the release would rebuild. */
+export interface PreflightResource {
+  /** `app/namespace`. */
+  readonly namespace: string;
+  readonly name: string;
+  readonly state: 'passed' | 'rejected' | 'not-checked';
+  /**
+   * `not-requested`: this is a dry run without `connect`, or a rejection would change nothing. `not-permitted`: you may
+   * not release it, or it needs approval first. `other-app`: the values come from another app's namespace.
+   */
+  readonly reason?: 'not-requested' | 'not-permitted' | 'other-app' | 'timeout' | 'no-response';
 }
 
 export interface PreflightViolation {
@@ -51,6 +69,8 @@ export interface PreflightGroup {
   readonly restartKeys?: readonly { readonly namespace: string; readonly path: string }[];
   /** In a group that has passed, the changed keys that no config class or validator covers, as far as you may view them. */
   readonly uncheckedKeys?: readonly { readonly namespace: string; readonly path: string }[];
+  /** Those that you may view. If one was tried without a result, the group is `not-checked`. */
+  readonly resources?: readonly PreflightResource[];
 }
 
 /** The result of validating a release on running instances. */

@@ -7,7 +7,11 @@ import { isBlocked, withheldLines } from './withheld-changes.js';
 import { namespaceOf } from './words.js';
 
 /** `conclave config check`: validates drafts on running instances without releasing. Returns the exit code. */
-export async function check(session: ConfigSession, refs: readonly string[]): Promise<number> {
+export async function check(
+  session: ConfigSession,
+  refs: readonly string[],
+  { connect }: { readonly connect?: boolean },
+): Promise<number> {
   const { center, env, terminal } = session;
   const documents = refs.map((ref) => {
     const { app, namespace } = namespaceOf(ref, env);
@@ -15,7 +19,7 @@ export async function check(session: ConfigSession, refs: readonly string[]): Pr
   });
   const request = { env, documents, dryRun: true };
   // A center that knows `preflight` also knows `skipUnchanged`.
-  const outcome = await withPreflight(terminal, { block: true }, (field) =>
+  const outcome = await withPreflight(terminal, { block: true, connect }, (field) =>
     center.release({ ...request, ...(field.preflight && { ...field, skipUnchanged: true }) }),
   );
   const { preflight, skipped = [] } = outcome;

@@ -199,10 +199,12 @@ function addReleasing(make: MakeCommand): void {
   make('try', 'run drafts on one instance until you press Ctrl+C', tryOn)
     .argument('<namespace...>', namespaceHelp)
     .requiredOption('--on <instance>', 'instance name, or app/instance');
-  make('check', 'validate drafts on running instances without releasing them', check).argument(
-    '<namespace...>',
-    namespaceHelp,
-  );
+  make('check', 'validate drafts on running instances without releasing them', check)
+    .argument('<namespace...>', namespaceHelp)
+    .option(
+      '--connect',
+      'let one instance per build try its resources with the values; failed logins can lock an account',
+    );
   rolloutArguments(
     publishArguments(make('release', 'release the namespaces that changed, in one transaction', release)),
   )

@@ -4,6 +4,7 @@ import {
   type Preflight,
   type PreflightGroup,
   type PreflightOptions,
+  type PreflightResource,
   type ReleaseOutcome,
 } from '@conclave/center-api';
 import { type Command } from 'commander';
@@ -29,6 +30,14 @@ const reasons: Readonly<Record<NotCheckedReason, string>> = {
   'not-shared': 'the app may not read these namespaces',
   limit: 'too many apps read these namespaces',
   failed: 'the check could not be written to the store',
+};
+
+const untried: Readonly<Record<NonNullable<PreflightResource['reason']>, string>> = {
+  'not-requested': '`release --check` and `check --connect` try it',
+  'not-permitted': 'a release with --check tries it, after any approval',
+  'other-app': "its values come from another app's namespace",
+  timeout: 'the attempt timed out',
+  'no-response': 'the instance did not respond in time',
 };
 
 export function preflightArguments(command: Command): Command {
@@ -72,7 +81,7 @@ export async function withPreflight(
   try {
     return await send({ preflight });
   } catch (error) {
-    if (!(error instanceof CenterError) || error.field !== 'preflight') throw error;
+    if (!(error instanceof CenterError) || error.field !== 'preflight' || preflight.connect) throw error;
     terminal.tell('preflight: not checked: the config center is older; upgrade it');
     return send({});
   }
@@ -99,6 +108,7 @@ function groupLines({
   violations,
   restartKeys,
   uncheckedKeys,
+  resources = [],
 }: PreflightGroup): readonly string[] {
   const name = build === undefined ? app : `${app}, build ${build}`;
   const isHidden = state === 'rejected' && !violations.some(({ isNew }) => isNew);
@@ -110,11 +120,18 @@ function groupLines({
         `    ${namespace === undefined ? '' : `${namespace}: `}${message}${isNew ? '' : ' (also in the current release)'}`,
     ),
     ...(isHidden ? [`    only viewers of ${app} can see the message`] : []),
+    ...resources.flatMap(resourceLines),
     ...(restartKeys === undefined ? [] : [`    ${restartText(restartKeys)}`]),
     ...(uncheckedKeys === undefined
       ? []
       : [`    not validated: no config class or validator covers ${pathsText(uncheckedKeys)}`]),
   ];
+}
+
+/** A rejection has a violation instead. */
+function resourceLines({ name, state, reason }: PreflightResource): readonly string[] {
+  if (state === 'passed') return [`    connected: ${visible(name)}`];
+  return reason === undefined ? [] : [`    not checked: ${visible(name)}: ${untried[reason]}`];
 }
 
 function pathsText(keys: readonly { readonly path: string }[]): string {
@@ -128,7 +145,7 @@ function restartText(keys: NonNullable<PreflightGroup['restartKeys']>): string {
     : `restart needed for ${paths}, where an instance started with another value`;
 }
 
-/** Prints the result to standard error. Without flags it prints only rejections, restarts, silence, and what enforcement has not checked. */
+/** Prints the result to standard error. Without flags it prints only rejections, restarts, resources, silence, and what enforcement has not checked. */
 export function reportPreflight(
   terminal: Pick<Terminal, 'tell'>,
   { preflight }: Pick<ReleaseOutcome, 'preflight'>,
@@ -138,10 +155,12 @@ export function reportPreflight(
   const { state, isBlocked, isEnforced } = preflight;
   const needsRestart = preflight.groups.some(({ restartKeys }) => restartKeys !== undefined);
   const isSilent = preflight.groups.some(({ reason }) => reason === 'no-response' || reason === 'failed');
+  const hasResources = preflight.groups.some(({ resources = [] }) => resources.length > 0);
   const isNotable =
     isBlocked ||
     needsRestart ||
     isSilent ||
+    hasResources ||
     state === 'rejected' ||
     (isEnforced === true && state !== 'passed');
   if (options === undefined && !isNotable) return;

@@ -19,8 +19,15 @@ import {
   reportPreflight,
   withPreflight,
 } from './preflight-flags.js';
-import { hasApplied, progressLines, waitForInstances, type WaitTarget } from './release-progress.js';
+import {
+  hasApplied,
+  progressLines,
+  rotationsOf,
+  waitForInstances,
+  type WaitTarget,
+} from './release-progress.js';
 import { planOf, type RolloutOptions, startRollout, warnOfRollouts } from './rollout-commands.js';
+import { rotationLines } from './rotation-lines.js';
 import { type ConfigSession } from './session.js';
 import { isUnknownOutcome, withPinnedRollback } from './unknown-outcome.js';
 import { isBlocked, withheldLines } from './withheld-changes.js';
@@ -52,7 +59,7 @@ export function publishArguments(command: Command): Command {
     .option('--dry-run', 'show the changes without applying them')
     .option(
       '--wait [percentage]',
-      'wait until this percentage of instances has applied the release and passed its handlers, restart and health checks, such as 95%; without a value, until a rollout ends',
+      'wait until this percentage of instances has applied the release and passed its handlers, resources, restart and health checks, such as 95%; at 100%, also until replaced resources have closed; without a value, until a rollout ends',
     )
     .option(
       '--timeout <duration>',
@@ -181,9 +188,16 @@ export async function conclude(
     const released = outcome.revision === undefined ? [] : outcome.documents;
     const documents = [...released, ...reverted.map((ref) => ({ ...ref, release: '0' }))];
     if (target === undefined || documents.length === 0) return exitCodes.done;
-    result.progress = await waitForInstances(session, { env: outcome.env, documents }, target);
-    session.showLines(result.progress.flatMap(progressLines));
-    if (result.progress.every((each) => hasApplied(each, target.fraction))) return exitCodes.done;
+    const awaited = { env: outcome.env, documents };
+    result.progress = await waitForInstances(session, awaited, target);
+    const isApplied = result.progress.every((each) => hasApplied(each, target.fraction));
+    // The previous value of a failed release is about to be needed again.
+    const rotations = isApplied ? rotationsOf(awaited, result.progress) : [];
+    session.showLines(
+      result.progress.flatMap((each, at) => [...progressLines(each), ...rotationLines(rotations[at] ?? [])]),
+    );
+    const isDraining = target.fraction === 1 && rotations.flat().some(({ open }) => open > 0);
+    if (isApplied) return isDraining ? exitCodes.notApplied : exitCodes.done;
     if (!rollsBack) {
       warnOfFailures(session, result.progress);
       return exitCodes.notApplied;

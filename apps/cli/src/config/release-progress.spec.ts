@@ -1,6 +1,7 @@
-import { CenterError, type Progress } from '@conclave/center-api';
+import { CenterError, type Progress, type Rotation } from '@conclave/center-api';
 import { expect, it } from 'vitest';
 import { progressLines, waitForInstances } from './release-progress.js';
+import { rotationLines } from './rotation-lines.js';
 
 const name = { app: 'shop', namespace: 'billing' };
 const outcome = {
@@ -69,5 +70,49 @@ it('names a failed instance, and says what is untested or may be a coincidence',
     expect.stringContaining('can be a coincidence'),
     '  not exercised: the application does not read the changed keys',
     expect.stringContaining('older SDK'),
+  ]);
+});
+
+const rotation = {
+  path: 'db.password',
+  release: '2',
+  isSecret: true,
+  closed: 1,
+  open: 0,
+  unconfirmed: 0,
+  instances: [],
+} as const;
+const rotated = (changes: Partial<Rotation>): Progress => ({
+  ...none,
+  applied: 1,
+  rotations: [{ ...rotation, ...changes }],
+});
+
+it('waits until the resources of its own release have closed, and for no earlier ones', async () => {
+  const missing = rotated({ unconfirmed: 1 });
+  expect(await wait(rotated({ open: 1 }), rotated({ open: 1 }), rotated({}), missing)).toEqual([missing]);
+  const earlier = rotated({ release: '1', open: 1 });
+  expect(await wait(earlier, rotated({}))).toEqual([earlier]);
+});
+
+it('permits a revocation only for a secret that every instance has confirmed', () => {
+  const user = { ...rotation, path: 'db.user', isSecret: undefined };
+  const missing = { unconfirmed: 2, instances: [{ instance: 'pod-1', state: 'missing' }] } as const;
+  expect(
+    [[user], [user, rotation], [{ ...rotation, open: 1 }], [{ ...rotation, ...missing }]].map(rotationLines),
+  ).toEqual([
+    ['  closed: on 1 instance, no resource uses the value of db.user that release 2 replaced'],
+    [
+      '  closed: on 1 instance, no resource uses the value of db.user, db.password that release 2 replaced; you can revoke it',
+    ],
+    [
+      expect.stringMatching(/still in use: .*do not revoke it yet$/),
+      expect.stringContaining('1 instance not listed'),
+    ],
+    [
+      expect.stringMatching(/not confirmed: 2 instances .*check before you revoke it$/),
+      '    pod-1: it stopped reporting; check that its process has ended',
+      expect.stringContaining('1 instance not listed'),
+    ],
   ]);
 });

@@ -1,13 +1,22 @@
-import { type CenterClient, CenterError, type NumberedRelease, type Progress } from '@conclave/center-api';
+import {
+  type CenterClient,
+  CenterError,
+  type NumberedRelease,
+  type Progress,
+  type Rotation,
+} from '@conclave/center-api';
 import { refText } from '@conclave/config-model';
 import { type Terminal } from '../terminal.js';
 import { causeText, outcomeDetail } from './outcome-text.js';
+import { rotationsSince } from './rotation-lines.js';
 
 export const pollIntervalMs = 500;
 /** The maximum number of instances that are listed for one namespace. */
 const listedMax = 10;
 /** An instance that claims to be restarting must not hold a pipeline for ever. */
 const restartMaxMs = 10 * 60_000;
+/** Twice the default drain time of a resource. */
+const rotationMs = 60_000;
 
 interface WaitContext {
   readonly center: Pick<CenterClient, 'progress'>;
@@ -30,7 +39,7 @@ export interface WaitTarget {
 
 /**
  * Waits until the target is met in every namespace, rejections make that impossible, or the timeout expires.
- * The result is in the order of the outcome's documents.
+ * At 100%, it also waits for the resources that the releases have replaced to close. The result is in the order of the outcome's documents.
  *
  * @throws CenterError `unavailable` (rejects) when the progress is unknown at the timeout.
  */
@@ -41,20 +50,48 @@ export async function waitForInstances(
 ): Promise<readonly Progress[]> {
   const { fraction } = target;
   const deadline = new Deadline(target, terminal.now());
+  let closedPolls = 0;
   for (let printed = ''; ; await terminal.wait(pollIntervalMs)) {
     const progress = await readProgress(center, outcome);
     const isExpired = deadline.hasPassed(progress ?? [], terminal.now());
-    if (progress !== undefined && (isExpired || isDecided(progress, fraction))) return progress;
+    const isApplied = progress?.every((each) => hasApplied(each, 1)) === true;
+    const rotations = isApplied && fraction === 1 ? rotationsOf(outcome, progress).flat() : [];
+    const draining = Math.max(0, ...rotations.map(({ open }) => open));
+    // An instance that has just vanished is in neither list of the center for a moment, so one result is not enough.
+    closedPolls = rotations.length > 0 && draining === 0 ? closedPolls + 1 : 0;
+    const isClosed = rotations.length === 0 || closedPolls > 1;
+    if (progress !== undefined && (isExpired || (isClosed && isDecided(progress, fraction)))) return progress;
     if (isExpired) {
       const message =
         'the release was published, but the config center did not report its progress in time; ' +
         'check it with `conclave config instances`';
       throw new CenterError({ code: 'unavailable', message });
     }
-    const line = progress?.map(progressLine).join('; ') ?? 'waiting for the config center';
+    const note = draining > 0 ? `; previous resources are draining on ${draining}` : '';
+    const line =
+      progress === undefined ? 'waiting for the config center' : progress.map(progressLine).join('; ') + note;
     if (line !== printed) terminal.tell(line);
     printed = line;
   }
+}
+
+/** After a promotion, waits only if canaries have rebuilt a resource. Otherwise it resolves to an empty list. */
+export async function awaitRotations(context: WaitContext, promoted: Awaited): Promise<readonly Progress[]> {
+  const { center, terminal } = context;
+  const deadline = terminal.now() + rotationMs;
+  let progress = await readProgress(center, promoted);
+  for (; progress === undefined && terminal.now() < deadline; progress = await readProgress(center, promoted))
+    await terminal.wait(pollIntervalMs);
+  if (rotationsOf(promoted, progress ?? []).flat().length === 0) return [];
+  return waitForInstances(context, promoted, { fraction: 1, timeoutMs: rotationMs, followsTurns: true });
+}
+
+/** In the order of the documents. */
+export function rotationsOf(
+  { documents }: Awaited,
+  progress: readonly Progress[],
+): readonly (readonly Rotation[])[] {
+  return progress.map((each, at) => rotationsSince(each, documents[at]?.release ?? '0'));
 }
 
 class Deadline {

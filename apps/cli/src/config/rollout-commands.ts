@@ -12,8 +12,9 @@ import { exitCodes, UsageError } from '../exit-codes.js';
 import { warnOfRelease, warnOfSet } from './declared-command.js';
 import { changeLines, effectiveLines } from './changes.js';
 import { type PreflightFlags, preflightOptions, reportPreflight } from './preflight-flags.js';
-import { pollIntervalMs } from './release-progress.js';
+import { awaitRotations, pollIntervalMs, rotationsOf } from './release-progress.js';
 import { nextLines, previewLines, stateLine, statusLines, summaryLine } from './rollout-lines.js';
+import { rotationLines } from './rotation-lines.js';
 import { type ConfigSession } from './session.js';
 import { namespaceOf, timeOf } from './words.js';
 
@@ -227,7 +228,10 @@ async function follow(session: ConfigSession, first: Rollout, timeoutMs = Infini
   rollout = await afterRestore(session, rollout);
   const isOpen = rollout.state === 'running' || rollout.state === 'paused';
   const note = isOpen ? ['stopped waiting; the rollout has not ended'] : [];
-  session.show({ ...rollout, ...checked }, () => [stateLine(rollout), ...note, ...nextLines(rollout)]);
+  const progress = rollout.state === 'promoted' ? await awaitRotations(session, rollout) : [];
+  const rotations = rotationsOf(rollout, progress).flatMap(rotationLines);
+  const result = { ...rollout, ...checked, ...(progress.length > 0 && { progress }) };
+  session.show(result, () => [stateLine(rollout), ...note, ...rotations, ...nextLines(rollout)]);
   // An open rollout can still be promoted, and `blocked` promises that nothing was released.
   if (isOpen) return exitCodes.failed;
   return rollout.state === 'aborted' ? exitCodes.blocked : exitCodes.done;

@@ -22,6 +22,7 @@ const groupOf: Readonly<Record<AuditAction, (typeof groups)[number]>> = {
   'draft-discarded': 'releases',
   'preflight-overridden': 'releases',
   'preflight-acknowledged': 'releases',
+  'preflight-connected': 'releases',
   'trial-started': 'rollouts',
   'trial-ended': 'rollouts',
   'rollout-started': 'rollouts',

@@ -1,5 +1,10 @@
 import './preflight.css';
-import { type Preflight, type PreflightGroup, type PreflightOptions } from '@conclave/center-api';
+import {
+  type Preflight,
+  type PreflightGroup,
+  type PreflightOptions,
+  type PreflightResource,
+} from '@conclave/center-api';
 import { type ReactElement } from 'react';
 import { useTexts } from '../texts/texts.js';
 import { type PreflightQuery } from './use-preflight.js';
@@ -41,9 +46,12 @@ export function PreflightPanel({
   ...decision
 }: Decision & { readonly query: PreflightQuery; readonly hasInstances: boolean }) {
   const { say } = useTexts();
-  const { data, error, isFetching, isEnabled, refetch } = query;
+  const { data, error, isFetching, isEnabled, refetch, connect } = query;
   const state = (error === null ? data?.preflight?.state : undefined) ?? 'not-checked';
   const groups = data?.preflight?.groups ?? [];
+  const canConnect = groups.some(({ resources = [] }) =>
+    resources.some(({ reason }) => reason === 'not-requested'),
+  );
   const note =
     error?.message ?? (hasInstances || groups.length > 0 ? undefined : say('preflightNoInstances'));
   return (
@@ -69,6 +77,14 @@ export function PreflightPanel({
           <Group key={at} group={group} />
         ))}
       </div>
+      {canConnect && connect !== undefined && (
+        <div className="body row" style={{ flexWrap: 'wrap' }}>
+          <button type="button" className="button" disabled={isFetching} onClick={connect}>
+            {say('preflightConnect')}
+          </button>
+          <span className="small dim">{say('preflightConnectHint')}</span>
+        </div>
+      )}
       <Acceptance blocking={blockingGroups(query)} {...decision} />
     </section>
   );
@@ -124,6 +140,9 @@ function Group({ group }: { readonly group: PreflightGroup }) {
             {isNew ? message : say('preflightKnown', { message })}
           </span>
         ))}
+        {group.resources?.map((resource) => (
+          <ResourceNote key={`${resource.namespace} ${resource.name}`} resource={resource} />
+        ))}
         {restartPaths !== undefined && (
           <span>
             {restartPaths.length === 0
@@ -141,6 +160,18 @@ function Group({ group }: { readonly group: PreflightGroup }) {
       <span className={`chip ${isRequired ? 'bad' : tones[state]}`}>{say(`preflight_${state}`)}</span>
     </div>
   );
+}
+
+/** A rejection has a violation instead. */
+function ResourceNote({
+  resource: { name, state, reason },
+}: {
+  readonly resource: PreflightResource;
+}): ReactElement | null {
+  const { say } = useTexts();
+  if (state === 'passed') return <span>{say('preflightResource_passed', { name })}</span>;
+  if (reason === undefined) return null;
+  return <span style={{ color: 'var(--warn)' }}>{say(`preflightResource_${reason}`, { name })}</span>;
 }
 
 function Acceptance({

@@ -7,12 +7,16 @@ import {
 } from '@conclave/center-api';
 import { formatRef, plainPath } from '@conclave/config-model';
 import { useQuery, type UseQueryResult } from '@tanstack/react-query';
+import { useRef } from 'react';
 import { useRequestRole } from '../approval/approval-queries.js';
 import { center, read } from '../center.js';
 import './preflight.css';
 
 /** The dry run of a release or rollback, which includes preflight. */
-export type PreflightQuery = UseQueryResult<ReleaseOutcome>;
+export type PreflightQuery = UseQueryResult<ReleaseOutcome> & {
+  /** Repeats it once, and lets instances try their resources. */
+  readonly connect?: () => void;
+};
 
 /** The drafts exactly as a page shows them. If anything has changed since, nothing is released or tried. */
 export function documentsOf(states: readonly NamespaceState[]): readonly DraftToRelease[] {
@@ -51,10 +55,14 @@ export function usePreflight(
     documents: documentsOf(states),
     includeAborted: includeAborted && hasAborted(states),
   };
-  return useQuery({
+  // Only a click may cause a login, and never an automatic refetch.
+  const connects = useRef(false);
+  const query = useQuery({
     queryKey: ['preflight', drafts],
     queryFn: () => {
-      const request = { ...drafts, dryRun: true, skipUnchanged: true, preflight: { block: true } };
+      const preflight = { block: true, ...(connects.current && { connect: true }) };
+      const request = { ...drafts, dryRun: true, skipUnchanged: true, preflight };
+      connects.current = false;
       // The release itself reports missing keys, and asks for a reason then.
       return center().release({ ...request, allowMissingKeys: 'dry run' });
     },
@@ -63,6 +71,11 @@ export function usePreflight(
     // Instances come and go, so a result counts only while its page is open.
     gcTime: 0,
   });
+  const connect = (): void => {
+    connects.current = true;
+    void query.refetch();
+  };
+  return { ...query, connect };
 }
 
 /** The new violations of a draft that begin with a path, as validators' messages usually do. */

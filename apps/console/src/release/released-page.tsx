@@ -25,6 +25,7 @@ import { selectionLabel } from '../parts/selection-label.js';
 import { useTexts } from '../texts/texts.js';
 import { ReleasedWith } from './released-with.js';
 import { useRollback } from './rollback-dialog.js';
+import { RotationPanel } from './rotation-panel.js';
 
 const shownMax = 200;
 
@@ -88,6 +89,7 @@ export function ReleasedPage() {
       <ReleasedWith name={name} />
       {takers.length + counted === 0 && <div className="panel empty">{say('waitingForInstances')}</div>}
       {running !== undefined && takers.length + counted > 0 && <HowFar progress={running} />}
+      {running !== undefined && <RotationPanel env={env} progress={running} />}
       {takers.length > 0 && (
         <Instances
           name={name}

@@ -7,6 +7,7 @@ import { after } from '../../platform/runtime/timing.js';
 import { storeUnavailable } from '../../platform/store/store-errors.js';
 import { type AppId } from '../declared/declared-builds.js';
 import { decodeMissing, missingForMs, type MissingReport } from './missing-report.js';
+import { type Report } from './taken-releases.js';
 
 export const fleetRoot = '/conclave/fleet/';
 const timeoutMs = 5_000;
@@ -32,6 +33,8 @@ export function missingKey(id: InstanceId): string {
 /** The missing instances and the state that `fleet/journal` has recorded. Its job keeps them in memory. */
 @Injectable()
 export class FleetRows {
+  /** The instances that have ended unannounced, and whose row the journal has not written yet. The journal sets it. */
+  unrecorded: () => readonly Report[] = () => [];
   readonly views$: Observable<StateView<FleetRow>>;
 
   constructor(

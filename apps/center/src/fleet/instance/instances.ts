@@ -1,8 +1,8 @@
 import {
   type Instance,
   type InstanceNamespace,
+  instanceProblems,
   instanceState,
-  type InstanceState,
   type Progress,
 } from '@conclave/center-api';
 import {
@@ -25,6 +25,7 @@ import { type MissingReport, namesOf } from './missing-report.js';
 import { type InstanceScope, progressOf } from './progress.js';
 import { messageSources, type NamespaceFilter, shownMessage } from './report-messages.js';
 import { stateOfReport } from './report-states.js';
+import { rotatedPaths, rotationOf } from './rotations.js';
 import {
   hasReceived,
   type InForceByName,
@@ -141,14 +142,19 @@ export class Instances {
     return new Map([...taken].map(([name, release]) => [name, scoped(release)]));
   }
 
-  async stateOf(report: Report): Promise<InstanceState> {
-    return instanceState(stateOfReport(report, await this.inForce(report.id.env)).instance);
+  /** True when it has accepted its releases and is healthy. An outcome that is still in progress is no incident. */
+  async isUntroubled(report: Report): Promise<boolean> {
+    const { instance, taken } = stateOfReport(report, await this.inForce(report.id.env));
+    const problems = instanceProblems(instance).filter(
+      (each) => each !== 'pending' && each !== 'restart-needed',
+    );
+    return problems.length === 0 && ![...taken.values()].some(({ state }) => state === 'pending');
   }
 
   /** @param reports default: those of all running instances. */
   async progress(id: NamespaceId, scope: InstanceScope, reports?: readonly Report[]): Promise<Progress> {
     const readers = await this.readers(id.env, [id], reports);
-    return progressOf(id, await this.inForce(id.env), readers, scope);
+    return this.progressAmong(id, await this.inForce(id.env), readers, scope);
   }
 
   /** The progress of every namespace with a current release. */
@@ -163,7 +169,7 @@ export class Instances {
     const refs = [...inForce.keys()].map(parseRef).filter(isListed);
     const all = refs.map(async (ref) => {
       const { readers } = await this.readersOf({ env, ...ref }, users.get(formatRef(ref)) ?? [], inForce);
-      return progressOf(ref, inForce, readers, scope);
+      return this.progressAmong({ env, ...ref }, inForce, readers, scope);
     });
     return Promise.all(all);
   }
@@ -176,6 +182,33 @@ export class Instances {
         .filter(({ key }) => key.id.env === env)
         .map(({ key, row }) => ({ id: key.id, row })),
     );
+  }
+
+  private async progressAmong(
+    id: NamespaceId,
+    inForce: InForceByName,
+    readers: readonly Report[],
+    scope: InstanceScope,
+  ): Promise<Progress> {
+    const progress = progressOf(id, inForce, readers, scope);
+    const name = formatRef(id);
+    const paths = rotatedPaths(name, inForce, readers);
+    if (paths.length === 0) return progress;
+    const { readers: missing } = await this.readersOf(id, await this.vanished(id.env), inForce);
+    const inputs = { name, inForce, readers, missing, isNamed: scope.isNamed };
+    return { ...progress, rotations: paths.map((path) => rotationOf(path, inputs)) };
+  }
+
+  /** The missing instances, from the moment at which their report ends. A frozen process keeps its connections. */
+  private async vanished(env: string): Promise<readonly Report[]> {
+    const ended = [...this.fleet.unrecorded(), ...(await this.fleet.missing(env))].filter(
+      ({ id }) => id.env === env,
+    );
+    if (ended.length === 0) return [];
+    const byName = new Map(ended.map((report) => [`${report.id.app}/${report.id.instance}`, report]));
+    for (const report of await this.reports(env))
+      for (const name of namesOf(report)) byName.delete(`${report.id.app}/${name}`);
+    return [...byName.values()];
   }
 
   /** `allowed` has the apps that may read the namespace. */

@@ -33,6 +33,13 @@ export class AppFleets {
     return (this.recorded && this.reports?.revision) ?? 0n;
   }
 
+  /** The last reports of unannounced departures that are not recorded yet. */
+  get unrecorded(): readonly Report[] {
+    return [...this.apps.values()].flatMap(({ departures }) =>
+      [...departures.values()].flatMap(({ id, lastReport: row }) => (row === undefined ? [] : { id, row })),
+    );
+  }
+
   of({ env, app }: AppId): AppFleet {
     const id = { env, app };
     const path = appPath(id);

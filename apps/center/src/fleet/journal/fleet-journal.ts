@@ -44,6 +44,7 @@ export class FleetJournal implements OnModuleInit {
   ) {}
 
   onModuleInit(): void {
+    this.recorded.unrecorded = () => this.fleets.unrecorded;
     this.jobs.add<AppId>({
       name: 'fleet-journal',
       trigger: () => this.changedApps$(),

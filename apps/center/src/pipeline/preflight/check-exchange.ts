@@ -42,6 +42,7 @@ export interface CheckRequest {
   /** The encoded candidate rows. Without any, the check is a probe. */
   readonly candidates: readonly string[];
   readonly revisions?: CheckRow['revisions'];
+  readonly connect?: CheckRow['connect'];
   readonly first: Round;
   /** Decides whether another round follows the first. */
   readonly second?: (verdicts: Verdicts) => Round | undefined;
@@ -83,9 +84,9 @@ export class CheckExchange {
     try {
       const [lease, verdictLease] = await Promise.all(grants);
       const id = { env: request.env, app: request.app, check: this.random.bytes(8).toString('hex') };
-      const { candidates, revisions, first, second } = request;
+      const { candidates, revisions, connect, first, second } = request;
       const hash = createHash('sha256').update(candidates.join('')).digest('hex');
-      const row = { candidates: candidates.length, hash, verdictLease, revisions };
+      const row = { candidates: candidates.length, hash, verdictLease, revisions, connect };
       const check: OpenCheck = { id, lease, row, asked: new Map(), verdicts: new Map() };
       const documents = candidates.map((value, at) => ({ key: `${candidatesPrefix(id)}${at}`, value }));
       await this.run(check, first, documents);

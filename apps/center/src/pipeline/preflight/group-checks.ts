@@ -7,12 +7,13 @@ import { append } from '../../platform/namespace/link-graph.js';
 import { StoreClient } from '../../platform/runtime/runtime.js';
 import { LiveRows } from '../../platform/store/live-rows.js';
 import { Readership } from '../../platform/store/readership.js';
-import { Candidate } from '../publishing/candidate.js';
+import { Candidate, type Proposal } from '../publishing/candidate.js';
 import { candidatesFor, pinReleases } from './app-candidates.js';
-import { CheckExchange, type Round, type Verdicts } from './check-exchange.js';
+import { CheckExchange, type CheckRequest, type Round, type Verdicts } from './check-exchange.js';
 import { firstRound, secondRound } from './check-rounds.js';
 import { type InstanceGroup, instanceGroups } from './instance-groups.js';
 import { groupResult, isSilent } from './preflight-result.js';
+import { ResourceChecks } from './resource-checks.js';
 
 /** Each app gets its own copy of the documents, so a widely shared namespace needs limits. */
 const otherAppsMax = 100;
@@ -30,6 +31,11 @@ interface AppCheck {
   readonly budget: { apps: number; bytes: number } | undefined;
 }
 
+interface Responses {
+  readonly request: CheckRequest;
+  readonly verdicts: Verdicts;
+}
+
 /** Asks each group of instances to validate a candidate. */
 @Injectable()
 export class GroupChecks {
@@ -39,6 +45,7 @@ export class GroupChecks {
     private readonly readership: Readership,
     private readonly instances: Instances,
     private readonly exchange: CheckExchange,
+    private readonly resources: ResourceChecks,
   ) {}
 
   /** The groups of the proposal's own apps come first. */
@@ -61,7 +68,7 @@ export class GroupChecks {
         mode,
         budget: isOwn ? undefined : budget,
       });
-      const checked = groups.map((group) => groupResult(proposal, group, responses));
+      const checked = groups.map((group) => this.resultOf(proposal, group, responses));
       if (!checked.some(isSilent)) return checked;
       const running = await this.running(proposal.env, app);
       return checked.flatMap((result, at) => {
@@ -74,10 +81,26 @@ export class GroupChecks {
     return (await Promise.all(results)).flat().sort((a, b) => Number(a.isOtherApp) - Number(b.isOtherApp));
   }
 
+  private resultOf(
+    proposal: Proposal,
+    group: InstanceGroup,
+    responses: Responses | NotCheckedReason,
+  ): PreflightGroup {
+    if (typeof responses === 'string') return groupResult(proposal, group, responses);
+    const { request, verdicts } = responses;
+    const result = groupResult(proposal, group, verdicts);
+    const [offer] = [...group.targets, ...group.reserves].flatMap((target) => {
+      const resources = verdicts.get(target.name)?.resources;
+      return resources === undefined ? [] : { ...request, build: group.build, target, resources };
+    });
+    if (offer !== undefined) this.resources.offer(result, offer);
+    return result;
+  }
+
   private async ask(
     candidate: Candidate,
     { app, reports, groups, mode, budget }: AppCheck,
-  ): Promise<Verdicts | NotCheckedReason> {
+  ): Promise<Responses | NotCheckedReason> {
     const { env } = candidate.proposal;
     const first = firstRound(groups);
     if (first.targets.length === 0) return 'unsupported';
@@ -99,7 +122,9 @@ export class GroupChecks {
     );
     const second = (verdicts: Verdicts): Round | undefined =>
       mode === 'undo' ? undefined : secondRound(groups, verdicts, mode === 'enforced');
-    return (await this.exchange.ask({ env, app, candidates, revisions, first, second })) ?? 'failed';
+    const request = { env, app, candidates, revisions, first, second };
+    const verdicts = await this.exchange.ask(request);
+    return verdicts === undefined ? 'failed' : { request, verdicts };
   }
 
   private async running(env: string, app: string): Promise<ReadonlySet<string>> {

@@ -5,10 +5,12 @@ import { DeclaredTypes } from '../../fleet/declared/declared-types.js';
 import { Instances, type ReaderReport } from '../../fleet/instance/instances.js';
 import { type AuditEvent } from '../../platform/audit-log/audit-events.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
+import { protectionKey } from '../protection/protections.js';
 import { type Candidate, type Proposal } from '../publishing/candidate.js';
-import { type DocumentToRelease } from '../publishing/release-request.js';
+import { type Clearance, type DocumentToRelease } from '../publishing/release-request.js';
 import { GroupChecks } from './group-checks.js';
 import { blockedError, isAccepted, isSilent, obstacles, stateOf } from './preflight-result.js';
+import { ResourceChecks, type UntriedReason } from './resource-checks.js';
 
 /**
  * The pipeline step in which running instances validate a proposal. The pipeline has authorized the caller.
@@ -18,10 +20,16 @@ import { blockedError, isAccepted, isSilent, obstacles, stateOf } from './prefli
 export class PreflightCheck {
   /** The rejections that a caller has accepted, until the audit log has them. */
   private readonly accepted = new WeakMap<Proposal, readonly PreflightGroup[]>();
+  /** The results that list resources, before any has been tried. */
+  private readonly checked = new WeakMap<
+    Candidate,
+    { readonly groups: readonly PreflightGroup[]; readonly isRequired: boolean }
+  >();
 
   constructor(
     private readonly instances: Instances,
     private readonly checks: GroupChecks,
+    private readonly resources: ResourceChecks,
     private readonly types: DeclaredTypes,
     private readonly writer: StoreWriter,
   ) {}
@@ -36,20 +44,28 @@ export class PreflightCheck {
       ? this.ofUndo(candidate, isRequired)
       : this.ofChange(candidate, isRequired));
     if (groups === undefined) return;
-    const open = obstacles(groups).filter((group) => !isAccepted(group, preflight));
-    const isBlocked = open.length > 0 && (preflight.block === true || isRequired);
-    candidate.preflight = {
-      state: stateOf(groups),
-      isBlocked,
-      ...(isRequired && { isEnforced: true }),
-      groups,
-    };
-    preflight.onResult?.(candidate.preflight);
-    if (isBlocked && preflight.isDryRun !== true) throw blockedError(open);
-    this.accepted.set(
-      proposal,
-      obstacles(groups).filter((group) => isAccepted(group, preflight)),
-    );
+    const hasResources = groups.some((group) => this.resources.isOffered(group));
+    if (!hasResources) return this.conclude(candidate, groups, isRequired);
+    this.checked.set(candidate, { groups, isRequired });
+    const untried = await whyUntried(candidate, preflight.block === true || isRequired);
+    const isObstructed = obstacles(groups).some((group) => !isAccepted(group, preflight));
+    if (untried === undefined && preflight.isDryRun === true && !isObstructed) return this.connect(candidate);
+    const listed = groups.map((group) => this.resources.untried(proposal, group, untried ?? 'not-requested'));
+    this.conclude(candidate, listed, isRequired);
+  }
+
+  /**
+   * Tries resources for a change that the gate has cleared. An undo and an emergency restore have no approval, and must
+   * not wait. The canaries of a promotion have connected already.
+   *
+   * @throws like {@link check}.
+   */
+  async connectIfCleared(candidate: Candidate, { approval }: Clearance): Promise<void> {
+    const { kind, isUndo, restore, preflight } = candidate.proposal;
+    const checked = this.checked.get(candidate);
+    const blocks = checked !== undefined && (preflight?.block === true || checked.isRequired);
+    if (!blocks || kind === 'promotion' || isUndo === true || restore?.emergency !== undefined) return;
+    if (approval?.request !== undefined || (await mayReleaseAlone(candidate))) await this.connect(candidate);
   }
 
   /** Audits an override or acknowledgement. It precedes the commit, so that no such release lacks its entry. */
@@ -65,6 +81,34 @@ export class PreflightCheck {
         : { action: 'preflight-overridden', ...place, comment };
     });
     await this.writer.record(caller.actor, ...events);
+  }
+
+  private async connect(candidate: Candidate): Promise<void> {
+    const checked = this.checked.get(candidate);
+    if (checked === undefined) return;
+    const groups = await Promise.all(
+      checked.groups.map((group) => this.resources.tried(candidate.proposal, group)),
+    );
+    this.conclude(candidate, groups, checked.isRequired);
+  }
+
+  private conclude(candidate: Candidate, groups: readonly PreflightGroup[], isRequired: boolean): void {
+    const { proposal } = candidate;
+    const { preflight = {} } = proposal;
+    const open = obstacles(groups).filter((group) => !isAccepted(group, preflight));
+    const isBlocked = open.length > 0 && (preflight.block === true || isRequired);
+    candidate.preflight = {
+      state: stateOf(groups),
+      isBlocked,
+      ...(isRequired && { isEnforced: true }),
+      groups,
+    };
+    preflight.onResult?.(candidate.preflight);
+    if (isBlocked && preflight.isDryRun !== true) throw blockedError(open);
+    this.accepted.set(
+      proposal,
+      obstacles(groups).filter((group) => isAccepted(group, preflight)),
+    );
   }
 
   private async ofChange(candidate: Candidate, isRequired: boolean): Promise<readonly PreflightGroup[]> {
@@ -90,8 +134,8 @@ export class PreflightCheck {
     const { env, documents } = candidate.proposal;
     const ids = documents.map(({ id }) => id);
     const readers = await this.instances.readers(env, ids);
-    const states = await Promise.all(readers.map((reader) => this.instances.stateOf(reader)));
-    if (states.some((state) => state !== 'up-to-date' && state !== 'restart-needed')) return undefined;
+    const untroubled = await Promise.all(readers.map((reader) => this.instances.isUntroubled(reader)));
+    if (untroubled.includes(false)) return undefined;
     const groups = await this.checks.run(candidate, readers, 'undo');
     return groups.some((group) => isSilent(group) && !group.isOtherApp) ? undefined : groups;
   }
@@ -122,6 +166,20 @@ function hasChecked(
       ({ app, state, checkedBy }) =>
         app === id.app && state !== 'not-checked' && checkedBy.includes(id.instance),
     )
+  );
+}
+
+/** Undefined when a dry run may try resources. */
+async function whyUntried(candidate: Candidate, blocks: boolean): Promise<UntriedReason | undefined> {
+  const { isUndo, preflight } = candidate.proposal;
+  if (isUndo === true || (!blocks && preflight?.connect !== true)) return 'not-requested';
+  if (!(await mayReleaseAlone(candidate))) return 'not-permitted';
+  return preflight?.connect === true ? undefined : 'not-requested';
+}
+
+async function mayReleaseAlone({ proposal: { caller, env, documents }, reads }: Candidate): Promise<boolean> {
+  return (
+    documents.every(({ id }) => caller.may('releaser', id)) && (await reads.get(protectionKey(env))) === null
   );
 }
 

@@ -79,6 +79,7 @@ export function visibleGroup(
     checkedBy: isViewer ? group.checkedBy : [],
     violations: group.violations.filter(mayView),
     ...(group.restartKeys && { restartKeys: group.restartKeys.filter(mayView) }),
+    ...(group.resources && { resources: group.resources.filter(mayView) }),
     ...(unchecked.length > 0 && { uncheckedKeys: unchecked }),
   };
 }

@@ -34,6 +34,11 @@ export class PreflightOptionsDto implements PreflightOptions {
   @IsArray()
   @IsString({ each: true })
   readonly acknowledge?: readonly string[];
+
+  @ApiPropertyOptional({ description: 'In a dry run, let one instance per build connect with the values.' })
+  @IsAbsentOr()
+  @IsBoolean()
+  readonly connect?: boolean;
 }
 
 /** Declares the optional `preflight` field of a request. */

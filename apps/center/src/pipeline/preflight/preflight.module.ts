@@ -5,11 +5,12 @@ import { StoreModule } from '../../platform/store/store.module.js';
 import { CheckExchange } from './check-exchange.js';
 import { GroupChecks } from './group-checks.js';
 import { PreflightCheck } from './preflight-check.js';
+import { ResourceChecks } from './resource-checks.js';
 
 /** Has no routes: releases, rollbacks and their dry runs return the result. */
 @Module({
   imports: [DeclaredModule, StoreModule, InstanceModule],
-  providers: [CheckExchange, GroupChecks, PreflightCheck],
+  providers: [CheckExchange, GroupChecks, PreflightCheck, ResourceChecks],
   exports: [CheckExchange, PreflightCheck],
 })
 export class PreflightModule {}

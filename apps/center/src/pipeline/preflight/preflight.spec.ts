@@ -401,6 +401,14 @@ describe('enforced preflight', () => {
       expect(await current(billing)).toBe('max: 12\n');
     });
 
+    it('is still checked while a change handler runs', async () => {
+      const { config } = connect({});
+      config.onChange(await config.ref(upTo(10)), () => new Promise(() => undefined));
+      for (const max of [12, 5]) await released(billing, `max: ${max}\n`);
+      await conclave.advance('2s');
+      await expect(center.rollbacks.rollback(ann, billing)).rejects.toThrow('reject this release');
+    });
+
     it("needs an acknowledgement when another app's healthy instances reject the previous base", async () => {
       await released(shared, 'max: 7\n');
       await released(shared, 'max: 2\n');

@@ -20,7 +20,7 @@ export interface PipelineOptions extends PublisherOptions {
   /** True when the gate turns an editor's proposal into a request. */
   readonly takesRequests?: (env: string) => Promise<boolean>;
   /** Run after validation and before the commit, but not for a dry run. They must be idempotent. */
-  readonly preparations?: readonly ((candidate: Candidate) => Promise<void>)[];
+  readonly preparations?: readonly ((candidate: Candidate, clearance: Clearance) => Promise<void>)[];
   /** Run after the checks that every release has. */
   readonly checks?: readonly ReleaseCheck[];
 }
@@ -81,7 +81,7 @@ export class ReleasePipeline {
   async admit(proposal: Proposal): Promise<Admission> {
     const candidate = await this.validate(proposal);
     const clearance = (await this.options.gate?.(candidate)) ?? { operations: [] };
-    for (const prepare of this.options.preparations ?? []) await prepare(candidate);
+    for (const prepare of this.options.preparations ?? []) await prepare(candidate, clearance);
     const limit = comparisonsMax - comparisonsPerDocument * proposal.documents.length;
     return { ...clearance, conditions: candidate.reads.conditions(limit) };
   }

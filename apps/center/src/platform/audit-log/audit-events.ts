@@ -80,6 +80,8 @@ interface AuditFields extends LifecycleFields {
     readonly comment: string;
   };
   readonly 'preflight-acknowledged': Namespace & { readonly env: string; readonly detail: string };
+  /** `subject` is the instance that may connect with the values, and `detail` lists its resources. */
+  readonly 'preflight-connected': Namespace & Record<'env' | 'subject' | 'detail', string>;
 
   // Sharing. For a link, `subject` is the extending app. For a grant, it is the token, and `detail` is the base.
   readonly 'link-approved': Namespace & { readonly env: string; readonly subject: string };

@@ -66,6 +66,7 @@ async function keepSecretFlags(declared: DeclaredSecrets, candidate: Candidate):
           takesRequests: (env) => gate.isProtected(env),
           gate: (candidate) => gate.clear(candidate),
           preparations: [
+            (candidate, clearance) => preflight.connectIfCleared(candidate, clearance),
             (candidate) => keys.prepare(candidate),
             (candidate) => keepSecretFlags(declared, candidate),
             ({ proposal }) => grants.letReadExtended(proposal.documents, proposal.caller.actor),

@@ -114,7 +114,8 @@ export class Readers {
       awaitsRestart: uses.some((use) => use.content === 'applied' && use.applied.isGrayWithheld === true),
       isInProgress: uses.some(({ outcome }) => outcome?.state === 'in-progress'),
       hasFailedHandler: uses.some(
-        ({ outcome }) => outcome?.state === 'failed' && outcome.cause === 'handler',
+        ({ outcome }) =>
+          outcome?.state === 'failed' && (outcome.cause === 'handler' || outcome.cause === 'resource'),
       ),
       isNewSdk: row.capabilities?.includes('rollouts') === true,
       coverage: new Set(uses.map(({ name }) => name)).size,

@@ -1,0 +1,115 @@
+import { type NamespaceName } from '@conclave/center-api';
+import { decodeInstance, encodeInstance, instanceKey } from '@conclave/config-model';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { TrialService } from '../../release/trial/trial.service.js';
+import { type PooledOptions, startPooled } from '../../testing/pooled-instance.js';
+import { billing, pay, root, SecretWorld, shared } from '../../testing/secret-world.js';
+import { Instances } from './instances.js';
+
+let world: SecretWorld;
+beforeEach(async () => {
+  world = await SecretWorld.open();
+  await rotate('one');
+});
+afterEach(() => world.close());
+
+async function rotate(password: string, name: NamespaceName = billing) {
+  await world.set(name, 'db.password', password);
+  await release(name);
+}
+
+async function release(name: NamespaceName) {
+  const releasing = world.center.releases.release(root, {
+    env: 'prod',
+    documents: [name],
+    allowMissingKeys: 'test',
+  });
+  await Promise.all([releasing, world.conclave.advance('4s')]);
+  await world.conclave.advance('2s');
+}
+
+async function start(instanceId: string, options: PooledOptions = {}) {
+  const { value: appKey } = await world.appKeys.reveal(root, { env: 'prod', app: options.app ?? 'shop' });
+  return startPooled(world.conclave, instanceId, { appKey, ...options });
+}
+
+const rotations = async (name: NamespaceName = billing, isNamed = true) =>
+  (await world.center.app.get(Instances).progress(name, { isNamed: () => isNamed, canView: () => isNamed }))
+    .rotations;
+
+it('is open until the last instance has closed its old pool, also after a later release', async () => {
+  const [, busy] = [await start('idle'), await start('busy')];
+  expect(await rotations()).toBeUndefined();
+  const transaction = busy.pool!.hold();
+  await rotate('two');
+  await world.set(billing, 'other', 'unrelated');
+  await release(billing);
+  await start('new');
+  const subject = { path: 'db.password', release: '2', isSecret: true, unconfirmed: 0 };
+  expect(await rotations()).toEqual([
+    { ...subject, closed: 2, open: 1, instances: [{ instance: 'busy', state: 'open' }] },
+  ]);
+  transaction.release();
+  await world.conclave.advance('2s');
+  expect(await rotations()).toEqual([{ ...subject, closed: 3, open: 0, instances: [] }]);
+});
+
+it('names the instances that it cannot vouch for', async () => {
+  await start('pooled');
+  await start('restarts', { restartOnly: ['db'], hasPool: false });
+  await start('reads', { hasPool: false });
+  await rotate('two');
+  const key = (instance: string) => instanceKey({ env: 'prod', app: 'shop', instance });
+  const row = decodeInstance((await world.client.kv.get(key('pooled')))!.text);
+  await world.client.kv.put(key('older'), encodeInstance({ ...row, capabilities: ['rollouts'] }));
+  await world.conclave.settle();
+  const [{ closed, open, unconfirmed, instances }] = (await rotations())! as [never];
+  expect([closed, open, unconfirmed]).toEqual([1, 0, 3]);
+  expect(instances).toEqual(
+    expect.arrayContaining([
+      { instance: 'older', state: 'older-sdk' },
+      { instance: 'reads', state: 'no-resource' },
+      { instance: 'restarts', state: 'restart-needed' },
+    ]),
+  );
+});
+
+it('never counts as closed while a frozen instance goes missing', async () => {
+  await start('awake');
+  (await start('frozen')).clock.suspend();
+  await rotate('two');
+  const states = new Set<string | undefined>();
+  for (let step = 0; step < 100; step += 1) {
+    states.add((await rotations())?.[0]?.instances[0]?.state);
+    await world.conclave.advance('200ms');
+  }
+  expect([...states]).toEqual(['open', 'missing']);
+});
+
+it('counts the pools of other teams for the owner of a base, without their names', async () => {
+  await rotate('one', shared);
+  await world.center.drafts.save(root, pay, { content: 'name: pay', extends: ['shop/shared'], seen: '0' });
+  await release(pay);
+  (await start('pay-1', { app: 'pay', namespace: 'main' })).pool!.hold();
+  await rotate('two', shared);
+  expect(await rotations(shared, false)).toMatchObject([{ release: '2', open: 1, instances: [] }]);
+  expect(await rotations(shared)).toMatchObject([{ instances: [{ app: 'pay', instance: 'pay-1' }] }]);
+  expect(await rotations(pay)).toBeUndefined();
+});
+
+it('does not take the values of a cancelled trial for a rotation', async () => {
+  await start('tester');
+  await world.set(billing, 'db.password', 'two');
+  const trials = world.center.app.get(TrialService);
+  const { id } = await trials.start(root, {
+    env: 'prod',
+    documents: [billing],
+    app: 'shop',
+    instance: 'tester',
+  });
+  await world.conclave.advance('2s');
+  expect(await rotations()).toBeUndefined();
+  await trials.takeBack(root, 'prod', id);
+  await world.conclave.advance('2s');
+  expect(await rotations()).toBeUndefined();
+});

@@ -1,0 +1,100 @@
+import { type Rotation, type RotationUse } from '@conclave/center-api';
+import {
+  type InstanceRow,
+  restartLimits,
+  type RotatedPath,
+  rotatedPathsMax,
+  rotatedStates,
+  rotationsCapability,
+} from '@conclave/config-model';
+import { stateOfReport } from './report-states.js';
+import { type InForceByName, type Report } from './taken-releases.js';
+
+const rotationsMax = 20;
+const namedMax = 20;
+
+export interface RotationInputs {
+  /** `app/namespace`. */
+  readonly name: string;
+  readonly inForce: InForceByName;
+  readonly readers: readonly Report[];
+  /** The last reports of readers that have ended without announcing it. */
+  readonly missing: readonly Report[];
+  /** True for the apps whose instances the caller may know. */
+  readonly isNamed: (app: string) => boolean;
+}
+
+type Subject = Pick<Rotation, 'path' | 'release' | 'isSecret'>;
+
+/** The paths of a namespace that a resource has followed, newest first. Without a resource, nothing could confirm anything. */
+export function rotatedPaths(
+  name: string,
+  inForce: InForceByName,
+  readers: readonly Report[],
+): readonly Subject[] {
+  const current = inForce.get(name)?.current?.release ?? 0n;
+  const newest = new Map<string, Subject>();
+  for (const { row } of readers) {
+    for (const { path, release, state, isSecret } of reportedPaths(row, name)) {
+      // A higher number is that of a rollout or a trial.
+      const isCurrent = state !== 'no-resource' && BigInt(release) <= current;
+      if (isCurrent && BigInt(release) > BigInt(newest.get(path)?.release ?? -1))
+        newest.set(path, { path, release, ...(isSecret && { isSecret }) });
+    }
+  }
+  const byAge = (a: Subject, b: Subject): number =>
+    Number(BigInt(b.release) - BigInt(a.release)) || a.path.localeCompare(b.path);
+  return [...newest.values()].sort(byAge).slice(0, rotationsMax);
+}
+
+/** Counts the instances that may still use the value which a release has replaced. */
+export function rotationOf(subject: Subject, inputs: RotationInputs): Rotation {
+  const { name, readers, missing, isNamed } = inputs;
+  const uses = [
+    ...readers.map((report) => ({ id: report.id, state: useOf(report, subject.path, inputs) })),
+    ...missing.map(({ id }) => ({ id, state: 'missing' as const })),
+  ];
+  const others = uses.flatMap(({ id, state }) => (state === 'closed' ? [] : { id, state }));
+  const open = others.filter(({ state }) => state === 'open');
+  const unconfirmed = others.filter(({ state }) => state !== 'open');
+  const isOwn = (app: string): boolean => name.startsWith(`${app}/`);
+  const instances = [unconfirmed, open]
+    .flatMap((all) => all.filter(({ id }) => isOwn(id.app) || isNamed(id.app)).slice(0, namedMax))
+    .map(({ id: { app, instance }, state }) => ({ ...(!isOwn(app) && { app }), instance, state }));
+  const counts = { closed: uses.length - others.length, open: open.length, unconfirmed: unconfirmed.length };
+  return { ...subject, ...counts, instances };
+}
+
+function useOf(report: Report, path: string, { name, inForce }: RotationInputs): RotationUse | 'closed' {
+  const { row } = report;
+  const taken = stateOfReport(report, inForce).taken.get(name);
+  if (row.capabilities?.includes(rotationsCapability) !== true) return 'older-sdk';
+  if (taken?.state !== 'applied' || taken.outcome?.cause === 'held-back') return 'open';
+  const users = [...row.namespaces].flatMap(([asked, each]) =>
+    asked === name || each.extends?.has(name) ? each : [],
+  );
+  const mayHave = (paths: readonly string[] = []): boolean =>
+    paths.length >= restartLimits.paths || paths.some((each) => overlaps(each, path));
+  if (users.some(({ awaitsRestart }) => mayHave(awaitsRestart))) return 'restart-needed';
+  if (users.some(({ overridden }) => mayHave(overridden))) return 'overridden';
+  // Another document of the same view can have changed the path since.
+  const all = users.map((each) =>
+    [each, ...(each.extends?.values() ?? [])].flatMap(({ rotated = [] }) => rotated),
+  );
+  const states = all.flatMap((rotated) => {
+    const own = rotated.filter((each) => overlaps(each.path, path)).map(({ state }) => state);
+    return own.length === 0 && rotated.length >= rotatedPathsMax ? 'no-resource' : own;
+  });
+  return rotatedStates.find((state) => states.includes(state)) ?? 'closed';
+}
+
+function reportedPaths({ namespaces }: InstanceRow, name: string): readonly RotatedPath[] {
+  const paths: RotatedPath[] = [];
+  for (const [asked, applied] of namespaces)
+    paths.push(...((asked === name ? applied : applied.extends?.get(name))?.rotated ?? []));
+  return paths;
+}
+
+function overlaps(a: string, b: string): boolean {
+  return a === b || a.startsWith(`${b}.`) || b.startsWith(`${a}.`);
+}

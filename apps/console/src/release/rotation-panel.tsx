@@ -1,0 +1,77 @@
+import { type Progress, type Rotation, sameRotations } from '@conclave/center-api';
+import { Link } from '@tanstack/react-router';
+import { type ReactElement } from 'react';
+import { keyOf } from '../instances/instances-search.js';
+import { useTexts } from '../texts/texts.js';
+
+const tones = { open: 'warn', unconfirmed: 'warn', closed: 'good' } as const;
+
+/** Says whether the values that the current release has replaced are still in use. */
+export function RotationPanel({
+  env,
+  progress,
+}: {
+  readonly env: string;
+  readonly progress: Progress;
+}): ReactElement | null {
+  const { say } = useTexts();
+  const { rotations = [], release, app } = progress;
+  const shown = sameRotations(rotations.filter((each) => each.release === release || each.open > 0));
+  if (shown.length === 0) return null;
+  return (
+    <section className="panel" style={{ marginBottom: 16 }} aria-label={say('rotation')}>
+      <h2>{say('rotation')}</h2>
+      <div className="list" aria-live="polite">
+        {shown.map(({ paths, rotation }) => (
+          <Row key={paths[0]} env={env} app={app} paths={paths} rotation={rotation} />
+        ))}
+      </div>
+    </section>
+  );
+}
+
+function Row({
+  env,
+  app,
+  paths,
+  rotation: { release, isSecret, closed, open, unconfirmed, instances },
+}: {
+  readonly env: string;
+  readonly app: string;
+  readonly paths: readonly string[];
+  readonly rotation: Rotation;
+}): ReactElement {
+  const { say } = useTexts();
+  const state = open > 0 ? 'open' : unconfirmed > 0 ? 'unconfirmed' : 'closed';
+  const unlisted = open + unconfirmed - instances.length;
+  const count = { open, unconfirmed, closed }[state];
+  return (
+    <div>
+      <div className="grow problem" style={{ overflowWrap: 'anywhere' }}>
+        <span className="mono">{paths.join(say('listSeparator'))}</span>
+        <span>
+          {say(`rotationSummary_${state}`, { count, release })}
+          {state === 'closed' && isSecret === true && say('sentenceGap') + say('rotationRevoke')}
+        </span>
+        {instances.map((each) => (
+          <span key={`${each.app} ${each.instance}`} className="small">
+            <Link
+              className="mono"
+              to="/$env/-/instances"
+              params={{ env }}
+              search={{ open: keyOf({ app, ...each }) }}
+            >
+              {each.instance}
+            </Link>
+            <span className="dim">
+              {' · '}
+              {[each.app, say(`rotationUse_${each.state}`)].filter(Boolean).join(' · ')}
+            </span>
+          </span>
+        ))}
+        {unlisted > 0 && <span className="small dim">{say('andMore', { count: unlisted })}</span>}
+      </div>
+      <span className={`chip ${tones[state]}`}>{say(`rotationState_${state}`)}</span>
+    </div>
+  );
+}
