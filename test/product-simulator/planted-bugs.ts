@@ -1,4 +1,5 @@
 import { type Instance } from '@conclave/center-api';
+import { internalsOf } from '@conclave/client/internal';
 import { WebhookSender } from '../../apps/center/src/activity/webhook/webhook-sender.js';
 import { DraftService } from '../../apps/center/src/editing/draft/draft.service.js';
 import { DataKeyService } from '../../apps/center/src/editing/secret/data-key.service.js';
@@ -380,5 +381,26 @@ export const plantedBugs: readonly PlantedBug[] = [
       wrap(Reflect.get(instance, 'turns') as RestartGate, 'report', (report, release) =>
         report(release, 'confirmed'),
       ),
+  },
+  {
+    name: 'draining-pools-ignored',
+    signature: 'outcomes/closed-while-in-use',
+    seed: 15,
+    operations: 14,
+    client: ({ config }) =>
+      wrap(internalsOf(config)!.resources, 'stateOf', (stateOf, ...args) => stateOf(...args) && 'closed'),
+  },
+  {
+    name: 'connects-before-approval',
+    signature: 'two-people/connection-without-approval',
+    seed: 18,
+    operations: 30,
+    center: ({ app }) => {
+      const preflight = app.get(PreflightCheck);
+      wrap(preflight, 'check', async (check, candidate) => {
+        await check(candidate);
+        await preflight.connectIfCleared(candidate, { operations: [], approval: { request: 'assumed' } });
+      });
+    },
   },
 ];

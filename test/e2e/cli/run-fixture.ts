@@ -7,6 +7,10 @@ import { freePorts, MemberProcess } from '../../members/member-process.js';
 import { runCommand } from '../server/command.js';
 import { LockProcess, type LockSetting } from './lock-process.js';
 
+/** Crashes at its start for the mode `bad`, and otherwise runs until stdin closes. */
+export const service = 'echo "start $APP_MODE"; [ "$APP_MODE" != bad ] || exit 9; read x; exit 6';
+export const restarting = '--prefix APP --restart --settle 1s';
+
 const root = { name: 'root', password: 'a long root password' };
 
 /** A member with authentication enabled, and the app `shop` with a default app token. */

@@ -5,15 +5,13 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { freePorts, hasProgram } from '../../members/member-process.js';
 import { runApplication } from './joined-application.js';
 import { isRunning, type LockProcess, printPids } from './lock-process.js';
-import { RunFixture } from './run-fixture.js';
+import { cacheTests } from './run-cache-tests.js';
+import { restarting, RunFixture, service } from './run-fixture.js';
 
 let fixture: RunFixture;
 beforeAll(async () => void (fixture = await RunFixture.start()));
 afterAll(() => fixture.end());
 
-/** Crashes at its start for the mode `bad`, and otherwise runs until stdin closes. */
-const service = 'echo "start $APP_MODE"; [ "$APP_MODE" != bad ] || exit 9; read x; exit 6';
-const restarting = '--prefix APP --restart --settle 1s';
 const canUnshare =
   hasProgram('unshare') && spawnSync('unshare', ['-pf', '--mount-proc', 'true']).status === 0;
 
@@ -104,53 +102,7 @@ describe.concurrent('variables', () => {
 });
 
 describe.concurrent('restarts', () => {
-  it('returns to the last good configuration, also after its own restart and without the store', async (test) => {
-    const namespace = await fixture.namespace('crash', 'mode: one');
-    const first = fixture.run(test, `shop/crash ${restarting}`, service);
-    await namespace.reports({ applied: 1 });
-    await namespace.release('mode: two');
-    await namespace.reports({ applied: 1 });
-    await namespace.release('mode: bad');
-    await namespace.reports({ rejected: 1 });
-    await first.prints('start one\nstart two\nstart bad\nstart two\n');
-    first.child.stdin.end();
-    expect(await first.status).toBe(6);
-
-    const second = fixture.run(test, `shop/crash ${restarting}`, service);
-    await namespace.reports({ rejected: 1 });
-    await second.prints('start bad\nstart two\n');
-    await second.prints("the newest release of 'crash' was rejected: using the configuration");
-    second.child.stdin.end();
-    expect(await second.status).toBe(6);
-
-    const offline = fixture.run(test, ['shop/crash', '--prefix=APP', ...(await fixture.outage())], service);
-    offline.child.stdin.end();
-    expect(await offline.result()).toMatchObject({ status: 6, stdout: 'start two\n' });
-
-    const job = fixture.run(test, 'shop/crash --prefix APP', service);
-    expect(await job.result()).toEqual({ status: 9, stdout: 'start bad\n', stderr: '' });
-  });
-
-  it.for([
-    ['two', 'start two\n'],
-    ['bad', 'start bad\nstart one\n'],
-  ])(
-    'tries the pending release %s without the store, and then the last that ran',
-    async ([mode, stdout], test) => {
-      const namespace = await fixture.namespace(`pending-${mode}`, 'mode: one');
-      const flags = [`shop/pending-${mode}`, '--prefix=APP', '--settle=1s'];
-      const first = fixture.run(test, flags, service);
-      await namespace.reports({ applied: 1 });
-      await namespace.release(`mode: ${mode}`);
-      await first.prints('takes effect at the next start');
-      first.child.kill('SIGTERM');
-      await first.status;
-      const offline = fixture.run(test, [...flags, ...(await fixture.outage())], service);
-      await offline.prints(stdout);
-      offline.child.kill('SIGTERM');
-      expect(await offline.result()).toMatchObject({ stdout });
-    },
-  );
+  cacheTests(() => fixture);
 
   it('restarts one instance at a time with a default app token', async (test) => {
     const namespace = await fixture.namespace('fleet', 'mode: one');

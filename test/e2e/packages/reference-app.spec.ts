@@ -1,142 +1,216 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { freePorts, hasProgram } from '../../members/member-process.js';
+import { hasMariaDb } from '../sdk/mariadb-server.js';
 import { postgresPrograms } from '../sdk/postgres-server.js';
 import { firstSecret, preload, secondSecret, session } from './adoption-fixture.js';
 import { databasePassword, ReferenceApp, sample } from './reference-app.js';
+import { addResources, Logins, traffic } from './rotation-story.js';
 
 const guide = (text: string) => sample('guides/adopt.md', text);
 const nodeOptions = { NODE_OPTIONS: preload.join(' ') };
 const schema = { CONCLAVE_SCHEMA: 'dist/config/env.schema.js,dist/**/*.config.js' };
 const serving = { secret: firstSecret, status: 200 };
-const hasServers = postgresPrograms !== undefined && hasProgram('redis-server');
+const hasServers = postgresPrograms !== undefined && hasProgram('redis-server') && hasMariaDb;
 
 let app: ReferenceApp;
 
 /** The steps of one story: each needs those before it. */
-describe.runIf(hasServers)('the reference application (install postgresql and redis-server)', () => {
-  beforeAll(async () => void (app = await ReferenceApp.install()), 1_200_000);
-  afterAll(() => app?.remove());
+describe.runIf(hasServers)(
+  'the reference application (install postgresql, mariadb-server and redis-server)',
+  () => {
+    beforeAll(async () => void (app = await ReferenceApp.install()), 1_200_000);
+    afterAll(() => app?.remove());
 
-  it('is imported, and builds with a live variable and a job that runs once', async () => {
-    app.writeEnvFile(app.variables);
-    const steps = `${await guide('config import')}\necho "$CONCLAVE_URL"`;
-    app.url = (await app.administer(['bash', '-ec', steps]).exits(0)).stdout.trim().split('\n').at(-1)!;
-    rmSync(app.path('.env'));
-    const stored = JSON.stringify(await app.conclaveServer.center.namespace(app.namespace));
-    for (const secret of [firstSecret, databasePassword]) expect(stored).not.toContain(secret);
+    it('is imported, and builds with a live variable and a job that runs once', async () => {
+      app.writeEnvFile(app.variables);
+      const steps = `${await guide('config import')}\necho "$CONCLAVE_URL"`;
+      app.url = (await app.administer(['bash', '-ec', steps]).exits(0)).stdout.trim().split('\n').at(-1)!;
+      rmSync(app.path('.env'));
+      const stored = JSON.stringify(await app.conclaveServer.center.namespace(app.namespace));
+      for (const secret of [firstSecret, databasePassword]) expect(stored).not.toContain(secret);
 
-    const module = (await guide('liveVariables')).replace(/;$/, ',');
-    app.edit(
-      'src/app.module.ts',
-      ['import ', "import { ConclaveModule } from '@conclave/client/nest';\nimport "],
-      ['ScheduleModule.forRoot(),', `ScheduleModule.forRoot(), ${module}`],
-    );
-    app.edit(
-      'src/notes/notes.service.ts',
-      ["{ Cron } from '@nestjs/schedule'", "{ CronOnce } from '@conclave/client/nest'"],
-      ['@Cron(', '@CronOnce('],
-    );
-    await app.shell('npm run build').exits(0);
-  });
+      const module = (await guide('liveVariables')).replace(/;$/, ',');
+      app.edit(
+        'src/app.module.ts',
+        ['import ', "import { ConclaveModule } from '@conclave/client/nest';\nimport "],
+        ['ScheduleModule.forRoot(),', `ScheduleModule.forRoot(), ${module}`],
+      );
+      app.edit(
+        'src/notes/notes.service.ts',
+        ["{ Cron } from '@nestjs/schedule'", "{ CronOnce } from '@conclave/client/nest'"],
+        ['@Cron(', '@CronOnce('],
+      );
+      await app.shell('npm run build').exits(0);
+    });
 
-  it('migrates from three instances at once, seeds with ts-node, and lists none of them', async () => {
-    const migrate = await guide('conclave lock');
-    const runs = await Promise.all([1, 2, 3].map(() => app.shell(migrate).exits(0)));
-    expect(runs.filter(({ stdout }) => stdout.includes('No migrations are pending'))).toHaveLength(2);
-    expect(await app.column('SELECT name FROM migrations')).toHaveLength(2);
+    it('migrates from three instances at once, seeds with ts-node, and lists none of them', async () => {
+      const migrate = await guide('conclave lock');
+      const runs = await Promise.all([1, 2, 3].map(() => app.shell(migrate).exits(0)));
+      expect(runs.filter(({ stdout }) => stdout.includes('No migrations are pending'))).toHaveLength(2);
+      expect(await app.column('SELECT name FROM migrations')).toHaveLength(2);
 
-    await app.shell('npm run seed', nodeOptions).exits(0);
-    expect(await app.column('SELECT text FROM note')).toEqual(['Welcome']);
-    await app.reports();
-    expect(await app.conclaveServer.center.instances('dev', app.name, { missing: true })).toEqual([]);
-  });
+      await app.shell('npm run seed', nodeOptions).exits(0);
+      expect(await app.column('SELECT text FROM note')).toEqual(['Welcome']);
+      await app.reports();
+      expect(await app.conclaveServer.center.instances('dev', app.name, { missing: true })).toEqual([]);
+    });
 
-  it('runs its Jest tests in a shell with the real URL, and fires its job through the fake', async () => {
-    const withFake = readFileSync(app.path('test/app.e2e-spec.ts'), 'utf8')
-      .replace(
-        'import ',
-        "import { TestConclave, TestConclaveModule } from '@conclave/client/testing/nest';\nimport ",
-      )
-      .replace('[AppModule]', '[AppModule, TestConclaveModule.with({})]')
-      .replace('notes.purge()', "app.get(TestConclave).fireCron('purge')");
-    writeFileSync(app.path('test/fake.e2e-spec.ts'), withFake);
-    // With @CronOnce, a direct call runs only at a scheduled time. The copy above runs this test through fireCron.
-    app.edit('test/app.e2e-spec.ts', ["it('purges", "it.skip('purges"]);
-    const reports = await app.conclaveServer.recordReports(app.name);
+    it('runs its Jest tests in a shell with the real URL, and fires its job through the fake', async () => {
+      const withFake = readFileSync(app.path('test/app.e2e-spec.ts'), 'utf8')
+        .replace(
+          'import ',
+          "import { TestConclave, TestConclaveModule } from '@conclave/client/testing/nest';\nimport ",
+        )
+        .replace('[AppModule]', '[AppModule, TestConclaveModule.with({})]')
+        .replace('notes.purge()', "app.get(TestConclave).fireCron('purge')");
+      writeFileSync(app.path('test/fake.e2e-spec.ts'), withFake);
+      // With @CronOnce, a direct call runs only at a scheduled time. The copy above runs this test through fireCron.
+      app.edit('test/app.e2e-spec.ts', ["it('purges", "it.skip('purges"]);
+      const reports = await app.conclaveServer.recordReports(app.name);
 
-    const { output } = await app.shell('npx jest --runInBand', nodeOptions).exits(0);
-    expect(output).toMatch(/^Tests: +1 skipped, 7 passed, 8 total$/m);
-    expect(await reports()).toEqual([]);
+      const { output } = await app.shell('npx jest --runInBand', nodeOptions).exits(0);
+      expect(output).toMatch(/^Tests: +1 skipped, 7 passed, 8 total$/m);
+      expect(await reports()).toEqual([]);
 
-    const withoutPreload = await app.shell('node_modules/.bin/jest test/app').exits(0);
-    expect(withoutPreload.output).toContain('this test connects through CONCLAVE_URL');
-    expect(await app.column('SELECT text FROM note')).toEqual(['Welcome']);
-  });
+      const withoutPreload = await app.shell('node_modules/.bin/jest test/app').exits(0);
+      expect(withoutPreload.output).toContain('this test connects through CONCLAVE_URL');
+      expect(await app.column('SELECT text FROM note')).toEqual(['Welcome']);
+    });
 
-  it('works on a laptop with .env and no server, and says so', async () => {
-    app.writeEnvFile({ ...app.variables, JWT_SECRET: secondSecret });
-    onTestFinished(() => rmSync(app.path('.env')));
-    const running = app.preloaded('dist/main.js', { CONCLAVE_URL: undefined });
-    expect(await session(await running.url())).toEqual({ secret: secondSecret, status: 200 });
-    expect(running.output).toContain('uses local values and defaults; locks, elections and schedules fail');
-  });
+    it('works on a laptop with .env and no server, and says so', async () => {
+      app.writeEnvFile({ ...app.variables, JWT_SECRET: secondSecret });
+      onTestFinished(() => rmSync(app.path('.env')));
+      const running = app.preloaded('dist/main.js', { CONCLAVE_URL: undefined });
+      expect(await session(await running.url())).toEqual({ secret: secondSecret, status: 200 });
+      expect(running.output).toContain('uses local values and defaults; locks, elections and schedules fail');
+    });
 
-  it('follows a live boolean under PM2, except where it is overridden, and restarts during an outage', async () => {
-    const [port] = await freePorts(1);
-    const url = `http://127.0.0.1:${port}`;
-    await app.release({ PORT: String(port) });
-    app.edit('ecosystem.config.js', ['instances: 2,', `instances: 2, ${await pm2Settings()}`]);
-    const pm2 = app.pm2();
-    // Another application has started the daemon.
-    await pm2('ping', { CONCLAVE_URL: app.url.replace('app=shop', 'app=other') }).exits(0);
-    await pm2('start ecosystem.config.js', schema).exits(0);
-    const overriding = app.preloaded('dist/main.js', { ...schema, PORT: '0', MAINTENANCE: 'false' });
-    const overridingUrl = await overriding.url();
-    await expect.poll(() => session(url), { timeout: 120_000 }).toEqual(serving);
-    await app.reports('up-to-date', 'up-to-date', 'up-to-date');
+    it('follows a live boolean under PM2, except where it is overridden, and restarts during an outage', async () => {
+      const [port] = await freePorts(1);
+      const url = `http://127.0.0.1:${port}`;
+      await app.release({ PORT: String(port) });
+      app.edit('ecosystem.config.js', ['instances: 2,', `instances: 2, ${await pm2Settings()}`]);
+      const pm2 = app.pm2();
+      // Another application has started the daemon.
+      await pm2('ping', { CONCLAVE_URL: app.url.replace('app=shop', 'app=other') }).exits(0);
+      await pm2('start ecosystem.config.js', schema).exits(0);
+      const overriding = app.preloaded('dist/main.js', { ...schema, PORT: '0', MAINTENANCE: 'false' });
+      const overridingUrl = await overriding.url();
+      await expect.poll(() => session(url), { timeout: 120_000 }).toEqual(serving);
+      await app.reports('up-to-date', 'up-to-date', 'up-to-date');
 
-    await app.conclave('config set shop/env MAINTENANCE=true').exits(0);
-    await app.conclave('config release shop/env --wait 100%').exits(0);
-    expect([(await session(url)).status, (await session(overridingUrl)).status]).toEqual([503, 200]);
-    await app.release({ MAINTENANCE: 'false' });
-    await expect.poll(() => session(url)).toEqual(serving);
+      await app.conclave('config set shop/env MAINTENANCE=true').exits(0);
+      await app.conclave('config release shop/env --wait 100%').exits(0);
+      expect([(await session(url)).status, (await session(overridingUrl)).status]).toEqual([503, 200]);
+      await app.release({ MAINTENANCE: 'false' });
+      await expect.poll(() => session(url)).toEqual(serving);
 
-    await app.set({ DB_PORT: '70000' });
-    // On a busy machine, the first check can end before the instances have loaded their registerAs files.
-    const preflight = async () => {
-      const check = app.conclave('config check shop/env');
-      return `${await check.ended} ${check.output}`;
-    };
-    await expect
-      .poll(preflight, { timeout: 120_000 })
-      .toMatch(/^5 .*DB_PORT must not be greater than 65535/s);
-    await app.release({ DB_PORT: app.variables['DB_PORT'], JWT_SECRET: secondSecret });
-    await app.reports('restart-needed', 'restart-needed', 'restart-needed');
-    expect(await session(url)).toEqual(serving);
+      await app.set({ DB_PORT: '70000' });
+      // On a busy machine, the first check can end before the instances have loaded their registerAs files.
+      const preflight = async () => {
+        const check = app.conclave('config check shop/env');
+        return `${await check.ended} ${check.output}`;
+      };
+      await expect
+        .poll(preflight, { timeout: 120_000 })
+        .toMatch(/^5 .*DB_PORT must not be greater than 65535/s);
+      await app.release({ DB_PORT: app.variables['DB_PORT'], JWT_SECRET: secondSecret });
+      await app.reports('restart-needed', 'restart-needed', 'restart-needed');
+      expect(await session(url)).toEqual(serving);
 
-    const resume = app.conclaveServer.pauseStore();
-    await pm2('restart shop --update-env', { CONCLAVE_START_TIMEOUT: '200ms' }).exits(0);
-    await expect
-      .poll(() => session(url), { timeout: 120_000 })
-      .toEqual({ secret: secondSecret, status: 200 });
-    resume();
-  }, 400_000);
+      const resume = app.conclaveServer.pauseStore();
+      await pm2('restart shop --update-env', { CONCLAVE_START_TIMEOUT: '200ms' }).exits(0);
+      await expect
+        .poll(() => session(url), { timeout: 120_000 })
+        .toEqual({ secret: secondSecret, status: 200 });
+      resume();
+    }, 400_000);
 
-  it('fails the deploy check of a build that needs a new key, until the key is released', async () => {
-    const deployCheck = await guide('npx conclave-check');
-    const check = () => app.shell(deployCheck);
-    const queue = readFileSync(app.path('dist/config/cache.config.js'), 'utf8').replaceAll(
-      'REDIS_URL',
-      'QUEUE_URL',
-    );
-    writeFileSync(app.path('dist/config/queue.config.js'), queue);
-    app.edit('.env.example', ['PORT=', 'QUEUE_URL=\nPORT=']);
-    expect((await check().exits(1)).stdout).toContain('QUEUE_URL must match');
-    await app.release({ QUEUE_URL: app.variables['REDIS_URL'] });
-    await check().exits(0);
-  });
-});
+    it('fails the deploy check of a build that needs a new key, until the key is released', async () => {
+      const deployCheck = await guide('npx conclave-check');
+      const check = () => app.shell(deployCheck);
+      const queue = readFileSync(app.path('dist/config/cache.config.js'), 'utf8').replaceAll(
+        'REDIS_URL',
+        'QUEUE_URL',
+      );
+      writeFileSync(app.path('dist/config/queue.config.js'), queue);
+      app.edit('.env.example', ['PORT=', 'QUEUE_URL=\nPORT=']);
+      expect((await check().exits(1)).stdout).toContain('QUEUE_URL must match');
+      await app.release({ QUEUE_URL: app.variables['REDIS_URL'] });
+      await check().exits(0);
+    });
+
+    it('keeps two of three instances serving when a restart has a wrong password, and recovers by itself', async () => {
+      const ports = await freePorts(3);
+      const run = 'npx conclave run --restart --pass-credentials --settle 1s --instance-id "pod-$LOCAL_PORT"';
+      for (const port of ports)
+        app.shell(`${run} -- sh -c 'PORT=$LOCAL_PORT exec node dist/main.js'`, { LOCAL_PORT: String(port) });
+      const isServing = (port: number) =>
+        session(`http://127.0.0.1:${port}`).then(
+          ({ status }) => status === 200,
+          () => false,
+        );
+      const serving = async () => (await Promise.all(ports.map(isServing))).filter(Boolean).length;
+      await expect.poll(serving, { timeout: 120_000 }).toBe(3);
+      await app.reports('up-to-date', 'up-to-date', 'up-to-date');
+
+      await app.set({ DB_PASSWORD: 'a mistyped password' });
+      const release = app.conclave('config release shop/env --wait 100% --rollback-on-failure');
+      let [isReleasing, fewest] = [true, 3];
+      void release.ended.then(() => (isReleasing = false));
+      const hasRecovered = async () => {
+        const count = await serving();
+        fewest = Math.min(fewest, count);
+        return count === 3 && !isReleasing;
+      };
+      await expect.poll(hasRecovered, { timeout: 180_000, interval: 500 }).toBe(true);
+      expect((await release.exits(4)).stdout).toMatch(/failed {2}pod-\d+: .*exited with 1.*rolled back/s);
+      expect(fewest).toBe(2);
+    }, 400_000);
+
+    it('rotates three logins ten times under load, and stops a wrong password, without a failed request', async () => {
+      const logins = await Logins.start(app);
+      await Promise.all([addResources(app), logins.add('user0')]);
+      await app.release({});
+      await app.forgetInstances();
+      const urls = await Promise.all([1, 2, 3].map(() => app.preloaded('dist/main.js', { PORT: '0' }).url()));
+      await app.reports('up-to-date', 'up-to-date', 'up-to-date');
+      const stop = traffic(urls, 4);
+      const connections = [12, 12, 3];
+      await expect.poll(() => logins.connections()).toEqual(connections);
+
+      const release = (flags: string) => app.conclave(`config release shop/env ${flags}`);
+      for (let round = 1; round <= 10; round += 1) {
+        await logins.add(`user${round}`);
+        const { stdout } = await release('--wait 100% --rollback-on-failure').exits(0);
+        expect(stdout).toMatch(
+          /on 3 instances, no resource uses the value of DB_PASSWORD, DB_USER, LEDGER_URL, REDIS_URL .*revoke it$/m,
+        );
+        await logins.revoke(`user${round - 1}`);
+      }
+      await expect.poll(() => logins.connections()).toEqual(connections);
+
+      await logins.draft({
+        DB_PASSWORD: 'wrong',
+        REDIS_URL: app.variables['REDIS_URL'].replace('//', '//user10:wrong@'),
+      });
+      const { output } = await release('--check').exits(5);
+      for (const reason of ['database threw error (28P01)', 'cache threw ReplyError'])
+        expect(output).toContain(reason);
+      await app.conclave('config discard shop/env').exits(0);
+      await logins.draft({ LEDGER_URL: `mariadb://user10:wrong@127.0.0.1:${logins.mariaDb.port}/test` });
+      const rollout = await release('--rollout 1,100% --bake 10s --wait').exits(5);
+      expect(rollout.output).toMatch(
+        /aborted at step 1 of 2 \(1\): .*ledger threw Error \(ER_ACCESS_DENIED_ERROR\)/,
+      );
+
+      const statuses = await stop();
+      expect(new Set(statuses)).toEqual(new Set([201]));
+      expect(Number(logins.mariaDb.execute('SELECT count(*) FROM entry'))).toBe(statuses.length);
+    }, 600_000);
+  },
+);
 
 async function pm2Settings() {
   const lines = (await sample('reference/processes.md', 'node_args')).split('\n');

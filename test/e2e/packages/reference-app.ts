@@ -1,5 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { basename, join } from 'node:path';
 import { parse } from 'dotenv';
 import { Client } from 'pg';
@@ -8,12 +9,17 @@ import { RedisServers } from '../../benchmark/latency/redis-servers.js';
 import { codeBlocks } from '../../docs/markdown.js';
 import { freePorts, repositoryRoot } from '../../members/member-process.js';
 import { releaseEnvironment } from '../../members/released-program.js';
+import { type LoginServer, loginsOf } from '../sdk/login-servers.js';
 import { PostgresServer } from '../sdk/postgres-server.js';
 import { AdoptedApp, AdoptionFixture, firstSecret } from './adoption-fixture.js';
 import { type Command } from './command.js';
 import { packageNames, type PackedPackages } from './packed-packages.js';
 
 export const databasePassword = 'kq7-Zu2-vx9-Lp4';
+
+const { version: mysqlVersion } = createRequire(import.meta.url)('mysql2/package.json') as {
+  version: string;
+};
 
 type Variables = Readonly<Record<string, string>>;
 
@@ -46,6 +52,10 @@ export class ReferenceApp extends AdoptedApp {
     return app;
   }
 
+  get postgresLogins(): LoginServer {
+    return loginsOf(this.postgres, Number(this.variables['DB_PORT']), 'shop');
+  }
+
   /** A busy machine must not look like an outage. */
   override start(words: readonly string[], variables: NodeJS.ProcessEnv = {}): Command {
     return super.start(words, { CONCLAVE_START_TIMEOUT: '60s', ...variables });
@@ -75,6 +85,19 @@ export class ReferenceApp extends AdoptedApp {
     } finally {
       await client.end();
     }
+  }
+
+  /** Earlier steps have killed their instances, which would stay missing for an hour. */
+  async forgetInstances(): Promise<void> {
+    const listed = (): Promise<readonly unknown[]> =>
+      this.conclaveServer.center.instances('dev', this.name, { missing: true });
+    await expect.poll(() => this.instances(), { timeout: 60_000 }).toEqual([]);
+    await expect
+      .poll(
+        () => this.conclave(`del --prefix /conclave/fleet/dev/${this.name}/_missing/`).exits(0).then(listed),
+        { timeout: 60_000 },
+      )
+      .toEqual([]);
   }
 
   /** Returns a function that runs PM2. Its daemon and workers are stopped after the test. */
@@ -112,8 +135,13 @@ function installWithNpm(packed: PackedPackages): void {
   cpSync(join(repositoryRoot, 'examples/adopted-app'), cwd, { recursive: true, filter });
   const flags = ['--no-audit', '--no-fund', '--loglevel=error'];
   const env = { ...process.env, ...releaseEnvironment };
-  execFileSync('npm', ['install', ...flags, ...packageNames.map((name) => packed.tarball(name))], {
-    cwd,
-    env,
-  });
+  // The story adds a MariaDB data source.
+  execFileSync(
+    'npm',
+    ['install', ...flags, `mysql2@${mysqlVersion}`, ...packageNames.map((name) => packed.tarball(name))],
+    {
+      cwd,
+      env,
+    },
+  );
 }

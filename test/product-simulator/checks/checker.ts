@@ -22,6 +22,8 @@ export interface Observer {
   onExchange?(exchange: Exchange): void;
   onCommit?(commit: Commit): void;
   onInstance?(instance: Instance, event: InstanceEvent): void;
+  /** An instance has connected with the values of a preflight check. */
+  onConnect?(instance: Instance, name: string): void;
   onLaunch?(wrapper: Wrapper, command: Command): void;
   onWebhook?(name: string, body: string): void;
   onExport?(exported: Export): void;

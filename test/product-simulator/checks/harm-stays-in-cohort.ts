@@ -140,7 +140,7 @@ export class HarmStaysInCohort extends Checker {
         );
       const broken = brokenRules(
         build,
-        ownNamespaces(app).map((name) => before.effective(row.env, name, id)),
+        ownNamespaces(app).map((name) => before.withoutTrials().effective(row.env, name, id)),
       );
       if (broken.length > 0 && instance.isRejecting && affected.length === 2)
         this.report('advanced-after-rejection', `a rollout was promoted although ${id} rejects it`);

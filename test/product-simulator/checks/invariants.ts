@@ -2,6 +2,7 @@ import { type World } from '../world/world.js';
 import { AccessIsBounded } from './access-is-bounded.js';
 import { type Checker, type Report } from './checker.js';
 import { CohortSizes } from './cohort-sizes.js';
+import { ConnectionsArePermitted } from './connections-are-permitted.js';
 import { EmergenciesAreBounded } from './emergencies-are-bounded.js';
 import { EnforcedMeansChecked } from './enforced-means-checked.js';
 import { ExportIsTheRelease } from './export-is-the-release.js';
@@ -12,6 +13,7 @@ import { OnlyReleasesChangeValues } from './only-releases-change-values.js';
 import { PastIsTrue } from './past-is-true.js';
 import { RestartsAreConfirmed } from './restarts-are-confirmed.js';
 import { ReviewIsTheChange } from './review-is-the-change.js';
+import { RotationsAreTrue } from './rotations-are-true.js';
 import { SecretsStaySecret } from './secrets-stay-secret.js';
 import { StatusIsTrue } from './status-is-true.js';
 import { SuccessIsObserved } from './success-is-observed.js';
@@ -29,7 +31,7 @@ export const invariants = {
   review: [ReviewIsTheChange, WebhookMessages],
   enforced: [EnforcedMeansChecked],
   harm: [HarmStaysInCohort, CohortSizes],
-  'two-people': [TwoPeople],
+  'two-people': [TwoPeople, ConnectionsArePermitted],
   secrets: [SecretsStaySecret],
   teams: [TeamsAreIndependent],
   status: [StatusIsTrue],
@@ -38,7 +40,7 @@ export const invariants = {
   past: [PastIsTrue],
   emergency: [EmergenciesAreBounded],
   access: [AccessIsBounded],
-  outcomes: [SuccessIsObserved],
+  outcomes: [SuccessIsObserved, RotationsAreTrue],
 } satisfies Checkers;
 
 /** For a fleet under `conclave run`. The other checkers expect instances that apply a release at once. */

@@ -61,6 +61,13 @@ export class Published {
     return [...this.grays.values()].find((gray) => gray.rollout === rollout)?.instances ?? [];
   }
 
+  withoutTrials(): Published {
+    return new Published(
+      this.current,
+      new Map([...this.grays].filter(([, { rollout }]) => rollout !== undefined)),
+    );
+  }
+
   /** The state in which these documents, by `env/app/namespace`, have been released. */
   with(documents: Iterable<readonly [string, Document]>): Published {
     return new Published(new Map([...this.current, ...documents]), this.grays);

@@ -155,7 +155,9 @@ export const releaseKinds: Kinds = {
       const requests = parts.map((part, at) =>
         proposal('POST /releases', part, { includeAborted, ...(at === 0 ? partial : {}) }),
       );
-      if (preview) await world.api.all([{ ...requests[0], body: { ...requests[0].body, dryRun: true } }]);
+      const connecting = world.hasResources && { preflight: { connect: true } };
+      const body = { ...connecting, ...requests[0].body, dryRun: true };
+      if (preview) await world.api.all([{ ...requests[0], body }]);
       await submit(world, each, requests);
     },
   }),

@@ -10,6 +10,7 @@ import { type Build, type Harm, harmsOf, sizeViolations, totalViolations } from 
 import { ownNamespaces, restartOnlyPath } from './cast.js';
 import { Connection } from './connection.js';
 import { Handlers } from './handlers.js';
+import { Pools } from './pools.js';
 import { Process } from './time.js';
 import { type World } from './world.js';
 
@@ -67,6 +68,7 @@ export class Instance {
   /** Validators see its released value. Keyed by namespace and revision. */
   private readonly released = new Map<string, unknown>();
   handlers: Handlers | undefined;
+  pools: Pools | undefined;
   private readonly connection: Connection;
   private refs: readonly ConfigRef<object>[] = [];
   /** The harmful values that it runs, and whether they have taken effect. */
@@ -157,6 +159,7 @@ export class Instance {
     // Its classes declare only `size`, but it uses every key.
     for (const name of names) config.current(name);
     if (this.world.hasHandlers && this.options.isProbe !== true) this.addHandlers(names);
+    if (this.world.hasResources && this.options.isProbe !== true) this.addPools(names);
     // After a rejection, the SDK can emit the views before the config classes have their values.
     config.snapshot$().subscribe((views) => queueMicrotask(() => this.onViews(this.byFullName(views))));
     config.status$.subscribe((status) => this.onStatus(this.byFullName(status)));
@@ -170,6 +173,13 @@ export class Instance {
     const failed = (harm: Harm): void => void (this.state === 'ended' || this.emit({ kind: 'harmed', harm }));
     const handlers = (this.handlers = new Handlers(this.client, this.process, delayMs, failed));
     names.forEach((name, at) => handlers.follow(name, this.refs[at]));
+  }
+
+  private addPools(names: readonly string[]): void {
+    const connected = (name: string): void => this.world.notify('onConnect', this, name);
+    const pools = (this.pools = new Pools(this.client, this.process, connected));
+    // It rejects when the instance stops during the first build.
+    names.forEach((name, at) => void pools.follow(name, this.refs[at]).catch(() => undefined));
   }
 
   /** The SDK omits the instance's own app from names. */

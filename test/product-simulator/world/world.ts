@@ -39,6 +39,8 @@ export interface WorldOptions {
 export class World {
   /** True when instances have change handlers, some of them slow. */
   readonly hasHandlers: boolean;
+  /** True when instances have a pool for each namespace's password. */
+  readonly hasResources: boolean;
   readonly time = new Time();
   readonly model = new Model();
   readonly api = new Api(this);
@@ -66,6 +68,7 @@ export class World {
   private constructor(private readonly options: WorldOptions) {
     this.fate = new Fate(options.seed);
     this.hasHandlers = options.seed % 5 >= 3;
+    this.hasResources = options.seed % 3 === 0;
     this.trace = new Trace(options.print);
     this.plant = options.plant;
   }

@@ -5,11 +5,14 @@ import { beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 
 import { browserPath, obstacles } from '../browser.js';
 import { addBilling, type Billing } from './billing.js';
 import { ProductionConsole } from './production-console.js';
+import { resourceStories } from './resource-stories.js';
 
 const quotaBytes = 32 * 2 ** 20;
 
 describe.skipIf(browserPath === undefined)('the console of a cluster with failures', () => {
   const ui = ProductionConsole.use({ flags: [`--quota-backend-bytes=${quotaBytes}`] });
+
+  describe('a rotation', () => resourceStories(ui));
 
   describe('editing without quorum', () => {
     let billing: Billing;
