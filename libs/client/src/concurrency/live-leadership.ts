@@ -35,6 +35,7 @@ export class LiveLeadership extends HeldClaim implements Leadership {
   private settle: (how: LossReason | 'resigned') => void = () => undefined;
   private readonly stop = new AbortController();
   private readonly work = new Set<Promise<unknown>>();
+  private readonly lastSteps: (() => Promise<unknown>)[] = [];
   private resigning: Promise<void> | undefined;
 
   readonly done: Promise<LossReason | 'resigned'> = new Promise((resolve) => {
@@ -60,6 +61,11 @@ export class LiveLeadership extends HeldClaim implements Leadership {
     this.work.add(settled);
   }
 
+  /** Adds a step to a resignation. It follows the work of {@link waitUntil} within the same drain, while the key is held. */
+  finishWith(step: () => Promise<unknown>): void {
+    this.lastSteps.push(step);
+  }
+
   async resign(options: ResignOptions = {}): Promise<void> {
     const drainMs = durationMs(options.drain ?? '5s', 'drain');
     this.resigning ??= heldUntil(this.context.host, () => this.drainAndGo(drainMs, options.to));
@@ -77,21 +83,30 @@ export class LiveLeadership extends HeldClaim implements Leadership {
 
   /** Ends the leadership because the client closes. Work of {@link waitUntil} may finish first. */
   override close(): Promise<void> {
-    return this.work.size > 0 ? this.resign() : super.close();
+    return this.needsDrain ? this.resign() : super.close();
   }
 
   override [Symbol.asyncDispose](): Promise<void> {
     return this.resign();
   }
 
+  private get needsDrain(): boolean {
+    return this.work.size + this.lastSteps.length > 0;
+  }
+
+  private async drain(): Promise<void> {
+    await Promise.all(this.work);
+    if (!this.isHeld()) return;
+    await Promise.allSettled(this.lastSteps.map((step) => step()));
+    this.lastSteps.length = 0;
+  }
+
   private async drainAndGo(drainMs: number, to: string | undefined): Promise<void> {
     const limitMs = Math.min(drainMs, this.remainingMs());
     this.end(new CancelledError(`${this.key} resigns`));
-    if (this.work.size > 0 && this.isHeld()) {
-      const settled = Promise.all(this.work);
-      const over = this.done;
-      await settledWithin(this.context.clock, limitMs, Promise.race([settled, over]));
-      if (this.work.size > 0) return super.close();
+    if (this.needsDrain && this.isHeld()) {
+      await settledWithin(this.context.clock, limitMs, Promise.race([this.drain(), this.done]));
+      if (this.needsDrain) return super.close();
     }
     if (to !== undefined && this.isHeld()) await this.cede(to).catch(() => undefined);
     await this.giveBack();

@@ -60,7 +60,7 @@ export function LeaderOnly(election: string, options: LeaderOnlyOptions = {}): D
     const method = wrapMethod('@LeaderOnly', target, key, descriptor, async (call, { title }) => {
       const { roles, work } = applicationOf(connectionsOf(call.instance));
       const { leadership, leader } = roles.join(election, connection);
-      if (leadership !== undefined) return work.track(underLeadership(leadership, call));
+      if (leadership !== undefined) return work.track(underLeadership(leadership, call), title);
       if (onFollower === 'skip') return undefined;
       if (onFollower !== 'throw')
         return onFollower.call(call.instance, { election, leader, args: call.args });

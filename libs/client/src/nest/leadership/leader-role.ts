@@ -3,6 +3,7 @@ import { type Timer } from '../../base/runtime.js';
 import { type ConclaveClient } from '../../client.js';
 import { type LeaderInfo } from '../../concurrency/election.js';
 import { type Leadership } from '../../concurrency/leadership.js';
+import { LiveLeadership } from '../../concurrency/live-leadership.js';
 import { type ElectionState } from '../../concurrency/participation.js';
 import { type MigrationOptions } from '../../concurrency/scopes.js';
 import { logFailure } from '../methods/log-failure.js';
@@ -100,7 +101,9 @@ export class LeaderRole {
     this.isOver = true;
     this.retry?.cancel();
     if (this.current === undefined) return this.participation?.unsubscribe();
-    this.current.waitUntil(this.mayGo);
+    // `waitUntil` would delay `@OnDeposed` until the drain is over.
+    if (this.current instanceof LiveLeadership) this.current.finishWith(() => this.mayGo);
+    else this.current.waitUntil(this.mayGo);
     this.resigning = this.current.resign({ drain: this.surroundings.drainMs });
   }
 

@@ -91,6 +91,34 @@ async function depose(leader: Worker): Promise<void> {
   await world.clock.settle();
 }
 
+describe('a voluntary handover', () => {
+  const after = (ms: number) => new Promise<void>((resolve) => world.clock.setTimer(ms, resolve));
+
+  it('elects the next leader only after the work and then @OnDeposed have finished', async () => {
+    const [first] = await two();
+    [first.runWaitsFor, first.downWaitsFor] = [after(1_000), after(4_000)];
+    void first.rebuild();
+    void first.leadership!.resign();
+    told.length = 0;
+    await world.clock.advance(900);
+    expect(told).toEqual([]);
+    await world.clock.advance(3_000);
+    expect([told, first.leadership!.isHeld()]).toEqual([['worker 1 down: resigned'], true]);
+    await world.clock.advance(200);
+    expect(told).toEqual(['worker 1 down: resigned', 'worker 2 up', 'worker 2 is up']);
+  });
+
+  it('names a handler that outlasts the drain, and does not call it again', async () => {
+    const [first] = await two();
+    first.downWaitsFor = after(60_000);
+    void first.leadership!.resign();
+    told.length = 0;
+    await world.clock.advance(61_000);
+    expect(told).toEqual(['worker 1 down: resigned', 'worker 2 up', 'worker 2 is up']);
+    expect(world.logs.has('warn Worker.down did not finish within the drain')).toBe(true);
+  });
+});
+
 describe('an election that decorators name', () => {
   it('is taken part in once per application, from its start to its end', async () => {
     const module = await world.compile({ providers: [Worker, Faulty] });

@@ -53,9 +53,10 @@ export function OnElected(election: string, options: RoleEventOptions = {}): Han
 }
 
 /**
- * Calls the method when a leadership has ended, with the reason. It is called once for each leadership that
- * the `@OnElected` methods of the same instance were called for: after they have settled (or the drain is
- * over), and before the next leadership. Errors are logged.
+ * Calls the method when a leadership ends, with the reason. At a resignation or a shutdown, the next leader waits
+ * for it, within the drain. It is called once for each leadership that the `@OnElected` methods of the same
+ * instance were called for: after they have settled (or the drain is over), and before the next leadership.
+ * Errors are logged.
  */
 export function OnDeposed(election: string, options: RoleEventOptions = {}): HandlerDecorator<Deposition> {
   return handler('@OnDeposed', 'deposed', election, options);

@@ -1,8 +1,9 @@
 import { settledWithin } from '../../base/cancellation.js';
 import { type Clock } from '../../base/runtime.js';
 import { type Leadership } from '../../concurrency/leadership.js';
+import { LiveLeadership } from '../../concurrency/live-leadership.js';
 import { logFailure } from '../methods/log-failure.js';
-import { type ApplicationWork } from '../shutdown/application-work.js';
+import { type ApplicationWork, warnOfUnfinished } from '../shutdown/application-work.js';
 
 /** What a listener needs from the application. */
 export interface RoleDependencies {
@@ -25,6 +26,8 @@ export type RoleEvent = 'elected' | 'deposed';
  */
 export class RoleListener {
   private readonly methods: Record<RoleEvent, string[]> = { elected: [], deposed: [] };
+  /** The calls in progress, as `Class.method`. */
+  private readonly running = new Set<string>();
   private told: Promise<void> = Promise.resolve();
 
   constructor(
@@ -51,11 +54,22 @@ export class RoleListener {
     if (leadership.stopping.aborted || !leadership.isHeld()) return;
     const { clock, drainMs, work } = this.surroundings;
     const elected = leadership.runWithin(() => this.tell('elected', leadership));
-    leadership.waitUntil(work.track(elected));
+    leadership.waitUntil(elected);
+    let deposed: Promise<void> | undefined;
+    this.beforeHandover(leadership, () => (deposed = this.tell('deposed', 'resigned')));
     const how = await leadership.done;
+    // A shutdown names all unfinished work by itself.
+    if (how === 'closed' && !work.stopping.aborted) warnOfUnfinished([...this.running], drainMs);
     // The wait is limited, so that a handler that does not stop cannot prevent the report of the end.
     await settledWithin(clock, drainMs, elected);
-    await this.tell('deposed', how);
+    await (deposed ?? this.tell('deposed', how));
+  }
+
+  /** The next leader must not start while this one is still stopping. A client of another SDK copy cannot wait for that. */
+  private beforeHandover(leadership: Leadership, stop: () => Promise<void>): void {
+    if (!(leadership instanceof LiveLeadership)) return;
+    const stopped = new Promise((resolve) => leadership.finishWith(() => stop().then(resolve)));
+    void this.surroundings.work.track(Promise.race([stopped, leadership.done]));
   }
 
   /**
@@ -66,11 +80,14 @@ export class RoleListener {
     const handlers = this.instance as Record<string, (news: unknown) => unknown>;
     await Promise.all(
       this.methods[event].map(async (method) => {
+        const title = `${this.instance.constructor.name}.${method}`;
+        this.running.add(title);
         try {
-          await handlers[method]?.(news);
+          await this.surroundings.work.track(Promise.resolve(handlers[method]?.(news)), title);
         } catch (error) {
-          const title = `${this.instance.constructor.name}.${method}`;
           logFailure(`${title}, on being ${event} in '${this.election}'`, error);
+        } finally {
+          this.running.delete(title);
         }
       }),
     );

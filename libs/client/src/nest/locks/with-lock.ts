@@ -115,12 +115,12 @@ export function WithLock(
   const plan = lockPlan(options);
   const fixedNames = typeof lock === 'function' ? [] : checkedNames(lock, plan);
   return (target, key, descriptor) => {
-    const method = wrapMethod('@WithLock', target as object, key, descriptor, (call) => {
+    const method = wrapMethod('@WithLock', target as object, key, descriptor, (call, { title }) => {
       const connections = connectionsOf(call.instance);
       const names = typeof lock === 'function' ? lock.apply(call.instance, [...call.args]) : fixedNames;
       const mutex = lockOf(connections, checkedNames(names, plan), plan);
       const { work } = applicationOf(connections);
-      return work.track(new LockedCall(mutex, plan, call, work.stopping).run());
+      return work.track(new LockedCall(mutex, plan, call, work.stopping).run(), title);
     });
     for (const name of fixedNames) declareAtStartup(method, plan.connection, 'locks', name, plan.lock);
   };

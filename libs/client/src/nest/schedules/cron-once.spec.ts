@@ -90,6 +90,17 @@ describe('@CronOnce', () => {
     expect(counts.reduce((sum, count) => sum + (count['taken'] ?? 0), 0)).toBe(6);
   });
 
+  it('follows setTime() to another time zone', async () => {
+    const job = jobOf(await start());
+    const CronTime = job.cronTime.constructor as new (
+      expression: string,
+      zone: string,
+    ) => typeof job.cronTime;
+    job.setTime(new CronTime('0 12 * * *', 'Asia/Tokyo'));
+    await pass(13 * 60_000);
+    expect(runs).toEqual(['sync 03:00:00.000']);
+  });
+
   it('identifies a run by its due time, although timers and clocks of the instances differ', async () => {
     const [a, b, c] = [await start(), await start(), await start()];
     await fireAt(b, '03:00:00.037');

@@ -70,7 +70,7 @@ export function CronOnce(expression: string, options: CronOnceOptions) {
   leaseTimes({ ttl });
   if (cron.name === '')
     throw new InvalidArgumentError('@CronOnce: the name is empty; it needs at least one character');
-  const schedule: Schedule = { name: cron.name, zone: zoneOf(cron), ttlMs: durationMs(ttl, 'ttl'), scoping };
+  const schedule: Schedule = { name: cron.name, ttlMs: durationMs(ttl, 'ttl'), scoping };
   return <M extends AsyncMethod>(
     target: object,
     key: string | symbol,
@@ -90,6 +90,7 @@ export function CronOnce(expression: string, options: CronOnceOptions) {
           if (outcome !== 'mine') return jobs.count(schedule.name, outcome);
           return cron.waitForCompletion ? claim.runExclusively(run, work.stopping) : run(work.stopping);
         }),
+        `the job '${schedule.name}'`,
       );
     });
     addJob(method, cron.name);
@@ -101,7 +102,6 @@ export function CronOnce(expression: string, options: CronOnceOptions) {
 
 interface Schedule {
   readonly name: string;
-  readonly zone: string;
   readonly ttlMs: number;
   readonly scoping: MigrationOptions;
 }
@@ -121,8 +121,9 @@ class RunClaim {
   }
 
   async take(): Promise<'mine' | Extract<RunOutcome, 'taken' | 'missed' | 'unavailable'>> {
-    const { name, zone, ttlMs, scoping } = this.schedule;
+    const { name, ttlMs, scoping } = this.schedule;
     const [times, nowMs] = [this.jobs.timesOf(name), this.clock.wall()];
+    const zone = zoneOf(times);
     const dueMs = this.jobs.firedDue(name, nowMs, zone) ?? latestDue(times, nowMs, this.latestMs, zone);
     if (dueMs === undefined) {
       logger.warn(

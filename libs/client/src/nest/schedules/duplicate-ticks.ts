@@ -1,5 +1,6 @@
 import { type Clock } from '../../base/runtime.js';
 import { type FeatureTarget } from '../module/explorer.js';
+import { zoneOf } from './cron-options.js';
 import { latestDue } from './due-time.js';
 import { type CronJobLike } from './scheduled-jobs.js';
 
@@ -39,13 +40,13 @@ export class DuplicateTicks {
   }
 
   /** A duplicate tick settles with the run, so that `waitForCompletion` holds back its timer too. */
-  once(instance: object, clock: Clock, zone: string, start: () => Promise<unknown>): Promise<unknown> {
+  once(instance: object, clock: Clock, start: () => Promise<unknown>): Promise<unknown> {
     const job = this.jobs.find(({ targets }) => targets.some((target) => target.instance === instance));
     const timers = this.timers().filter((timer) => timer.isActive ?? timer.running);
     const [first] = timers;
     const duplicates = Math.ceil(timers.length / this.jobs.length) - 1;
     if (job === undefined || first === undefined || duplicates === 0) return start();
-    const dueMs = latestDue(first.cronTime, clock.wall(), lateMaxMs, zone);
+    const dueMs = latestDue(first.cronTime, clock.wall(), lateMaxMs, zoneOf(first.cronTime));
     if (dueMs === undefined) return start();
     if (job.run?.dueMs !== dueMs) {
       job.run = { dueMs, duplicates, result: start() };

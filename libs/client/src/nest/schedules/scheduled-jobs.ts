@@ -5,6 +5,9 @@ import { optionalPeer } from '../module/optional-peer.js';
 
 /** The part of the package cron's CronTime that is used. */
 export interface CronTimes {
+  /** `setTime()` can change these two, so they take precedence over the decorator's. */
+  readonly timeZone?: string;
+  readonly utcOffset?: number;
   getNextDateFrom(start: Date, timeZone?: string): { toMillis(): number };
 }
 

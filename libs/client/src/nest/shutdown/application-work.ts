@@ -1,3 +1,5 @@
+import { logger } from '../module/logger.js';
+
 /**
  * The work of an application under locks and leaderships. Shutdown waits for it.
  *
@@ -5,7 +7,7 @@
  */
 export class ApplicationWork {
   private readonly stop = new AbortController();
-  private readonly running = new Set<Promise<unknown>>();
+  private readonly running = new Map<Promise<unknown>, string | undefined>();
   private isTaking = true;
 
   /** Aborts when the work should finish, while its locks and leaderships are still held. */
@@ -16,13 +18,18 @@ export class ApplicationWork {
     return this.isTaking;
   }
 
-  /** Makes the shutdown wait for this promise, and returns it. */
-  track<T>(work: Promise<T>): Promise<T> {
+  /** The names of the work in progress. */
+  get unfinished(): readonly string[] {
+    return [...this.running.values()].filter((name) => name !== undefined);
+  }
+
+  /** Makes the shutdown wait for this promise, and returns it. @param name omit it if other work covers this. */
+  track<T>(work: Promise<T>, name?: string): Promise<T> {
     const settled: Promise<unknown> = work.then(
       () => this.running.delete(settled),
       () => this.running.delete(settled),
     );
-    this.running.add(settled);
+    this.running.set(settled, name);
     return work;
   }
 
@@ -37,6 +44,13 @@ export class ApplicationWork {
 
   /** Resolves when no work is running any more, including work that began during the wait. */
   async settled(): Promise<void> {
-    while (this.running.size > 0) await Promise.all(this.running);
+    while (this.running.size > 0) await Promise.all(this.running.keys());
   }
+}
+
+export function warnOfUnfinished(names: readonly string[], drainMs: number): void {
+  if (names.length === 0) return;
+  logger.warn(
+    `${[...new Set(names)].join(', ')} did not finish within the drain of ${drainMs} ms; its lock or leadership passes on, and no instance repeats the work; end it when its signal aborts, or increase shutdown.drain`,
+  );
 }

@@ -6,7 +6,7 @@ import { LeaderRoles } from '../leadership/leader-roles.js';
 import { type Connections } from '../module/connections.js';
 import { clockOf } from '../module/started-client.js';
 import { ScheduledJobs } from '../schedules/scheduled-jobs.js';
-import { ApplicationWork } from './application-work.js';
+import { ApplicationWork, warnOfUnfinished } from './application-work.js';
 import { closeMs, drainMsOf, resignMs } from './shutdown-times.js';
 
 /**
@@ -59,6 +59,7 @@ export class Application {
     this.roles.drain();
     const limitMs = Math.max(0, ...this.connections.all().map(({ options }) => drainMsOf(options)));
     await settledWithin(this.clock(), limitMs, this.work.settled());
+    warnOfUnfinished(this.work.unfinished, limitMs);
   }
 
   private async giveBack(): Promise<void> {

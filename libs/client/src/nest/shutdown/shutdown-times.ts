@@ -3,7 +3,7 @@ import { InvalidArgumentError } from '../../base/errors.js';
 import { leaseTimes } from '../../lease/leases.js';
 import { type ConclaveModuleOptions } from '../module/options.js';
 
-/** The time limit for resigning and calling the handlers of its end. */
+/** The time limit for giving up the key, and for the handlers of a leadership whose drain was cut off. */
 export const resignMs = 1_500;
 
 /** The time limit for releasing locks, revoking leases and closing the connection. */

@@ -148,9 +148,9 @@ describe('the end of an application', () => {
       'the lock is held: true',
       'leading ends',
       'the leadership is held: true',
+      'deposed: resigned',
       'the server closes, with 3 keys',
       'onApplicationShutdown, with 3 keys',
-      'deposed: resigned',
     ]);
     expect(closing).toEqual({ settled: true, value: undefined });
     expect(work.map(({ error }) => error)).toEqual([undefined, undefined]);
@@ -175,6 +175,9 @@ describe('the end of an application', () => {
     await world.clock.advance(3_000);
     expect(closing.settled).toBe(true);
     expect(told).toContain('deposed: closed');
+    expect(world.logs.has('warn Worker.', 'Worker.lead', 'did not finish within the drain of 6000 ms')).toBe(
+      true,
+    );
     expect(worker.handle?.signal.aborted).toBe(true);
     expect(world.store.keys()).toEqual([]);
     await world.clock.advance(10_000);
