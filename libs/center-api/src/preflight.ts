@@ -69,7 +69,7 @@ export interface PreflightGroup {
   readonly restartKeys?: readonly { readonly namespace: string; readonly path: string }[];
   /** In a group that has passed, the changed keys that no config class or validator covers, as far as you may view them. */
   readonly uncheckedKeys?: readonly { readonly namespace: string; readonly path: string }[];
-  /** Those that you may view. If one was tried without a result, the group is `not-checked`. */
+  /** Those that you may view. If one was tried or requested without a result, the group is `not-checked`. */
   readonly resources?: readonly PreflightResource[];
 }
 

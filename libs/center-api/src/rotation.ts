@@ -3,7 +3,8 @@ import { type Int64 } from './namespace.js';
 /**
  * Why an instance may still use a replaced value. `open`: it has not applied the release, or still has a resource with
  * that value. The others are unconfirmed, and waiting does not change them. `no-resource`: it reads the secret in
- * another way. `unclosed`: closing a resource has failed. Later versions may add states.
+ * another way. `unclosed`: closing a resource has failed. `interrupted`: one was closed while in use.
+ * Later versions may add states.
  */
 export type RotationUse =
   | 'open'
@@ -12,7 +13,8 @@ export type RotationUse =
   | 'restart-needed'
   | 'overridden'
   | 'no-resource'
-  | 'unclosed';
+  | 'unclosed'
+  | 'interrupted';
 
 /** Whether instances still use the earlier values of a path. They do not once `open` and `unconfirmed` are 0. */
 export interface Rotation {

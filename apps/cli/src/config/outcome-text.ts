@@ -5,7 +5,7 @@ const causes: Readonly<Record<string, string>> = {
   resource: 'a resource is being rebuilt',
   restart: 'it is restarting',
   'health-check': 'it awaits a health check',
-  'restart-needed': 'the changed keys apply only at a restart',
+  'restart-needed': 'keys that have changed since the start apply only at a restart',
   unused: 'the application does not read the changed keys',
   unchecked: 'no change handler, resource, restart or health check has tested it',
   'held-back': 'the instance rejects another release of the same configuration',

@@ -44,6 +44,10 @@ export async function restore(session: ConfigSession, app: string, options: Rest
   const request = requestOf(session, app, options);
   const preview = await center.incidents.restore({ ...request, dryRun: true }).catch(tooOldFor('restores'));
   session.showLines(previewLines(app, preview));
+  if (preview.documents.length > 0 && preview.notRestored.some(({ reason }) => reason === 'secret'))
+    terminal.tell(
+      'warning: a restored value may not match a secret that stays, as a user name and its password; check the changes above',
+    );
   if (options.dryRun === true || !hasEffect(preview)) {
     reportPreflight(terminal, preview, request.preflight);
     if (preview.documents.length > 0 && request.emergency === undefined)

@@ -11,6 +11,7 @@ const uses: Readonly<Record<RotationUse, string>> = {
   'restart-needed': 'it keeps the previous value until you restart it',
   overridden: 'it has a local value, which may be the previous one',
   'no-resource': 'it reads the value without a resource; restart it, unless it keeps no connection',
+  interrupted: 'it cut off operations after its drain time; check the server for statements that still run',
   unclosed: 'closing a resource has failed; restart it',
 };
 

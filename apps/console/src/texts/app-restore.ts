@@ -14,7 +14,7 @@ export const appRestoreEn = {
     'The base belongs to another app and is not rolled back. You can remove these overrides later.',
   restoreSecrets: 'Changed secrets',
   restoreSecretsHint:
-    'They keep their current value unless you select them. An older secret may have been revoked.',
+    'They keep their current value unless you select them. An older secret may have been revoked. A restored user name may not match a password that stays.',
   restoreKept: 'Not restored',
   restoreKept_secret: 'Secrets keep their current value.',
   'restoreKept_inherited-secret':
@@ -68,7 +68,7 @@ export const appRestoreZh: Readonly<Record<keyof typeof appRestoreEn, string>> =
   restoreOverrides: '新增的覆盖值',
   restoreOverridesHint: '关联命名空间属于其他应用，不会回滚。这些覆盖值可以稍后移除。',
   restoreSecrets: '已变更的密文',
-  restoreSecretsHint: '未勾选的密文保持当前值。旧的密文可能已经失效。',
+  restoreSecretsHint: '未勾选的密文保持当前值。旧的密文可能已经失效。恢复后的用户名可能与保留的密码不匹配。',
   restoreKept: '不会恢复的内容',
   restoreKept_secret: '密文保持当前值。',
   'restoreKept_inherited-secret':

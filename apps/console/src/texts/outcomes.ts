@@ -10,7 +10,7 @@ export const outcomesEn = {
   outcomeCause_resource: 'A resource is being rebuilt.',
   outcomeCause_restart: 'The application is restarting.',
   'outcomeCause_health-check': 'Waiting for a health check.',
-  'outcomeCause_restart-needed': 'The changed keys apply only at a restart.',
+  'outcomeCause_restart-needed': 'Keys that have changed since its start apply only at a restart.',
   outcomeCause_unused: 'The application does not read the changed keys.',
   outcomeCause_unchecked: 'No change handler, resource, restart or health check has tested it.',
   outcomeCause_unhealthy: 'The application was already unhealthy.',
@@ -39,6 +39,8 @@ export const outcomesEn = {
   rotationUse_overridden: 'It has a local value, which may be the previous one.',
   'rotationUse_no-resource':
     'It reads the value without a resource. Restart it, unless it keeps no connection.',
+  rotationUse_interrupted:
+    'It cut off operations after its drain time. Check the server for statements that still run.',
   rotationUse_unclosed: 'Closing a resource has failed. Restart it.',
   outcomeOlderSdk: 'Its SDK does not report whether the application works.',
   outcomeHealthFailed:
@@ -60,7 +62,7 @@ export const outcomesZh: Readonly<Record<keyof typeof outcomesEn, string>> = {
   outcomeCause_resource: '正在重建资源。',
   outcomeCause_restart: '应用正在重启。',
   'outcomeCause_health-check': '正在等待健康检查。',
-  'outcomeCause_restart-needed': '变更的配置项需重启后生效。',
+  'outcomeCause_restart-needed': '启动后变更过的部分配置项需重启后生效。',
   outcomeCause_unused: '应用不读取变更的配置项。',
   outcomeCause_unchecked: '没有变更处理函数、资源、重启或健康检查验证过它。',
   outcomeCause_unhealthy: '应用在发布前已不健康。',
@@ -84,6 +86,7 @@ export const outcomesZh: Readonly<Record<keyof typeof outcomesEn, string>> = {
   'rotationUse_restart-needed': '重启前会一直使用旧值。',
   rotationUse_overridden: '使用本地值，该值可能就是旧值。',
   'rotationUse_no-resource': '未通过资源读取该值。若它保持着连接，请重启它。',
+  rotationUse_interrupted: '等待超时后中断了仍在进行的操作。请检查服务器上是否还有语句在执行。',
   rotationUse_unclosed: '关闭资源失败。请重启它。',
   outcomeOlderSdk: '其 SDK 不上报应用是否运行正常。',
   outcomeHealthFailed: '发布后连续三次健康检查失败，也可能是巧合：{{reason}}',

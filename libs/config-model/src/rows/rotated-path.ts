@@ -8,7 +8,7 @@ export const rotatedPathsMax = 50;
 const pathLengthMax = 200;
 
 /** The least reassuring comes first. */
-export const rotatedStates = ['open', 'unclosed', 'no-resource', 'closed'] as const;
+export const rotatedStates = ['open', 'unclosed', 'interrupted', 'no-resource', 'closed'] as const;
 
 /** A secret, or a key of a resource, whose value has changed while the process was running. */
 export interface RotatedPath {
@@ -17,8 +17,9 @@ export interface RotatedPath {
   /** The number of the release that last changed it. */
   readonly release: string;
   /**
-   * Whether resources with an earlier value are `open` or `closed`. `unclosed`: closing one has failed. `no-resource`:
-   * the application reads the path in another way, so nothing shows when it stops using a value.
+   * Whether resources with an earlier value are `open` or `closed`. `unclosed`: closing one has failed. `interrupted`:
+   * one was closed while in use, so a server may still run its statement. `no-resource`: the application reads the path in
+   * another way, so nothing shows when it stops using a value.
    */
   readonly state: (typeof rotatedStates)[number];
   readonly isSecret?: true;

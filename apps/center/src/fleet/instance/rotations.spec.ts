@@ -38,9 +38,13 @@ const rotations = async (name: NamespaceName = billing, isNamed = true) =>
     .rotations;
 
 it('is open until the last instance has closed its old pool, also after a later release', async () => {
-  const [, busy] = [await start('idle'), await start('busy')];
+  const [, busy] = [
+    await start('idle', { restartOnly: ['port'] }),
+    await start('busy', { restartOnly: ['port'] }),
+  ];
   expect(await rotations()).toBeUndefined();
   const transaction = busy.pool!.hold();
+  await world.center.drafts.edit(root, billing, { set: { port: 1 } });
   await rotate('two');
   await world.set(billing, 'other', 'unrelated');
   await release(billing);

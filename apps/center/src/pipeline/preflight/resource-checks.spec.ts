@@ -87,7 +87,7 @@ it('connects in a protected environment only after the approval', async () => {
   await edit('wrong');
   for (const user of [ann, userWith('eve', 'config:editor:prod/shop/*')])
     expect((await release(connecting, user)).preflight?.groups).toMatchObject([
-      { resources: [{ reason: 'not-permitted' }] },
+      { state: 'not-checked', resources: [{ reason: 'not-permitted' }] },
     ]);
   const { approval } = (await release(blocking).catch((error: unknown) => error)) as CenterError;
   expect([tried(), await audited()]).toEqual([[], []]);

@@ -51,9 +51,14 @@ export class ResourceChecks {
     const resources = offered.map(({ namespace, name }) =>
       resultOf({ namespace, name }, group.isOtherApp ? 'other-app' : reason),
     );
-    return resources.length === 0
-      ? group
-      : visibleGroup(proposal.caller, proposal.env, { ...group, resources });
+    if (resources.length === 0) return group;
+    // A caller that has asked for a connection must not take the validation for one.
+    const isIncomplete = proposal.preflight?.connect === true && group.state === 'passed';
+    return visibleGroup(proposal.caller, proposal.env, {
+      ...group,
+      resources,
+      ...(isIncomplete && { state: 'not-checked' }),
+    });
   }
 
   /** The caller must be allowed to release the proposal now. */

@@ -16,6 +16,8 @@ export class Generation<C, T> {
   private deadline: Timer | undefined;
   private begin: (() => void) | undefined;
   private isEnded = false;
+  /** True when the deadline has ended a hold. */
+  isInterrupted = false;
 
   constructor(
     readonly config: Readonly<C>,
@@ -46,7 +48,8 @@ export class Generation<C, T> {
     if (this.begin === undefined || this.isEnded) return;
     this.isEnded = true;
     this.deadline?.cancel();
-    if (this.holds.size > 0) this.context.onOverdue(this.holds.size);
+    this.isInterrupted = this.holds.size > 0;
+    if (this.isInterrupted) this.context.onOverdue(this.holds.size);
     for (const hold of [...this.holds])
       hold.abort(new ClosedError('the resource was replaced or closed, and its drain time has passed'));
     this.begin();

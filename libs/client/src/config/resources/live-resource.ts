@@ -90,6 +90,7 @@ export class LiveResource<C extends object, T> implements Resource<T> {
       if (!this.differs(previous, current)) return;
       this.tickets = [...this.tickets, this.context.record.open(false)];
       this.backoff.reset();
+      this.builder.forgetInterrupted();
       if (this.active !== undefined) this.follow();
     });
     this.subscription.add(onChange);

@@ -12,10 +12,11 @@ export interface BuilderContext {
   readonly onDisposed: () => void;
 }
 
-/** The values of an object that may have connections. `unclosed`: its `dispose` has failed. */
+/** The values of an object that may have connections. */
 export interface OpenObject<C> {
   readonly config: Readonly<C>;
-  isUnclosed: boolean;
+  /** `unclosed`: its `dispose` has failed. `interrupted`: it was disposed of while in use. */
+  state: 'open' | 'unclosed' | 'interrupted';
 }
 
 /** Each failure is remembered, because its connections may stay open. The oldest give way to newer ones. */
@@ -30,7 +31,7 @@ export class VerificationError extends Error {
  * Creates, verifies and disposes of the objects of one resource.
  *
  * Invariants: builds run one at a time, in the order of their calls. An object is in `open` from before its `create`
- * until its `dispose` has succeeded.
+ * until its `dispose` has succeeded, and an interrupted one until the next change.
  */
 export class ResourceBuilder<C extends object, T> {
   private readonly objects = new Map<object, OpenObject<C>>();
@@ -63,7 +64,7 @@ export class ResourceBuilder<C extends object, T> {
     const disposal = generation
       .retire(this.context.drainMs)
       .then(
-        () => void this.objects.delete(generation),
+        () => this.closed(generation),
         (error: unknown) => this.keepUnclosed(generation, error),
       )
       .finally(() => {
@@ -72,6 +73,10 @@ export class ResourceBuilder<C extends object, T> {
       });
     this.disposals.add(disposal);
     return disposal;
+  }
+
+  forgetInterrupted(): void {
+    for (const [key, { state }] of this.objects) if (state === 'interrupted') this.objects.delete(key);
   }
 
   /** Resolves when no build or disposal is left. */
@@ -108,7 +113,7 @@ export class ResourceBuilder<C extends object, T> {
 
   private async create(config: Readonly<C>, context: BuildContext): Promise<Generation<C, T>> {
     const { clock, warn, drainMs } = this.context;
-    const object = { config, isUnclosed: false };
+    const object: OpenObject<C> = { config, state: 'open' };
     this.objects.set(object, object);
     try {
       const generation = new Generation<C, T>(config, await this.options.create(config, context), {
@@ -131,9 +136,14 @@ export class ResourceBuilder<C extends object, T> {
       throw new VerificationError(`the verification of ${this.options.name} returned false`);
   }
 
+  private closed(generation: Generation<C, T>): void {
+    if (generation.isInterrupted) this.objects.get(generation)!.state = 'interrupted';
+    else this.objects.delete(generation);
+  }
+
   private keepUnclosed(generation: object, error: unknown): void {
-    this.objects.get(generation)!.isUnclosed = true;
-    const unclosed = [...this.objects].filter(([, { isUnclosed }]) => isUnclosed);
+    this.objects.get(generation)!.state = 'unclosed';
+    const unclosed = [...this.objects].filter(([, { state }]) => state === 'unclosed');
     for (const [key] of unclosed.slice(0, -unclosedMax)) this.objects.delete(key);
     this.context.warn(
       'could not close an object, whose connections may stay open until you restart the process',

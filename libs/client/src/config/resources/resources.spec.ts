@@ -62,7 +62,7 @@ describe('a resource', () => {
   });
 
   it('ends a hold at the deadline, and says so', async () => {
-    const { resource } = await start({ drain: '2s' });
+    const { resource, previous } = await start({ drain: '2s' });
     const { signal } = resource.hold();
     await release('two');
     await center.clock.advance(1_900);
@@ -70,6 +70,9 @@ describe('a resource', () => {
     await center.clock.advance(200);
     expect([signal.aborted, log.at(-1)]).toEqual([true, 'dispose one']);
     expect(center.warnings.at(-1)?.message).toContain('increase drain');
+    expect(previous()).toEqual(['db.password interrupted']);
+    await release('three');
+    expect(previous()).toEqual(['db.password closed']);
   });
 
   it('keeps the old object after a failure, and retries until the database is back', async () => {

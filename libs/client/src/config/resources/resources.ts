@@ -1,4 +1,4 @@
-import { plainPath, type RotatedPath } from '@conclave/config-model';
+import { plainPath, type RotatedPath, rotatedStates } from '@conclave/config-model';
 import { type OnConfigWarning } from '../../base/config-warning.js';
 import { InvalidArgumentError } from '../../base/errors.js';
 import { type Clock } from '../../base/runtime.js';
@@ -76,8 +76,8 @@ export class Resources {
         isTouched(pathsOf(entry, resource.changedKeys(config, resource.ref.value)), path);
       return resource.open.filter(({ config }) => isStale(config));
     });
-    if (stale.length === 0) return users.length === 0 ? undefined : 'closed';
-    return stale.every(({ isUnclosed }) => isUnclosed) ? 'unclosed' : 'open';
+    if (users.length === 0) return undefined;
+    return rotatedStates.find((state) => stale.some((each) => each.state === state)) ?? 'closed';
   }
 
   /** The resources that have opted in to preflight, and that this view would rebuild. */

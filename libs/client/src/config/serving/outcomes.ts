@@ -21,6 +21,7 @@ export interface OutcomeDependencies {
 /** A change of the values that the application gets from one requested namespace. */
 export interface ValueChange {
   readonly name: string;
+  /** The released views. Restart-only paths that differ between them are not in `paths`. */
   readonly before: DocumentView;
   readonly after: DocumentView;
   /** The namespace itself, or bases. */
@@ -109,7 +110,7 @@ export class Outcomes {
     const documents = changedDocuments(name, before, view);
     const [was, is] = [effective(name, before), effective(name, view)];
     const [paths, isUsed] = [changedPaths(was, is), useOf(name, view)];
-    onValues?.({ name, before: was, after: is, documents, paths, isUsed });
+    onValues?.({ name, before, after: view, documents, paths, isUsed });
     if (effect === 'changed' || paths.some(isUsed)) {
       for (const { health } of this.all()) health.supersede();
       for (const document of documents.length === 0 ? [name] : documents) this.retest(outcomes.of(document));
