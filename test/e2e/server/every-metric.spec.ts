@@ -133,9 +133,9 @@ const elsewhere: Readonly<Record<string, readonly string[]>> = {
     'conclave_center_webhooks',
     'conclave_center_keyring_needed_keys',
     'conclave_center_keyring_missing_keys',
-    'conclave_center_instance_outcomes',
     'conclave_center_instances',
   ],
+  'apps/center/src/application/metrics/state-samples.spec.ts': ['conclave_center_instance_outcomes'],
   'test/security/certificate-renewal.spec.ts': ['conclave_certificate_expiry_timestamp_seconds'],
   'test/e2e/server/scheduled-backups.spec.ts': [
     ...['conclave_backup_enabled', 'conclave_backup_failures_total'],

@@ -33,7 +33,7 @@ const reasons: Readonly<Record<NotCheckedReason, string>> = {
 };
 
 const untried: Readonly<Record<NonNullable<PreflightResource['reason']>, string>> = {
-  'not-requested': '`release --check` and `check --connect` try it',
+  'not-requested': 'a release with --check tries it, or `check --connect` where no approval is needed',
   'not-permitted': 'a release with --check tries it, after any approval',
   'other-app': "its values come from another app's namespace",
   timeout: 'the attempt timed out',

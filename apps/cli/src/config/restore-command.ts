@@ -44,10 +44,7 @@ export async function restore(session: ConfigSession, app: string, options: Rest
   const request = requestOf(session, app, options);
   const preview = await center.incidents.restore({ ...request, dryRun: true }).catch(tooOldFor('restores'));
   session.showLines(previewLines(app, preview));
-  if (preview.documents.length > 0 && preview.notRestored.some(({ reason }) => reason === 'secret'))
-    terminal.tell(
-      'warning: a restored value may not match a secret that stays, as a user name and its password; check the changes above',
-    );
+  warnOfLogins(session, preview);
   if (options.dryRun === true || !hasEffect(preview)) {
     reportPreflight(terminal, preview, request.preflight);
     if (preview.documents.length > 0 && request.emergency === undefined)
@@ -132,6 +129,19 @@ function parseSecret(text: string): AppPath {
 /** The value of `--secret`. */
 export function secretText({ namespace, path }: AppPath): string {
   return `${namespace.replaceAll(/[%:]/g, encodeURIComponent)}:${path}`;
+}
+
+/** A plain user name returns, while its password keeps the current value. */
+export function warnOfLogins(
+  { terminal }: Pick<ConfigSession, 'terminal'>,
+  { documents, notRestored }: RestoreOutcome,
+): void {
+  const paths = documents.flatMap(({ changes }) => changes.map(({ path }) => path));
+  const names = paths.filter((path) => /(user(_?name)?|login|account|(client|key)_?id)$/i.test(path));
+  if (names.length === 0 || !notRestored.some(({ reason }) => reason === 'secret')) return;
+  terminal.tell(
+    `warning: ${names.map(pathName).join(', ')} may no longer match a secret that keeps its current value; if so, set the current value again, as a secret`,
+  );
 }
 
 function previewLines(app: string, preview: RestoreOutcome): readonly string[] {

@@ -2,6 +2,8 @@ import { fakeConclave } from '@conclave/client/testing';
 import { encodeInstance, instanceKey, stopCapability } from '@conclave/config-model';
 import { expect, it, onTestFinished } from 'vitest';
 import { missingForMs } from '../../fleet/instance/missing-report.js';
+import { startPooled } from '../../testing/pooled-instance.js';
+import { billing, RolloutWorld } from '../../testing/rollout-world.js';
 import { openTestCenter, person } from '../../testing/test-center.js';
 import { StateSamples } from './state-samples.js';
 
@@ -43,4 +45,21 @@ it('counts instances again only after a change or an expiry', async () => {
   expect(await counts()).toEqual(['1 missing']);
   skippedMs = missingForMs;
   expect(await counts()).toEqual([]);
+});
+
+it('counts instances by the outcomes of their releases', async () => {
+  const world = await RolloutWorld.open(0);
+  onTestFinished(() => world.close());
+  await startPooled(world.conclave, 'pooled');
+  await startPooled(world.conclave, 'plain', { hasPool: false });
+  await world.release({ 'db.password': 'wrong' }, [billing]);
+  await world.conclave.advance('2s');
+  const samples = (await new StateSamples(world.any.center.app).instances())!;
+  const outcomes = samples.filter(
+    ({ name, value }) => name === 'conclave_center_instance_outcomes' && value > 0,
+  );
+  expect(outcomes.map(({ labels, value }) => [labels, value])).toEqual([
+    [{ state: 'failed', production: 'true' }, 1],
+    [{ state: 'not-exercised', production: 'true' }, 1],
+  ]);
 });
