@@ -84,6 +84,7 @@ it.each([
   [81, 176],
   [92, 107],
   [7979, 47],
+  [1200273, 80],
 ])('seed %i stays free of violations', async (seed, count) => {
   const operations = routineOf(seed, count);
   expect((await run({ seed, operations })).violations).toEqual([]);

@@ -57,8 +57,12 @@ export class NamespaceOutcomes {
     return evidence;
   }
 
-  deliver(view: DocumentView): void {
-    this.causes = this.delivered === undefined ? [] : changedDocuments(this.name, this.delivered, view);
+  /** An accepted view also brings the releases that were rejected before, and they wait for its handlers too. */
+  deliver(view: DocumentView, isAccepted: boolean): void {
+    const earlier = [this.delivered, isAccepted ? this.accepted : undefined];
+    this.causes = [
+      ...new Set(earlier.flatMap((each) => (each ? changedDocuments(this.name, each, view) : []))),
+    ];
     this.delivered = view;
     this.of(this.name);
   }

@@ -101,7 +101,7 @@ export class Outcomes {
   received(name: string, view: DocumentView, effect: 'rejected' | 'changed' | 'none'): void {
     const outcomes = this.of(name);
     const before = outcomes.accepted;
-    outcomes.deliver(view);
+    outcomes.deliver(view, effect !== 'rejected');
     if (effect === 'rejected') return;
     outcomes.accepted = view;
     for (const document of documentsOf(inputsOf(view))) outcomes.of(document.name);
