@@ -203,6 +203,18 @@ export {
 } from './rows/release-row.js';
 export { type LocalSource, type LocalValue, sourceLimits, sourcesCapability } from './rows/local-sources.js';
 export { type ReleaseNumbers } from './rows/release-numbers.js';
+export {
+  type JobEntry,
+  type JobRecord,
+  type JobRelease,
+  type JobSchedule,
+  type JobState,
+  jobEntriesMax,
+  jobExpiresAt,
+  lastRestoreAt,
+  withEndedRuns,
+} from './rows/job-record.js';
+export { type JobClaim, type JobRequest, jobRows } from './rows/job-rows.js';
 export { rowVersion } from './rows/row-reader.js';
 export { decodeTrial, encodeTrial, type TrialRow } from './rows/trial-row.js';
 export {
