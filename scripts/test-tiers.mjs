@@ -49,7 +49,7 @@ export const overrides = {
     'apps/server/src/engine/watch/watch-hub.property.spec.ts',
     'apps/server/src/etcd-snapshot/conversion.spec.ts',
     'apps/server/src/supervisor/center-supervisor.spec.ts',
-    'libs/client/src/nest/schedules/due-time.spec.ts',
+    'libs/client/src/services/jobs/due-time.spec.ts',
     'libs/config-model/src/editing/generated-edits.spec.ts',
     'scripts/test-summary.spec.ts',
   ],

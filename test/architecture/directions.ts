@@ -86,6 +86,7 @@ const sdkDirections: readonly Direction[] = [
       'lease',
       'config',
       'concurrency',
+      'services',
       'client.ts',
       'option-names.ts',
       'url-options.ts',

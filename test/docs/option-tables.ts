@@ -32,6 +32,7 @@ const sections: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     RunAsLeaderOptions: '`runAsLeader()`',
     ResignOptions: '`resign()`',
   },
+  Jobs: { JobOptions: '`schedules.job()`' },
   'NestJS module': {
     ConclaveModuleOptions: '`forRoot()`',
     ConclaveModuleAsyncOptions: '`forRootAsync()`',
@@ -50,6 +51,7 @@ const sections: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     CronOptions: 'Schedules',
     LeaderCronOptions: '`@LeaderCron`',
     CronOnceOptions: '`@CronOnce`',
+    ConfiguredCronOptions: '`@CronOnce` with a config class',
   },
 };
 

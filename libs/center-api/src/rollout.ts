@@ -95,6 +95,13 @@ export interface RolloutCanary extends RolloutInstance {
   readonly state: 'healthy' | 'pending' | 'rejected' | 'unhealthy' | 'stopping' | 'absent';
 }
 
+/** A scheduled job that has not confirmed the content: it has `failed` on a canary, or has `not-run` on any. */
+export interface RolloutJob {
+  readonly app: string;
+  readonly name: string;
+  readonly state: 'failed' | 'not-run';
+}
+
 export interface FrozenDraft {
   readonly format: DocumentFormat;
   readonly content: string;
@@ -143,4 +150,6 @@ export interface Rollout {
   readonly healthy: number;
   /** At most 100 canaries that you can view, those with problems first. Empty after the end. */
   readonly canaries: readonly RolloutCanary[];
+  /** At most 100, of the apps that you can view. Absent when there are none, and after an abort. */
+  readonly jobs?: readonly RolloutJob[];
 }

@@ -211,6 +211,7 @@ const serviceMethods = (): readonly Checked[] => [
     subscribe: gives(text('topic'), options),
   }),
   checked(Schedules.prototype, methodOptions.schedules, contextOf, {
+    job: gives(text('name'), callback('work'), object('options')),
     markRunning: promises(text('name'), options),
     claim: promises(
       text('name'),

@@ -266,7 +266,11 @@ export class StoreClient implements ConclaveClient {
     this.config = this.configs;
     this.services = new Services(this.context);
     this.topics = new Topics(this.context);
-    this.schedules = new Schedules(this.context);
+    this.schedules = new Schedules(this.context, {
+      ...this.background.absolute,
+      leases: this.background.leases,
+      configuration: this.configs.forJobs,
+    });
     this.optionWarnings = new OptionWarnings(warn);
     attachOptionWarnings(this, this.optionWarnings);
   }

@@ -15,6 +15,7 @@ export {
   type ClientWarning,
   type ConnectionWarning,
   type HoldingWarning,
+  type JobWarning,
   type OptionWarning,
   type ScopeWarning,
   type SemaphoreWarning,
@@ -170,6 +171,11 @@ export { type TlsFiles } from './remote/tls/tls-options.js';
 export { type ServiceInstance } from './services/instance.js';
 export { type Cursor, type Message } from './services/message.js';
 export { type RegisterOptions, type Registration, type RegistrationState } from './services/registration.js';
+export { type CronTimes } from './services/jobs/due-time.js';
+export { type JobRun } from './services/jobs/job-runner.js';
+export { type CronSchedule } from './services/jobs/schedule-source.js';
+export { type JobOptions, type ScheduledJob } from './services/jobs/timed-job.js';
+export { type CronParser } from './services/jobs/timetable.js';
 export { type OnceOptions, type Schedules } from './services/schedules.js';
 export { type Services } from './services/services.js';
 export { type PublishOptions, type SubscribeOptions, type Topics } from './services/topics.js';

@@ -226,7 +226,11 @@ export const methodOptions = {
     publish: { scope: true, keep: true },
     subscribe: { scope: true, after: true },
   }),
-  schedules: methodsOf<Schedules>('schedules')({ claim: once, markRunning: once }),
+  schedules: methodsOf<Schedules>('schedules')({
+    claim: once,
+    markRunning: once,
+    job: { ...once, parser: true, schedule: true, config: true, catchUp: true, waitForCompletion: true },
+  }),
   config: methodsOf<Configs>('config')({
     whenLive: { timeout: true, signal: true },
     addValidator: { timeout: true, countsAsCheck: true },

@@ -215,6 +215,7 @@ export {
   withEndedRuns,
 } from './rows/job-record.js';
 export { type JobClaim, type JobRequest, jobRows } from './rows/job-rows.js';
+export { type CanaryJob, canaryJobsMax } from './rows/canary-jobs.js';
 export { rowVersion } from './rows/row-reader.js';
 export { decodeTrial, encodeTrial, type TrialRow } from './rows/trial-row.js';
 export {

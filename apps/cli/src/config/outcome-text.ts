@@ -3,11 +3,12 @@ import { type InstanceOutcome } from '@conclave/config-model';
 const causes: Readonly<Record<string, string>> = {
   handler: 'a change handler is running',
   resource: 'a resource is being rebuilt',
+  job: 'a job that worked before has failed once',
   restart: 'it is restarting',
   'health-check': 'it awaits a health check',
   'restart-needed': 'keys that have changed since the start apply only at a restart',
   unused: 'the application does not read the changed keys',
-  unchecked: 'no change handler, resource, restart or health check has tested it',
+  unchecked: 'no change handler, resource, job, restart or health check has tested it',
   'held-back': 'the instance rejects another release of the same configuration',
   unhealthy: 'the application was already unhealthy',
 };

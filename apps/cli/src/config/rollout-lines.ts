@@ -6,6 +6,7 @@ import {
   rolloutReasonText,
 } from '@conclave/center-api';
 import { refText } from '@conclave/config-model';
+import { visible } from '../table.js';
 import { changedSettingLines, changeLines, counted, effectiveLines } from './changes.js';
 
 const namedMax = 10;
@@ -78,8 +79,21 @@ function documentLines({
   ];
 }
 
-/** What the user can do now. */
-export function nextLines({ id, env, state, reason, documents, plan }: Rollout): readonly string[] {
+function jobLines({ jobs = [] }: Rollout): readonly string[] {
+  const labels = { failed: 'jobs that failed on a canary', 'not-run': 'jobs that have not run on a canary' };
+  return Object.entries(labels).flatMap(([state, label]) => {
+    const names = jobs.filter((job) => job.state === state).map(({ app, name }) => visible(`${app}/${name}`));
+    const more = names.length > namedMax ? `, and ${names.length - namedMax} more` : '';
+    return names.length === 0 ? [] : `${label}: ${names.slice(0, namedMax).join(', ')}${more}`;
+  });
+}
+
+/** What the rollout has left untested, and what the user can do now. */
+export function nextLines(rollout: Rollout): readonly string[] {
+  return [...jobLines(rollout), ...adviceLines(rollout)];
+}
+
+function adviceLines({ id, env, state, reason, documents, plan }: Rollout): readonly string[] {
   const command = (name: string): string => `conclave config rollout ${name} ${id} --env ${env}`;
   if (state === 'promoted')
     return documents.map((each) => `released  ${refText(each)} in '${env}' as release ${each.release}`);

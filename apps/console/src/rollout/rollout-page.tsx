@@ -69,6 +69,7 @@ export function RolloutPage() {
       <div className="rollout-panels">
         <Steps rollout={rollout} />
         {isActive(rollout) && <Canaries rollout={rollout} />}
+        <UntestedJobs rollout={rollout} />
         {!hasValues && <Paths rollout={rollout} />}
       </div>
       {hasValues && (
@@ -255,6 +256,25 @@ function Canaries({ rollout: { env, canaries, selected, reason } }: { readonly r
         {selected > canaries.length && (
           <div className="dim">{say('rolloutMore', { others: selected - canaries.length })}</div>
         )}
+      </div>
+    </div>
+  );
+}
+
+function UntestedJobs({ rollout: { jobs } }: { readonly rollout: Rollout }): ReactElement | null {
+  const { say } = useTexts();
+  if (jobs === undefined) return null;
+  return (
+    <div className="panel">
+      <h2>{say('rolloutJobs')}</h2>
+      <div className="list">
+        {jobs.map(({ app, name, state }) => (
+          <div key={`${app}/${name}`}>
+            <span className={`dot ${state === 'failed' ? 'bad' : 'warn'}`} />
+            <span className="grow cut mono">{`${app}/${name}`}</span>
+            <span className="small dim">{say(`rolloutJob_${state}`)}</span>
+          </div>
+        ))}
       </div>
     </div>
   );

@@ -126,6 +126,7 @@ export {
   type RolloutCanary,
   type RolloutClient,
   type RolloutHold,
+  type RolloutJob,
   type RolloutInstance,
   type RolloutPlan,
   type RolloutPreview,

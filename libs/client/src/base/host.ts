@@ -13,6 +13,7 @@ export type ClientWarning =
   | ConnectionWarning
   | WatchWarning
   | HoldingWarning
+  | JobWarning
   | OptionWarning
   | ScopeWarning
   | SemaphoreWarning;
@@ -59,6 +60,13 @@ export interface HoldingWarning {
   readonly message: string;
   /** The key, with the client's key prefix. */
   readonly key: string;
+}
+
+/** A job of `schedules.job` has failed, or a scheduled time was not run. */
+export interface JobWarning {
+  readonly code: 'job-problem';
+  readonly message: string;
+  readonly name: string;
 }
 
 /** An option has no effect, because it is misspelled or belongs to another function. */

@@ -13,11 +13,12 @@ const ownSessionAfterMs = 5_000;
 /**
  * What the instance report says about locks, elections and schedules.
  *
- * Invariant: no acquisition changes it, except for the first one of a shared session.
+ * Invariant: no acquisition changes it, except for the first one of a shared session, and a leadership.
  */
 export class CoordinationLog {
   readonly changes$ = new Subject<void>();
   private readonly declared = new Map<string, DeclaredName>();
+  private leaderships = 0;
   private readonly sessions = new Set<LiveSession>();
 
   constructor(
@@ -52,6 +53,17 @@ export class CoordinationLog {
     return session;
   }
 
+  /** A rollout's last step includes the leaders. @param ended aborts at the end of the leadership. */
+  leads(ended: AbortSignal): void {
+    if (this.scopes.settings.app === undefined || ended.aborted) return;
+    const change = (by: number): void => {
+      this.leaderships += by;
+      if (this.leaderships === Math.max(0, by)) this.changes$.next();
+    };
+    change(1);
+    ended.addEventListener('abort', () => change(-1), { once: true });
+  }
+
   /** Undefined while there is nothing to report. */
   current(): Coordination | undefined {
     const { scope, migrateFrom, keyPrefix } = this.scopes.settings;
@@ -62,6 +74,7 @@ export class CoordinationLog {
       keyPrefix,
       leases: [...this.sessions].map(({ leaseId }) => leaseId),
       declared: [...this.declared.values()],
+      ...(this.leaderships > 0 && { isLeader: true }),
     };
   }
 }

@@ -159,6 +159,7 @@ export class Election {
 
   private begun(claim: Claim, done: () => void): Leadership {
     const leadership = new LiveLeadership(this.context, claim, this.kind, done).begin();
+    this.context.log.leads(leadership.signal);
     const holding = { kind: 'leadership', name: this.name } as const;
     observeHeld(this.context.host.telemetry, leadership, holding, false);
     return leadership;

@@ -22,12 +22,14 @@ import { type HealthCheck } from './reporting/health-checks.js';
 import { KnownSecrets } from './model/known-secrets.js';
 import { plainValue } from './serving/plain-keys.js';
 import { attachInternals } from './config-internals.js';
+import { ConfigForJobs } from './job-configuration.js';
 import { type Resource, type ResourceOptions } from './resources/resource.js';
 import { Resources } from './resources/resources.js';
 import { Rotations } from './resources/rotations.js';
 import { type ConfigChangeHandler } from './serving/change-handler.js';
 import { ChangeHandlers, type OnChangeOptions } from './serving/change-handlers.js';
 import { isTouched } from './serving/environment-layer.js';
+import { JobOutcomes } from './serving/job-outcomes.js';
 import { Outcomes } from './serving/outcomes.js';
 import { StartupValues } from './serving/startup-values.js';
 import { type ValidatorOptions, Validators } from './admitting/validators.js';
@@ -64,6 +66,8 @@ export class ClientConfigs implements Configs {
   private readonly reporter: InstanceReporter;
   private readonly classes: ClassRefs;
   private readonly delivery: ViewDelivery;
+  /** For `client.schedules`. */
+  readonly forJobs: ConfigForJobs;
   private readonly subscriptions = new Subscription();
   private reading: Reading | undefined;
   private isClosed = false;
@@ -89,7 +93,8 @@ export class ClientConfigs implements Configs {
       onValues: (change) => rotations.record(change),
     });
     const { settings, validators, declarations, startup, outcomes } = this;
-    const parts = { settings, validators, secrets, declarations, startup, outcomes };
+    const jobs = new JobOutcomes(outcomes);
+    const parts = { jobs, settings, validators, secrets, declarations, startup, outcomes };
     const namespaceOf = (ref: object): string | undefined => this.classes.namespaceOf(ref);
     this.handlers = new ChangeHandlers({ ...context, ...parts, namespaceOf });
     const resources = (this.resources = new Resources({
@@ -123,6 +128,7 @@ export class ClientConfigs implements Configs {
       find: (name) => this.reading?.reader.find(name),
       fallback: () => this.reading?.reader.lastRun?.fallback,
     });
+    this.forJobs = new ConfigForJobs({ ...parts, namespaceOf, deliveries$: this.delivery.changes$ });
     if (settings?.report === true) this.reportCoordination(settings);
   }
 

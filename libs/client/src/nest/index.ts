@@ -14,7 +14,7 @@ export { type LeaderGuardOptions, LeaderGuard } from './leadership/leader-guard.
 export { type FollowerContext, LeaderOnly, type LeaderOnlyOptions } from './leadership/leader-only.js';
 export { type Deposition, OnDeposed, OnElected, type RoleEventOptions } from './leadership/role-events.js';
 export { WithLock, type WithLockOptions } from './locks/with-lock.js';
-export { HeldLock, LeaderSignal, StopSignal } from './methods/marked-parameters.js';
+export { HeldLock, LeaderSignal, ScheduledAt, StopSignal } from './methods/marked-parameters.js';
 export { ConclaveMetrics, type ScrapedRegistry } from './metrics/conclave-metrics.js';
 export { type MetricsOptions } from './metrics/metrics-options.js';
 export { ConclaveModule } from './module/conclave.module.js';
@@ -59,6 +59,6 @@ export {
   type TypeOrmAsyncOptions,
 } from './resources/live-data-source.js';
 export { type CronOptions } from './schedules/cron-options.js';
-export { CronOnce, type CronOnceOptions } from './schedules/cron-once.js';
+export { type ConfiguredCronOptions, CronOnce, type CronOnceOptions } from './schedules/cron-once.js';
 export { LeaderCron, type LeaderCronOptions } from './schedules/leader-cron.js';
 export { RolloutHealthCheck, type RolloutHealthCheckOptions } from './health/rollout-health-check.js';

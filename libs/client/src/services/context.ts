@@ -24,6 +24,8 @@ export interface ServiceContext {
   readonly newBackoff: () => Backoff;
   /** Aborts with a ClosedError when the client closes. */
   readonly closing: AbortSignal;
+  /** Aborts when no more work may begin: when the client closes, or earlier in a shutdown. */
+  readonly acquiring: AbortSignal;
   /** Everything that must be given back before the client closes. */
   readonly open: ChurnSet<{ close(): Promise<void> }>;
 }

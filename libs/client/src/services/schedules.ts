@@ -1,11 +1,19 @@
+import { throwIfCancelled } from '../base/cancellation.js';
 import { type Duration } from '../base/duration.js';
 import { InvalidArgumentError } from '../base/errors.js';
 import { heldUntil } from '../base/process-hold.js';
+import { type Clock } from '../base/runtime.js';
 import { explained } from '../concurrency/permission-error.js';
 import { type Location, type MigrationOptions } from '../concurrency/scopes.js';
 import { type Lease } from '../lease/lease.js';
 import { leaseTimes } from '../lease/leases.js';
 import { type ServiceContext } from './context.js';
+import { type JobAccess, type JobConfiguration } from './jobs/job-context.js';
+import { JobLedger, type LedgerOptions } from './jobs/job-ledger.js';
+import { type JobRun } from './jobs/job-runner.js';
+import { RunLease } from './jobs/run-lease.js';
+import { sourceOf } from './jobs/schedule-source.js';
+import { type JobOptions, jobTimes, type ScheduledJob, TimedJob } from './jobs/timed-job.js';
 import { putOnce, randomName } from './own-put.js';
 
 export interface OnceOptions extends MigrationOptions {
@@ -16,15 +24,63 @@ export interface OnceOptions extends MigrationOptions {
   readonly ttl?: Duration;
 }
 
+/** What the NestJS decorators need for a job whose timer is not the SDK's. */
+export interface JobSupport {
+  readonly configuration: JobConfiguration;
+  /** @param clock that of the timer; default: the client's. */
+  open(name: string, scoping: MigrationOptions, options: LedgerOptions, clock?: Clock): JobLedger;
+}
+
+const supports = new WeakMap<object, JobSupport>();
+
+/** Undefined for a mock, and for a client of another copy of the SDK. */
+export function jobSupportOf(schedules: object): JobSupport | undefined {
+  return supports.get(schedules);
+}
+
 /** Lets one of several instances run a scheduled job. For each due time the first one to claim it wins. */
 export class Schedules {
   private claims = 0;
 
-  constructor(private readonly context: ServiceContext) {}
+  private readonly support: JobSupport;
+
+  constructor(
+    private readonly context: ServiceContext,
+    access: JobAccess,
+  ) {
+    const lease = new RunLease(access.leases);
+    const open: JobSupport['open'] = (name, scoping, options, clock = context.clock) => {
+      const location = context.scopes.locate('schedules', name, scoping);
+      if (options.kind === 'once') context.scopes.warnIfShared(location);
+      return new JobLedger({ context: { ...context, clock }, access, lease, location }, options);
+    };
+    supports.set(this, (this.support = { configuration: access.configuration, open }));
+  }
+
+  /**
+   * Runs a function at each scheduled time on one instance, and records every time. A time never runs twice. Errors
+   * and missed times are warnings with the code `job-problem`.
+   *
+   * @throws InvalidArgumentError for an empty name, an invalid schedule or impossible times; ClosedError.
+   */
+  job<C>(name: string, work: (run: JobRun) => unknown, options: JobOptions<C>): ScheduledJob {
+    const { context, support } = this;
+    const { scope, migrateFrom, waitForCompletion } = options;
+    const scoping = { scope, migrateFrom };
+    throwIfCancelled(context.closing);
+    const times = jobTimes(options);
+    context.log.declare('schedules', name, scoping);
+    return new TimedJob({
+      ...{ ...times, context, name, work },
+      source: sourceOf(name, options, support.configuration),
+      markRunning: waitForCompletion ? (ttl) => this.markRunning(name, { ...scoping, ttl }) : undefined,
+      open: (own) => support.open(name, scoping, own),
+    });
+  }
 
   /**
    * Claims one run. Returns true for exactly one caller per name and due time, as long as the claim is
-   * remembered. It fails closed: when the store does not answer it rejects, and possibly no instance runs the
+   * remembered. Unlike {@link job}, it leaves no record. It fails closed: when the store does not answer it rejects, and possibly no instance runs the
    * job.
    *
    * @throws InvalidArgumentError for an empty name or an invalid date; any ConclaveError of the store

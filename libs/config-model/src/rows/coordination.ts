@@ -27,6 +27,8 @@ export interface Coordination {
    * Computed lock names such as `invoice/7` are never listed.
    */
   readonly declared: readonly DeclaredName[];
+  /** Set while the instance leads an election. */
+  readonly isLeader?: true;
 }
 
 export function coordinationField(coordination: Coordination | undefined): object | undefined {
@@ -48,6 +50,7 @@ export function coordinationOf(field: ConfigValue | undefined): Coordination | u
       .filter((id) => /^-?\d{1,19}$/.test(id))
       .map(BigInt),
     declared: itemsOf(declared).flatMap(declaredNameOf),
+    ...(field['isLeader'] === true && { isLeader: true }),
   };
 }
 

@@ -7,6 +7,7 @@ const states = ['in-progress', 'working', 'failed', 'not-exercised'] as const;
 const causes = [
   'handler',
   'resource',
+  'job',
   'restart',
   'health-check',
   'restart-needed',
@@ -23,9 +24,9 @@ export interface InstanceOutcome {
   /** `working`: everything that uses the changed values has succeeded with them, and at least one thing has. */
   readonly state: (typeof states)[number];
   /**
-   * What is in progress or has failed: a `handler`, a `resource`, a `restart` or a `health-check`. Or why nothing has tested the
-   * release: `restart-needed`, the keys are `unused`, the application is `unchecked`, it was `unhealthy` before, or
-   * the release is `held-back` with another one that the instance rejects.
+   * What is in progress or has failed: a `handler`, a `resource`, a `job`, a `restart` or a `health-check`. Or why nothing has tested the
+   * release: `restart-needed`, the keys are `unused`, the application is `unchecked`, it was `unhealthy` before, a
+   * `job` has failed once, or the release is `held-back` with another one that the instance rejects.
    */
   readonly cause?: (typeof causes)[number];
   /** For a failure. It never has the message of an error. */

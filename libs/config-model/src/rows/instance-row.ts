@@ -3,6 +3,7 @@ import { type InstanceTraits } from '../gray/match.js';
 import { isImportableName } from '../keyspace/names.js';
 import { parseRef } from '../keyspace/namespace-ref.js';
 import { type ConfigTree, type ConfigValue, isList, isTree } from '../value.js';
+import { type CanaryJob, canaryJobsOf } from './canary-jobs.js';
 import { type Coordination, coordinationField, coordinationOf } from './coordination.js';
 import { healthOf, type InstanceHealth } from './instance-health.js';
 import { type InstanceOutcome, outcomeOf } from './instance-outcome.js';
@@ -116,6 +117,8 @@ export interface InstanceRow {
   readonly stopping?: true | undefined;
   /** Scope, lock leases and declared names. Absent for older SDKs, and for instances that use none. */
   readonly coordination?: Coordination | undefined;
+  /** Only while the instance has a gray release. */
+  readonly jobs?: readonly CanaryJob[] | undefined;
   /** Present once the client has shared its id with another one. Its key has one of these two names. */
   readonly sharedId?: { readonly instanceId: string; readonly alias: string };
   /** The optional protocols that the SDK implements, such as `preflight`. Absent for older SDKs. */
@@ -150,6 +153,7 @@ export function encodeInstance(row: InstanceRow): string {
     startedAt,
     health: row.health,
     restart: row.restart,
+    jobs: row.jobs,
     stopping: row.stopping,
     sharedId,
     capabilities: row.capabilities,
@@ -195,6 +199,7 @@ export function decodeInstance(text: string): InstanceRow {
     namespaces,
     ...(row.has('startedAt') ? { startedAt: startedAtOf(row) } : {}),
     ...healthOf(row.raw('health')),
+    ...canaryJobsOf(row.raw('jobs')),
     ...(restart === 'in-progress' || restart === 'failed' ? { restart } : {}),
     ...(row.raw('stopping') === true ? { stopping: true } : {}),
     ...(row.has('sharedId') ? sharedIdOf(row.object('sharedId')) : {}),

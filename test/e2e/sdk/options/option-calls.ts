@@ -10,6 +10,7 @@ import {
   sqlFencingGate,
   typeOrmFencingGate,
 } from '@conclave/client';
+import { CronTime } from 'cron';
 import * as nest from '@conclave/client/nest';
 import { etcdserverpb as pb } from '@conclave/protocol';
 import { type DynamicModule } from '@nestjs/common';
@@ -165,6 +166,13 @@ export const optionCalls: Readonly<Record<string, OptionCall>> = {
   'Topics.subscribe': ['after', (typo, { client }) => client.topics.subscribe('a', typo)],
   'Schedules.claim': ['ttl', (typo, { client }) => client.schedules.claim('a', new Date(0), typo)],
   'Schedules.markRunning': ['ttl', (typo, { client }) => client.schedules.markRunning('a', typo)],
+  'Schedules.job': [
+    'catchUp',
+    (typo, { client }) =>
+      client.schedules
+        .job('a', unused, { parser: CronTime, schedule: { expression: '0 0 1 1 *' }, ...typo })
+        .stop(),
+  ],
   'Configs.whenLive': ['timeout', (typo, { client }) => client.config.whenLive(typo)],
   'Configs.addValidator': ['timeout', (typo, { client }) => client.config.addValidator(() => [], typo)],
   'Configs.onChange': [

@@ -1,5 +1,6 @@
 import { compare, configClass, type ConclaveClient, latest, op } from '@conclave/client';
 import { etcdserverpb as pb } from '@conclave/protocol';
+import { CronTime } from 'cron';
 import {
   call,
   expecting,
@@ -128,6 +129,12 @@ const calls: Readonly<Record<string, Wait>> = {
   'Schedules.markRunning': call(async ({ client, mark }) =>
     (await client.schedules.markRunning(mark))?.revoke(),
   ),
+  'Schedules.job': call(async ({ client, mark }) => {
+    let job: { stop(): Promise<void> } | undefined;
+    const options = { parser: CronTime, schedule: { expression: '* * * * * *' } };
+    await new Promise((resolve) => (job = client.schedules.job(mark, resolve, options)));
+    await job?.stop();
+  }),
   'Services.register': call(async (world) => (await registered(world)).deregister()),
   'Registration.update': whileAway(registered, async (registration) => {
     await registration.update({ address: 'http://127.0.0.1:2' });

@@ -40,6 +40,10 @@ export function ableToTest(
   );
 }
 
+export function isOwnLeader({ isOwnApp, isLeader }: Reader): boolean {
+  return isOwnApp && isLeader === true;
+}
+
 /** Instances whose reports say the most come first. */
 function byPreference(a: Reader, b: Reader): number {
   return (
@@ -62,19 +66,23 @@ export function vacancies(step: string, cohort: readonly Canary[], readers: read
 /**
  * The canaries that bring a cohort up to the size of a step.
  *
- * @param startedAfter selects only instances that started after this time.
+ * `startedAfter` selects only instances that started after this time. `withLeaders` selects the leaders of the
+ * rollout's apps first, and even beyond the size, because their work runs nowhere else.
  */
 export function additions(
   step: string,
   cohort: readonly Canary[],
   readers: readonly Reader[],
-  startedAfter = -Infinity,
+  { startedAfter = -Infinity, withLeaders = false } = {},
 ): readonly Canary[] {
   const selected = new Set(cohort.map(nameOf));
   const others = readers.filter((reader) => !selected.has(nameOf(reader)));
   const eligible = others.filter((reader) => isEligible(reader) && (reader.startedAt ?? 0) > startedAfter);
-  const missing = vacancies(step, cohort, readers);
-  const chosen = missing > 0 ? eligible.sort(byPreference).slice(0, missing) : [];
+  const comesFirst = (reader: Reader): boolean => withLeaders && isOwnLeader(reader);
+  const leaders = eligible.filter(comesFirst);
+  const missing = vacancies(step, cohort, readers) - leaders.length;
+  const rest = missing > 0 ? eligible.filter((each) => !comesFirst(each)).sort(byPreference) : [];
+  const chosen = [...leaders, ...rest.slice(0, missing)];
   // A gray rule matches ids regardless of the app, so every instance with a listed id must be observed.
   const ids = new Set([...cohort, ...chosen].map(({ instance }) => instance));
   return others
@@ -93,8 +101,9 @@ export function candidatesToProbe(
   step: string,
   cohort: readonly Canary[],
   readers: readonly Reader[],
+  withLeaders = false,
 ): readonly Reader[] {
-  const names = new Set(additions(step, cohort, readers).map(nameOf));
+  const names = new Set(additions(step, cohort, readers, { withLeaders }).map(nameOf));
   return readers.filter((reader) => reader.takesProbes && names.has(nameOf(reader)));
 }
 

@@ -8,7 +8,7 @@ import {
   patienceMs,
   reasonOf,
 } from './assessment.js';
-import { ableToTest, additions, isEligible, nameOf, vacancies } from './cohort.js';
+import { ableToTest, additions, isEligible, isOwnLeader, nameOf, vacancies } from './cohort.js';
 import { type Selections, selectionsOf, withSuccessors } from './predecessors.js';
 import { type RolloutProgress, type RolloutRow, type StoredReason } from './rollout-row.js';
 
@@ -227,13 +227,20 @@ function advanced(
   const step = plan.steps[before.step]!;
   // The content may have stopped the canary, so it must not go to an instance that was running well.
   const isReplacing = before.replacements > 0;
+  // Only once: if the content ends a leader, it must not follow the leadership to each successor.
+  const withLeaders =
+    before.step === plan.steps.length - 1 && !before.hasLeaders && readers.some(isOwnLeader);
   const added = isReplacing
-    ? additions(step, before.cohort, readers, stepBeganAt).map((each) => ({
+    ? additions(step, before.cohort, readers, { startedAfter: stepBeganAt }).map((each) => ({
         ...each,
         isReplacement: true as const,
       }))
-    : additions(step, before.cohort, readers);
-  const progress = added.length === 0 ? before : { ...before, cohort: [...before.cohort, ...added] };
+    : additions(step, before.cohort, readers, { withLeaders });
+  const progress = {
+    ...before,
+    cohort: [...before.cohort, ...added],
+    ...(withLeaders && { hasLeaders: true as const }),
+  };
   const lagging = canaries.find(({ state }) => state !== 'healthy');
   const isShort =
     progress.cohort.length === 0 || (isReplacing && vacancies(step, progress.cohort, readers) > 0);

@@ -124,7 +124,9 @@ export class DrivenRollout {
     const canaries = readers.filter((reader) => selected.has(nameOf(reader)));
     const next = plan.steps[step + 1];
     const candidates =
-      next === undefined ? [] : candidatesToProbe(next, cohort, ableToTest(readers, exclusions));
+      next === undefined
+        ? []
+        : candidatesToProbe(next, cohort, ableToTest(readers, exclusions), step + 2 === plan.steps.length);
     const result = signs.confirm(env, [...canaries, ...candidates], term.signal);
     const confirmation: Confirmation = (this.confirmation = { result, isSettled: false });
     void Promise.allSettled([result]).then(() => (confirmation.isSettled = true));

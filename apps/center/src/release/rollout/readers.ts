@@ -1,5 +1,6 @@
 import {
   type AppliedRelease,
+  type CanaryJob,
   type ExtendedRelease,
   formatRef,
   type InstanceHealth,
@@ -34,7 +35,10 @@ export interface Reader {
   readonly awaitsRestart: boolean;
   /** True while its handlers or health checks have not finished with the content. */
   readonly isInProgress?: boolean;
-  /** True when a change handler has failed with the content. */
+  /** True when it leads an election. */
+  readonly isLeader?: boolean;
+  readonly jobs?: readonly CanaryJob[] | undefined;
+  /** True when a change handler, resource or job has failed with the content. */
   readonly hasFailedHandler?: boolean;
   /** The number of the rollout's namespaces that it reads. */
   readonly coverage: number;
@@ -115,8 +119,10 @@ export class Readers {
       isInProgress: uses.some(({ outcome }) => outcome?.state === 'in-progress'),
       hasFailedHandler: uses.some(
         ({ outcome }) =>
-          outcome?.state === 'failed' && (outcome.cause === 'handler' || outcome.cause === 'resource'),
+          outcome?.state === 'failed' && ['handler', 'resource', 'job'].includes(outcome.cause ?? ''),
       ),
+      isLeader: row.coordination?.isLeader === true,
+      jobs: content === 'applied' ? row.jobs : undefined,
       isNewSdk: row.capabilities?.includes('rollouts') === true,
       coverage: new Set(uses.map(({ name }) => name)).size,
       isTargeted: matches('', { labels }, { instanceId: instance, labels: row.labels, address: row.address }),

@@ -11,6 +11,7 @@ import { centerActor } from '../../platform/audit-log/audit-entry.js';
 import { CenterClock } from '../../platform/runtime/runtime.js';
 import { StoreWriter } from '../../platform/store/store-writer.js';
 import { FrozenDrafts } from './frozen-drafts.js';
+import { Readers } from './readers.js';
 import { auditOfRollout } from './rollout-audit.js';
 import {
   activeKey,
@@ -24,6 +25,7 @@ import {
   type StoredRollout,
 } from './rollout-row.js';
 import { isUnchanged, resultRetentionMs } from './rollout-rows.js';
+import { untestedJobs } from './untested-jobs.js';
 
 interface PromotionOptions extends Pick<Promotion, 'bakedWith'> {
   readonly fence?: readonly Comparison[];
@@ -78,6 +80,8 @@ export class RolloutEndings {
     const documents = await this.frozen.documents(row);
     if (documents === undefined) return false;
     const [oldestFrozen] = await this.frozen.ids(env);
+    const reports = await this.instances.readers(env, row.documents);
+    const jobs = untestedJobs(row.progress.cohort, new Readers(row).of(reports));
     const also: ReleaseRequest['also'] = (numbers) => {
       const released = row.documents.map((each) => ({
         ...each,
@@ -86,13 +90,16 @@ export class RolloutEndings {
       return {
         conditions: [...fence, isUnchanged(stored)],
         operations: [
-          ...this.closing({ ...row, documents: released }, { state: 'promoted' }, oldestFrozen),
+          ...this.closing(
+            { ...row, documents: released },
+            { state: 'promoted', ...(jobs.length > 0 && { jobs }) },
+            oldestFrozen,
+          ),
           op.delete(frozenPrefix(row), { prefix: true }),
           auditOfRollout(row, { action: 'rollout-promoted' }, by),
         ],
       };
     };
-    const instances = (await this.instances.readers(env, row.documents)).length;
     try {
       // The driver promotes without storing the end of the last bake.
       const isBaked = by === centerActor || row.progress.bakedMs >= plan.bakeMs;
@@ -101,7 +108,7 @@ export class RolloutEndings {
       const promotion = { approval: row.approval, exceedsPlan, bakedWith };
       const checks = combined(row.overrides ?? {}, overrides);
       const proposal = { kind: 'promotion', caller, env, documents, plan, promotion, ...checks } as const;
-      await this.pipeline.release(proposal, { comment, instances, also });
+      await this.pipeline.release(proposal, { comment, instances: reports.length, also });
       return true;
     } catch (error) {
       if (error instanceof ReleaseConflictError) return false;
@@ -116,7 +123,7 @@ export class RolloutEndings {
    */
   private closing(
     row: RolloutRow,
-    end: Pick<NonNullable<RolloutRow['end']>, 'state' | 'reason'>,
+    end: Pick<NonNullable<RolloutRow['end']>, 'state' | 'reason' | 'jobs'>,
     oldestFrozen: string | undefined,
   ): readonly Operation[] {
     const { env, progress, startedAt } = row;

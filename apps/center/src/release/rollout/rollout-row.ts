@@ -1,6 +1,7 @@
 import {
   type PromoteRollout,
   type RolloutHold,
+  type RolloutJob,
   type RolloutPlan,
   type RolloutReason,
 } from '@conclave/center-api';
@@ -58,6 +59,8 @@ export interface RolloutProgress {
   readonly restartApps?: readonly string[] | undefined;
   /** The builds that read none of the changed keys. Earlier centers ignore it. */
   readonly unaffectedBuilds?: readonly string[] | undefined;
+  /** Set once the last step has selected the leaders. Earlier centers ignore it. */
+  readonly hasLeaders?: true | undefined;
   readonly pause?: RolloutReason | undefined;
   readonly hold?: RolloutHold | undefined;
 }
@@ -91,6 +94,7 @@ export interface RolloutRow {
     readonly at: number;
     readonly selected: number;
     readonly reason?: StoredReason;
+    readonly jobs?: readonly RolloutJob[];
   };
 }
 

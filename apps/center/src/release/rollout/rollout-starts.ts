@@ -150,9 +150,9 @@ export class RolloutStarts {
   ): Promise<readonly Canary[]> {
     const current = async (): Promise<readonly Reader[]> =>
       ableToTest(readers.of(await this.instances.readers(env, documents)), progress);
-    const step = plan.steps[0]!;
-    await this.signs.outwaitCrashed(env, candidatesToProbe(step, [], await current()));
-    return additions(step, [], await current());
+    const [step, withLeaders] = [plan.steps[0]!, plan.steps.length === 1];
+    await this.signs.outwaitCrashed(env, candidatesToProbe(step, [], await current(), withLeaders));
+    return additions(step, [], await current(), { withLeaders });
   }
 
   private async headsOf(documents: readonly DocumentToRelease[]): Promise<readonly DocumentHead[]> {

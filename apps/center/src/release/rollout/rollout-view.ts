@@ -10,6 +10,7 @@ import { type Principal } from '../../platform/access/principal.js';
 import { additions, isEligible, nameOf, stateOf } from './cohort.js';
 import { type Reader } from './readers.js';
 import { type Canary, type RolloutRow, type StoredReason } from './rollout-row.js';
+import { untestedJobs } from './untested-jobs.js';
 
 const namedMax = 100;
 
@@ -31,6 +32,7 @@ export function rolloutView(
     return { app, instance, state: stateOf(canary, byName.get(nameOf(canary))) };
   });
   const healthy = canaries.filter(({ state }) => state === 'healthy');
+  const jobs = named(principal, env, end?.jobs ?? untestedJobs(progress.cohort, readers));
   const reason = end === undefined ? progress.pause : end.reason;
   return {
     ...{ id, env, plan, comment, by, startedAt },
@@ -51,6 +53,7 @@ export function rolloutView(
       : {}),
     selected: end?.selected ?? canaries.length,
     healthy: healthy.length,
+    ...(jobs.length > 0 && { jobs }),
     canaries: named(principal, env, [...canaries.filter(({ state }) => state !== 'healthy'), ...healthy]),
   };
 }
@@ -62,8 +65,8 @@ export function previewOf(
 ): RolloutPreview {
   const eligible = readers.filter(isEligible);
   const cohort: Canary[] = [];
-  const steps = plan.steps.map((target) => {
-    const added = additions(target, cohort, readers);
+  const steps = plan.steps.map((target, at) => {
+    const added = additions(target, cohort, readers, { withLeaders: at === plan.steps.length - 1 });
     cohort.push(...added);
     const names = added.map(({ app, instance }) => ({ app, instance }));
     return { target, size: cohort.length, added: named(principal, env, names) };

@@ -132,7 +132,9 @@ function withMember(row: InstanceRow, member: InstanceRow): InstanceRow {
       ...last,
       leases: parts.flatMap(({ leases }) => leases),
       declared: distinct(parts.flatMap(({ declared }) => declared)),
+      ...(parts.some(({ isLeader }) => isLeader) && { isLeader: true }),
     },
+    jobs: member.jobs === undefined ? row.jobs : [...(row.jobs ?? []), ...member.jobs],
     // The keys that the member's classes declare are stored under its build.
     ...(member.build === undefined ? {} : { build: member.build }),
   };

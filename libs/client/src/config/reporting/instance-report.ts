@@ -34,6 +34,7 @@ export interface ReportDependencies extends PlacementDependencies {
   readonly coordination: () => Coordination | undefined;
   /** False without the permission to watch checks, so that the center does not wait for this instance. */
   readonly respondsToChecks: () => boolean;
+  readonly jobs: () => InstanceRow['jobs'];
   readonly build: () => string;
   readonly declarations: Declarations;
   /** Returns the releases that are applied now, keyed by `app/namespace`. */
@@ -238,6 +239,7 @@ export class InstanceReport {
       startedAt,
       health,
       restart: this.context.restart(),
+      jobs: this.context.jobs(),
       stopping: this.isStopAnnounced || this.idle !== undefined ? true : undefined,
       coordination,
       capabilities: supported,

@@ -17,6 +17,7 @@ import { PreflightResponder } from './preflight-responder.js';
 import { type Preloaded } from '../model/preloaded.js';
 import { type Resources } from '../resources/resources.js';
 import { type Rotations } from '../resources/rotations.js';
+import { type JobOutcomes } from '../serving/job-outcomes.js';
 import { type Outcomes, presumedStartMs } from '../serving/outcomes.js';
 import { changedPaths } from '../serving/view-changes.js';
 import { rolloutPresence } from './rollout-presence.js';
@@ -46,6 +47,7 @@ export interface ReportedParts {
   readonly declarations: Declarations;
   readonly startup: StartupValues;
   readonly outcomes: Outcomes;
+  readonly jobs: JobOutcomes;
   readonly resources: Resources;
   readonly rotations: Rotations;
   /** Functions, because these two count their consumers here and are created later. */
@@ -120,7 +122,7 @@ export class InstanceReporter {
     this.due();
   }
 
-  /** Earlier centers know no outcomes, so the failure of a handler or resource shows here too. */
+  /** Earlier centers know no outcomes, so the failure of a handler, resource or job shows here too. */
   private health(): InstanceHealth | undefined {
     const reason = this.parts.outcomes.failure();
     return reason === undefined ? this.healthChecks.health : { state: 'unhealthy', reason };
@@ -201,6 +203,7 @@ export class InstanceReporter {
       respondsToChecks: () => this.responder?.isWatching === true,
       collect: () => this.running.collect(),
       delayMs: () => pacing.delayMs(context.random),
+      jobs: () => this.parts.jobs.onCanary(),
       health: () => this.health(),
       restart: () => outcomes.restart,
     });

@@ -49,6 +49,9 @@ export interface RefSource {
 export class LiveConfigRef<C extends object> implements ConfigRef<C> {
   private readonly changes = new Subject<ConfigChange<C>>();
   readonly changes$: Observable<ConfigChange<C>>;
+  /** Like `changes$`, but a subscriber does not keep the process running. */
+  readonly unheldChanges$: Observable<ConfigChange<C>> = this.changes.asObservable();
+  private readonly rules = new Set<(value: C) => string | undefined>();
   private current: Readonly<C>;
 
   constructor(
@@ -90,7 +93,7 @@ export class LiveConfigRef<C extends object> implements ConfigRef<C> {
    * called when all other refs have their values too. Returns undefined when nothing changed.
    */
   adopt(view: DocumentView, cause: BatchCause): (() => void) | undefined {
-    const result = evaluateEffective(this.definition, view, this.source.effective(view), this.surroundings);
+    const result = this.evaluate(view);
     if ('violations' in result) {
       this.source.judge(result.violations.join('; '));
       return undefined;
@@ -113,14 +116,14 @@ export class LiveConfigRef<C extends object> implements ConfigRef<C> {
 
   /** Validates a view without taking over its values. */
   violations(view: DocumentView): readonly string[] {
-    const result = evaluateEffective(this.definition, view, this.source.effective(view), this.surroundings);
+    const result = this.evaluate(view);
     if (!('violations' in result)) return [];
     return result.violations.length === 0 ? ['the configuration is invalid'] : result.violations;
   }
 
   /** The value that a view would give it; undefined for an invalid one. */
   valueWith(view: DocumentView): Readonly<C> | undefined {
-    const result = evaluateEffective(this.definition, view, this.source.effective(view), this.surroundings);
+    const result = this.evaluate(view);
     return 'violations' in result ? undefined : frozenValue(result.value);
   }
 
@@ -129,8 +132,21 @@ export class LiveConfigRef<C extends object> implements ConfigRef<C> {
     return environmentPaths(this.definition, view, this.surroundings);
   }
 
+  /** Adds a check of the whole value, which returns a violation. The result removes it. */
+  addRule(rule: (value: C) => string | undefined): () => void {
+    this.rules.add(rule);
+    return () => this.rules.delete(rule);
+  }
+
   close(): void {
     this.changes.complete();
+  }
+
+  private evaluate(view: DocumentView): ReturnType<typeof evaluateEffective<C>> {
+    const result = evaluateEffective(this.definition, view, this.source.effective(view), this.surroundings);
+    if ('violations' in result) return result;
+    const violations = [...this.rules].flatMap((rule) => rule(result.value) ?? []);
+    return violations.length === 0 ? result : { violations };
   }
 }
 

@@ -9,12 +9,18 @@ export interface Evidence {
   health: HealthVerdict;
   /** The changes that wait for a handler or a resource. */
   readonly pending: Set<Ticket>;
-  /** True when a handler, a resource or a start has succeeded with the values. */
+  /** The jobs that worked before, and have failed with the values. One that has failed repeatedly has a reason. */
+  readonly failedJobs: Map<string, string | undefined>;
+  /** True when a handler, a resource, a job or a start has succeeded with the values. */
   isExercised: boolean;
   /** True while the values are those of the start. */
   isInitial: boolean;
   /** True when the newest release has changed no key that the application reads. */
   isUnused: boolean;
+}
+
+export function jobFailureOf({ failedJobs }: Pick<Evidence, 'failedJobs'>): string | undefined {
+  return [...failedJobs.values()].find((reason) => reason !== undefined);
 }
 
 /** What receives the changes of a config class. Below, a handler is either. */
@@ -50,7 +56,11 @@ export class NamespaceOutcomes {
 
   of(document: string): Evidence {
     const evidence = this.evidence.get(document) ?? {
-      ...{ health: new HealthVerdict(false), pending: new Set<Ticket>() },
+      ...{
+        health: new HealthVerdict(false),
+        pending: new Set<Ticket>(),
+        failedJobs: new Map<string, string | undefined>(),
+      },
       ...{ isExercised: false, isInitial: true, isUnused: false },
     };
     this.evidence.set(document, evidence);
@@ -97,16 +107,19 @@ export class NamespaceOutcomes {
 
   /** The outcome for the values that are in use. */
   outcomeOf(document: string, hasChecks: boolean): InstanceOutcome {
-    const { pending, health, isExercised } = this.of(document);
+    const { pending, health, isExercised, failedJobs } = this.of(document);
     const failure = [...this.failures.values()].find(({ documents }) => documents.has(document));
     const checked = hasChecks ? health.state : undefined;
     const [awaited] = pending;
     if (awaited !== undefined) return { state: 'in-progress', cause: awaited.cause };
     if (failure !== undefined) return { state: 'failed', cause: failure.cause, reason: failure.reason };
+    const reason = jobFailureOf({ failedJobs });
+    if (reason !== undefined) return { state: 'failed', cause: 'job', reason };
     if (checked === 'failed') return { state: 'failed', cause: 'health-check', reason: health.reason ?? '' };
     if (checked === 'due') return { state: 'in-progress', cause: 'health-check' };
     if (checked === 'inconclusive' || this.failures.size > 0)
       return { state: 'not-exercised', cause: 'unhealthy' };
+    if (failedJobs.size > 0) return { state: 'not-exercised', cause: 'job' };
     return isExercised || checked === 'passed'
       ? { state: 'working' }
       : { state: 'not-exercised', cause: 'unchecked' };

@@ -4,7 +4,7 @@ import { type Clock } from '../../base/runtime.js';
 import { type DocumentView } from '../model/document-view.js';
 import { documentsOf, inputsOf } from '../receiving/effective-document.js';
 import { HealthVerdict } from './health-verdict.js';
-import { type Evidence, NamespaceOutcomes } from './namespace-outcomes.js';
+import { type Evidence, jobFailureOf, NamespaceOutcomes } from './namespace-outcomes.js';
 import { type WithheldPath } from './startup-values.js';
 import { changedDocuments, changedPaths } from './view-changes.js';
 
@@ -34,7 +34,7 @@ export interface ValueChange {
 export const presumedStartMs = 35_000;
 
 /**
- * Decides whether the application works with its releases, from its handlers, resources, starts and health checks.
+ * Decides whether the application works with its releases, from its handlers, resources, jobs, starts and health checks.
  *
  * Invariant: a release is `working` only after something has succeeded with its values, and nothing waits or has failed.
  */
@@ -73,10 +73,17 @@ export class Outcomes {
     return states.length > 0 && states.every((state) => state === 'working');
   }
 
-  /** The reason of a handler or resource that has failed and not succeeded since. @param name default: any namespace. */
+  /** The reason of a handler, resource or job that has failed and not succeeded since. @param name default: any namespace. */
   failure(name?: string): string | undefined {
     const among = [...this.namespaces].filter(([each]) => each === (name ?? each));
-    return among.flatMap(([, { failures }]) => [...failures.values()]).at(0)?.reason;
+    const jobs = among.flatMap(([, { evidence }]) =>
+      [...evidence.values()].flatMap((each) => jobFailureOf(each) ?? []),
+    );
+    return among.flatMap(([, { failures }]) => [...failures.values()]).at(0)?.reason ?? jobs.at(0);
+  }
+
+  get requested(): readonly NamespaceOutcomes[] {
+    return [...this.namespaces.values()];
   }
 
   of(name: string): NamespaceOutcomes {
@@ -153,6 +160,7 @@ export class Outcomes {
 
   private retest(evidence: Evidence): void {
     evidence.health = new HealthVerdict(this.isHealthy || evidence.health.isFailing);
+    evidence.failedJobs.clear();
     evidence.isExercised = evidence.isInitial = evidence.isUnused = false;
   }
 

@@ -1,6 +1,7 @@
 import { NotLeaderError } from '../../base/errors.js';
 import { type Leadership } from '../../concurrency/leadership.js';
 import { namesOf } from '../../base/unknown-options.js';
+import { type MarkedParameters } from '../methods/marked-parameters.js';
 import { type AsyncMethod, type MethodCall, type Skippable, wrapMethod } from '../methods/wrapped-method.js';
 import { connectionsOf } from '../module/connections.js';
 import { applicationOf } from '../shutdown/application.js';
@@ -78,9 +79,15 @@ export function LeaderOnly(election: string, options: LeaderOnlyOptions = {}): D
  *
  * @throws LeadershipLostError (rejects) when the leadership ended before the method has settled.
  */
-export async function underLeadership(leadership: Leadership, call: MethodCall): Promise<unknown> {
+export async function underLeadership(
+  leadership: Leadership,
+  call: MethodCall,
+  more: MarkedParameters = {},
+): Promise<unknown> {
   const { stopping } = leadership;
-  const running = leadership.runWithin(() => call.proceed({ leaderSignal: stopping, stopSignal: stopping }));
+  const running = leadership.runWithin(() =>
+    call.proceed({ ...more, leaderSignal: stopping, stopSignal: stopping }),
+  );
   leadership.waitUntil(running);
   const result = await running;
   // A blocked event loop may have delayed every timer, so the clock is checked once more.

@@ -5,6 +5,7 @@ export interface MarkedParameters {
   readonly heldLock?: LockHandle | undefined;
   readonly leaderSignal?: AbortSignal;
   readonly stopSignal?: AbortSignal;
+  readonly scheduledAt?: Date;
 }
 
 type Marks = Readonly<Record<number, keyof MarkedParameters>>;
@@ -56,4 +57,12 @@ export function LeaderSignal(): ParameterDecorator {
  */
 export function StopSignal(): ParameterDecorator {
   return mark('stopSignal');
+}
+
+/**
+ * Marks the parameter of a `@CronOnce` or `@LeaderCron` method that gets the scheduled time as a Date, also when the
+ * run catches up. A requested run gets the time of the request.
+ */
+export function ScheduledAt(): ParameterDecorator {
+  return mark('scheduledAt');
 }

@@ -44,7 +44,7 @@ export function wrapMethod(
   around: (call: MethodCall, site: MethodSite) => Promise<unknown>,
 ): AnyMethod {
   const original = descriptor?.value as AnyMethod | undefined;
-  const title = `${classNameOf(target)}.${String(key)}`;
+  const title = titleOf(target, key);
   if (typeof original !== 'function' || descriptor === undefined)
     throw new InvalidArgumentError(`${decorator} on ${title}: it belongs on a method`);
   refuseSync(decorator, title, original, Reflect.getMetadata('design:returntype', target, key));
@@ -60,8 +60,9 @@ export function wrapMethod(
   return wrapper;
 }
 
-function classNameOf(target: object): string {
-  return typeof target === 'function' ? target.name : target.constructor.name;
+/** `Class.method`. */
+export function titleOf(target: object, key: string | symbol): string {
+  return `${typeof target === 'function' ? target.name : target.constructor.name}.${String(key)}`;
 }
 
 /**

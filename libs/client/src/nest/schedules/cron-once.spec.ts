@@ -1,8 +1,9 @@
+import { jobRows } from '@conclave/config-model';
 import { Injectable, type OnModuleInit } from '@nestjs/common';
 import { ScheduleModule, SchedulerRegistry } from '@nestjs/schedule';
 import { type TestingModule } from '@nestjs/testing';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { StopSignal } from '../methods/marked-parameters.js';
+import { ScheduledAt, StopSignal } from '../methods/marked-parameters.js';
 import { NestWorld } from '../methods/testing/nest-world.js';
 import { Connections } from '../module/connections.js';
 import { applicationOf } from '../shutdown/application.js';
@@ -30,6 +31,7 @@ class Jobs {
   }
 }
 
+const record = 'schedules/sync/record';
 const now = (): string => new Date().toISOString().slice(11, 23);
 
 /** Cron jobs see a time that only the test moves. */
@@ -104,7 +106,7 @@ describe('@CronOnce', () => {
   it('identifies a run by its due time, although timers and clocks of the instances differ', async () => {
     const [a, b, c] = [await start(), await start(), await start()];
     await fireAt(b, '03:00:00.037');
-    expect(world.store.keys()).toEqual(['schedules/sync/2026-03-01T03:00:00.000Z']);
+    expect(world.store.keys()).toEqual(['schedules/sync/2026-03-01T03:00:00.000Z', record]);
     await fireAt(a, '03:00:00.000');
     await fireAt(c, '03:00:29.900');
     expect(runs).toEqual(['sync 03:00:00.037']);
@@ -118,7 +120,7 @@ describe('@CronOnce', () => {
     await fireAt(b, '03:01:01.000');
     expect(runs).toEqual(['sync 03:00:00.001']);
     expect(outcomes(b)).toEqual({ missed: 1 });
-    expect(world.store.keys()).toEqual([]);
+    expect(world.store.keys()).toEqual([record]);
     expect(world.logs.has("schedule 'sync'", 'more than 30000 ms late')).toBe(true);
   });
 
@@ -219,7 +221,7 @@ describe('@CronOnce with waitForCompletion', () => {
     async (outcome) => {
       const { a, b, end } = await longRun();
       await world.clock.advance(300_000);
-      expect(world.store.keys()).toEqual([marker]);
+      expect(world.store.keys()).toContain(marker);
       await fireAt(b, '03:05:00.000');
       end(outcome === 'failed' ? Promise.reject(new Error('job failed')) : undefined);
       await world.clock.settle();
@@ -293,6 +295,53 @@ describe('@CronOnce with waitForCompletion', () => {
       expect(await schedules.markRunning('sync', { scope })).toBeNull();
     },
   );
+});
+
+describe('@CronOnce with catchUp', () => {
+  @Injectable()
+  class Hourly {
+    @CronOnce('0 * * * *', { name: 'sync', timeZone: 'UTC', catchUp: '6h' })
+    async sync(@ScheduledAt() at?: Date): Promise<void> {
+      await Promise.resolve(runs.push(`${at?.toISOString().slice(11, 16)} at ${now()}`));
+    }
+  }
+
+  const stored = async () => jobRows.record.decode((await world.client().kv.get(record))!.text);
+
+  it('logs the misses of an outage, and runs the newest one once with its time', async () => {
+    await world.close(await start([Hourly]));
+    vi.setSystemTime('2026-03-01T05:10:00Z');
+    await start([Hourly]);
+    await start([Hourly]);
+    expect(runs).toEqual(['05:00 at 05:10:00.000']);
+    expect(world.logs.has("warn schedule 'sync' missed 3 runs from 2026-03-01T03:00")).toBe(true);
+    expect((await stored()).entries).toMatchObject([
+      { state: 'missed', count: 2 },
+      { state: 'succeeded', trigger: 'catch-up' },
+    ]);
+  });
+
+  it('catches up nothing that was due while the application had stopped the timer', async () => {
+    const timer = jobOf(await start([Hourly]));
+    await timer.stop();
+    await pass(600_000);
+    await world.clock.advance(600_000);
+    timer.start();
+    await world.clock.advance(60_000);
+    expect(runs).toEqual([]);
+    expect((await stored()).entries).toMatchObject([{ state: 'missed' }]);
+  });
+
+  it('runs for a request, and leaves no record of a disabled job', async () => {
+    await start();
+    world.store.putKey(
+      'schedules/sync/request',
+      jobRows.request.encode({ id: 'r', at: Date.now(), by: 'ann' }),
+    );
+    await world.clock.settle();
+    expect(runs).toEqual(['sync 02:58:00.000']);
+    expect(world.store.keys()).toEqual([record]);
+  });
 });
 
 describe('@CronOnce in a zone with summer time', () => {

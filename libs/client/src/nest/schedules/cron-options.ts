@@ -1,4 +1,5 @@
 import { namesOf } from '../../base/unknown-options.js';
+import { machineZone } from '../../services/jobs/schedule-source.js';
 import { schedulePackage } from './scheduled-jobs.js';
 
 /**
@@ -54,7 +55,7 @@ export function scheduleMethod(
 /** The time zone of the job, in the notation of the package cron. */
 export function zoneOf({ timeZone, utcOffset }: CronOptions): string {
   if (timeZone !== undefined) return timeZone;
-  if (utcOffset === undefined) return Intl.DateTimeFormat().resolvedOptions().timeZone;
+  if (utcOffset === undefined) return machineZone();
   const minutes = Math.abs(utcOffset);
   const [hh, mm] = [Math.trunc(minutes / 60), minutes % 60].map((part) => String(part).padStart(2, '0'));
   return `UTC${utcOffset < 0 ? '-' : '+'}${hh}:${mm}`;

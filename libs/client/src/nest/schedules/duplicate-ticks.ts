@@ -1,7 +1,8 @@
 import { type Clock } from '../../base/runtime.js';
+import { latestDue } from '../../services/jobs/due-time.js';
 import { type FeatureTarget } from '../module/explorer.js';
 import { zoneOf } from './cron-options.js';
-import { latestDue } from './due-time.js';
+import { isStarted } from './recorded-job.js';
 import { type CronJobLike } from './scheduled-jobs.js';
 
 /** The timers of one due time fire together, unless the first run blocks the event loop. */
@@ -42,7 +43,7 @@ export class DuplicateTicks {
   /** A duplicate tick settles with the run, so that `waitForCompletion` holds back its timer too. */
   once(instance: object, clock: Clock, start: () => Promise<unknown>): Promise<unknown> {
     const job = this.jobs.find(({ targets }) => targets.some((target) => target.instance === instance));
-    const timers = this.timers().filter((timer) => timer.isActive ?? timer.running);
+    const timers = this.timers().filter(isStarted);
     const [first] = timers;
     const duplicates = Math.ceil(timers.length / this.jobs.length) - 1;
     if (job === undefined || first === undefined || duplicates === 0) return start();

@@ -1,22 +1,33 @@
+import { type Connections } from '../module/connections.js';
 import { registerFeature } from '../module/explorer.js';
 import { applicationOf } from '../shutdown/application.js';
+import { type RecordedJob } from './recorded-job.js';
+
+interface JobMetadata {
+  /** The name of its record. */
+  readonly name: string;
+  /** Throws to fail the start. */
+  readonly prepare?: (connections: Connections) => void;
+  readonly open: (connections: Connections) => RecordedJob;
+}
 
 const key = Symbol.for('@conclave/client/nest/jobs');
 
-/** Makes the start of the application check that the method will be run by @nestjs/schedule. */
-export function addJob(method: object, name: string | undefined): void {
-  Reflect.defineMetadata(key, { name }, method);
+/** Makes the start of the application check that the method will be run by @nestjs/schedule, and open its record. */
+export function addJob(method: object, metadata: JobMetadata): void {
+  Reflect.defineMetadata(key, metadata, method);
 }
 
-registerFeature<{ readonly name?: string }>({
+registerFeature<JobMetadata>({
   key,
   onlyStatic: '@LeaderCron and @CronOnce',
   bind: ({ instance, methodName, metadata, connections }) => {
-    const run = (): Promise<unknown> => (instance as Record<string, () => Promise<unknown>>)[methodName]!();
+    metadata.prepare?.(connections);
     applicationOf(connections).jobs.add({
       title: `${instance.constructor.name}.${methodName}`,
       name: metadata.name,
-      run,
+      run: () => (instance as Record<string, () => Promise<unknown>>)[methodName]!(),
+      open: () => metadata.open(connections),
     });
   },
 });

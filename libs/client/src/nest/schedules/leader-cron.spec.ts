@@ -1,9 +1,11 @@
+import { jobRows } from '@conclave/config-model';
 import { Injectable, Module, type ModuleMetadata } from '@nestjs/common';
 import { ScheduleModule, SchedulerRegistry } from '@nestjs/schedule';
 import { type TestingModule } from '@nestjs/testing';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { UnauthorizedError } from '../../base/errors.js';
 import { nodeRuntime } from '../../base/runtime.js';
-import { type RunOutcome } from './scheduled-jobs.js';
+import { type RunOutcome } from '../../services/jobs/job-runner.js';
 import { LeaderSignal } from '../methods/marked-parameters.js';
 import { NestWorld } from '../methods/testing/nest-world.js';
 import { Connections } from '../module/connections.js';
@@ -43,6 +45,10 @@ afterEach(async () => {
 
 const start = (): Promise<TestingModule> =>
   world.start({ imports: [ScheduleModule.forRoot()], providers: [Jobs] });
+
+async function entriesOf(name: string) {
+  return jobRows.record.decode((await world.client().kv.get(`schedules/${name}/record`))!.text).entries;
+}
 
 async function pass(ms: number): Promise<void> {
   await vi.advanceTimersByTimeAsync(ms);
@@ -97,6 +103,38 @@ describe('@LeaderCron', () => {
     expect(outcomes(a)).toEqual({ stopping: 1 });
   });
 
+  it('records the results of the leader, which also runs a request', async () => {
+    const [leader, follower] = [await start(), await start()];
+    await pass(120_000);
+    leader.get(Jobs).waitsFor = Promise.reject(new RangeError('secret'));
+    world.store.putKey(
+      'schedules/nightly/request',
+      jobRows.request.encode({ id: 'r', at: Date.now(), by: 'ann' }),
+    );
+    await leader.get(Jobs).waitsFor.catch(() => world.clock.settle());
+    expect([leader.get(Jobs).runs, follower.get(Jobs).runs]).toEqual([2, 0]);
+    expect(await entriesOf('nightly')).toMatchObject([
+      { state: 'succeeded' },
+      { id: 'r', state: 'failed', error: 'RangeError' },
+    ]);
+  });
+
+  it('runs although its record is denied, and warns once', async () => {
+    const txn = world.store.txn.bind(world.store);
+    const denied = new UnauthorizedError('permission denied', { reason: 'PermissionDenied' });
+    vi.spyOn(world.store, 'txn').mockImplementation((request, options) =>
+      JSON.stringify(request, (_, value) => (typeof value === 'bigint' ? 0 : value)).includes(
+        [...Buffer.from('schedules/')].join(),
+      )
+        ? Promise.reject(denied)
+        : txn(request, options),
+    );
+    const leader = await start();
+    await pass(2 * 86_400_000);
+    expect(leader.get(Jobs).runs).toBe(2);
+    expect(world.logs.lines.filter((line) => line.includes("'nightly' cannot be recorded"))).toHaveLength(1);
+  });
+
   it('passes the options of @Cron on', async () => {
     const a = await start();
     const registry = a.get(SchedulerRegistry, { strict: false });
@@ -146,15 +184,17 @@ describe('@LeaderCron that is registered twice', () => {
       'an alias',
       () => ({ imports: [scheduler()], providers: [Report, { provide: 'r', useExisting: Report }] }),
     ],
-  ])('runs once per due time with %s, without a write, and on each direct call', async (_, metadata) => {
-    const application = await startAtJobTime(metadata());
-    const { revision } = world.store;
-    await pass(120_000);
-    expect([runs.length, world.store.revision]).toEqual([2, revision]);
-    await application.get(Report).send();
-    await application.get(Report).send();
-    expect(runs).toHaveLength(4);
-  });
+  ])(
+    'runs once per due time with %s and records it once, and runs on each direct call',
+    async (_, metadata) => {
+      const application = await startAtJobTime(metadata());
+      await pass(120_000);
+      expect([runs.length, (await entriesOf('Report.send')).length]).toEqual([2, 2]);
+      await application.get(Report).send();
+      await application.get(Report).send();
+      expect(runs).toHaveLength(4);
+    },
+  );
 
   it('still runs a subclass and a provider with another token', async () => {
     const providers = [Report, OtherReport, { provide: 'tenant', useClass: Report }];

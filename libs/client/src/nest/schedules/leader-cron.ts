@@ -1,7 +1,6 @@
 import { namesOf } from '../../base/unknown-options.js';
 import { joinElection } from '../leadership/join-election.js';
-import { underLeadership } from '../leadership/leader-only.js';
-import { type AsyncMethod, type Skippable, wrapMethod } from '../methods/wrapped-method.js';
+import { type AsyncMethod, type Skippable, titleOf, wrapMethod } from '../methods/wrapped-method.js';
 import { type Connections, connectionsOf } from '../module/connections.js';
 import { registerFeature } from '../module/explorer.js';
 import { clockOf } from '../module/started-client.js';
@@ -9,13 +8,13 @@ import { applicationOf } from '../shutdown/application.js';
 import { cronNames, type CronOptions, scheduleMethod } from './cron-options.js';
 import { DuplicateTicks } from './duplicate-ticks.js';
 import { addJob } from './job-feature.js';
-import { counted } from './counted-run.js';
+import { LeaderJob } from './leader-job.js';
 import { checkOptions } from '../module/option-checks.js';
 
 export interface LeaderCronOptions extends CronOptions {
   /** The election whose leader runs the job. */
   readonly election: string;
-  /** The name of the job in the SchedulerRegistry; default: a random one. */
+  /** Names its record and its `SchedulerRegistry` job. Default: `Class.method` for the record, and a random name for the job. */
   readonly name?: string;
   /** The name of the connection; default `default`. */
   readonly connection?: string;
@@ -51,22 +50,21 @@ export function LeaderCron(expression: string, options: LeaderCronOptions) {
     descriptor: TypedPropertyDescriptor<M> & Skippable<M>,
   ): void => {
     const ticks: TicksByApplication = new WeakMap();
-    const method = wrapMethod('@LeaderCron', target, key, descriptor, async (call, { title }) => {
+    const title = titleOf(target, key);
+    const { name = title, waitForCompletion = false } = cron;
+    const settings = { name, title, election, connection, waitForCompletion, context: ticks };
+    const method = wrapMethod('@LeaderCron', target, key, descriptor, async (call) => {
       const connections = connectionsOf(call.instance);
-      const { roles, work, jobs } = applicationOf(connections);
-      const job = cron.name ?? title;
-      const run = async (): Promise<unknown> => {
-        if (!work.takesRuns) return jobs.count(job, 'stopping');
-        const { leadership } = roles.join(election, connection);
-        if (leadership === undefined) return jobs.count(job, 'following');
-        return work.track(counted(jobs, job, underLeadership(leadership, call)), title);
-      };
+      const { jobs } = applicationOf(connections);
+      const run = (): Promise<unknown> =>
+        jobs.recorded(name, () => new LeaderJob(settings, connections)).tick(call);
       const clock = clockOf(connections.options(connection));
+      if (jobs.isCalled(name)) return run();
       return ticks.get(connections)?.once(call.instance, clock, run) ?? run();
     });
     Reflect.defineMetadata(ticksKey, ticks, method);
     joinElection({ election, connection }, method);
-    addJob(method, cron.name);
+    addJob(method, { name, open: (connections) => new LeaderJob(settings, connections) });
     // The context identifies the timers of this method, whose names may be random.
     scheduleMethod(expression, { ...cron, context: ticks }, target, key, descriptor);
   };

@@ -1,65 +1,55 @@
 import { type ModuleRef } from '@nestjs/core';
 import { InvalidArgumentError } from '../../base/errors.js';
-import { dateAt, nextTurn } from '../../base/runtime.js';
+import { nextTurn } from '../../base/runtime.js';
+import { type CronTimes } from '../../services/jobs/due-time.js';
+import { type Occasion } from '../../services/jobs/job-ledger.js';
+import { type RunOutcome } from '../../services/jobs/job-runner.js';
+import { type Timetable } from '../../services/jobs/timetable.js';
+import { logFailure } from '../methods/log-failure.js';
 import { optionalPeer } from '../module/optional-peer.js';
-
-/** The part of the package cron's CronTime that is used. */
-export interface CronTimes {
-  /** `setTime()` can change these two, so they take precedence over the decorator's. */
-  readonly timeZone?: string;
-  readonly utcOffset?: number;
-  getNextDateFrom(start: Date, timeZone?: string): { toMillis(): number };
-}
+import { type RecordedJob } from './recorded-job.js';
 
 /** The part of the package cron's CronJob that is used. Version 4 renamed `running` to `isActive`. */
 export interface CronJobLike {
-  readonly cronTime: CronTimes;
+  /** `setTime()` can change it, so it takes precedence over the decorator's options. */
+  readonly cronTime: CronTimes & {
+    readonly source: unknown;
+    readonly timeZone?: string;
+    readonly utcOffset?: number;
+  };
   readonly context?: unknown;
   readonly isActive?: boolean;
   readonly running?: boolean;
+  setTime(time: CronTimes): void;
+  start(): void;
+  stop(): unknown;
 }
 
 interface Registry {
-  getCronJob(name: string): CronJobLike;
   getCronJobs(): ReadonlyMap<string, CronJobLike>;
 }
-
-/** The outcome of a due time in this process. */
-export type RunOutcome =
-  | 'ran'
-  | 'failed'
-  /** This process is not the leader. */
-  | 'following'
-  /** Another instance has claimed this run. */
-  | 'taken'
-  /** An earlier run is still in progress, and the job has `waitForCompletion`. */
-  | 'busy'
-  /** The store did not answer. */
-  | 'unavailable'
-  /** The process came too late to be sure that no other instance has run the job. */
-  | 'missed'
-  /** The application shuts down. */
-  | 'stopping';
 
 export interface Job {
   /** `Class.method`. */
   readonly title: string;
-  readonly name: string | undefined;
+  readonly name: string;
   readonly run: () => Promise<unknown>;
+  readonly open: () => RecordedJob;
 }
 
 /** The `@LeaderCron` and `@CronOnce` jobs of one application. */
 export class ScheduledJobs {
-  /** The `@CronOnce` jobs with `waitForCompletion` that have a run in progress in this application. */
-  readonly running = new Set<string>();
   private readonly jobs: Job[] = [];
-  /** The jobs that a test has fired, until they have taken their due time. */
-  private readonly firing = new Set<string | undefined>();
+  private readonly opened = new Map<string, RecordedJob>();
+  /** Why a method is being called, if not by its timer. `next`: a test has fired it. */
+  private readonly pending = new Map<string, (Occasion | 'next')[]>();
   private readonly firedDues = new Map<string, number>();
   private readonly counts = new Map<string, Map<RunOutcome, number>>();
   private registry: Registry | undefined;
   /** One for each `ScheduleModule.forRoot()`. */
   private registries: readonly Registry[] = [];
+  private isSettled = false;
+  private isEnded = false;
   private settle: () => void = () => undefined;
 
   /**
@@ -78,32 +68,66 @@ export class ScheduledJobs {
   async fire(asked: string): Promise<unknown> {
     const job = this.jobs.find(({ name, title }) => name === asked || title === asked);
     if (job === undefined) {
-      const known = this.jobs.map(({ name, title }) => `'${name ?? title}'`).join(', ') || 'none';
+      const known = this.jobs.map(({ name, title }) => `'${name}'`).join(', ') || 'none';
       throw new InvalidArgumentError(
         `there is no @CronOnce or @LeaderCron job '${asked}' (existing: ${known}); check the name, and call init() first`,
       );
     }
-    this.firing.add(job.name);
+    return this.call(job, 'next');
+  }
+
+  /** Calls the method of a job, with all its decorators, to catch up or for a user's request. */
+  runFor(name: string, occasion: Occasion): void {
+    const job = this.jobs.find((each) => each.name === name);
+    if (job !== undefined)
+      this.call(job, occasion).catch((error) => logFailure(`the job '${name}' has failed`, error));
+  }
+
+  private async call({ name, run }: Job, reason: Occasion | 'next'): Promise<unknown> {
+    const reasons = this.pending.get(name) ?? [];
+    this.pending.set(name, reasons);
+    reasons.push(reason);
     try {
-      return await job.run();
+      return await run();
     } finally {
-      this.firing.delete(job.name);
+      if (reasons.includes(reason)) reasons.splice(reasons.indexOf(reason), 1);
     }
   }
 
-  /** The due time of a run that {@link fire} has started. Each is later than the previous one, so it can be claimed. */
-  firedDue(name: string, nowMs: number, zone: string): number | undefined {
-    if (!this.firing.delete(name)) return undefined;
-    const after = dateAt(Math.max(nowMs, this.firedDues.get(name) ?? 0));
-    const dueMs = this.timesOf(name).getNextDateFrom(after, zone).toMillis();
-    this.firedDues.set(name, dueMs);
-    return dueMs;
+  /** True when the call in progress is not that of a timer. */
+  isCalled(name: string): boolean {
+    return typeof this.pending.get(name)?.[0] === 'object';
+  }
+
+  /** Why a job's method has been called. Undefined when no time has been due for `graceMs`. */
+  occasionOf(name: string, times: Timetable, nowMs: number, graceMs: number): Occasion | undefined {
+    const reason = this.pending.get(name)?.shift();
+    if (typeof reason === 'object') return reason;
+    // Each fired time is later than the previous one, so it can be claimed.
+    const at =
+      reason === 'next'
+        ? times.after(Math.max(nowMs, this.firedDues.get(name) ?? 0))
+        : times.latest(nowMs, graceMs);
+    if (at !== undefined && reason === 'next') this.firedDues.set(name, at);
+    return at === undefined ? undefined : { at };
+  }
+
+  /** The state of a job in this application. The first call starts its record. */
+  recorded<T extends RecordedJob>(name: string, open: () => T): T {
+    const known = this.opened.get(name);
+    if (known !== undefined) return known as T;
+    const job = open();
+    // The timers do not exist before then.
+    if (!this.isSettled) return job;
+    this.opened.set(name, job);
+    if (!this.isEnded) job.ledger?.start();
+    return job;
   }
 
   /** @throws InvalidArgumentError when there are jobs and nothing would run them. */
   start(moduleRef: ModuleRef): void {
     // The ScheduleModule registers the jobs in the same turn of the event loop, before or after this call.
-    void nextTurn().then(this.settle);
+    void nextTurn().then(() => this.openAll());
     const title = this.jobs[0]?.title;
     if (title === undefined) return;
     const { SchedulerRegistry } = schedulePackage<{ SchedulerRegistry: new () => Registry }>();
@@ -118,21 +142,36 @@ export class ScheduledJobs {
     }
   }
 
-  end(): void {
+  private openAll(): void {
+    this.isSettled = true;
     this.settle();
+    for (const { name, open } of this.isEnded || this.registry === undefined ? [] : this.jobs) {
+      try {
+        this.recorded(name, open);
+      } catch (error) {
+        logFailure(`the job '${name}' cannot be scheduled`, error);
+      }
+    }
   }
 
-  /** The schedule of a job. @throws InvalidArgumentError when the job is not registered. */
-  timesOf(name: string): CronTimes {
-    try {
-      if (this.registry !== undefined) return this.registry.getCronJob(name).cronTime;
-    } catch (cause) {
-      throw new InvalidArgumentError(`there is no cron job '${name}': it was deleted, or has ended`, {
-        cause,
-      });
-    }
+  end(): void {
+    this.isEnded = true;
+    this.settle();
+    for (const { ledger } of this.opened.values()) ledger?.stop();
+  }
+
+  findTimer(name: string): CronJobLike | undefined {
+    return this.registry?.getCronJobs().get(name);
+  }
+
+  /** @throws InvalidArgumentError when the job is not registered. */
+  timerOf(name: string): CronJobLike {
+    const timer = this.findTimer(name);
+    if (timer !== undefined) return timer;
     throw new InvalidArgumentError(
-      `the cron job '${name}' is not scheduled yet: the application has not started`,
+      this.registry === undefined
+        ? `the cron job '${name}' is not scheduled yet: the application has not started`
+        : `there is no cron job '${name}': it was deleted, or has ended`,
     );
   }
 

@@ -1,6 +1,6 @@
 import { CronTime } from 'cron';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { zoneOf } from './cron-options.js';
+import { zoneOf } from '../../nest/schedules/cron-options.js';
 import { latestDue } from './due-time.js';
 
 /** The next due times from a moment on, as the package cron computes them. */

@@ -1,5 +1,9 @@
 import { dateAt } from '../../base/runtime.js';
-import { type CronTimes } from './scheduled-jobs.js';
+
+/** The part of `CronTime`, of the package cron, that the SDK uses. */
+export interface CronTimes {
+  getNextDateFrom(start: Date, timeZone?: string): { toMillis(): number };
+}
 
 /**
  * Returns the newest due time of the schedule at or before a moment. Every instance finds the same one,

@@ -1,0 +1,98 @@
+import { type Leadership } from '../../concurrency/leadership.js';
+import { type Clock, dateAt } from '../../base/runtime.js';
+import { type EndRun, type JobLedger } from '../../services/jobs/job-ledger.js';
+import { recorded, type RunOutcome } from '../../services/jobs/job-runner.js';
+import { jobSupportOf } from '../../services/schedules.js';
+import { underLeadership } from '../leadership/leader-only.js';
+import { logFailure } from '../methods/log-failure.js';
+import { type MethodCall } from '../methods/wrapped-method.js';
+import { type Connections } from '../module/connections.js';
+import { scopingOf } from '../module/named-scopes.js';
+import { clockOf } from '../module/started-client.js';
+import { type Application, applicationOf } from '../shutdown/application.js';
+import { isStarted, type RecordedJob, timerSource, toLogger } from './recorded-job.js';
+import { type CronJobLike } from './scheduled-jobs.js';
+
+export interface LeaderSettings {
+  readonly name: string;
+  /** `Class.method`. */
+  readonly title: string;
+  readonly election: string;
+  readonly connection: string | undefined;
+  readonly waitForCompletion: boolean;
+  /** The `context` option of the job's timers. */
+  readonly context: object;
+}
+
+const graceMs = 30_000;
+
+/** One `@LeaderCron` job in one application. Only the leader writes its record, and no run waits for that. */
+export class LeaderJob implements RecordedJob {
+  readonly ledger: JobLedger | undefined;
+  private readonly application: Application;
+  private readonly clock: Clock;
+  private runs = 0;
+
+  constructor(
+    private readonly settings: LeaderSettings,
+    connections: Connections,
+  ) {
+    const { name, election, connection, context, waitForCompletion } = settings;
+    const { jobs, work } = (this.application = applicationOf(connections));
+    const options = connections.options(connection);
+    const { scope } = scopingOf(options, 'elections', election);
+    this.clock = clockOf(options);
+    // Version 4 of @nestjs/schedule drops the option `context`.
+    const timers = (): readonly CronJobLike[] =>
+      [...jobs.withContext(context), jobs.findTimer(name) ?? []].flat();
+    if (timers().length === 0) return;
+    this.ledger = jobSupportOf(connections.client(connection).schedules)?.open(
+      name,
+      { scope },
+      {
+        ...{ kind: 'leader', graceMs, skipsTicks: waitForCompletion, log: toLogger },
+        source: timerSource(() => timers()[0]!),
+        isActive: () => work.takesRuns && this.leadership !== undefined && timers().some(isStarted),
+        onOccasion: (occasion) => jobs.runFor(name, occasion),
+      },
+      this.clock,
+    );
+  }
+
+  private get leadership(): Leadership | undefined {
+    return this.application.roles.join(this.settings.election, this.settings.connection).leadership;
+  }
+
+  async tick(call: MethodCall): Promise<unknown> {
+    const { name, title, waitForCompletion } = this.settings;
+    const { jobs, work } = this.application;
+    const { ledger, leadership } = this;
+    const count = (outcome: RunOutcome): void => jobs.count(name, outcome);
+    if (!work.takesRuns) return count('stopping');
+    if (leadership === undefined) return count('following');
+    const nowMs = Math.floor(this.clock.wall());
+    const occasion = (ledger && jobs.occasionOf(name, ledger.times, nowMs, graceMs)) ?? {
+      at: nowMs,
+      trigger: 'request',
+    };
+    // Only a user's request has an ID. It is claimed, because it would otherwise reach the next leader too.
+    const isRequest = occasion.id !== undefined;
+    const end = isRequest ? await ledger?.claim(occasion).catch(logUnclaimed(name)) : ledger?.begin(occasion);
+    if (isRequest && end === undefined) return undefined;
+    if (isRequest && waitForCompletion && this.runs > 0) return end?.('skipped');
+    if (this.leadership !== leadership) return end?.('missed');
+    const store: EndRun = (result) => {
+      this.runs -= 1;
+      if (end !== undefined) void work.track(end(result));
+      return Promise.resolve();
+    };
+    this.runs += 1;
+    const run = (): Promise<unknown> =>
+      underLeadership(leadership, call, { scheduledAt: dateAt(occasion.at) });
+    return work.track(recorded(run, store, count), title);
+  }
+}
+
+function logUnclaimed(name: string): (error: unknown) => undefined {
+  return (error) => void logFailure(`the requested run of '${name}' could not be claimed`, error);
+}

@@ -1,0 +1,145 @@
+import { InvalidArgumentError } from '../../base/errors.js';
+import { type Clock, dateAt } from '../../base/runtime.js';
+import { type MigrationOptions } from '../../concurrency/scopes.js';
+import { type ConfigClassRef } from '../../config/model/config-class.js';
+import { type ConfigRef } from '../../config/serving/config-ref.js';
+import { type EndRun, type JobLedger, type Occasion } from '../../services/jobs/job-ledger.js';
+import { JobRunner } from '../../services/jobs/job-runner.js';
+import {
+  configuredSource,
+  type CronSchedule,
+  type ScheduleSource,
+} from '../../services/jobs/schedule-source.js';
+import { type Timetable } from '../../services/jobs/timetable.js';
+import { jobSupportOf, type Schedules } from '../../services/schedules.js';
+import { type MethodCall } from '../methods/wrapped-method.js';
+import { type Connections } from '../module/connections.js';
+import { logger } from '../module/logger.js';
+import { clockOf } from '../module/started-client.js';
+import { defaultConnection } from '../module/tokens.js';
+import { type Application, applicationOf } from '../shutdown/application.js';
+import { isStarted, type RecordedJob, timerSource, toLogger } from './recorded-job.js';
+
+export interface OnceSettings {
+  readonly name: string;
+  readonly ttlMs: number;
+  readonly catchUpMs: number | undefined;
+  readonly waitForCompletion?: boolean;
+  readonly disabled?: boolean;
+  readonly connection: string | undefined;
+  readonly scoping: MigrationOptions;
+  readonly configured:
+    | { readonly configClass: ConfigClassRef<object>; readonly schedule: (config: object) => CronSchedule }
+    | undefined;
+}
+
+/** One `@CronOnce` job in one application. The timer is that of @nestjs/schedule. */
+export class OnceJob implements RecordedJob {
+  private readonly application: Application;
+  private readonly clock: Clock;
+  private readonly source: ScheduleSource;
+  /** Undefined for a client that the application implements itself, such as a mock. */
+  readonly ledger: JobLedger | undefined;
+  private readonly runner: JobRunner;
+
+  /** @throws InvalidArgumentError when the job cannot get its schedule. */
+  static check(settings: OnceSettings, connections: Connections): void {
+    if (settings.configured !== undefined) refOf(settings, settings.configured.configClass, connections);
+  }
+
+  constructor(
+    private readonly settings: OnceSettings,
+    connections: Connections,
+  ) {
+    const { name, ttlMs, catchUpMs, scoping, connection, configured } = settings;
+    const { jobs, work } = (this.application = applicationOf(connections));
+    const { schedules } = connections.client(connection);
+    const support = jobSupportOf(schedules);
+    const timer = timerSource(() => jobs.timerOf(name));
+    const config = configured && refOf(settings, configured.configClass, connections);
+    this.clock = clockOf(connections.options(connection));
+    this.source =
+      config && support
+        ? configuredSource(name, timer.parser, { ...configured, config }, support.configuration)
+        : timer;
+    this.ledger = support?.open(
+      name,
+      scoping,
+      {
+        ...{ kind: 'once', source: this.source, graceMs: ttlMs / 2, catchUpMs, log: toLogger },
+        isActive: () =>
+          work.takesRuns && (config ? settings.disabled !== true : isStarted(jobs.findTimer(name))),
+        onOccasion: (occasion) => jobs.runFor(name, occasion),
+        onSchedule: (times) => this.follow(times),
+      },
+      this.clock,
+    );
+    this.runner = new JobRunner({
+      ...{ name, ttlMs, clock: this.clock, stopping: work.stopping, log: toLogger },
+      ledger: this.ledger ?? { claim: (occasion) => unrecordedClaim(schedules, settings, occasion) },
+      markRunning: settings.waitForCompletion
+        ? (ttl) => schedules.markRunning(name, { ...scoping, ttl })
+        : undefined,
+      count: (outcome) => jobs.count(name, outcome),
+    });
+  }
+
+  async tick(call: MethodCall): Promise<unknown> {
+    const { name, ttlMs } = this.settings;
+    const { jobs, work } = this.application;
+    const occasion = jobs.occasionOf(
+      name,
+      this.ledger?.times ?? this.source.own(),
+      this.clock.wall(),
+      ttlMs / 2,
+    );
+    if (occasion === undefined) {
+      logger.warn(
+        `schedule '${name}' was not run: this process was more than ${ttlMs / 2} ms late, or the method was called directly; in a test, use TestConclave.fireCron`,
+      );
+      return jobs.count(name, 'missed');
+    }
+    const running = this.runner.run(occasion, ({ signal, dueAt }) =>
+      call.proceed({ stopSignal: signal, scheduledAt: dueAt }),
+    );
+    return work.track(running, `the job '${name}'`);
+  }
+
+  private follow(times: Timetable): void {
+    const { expression, timeZone, isEnabled } = times.schedule;
+    const timer = this.application.jobs.findTimer(this.settings.name);
+    if (timer === undefined || this.settings.disabled === true) return;
+    void timer.stop();
+    if (times.after(this.clock.wall()) === undefined) return;
+    timer.setTime(new this.source.parser(expression, timeZone));
+    if (isEnabled) timer.start();
+  }
+}
+
+function refOf(
+  { name, connection }: OnceSettings,
+  configClass: ConfigClassRef<object>,
+  connections: Connections,
+): ConfigRef<object> {
+  const ref = connections.configs.find(connection ?? defaultConnection, configClass);
+  if (ref === undefined)
+    throw new InvalidArgumentError(
+      `@CronOnce '${name}': import ConclaveModule.forFeature([${configClass.name}]) in its module`,
+    );
+  if (jobSupportOf(connections.client(connection).schedules) !== undefined) return ref;
+  throw new InvalidArgumentError(
+    `@CronOnce '${name}': a schedule from configuration needs a client of this version of @conclave/client; install only one copy`,
+  );
+}
+
+async function unrecordedClaim(
+  schedules: Schedules,
+  settings: OnceSettings,
+  { at }: Occasion,
+): Promise<EndRun | undefined> {
+  const isClaimed = await schedules.claim(settings.name, dateAt(at), {
+    ...settings.scoping,
+    ttl: settings.ttlMs,
+  });
+  return isClaimed ? () => Promise.resolve() : undefined;
+}

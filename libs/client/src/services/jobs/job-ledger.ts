@@ -1,0 +1,308 @@
+import { type JobEntry, jobEntriesMax, type JobRecord, type JobRequest } from '@conclave/config-model';
+import { Subscription } from 'rxjs';
+import { isConclaveError } from '../../base/errors.js';
+import { dateAt, type Timer } from '../../base/runtime.js';
+import { explained, withGrant } from '../../concurrency/permission-error.js';
+import { type Location } from '../../concurrency/scopes.js';
+import { type ServiceContext } from '../context.js';
+import { randomName } from '../own-put.js';
+import { entryAt, lastTimeOf } from './entries.js';
+import { type JobAccess, type JobLog } from './job-context.js';
+import { JobStore } from './job-store.js';
+import { type DraftContext } from './record-draft.js';
+import { RecordWriter } from './record-writer.js';
+import { type RunLease } from './run-lease.js';
+import { type ScheduleSource } from './schedule-source.js';
+import { isSameSchedule, type Timetable } from './timetable.js';
+
+/** Why a run begins. */
+export type Occasion = Pick<JobEntry, 'at' | 'trigger' | 'id' | 'by'>;
+
+export type RunResult = 'succeeded' | 'skipped' | 'missed' | { readonly error: unknown };
+
+/** Stores the result of a run. It never rejects; a write that fails is repeated in the background. */
+export type EndRun = (result: RunResult) => Promise<void>;
+
+export interface LedgerOptions {
+  readonly kind: JobRecord['kind'];
+  readonly source: ScheduleSource;
+  /** How late a run may begin. */
+  readonly graceMs: number;
+  readonly catchUpMs?: number | undefined;
+  /** True when the scheduler drops the ticks during a run. */
+  readonly skipsTicks?: boolean | undefined;
+  readonly log: JobLog;
+  /** False while this instance would not run the job. It then records only the results of its own runs. */
+  readonly isActive: () => boolean;
+  /** Starts a run that no timer starts. */
+  readonly onOccasion: (occasion: Occasion) => void;
+  /** Receives the stored schedule of a job that has it from configuration. */
+  readonly onSchedule?: (times: Timetable) => void;
+}
+
+export interface LedgerParts {
+  readonly context: ServiceContext;
+  readonly access: JobAccess;
+  readonly lease: RunLease;
+  readonly location: Location;
+}
+
+const pollMs = 10_000;
+const deniedRetryMs = 600_000;
+const dayMs = 86_400_000;
+
+/**
+ * Keeps the record of one job in this instance: it stores runs, and reviews the record at the start and whenever a time
+ * may have been missed. While all times are run, a review never becomes due.
+ */
+export class JobLedger {
+  private readonly unsaved = new Map<string, JobEntry>();
+  private readonly store: JobStore;
+  private readonly writer: RecordWriter;
+  private readonly subscriptions = new Subscription();
+  /** The results of this instance, for when the record is out of reach. */
+  private results: readonly JobEntry[] = [];
+  private record: JobRecord | undefined;
+  private followed: Timetable | undefined;
+  private busy: DraftContext['busy'] = [];
+  private timer: Timer | undefined;
+  private reviews: Promise<void> = Promise.resolve();
+  private queued: Promise<void> | undefined;
+  private runs = 0;
+  private failures = 0;
+  private loggedThrough = 0;
+  /** Until when the application had stopped the job. Earlier times are not caught up. */
+  private pausedUntil = 0;
+  private isBlamed = false;
+  private hasWarned = false;
+
+  constructor(
+    private readonly parts: LedgerParts,
+    private readonly options: LedgerOptions,
+  ) {
+    const { context, access, lease, location } = parts;
+    const { kind, source, graceMs, catchUpMs } = options;
+    const { app, env } = context.scopes.settings;
+    this.store = new JobStore(access, location);
+    this.writer = new RecordWriter({
+      ...{ context, lease, source, store: this.store, unsaved: this.unsaved },
+      settings: { kind, app, env, graceMs },
+      catchesUp: catchUpMs !== undefined,
+      busy: () => this.busy,
+      onRecord: (record, missed) => this.onRecord(record, missed),
+    });
+  }
+
+  /** The schedule by which this instance ticks. */
+  get times(): Timetable {
+    return this.followed ?? this.options.source.own();
+  }
+
+  start(): void {
+    const { source, isActive, onOccasion } = this.options;
+    const review = (): void => void this.review();
+    // The review reports a missing permission.
+    const error = (): void => undefined;
+    const requested = (request: JobRequest): void => {
+      if (isActive()) onOccasion({ ...request, trigger: 'request' });
+    };
+    this.subscriptions.add(this.parts.access.configuration.add(this.parts.location.name));
+    this.subscriptions.add(this.store.requests$().subscribe({ next: requested, error }));
+    this.subscriptions.add(this.parts.lease.losses$.subscribe(() => this.unsaved.size > 0 && review()));
+    if (source.config !== undefined) {
+      const next = (record: JobRecord): void => this.onRecord(record, []);
+      this.subscriptions.add(this.store.records$().subscribe({ next, error }));
+      this.subscriptions.add(source.config.changes$.subscribe(() => this.isOutdated() && review()));
+      this.subscriptions.add(() => source.config?.stop());
+    }
+    review();
+  }
+
+  /** Runs in progress can still store their results. */
+  stop(): void {
+    this.subscriptions.unsubscribe();
+    if (this.unsaved.size === 0) this.timer?.cancel();
+  }
+
+  /** Undefined when the run is not for this instance. @throws any ConclaveError of the store (rejects). */
+  async claim(occasion: Occasion): Promise<EndRun | undefined> {
+    const { context, location } = this.parts;
+    const run = this.runOf(occasion);
+    const writing = this.writer.write(occasion.trigger === 'request' ? 'request' : run.at, run);
+    const result = await explained(writing, context.scopes, location).catch((error: unknown) => {
+      this.reviewIn(this.retryMs(error));
+      throw error;
+    });
+    return result === 'claimed' ? this.track(run) : undefined;
+  }
+
+  /** Records a run that needs no claim, without delaying it. */
+  begin(occasion: Occasion): EndRun {
+    const end = this.track(this.runOf(occasion));
+    void this.review();
+    return end;
+  }
+
+  private runOf({ id, ...occasion }: Occasion): JobEntry {
+    const { clock, host, random } = this.parts.context;
+    const { configuration } = this.parts.access;
+    const instance = (configuration.instance() ?? host.identity).slice(0, 200);
+    const startedAt = Math.floor(clock.wall());
+    // A test can inject a constant `random`.
+    this.runs += 1;
+    id ??=
+      [startedAt % 36 ** 5, this.runs % 36].map((part) => part.toString(36)).join('') +
+      randomName(random).slice(0, 6);
+    return { state: 'running', ...occasion, id, startedAt, instance, releases: configuration.releases() };
+  }
+
+  private track(claimed: JobEntry): EndRun {
+    const { context, access, location } = this.parts;
+    const { id = '', startedAt = 0 } = claimed;
+    // A release can arrive during the claim.
+    const run = { ...claimed, releases: access.configuration.releases() };
+    const settle = access.configuration.beginRun(location.name);
+    const began = context.clock.monotonic();
+    const busy = { from: startedAt, until: Infinity };
+    if (this.options.skipsTicks === true) this.busy = [...this.busy.slice(-1), busy];
+    this.unsaved.set(id, run);
+    return async (result) => {
+      const durationMs = Math.round(context.clock.monotonic() - began);
+      const ended: JobEntry =
+        typeof result === 'string'
+          ? { ...run, durationMs, state: result }
+          : { ...run, durationMs, state: 'failed', error: access.configuration.errorKind(result.error) };
+      busy.until = startedAt + durationMs;
+      this.keep(ended);
+      await this.review();
+      settle(ended, this.unsaved.has(id) ? this.results : (this.record?.entries ?? this.results));
+      if (this.record !== undefined) this.onRecord(this.record, []);
+    };
+  }
+
+  /** While writes fail, only as many results wait as a record would keep. */
+  private keep(ended: JobEntry): void {
+    this.unsaved.set(ended.id ?? '', ended);
+    this.results = [...this.results, ended].slice(-jobEntriesMax);
+    const waiting = [...this.unsaved].filter(([, { state }]) => state !== 'running');
+    for (const [id] of waiting.slice(0, -jobEntriesMax)) this.unsaved.delete(id);
+  }
+
+  /** Resolves after a review that began after this call. Never rejects. */
+  private review(): Promise<void> {
+    this.queued ??= this.reviews = this.reviews.then(async () => {
+      this.queued = undefined;
+      try {
+        await this.reviewNow();
+        this.failures = 0;
+      } catch (error) {
+        this.warnIfDenied(error);
+        this.reviewIn(this.retryMs(error));
+      }
+    });
+    return this.queued;
+  }
+
+  private async reviewNow(): Promise<void> {
+    const { clock } = this.parts.context;
+    const { isActive, graceMs, kind } = this.options;
+    if (this.unsaved.size === 0 && (this.subscriptions.closed || !isActive())) return this.idle();
+    this.pausedUntil = Math.min(this.pausedUntil, clock.wall());
+    // The claim of an earlier SDK is the only sign that it has run a time.
+    const recent = kind === 'once' ? this.times.latest(clock.wall() - graceMs, graceMs) : undefined;
+    if ((await this.writer.write(recent)) === 'none') this.warnOfCanary();
+    await this.catchUp();
+  }
+
+  private async idle(): Promise<void> {
+    if (this.subscriptions.closed) return;
+    if (this.record !== undefined) this.pausedUntil = Infinity;
+    const { record } = this.isBlamed ? await this.store.load(undefined) : {};
+    if (record !== undefined) this.onRecord(record, []);
+    this.reviewIn(pollMs);
+  }
+
+  private async catchUp(): Promise<void> {
+    const { catchUpMs, isActive, onOccasion } = this.options;
+    // During a migration, instances in the former scope run times that this record does not show.
+    if (catchUpMs === undefined || this.record === undefined || this.parts.location.former !== undefined)
+      return;
+    const at = this.times.latest(this.parts.context.clock.wall(), catchUpMs);
+    if (at === undefined || at <= this.pausedUntil || entryAt(this.record, at)?.state !== 'missed') return;
+    if ((await this.writer.canCatchUp(at)) && isActive() && !this.subscriptions.closed)
+      onOccasion({ at, trigger: 'catch-up' });
+  }
+
+  private onRecord(record: JobRecord, missed: readonly JobEntry[]): void {
+    const { context, access, location } = this.parts;
+    this.record = record;
+    for (const gap of missed) this.logMiss(gap);
+    this.follow(record);
+    this.isBlamed = access.configuration.observe(location.name, record.entries);
+    const isWaiting = this.isBlamed || [...this.unsaved.values()].some(({ state }) => state !== 'running');
+    const overdueInMs = (record.nextAt ?? Infinity) + this.options.graceMs - context.clock.wall();
+    // The delay keeps a fleet from reviewing at once.
+    const delayMs = Math.min(Math.max(overdueInMs, 0), isWaiting ? pollMs : dayMs);
+    this.reviewIn(delayMs + 100 + 900 * context.random());
+  }
+
+  private follow({ schedule }: JobRecord): void {
+    const { source, onSchedule } = this.options;
+    if (source.config === undefined || isSameSchedule(schedule, this.followed?.schedule)) return;
+    this.followed = this.writer.timesOf(schedule);
+    if (!this.subscriptions.closed) onSchedule?.(this.followed);
+    if (this.isOutdated()) void this.review();
+  }
+
+  private isOutdated(): boolean {
+    return !isSameSchedule(this.options.source.own().schedule, this.followed?.schedule);
+  }
+
+  private reviewIn(delayMs: number): void {
+    const { clock, closing } = this.parts.context;
+    this.timer?.cancel();
+    if (closing.aborted || (this.subscriptions.closed && this.unsaved.size === 0)) return;
+    this.timer = clock.setTimer(delayMs, () => void (closing.aborted || this.review()));
+  }
+
+  private retryMs(error: unknown): number {
+    if (isDenied(error) && this.options.kind === 'leader') return deniedRetryMs;
+    this.failures += 1;
+    return Math.min(pollMs, 500 * 2 ** this.failures) * (0.5 + this.parts.context.random());
+  }
+
+  private logMiss(gap: JobEntry): void {
+    if (lastTimeOf(gap) <= this.loggedThrough) return;
+    this.loggedThrough = lastTimeOf(gap);
+    const [first, last] = [gap.at, lastTimeOf(gap)].map((time) => dateAt(time).toISOString());
+    const times =
+      gap.until === undefined
+        ? `the run due ${first}`
+        : `${gap.count ?? 'all'} runs from ${first} to ${last}`;
+    const remedy = this.options.catchUpMs === undefined ? '; if it is needed, use conclave jobs run' : '';
+    this.options.log(
+      'warn',
+      `schedule '${this.parts.location.name}' missed ${times}: no instance ran it in time${remedy}`,
+    );
+  }
+
+  private warnIfDenied(error: unknown): void {
+    const { context, location } = this.parts;
+    if (isDenied(error))
+      this.warnOnce(`cannot be recorded: ${String(withGrant(error, context.scopes, location))}`);
+  }
+
+  private warnOfCanary(): void {
+    this.warnOnce('has no stored schedule, and a canary may not set it; finish the rollout or trial');
+    this.reviewIn(pollMs);
+  }
+
+  private warnOnce(problem: string): void {
+    if (!this.hasWarned) this.options.log('warn', `the job '${this.parts.location.name}' ${problem}`);
+    this.hasWarned = true;
+  }
+}
+
+function isDenied(error: unknown): boolean {
+  return isConclaveError(error) && error.reason === 'PermissionDenied';
+}

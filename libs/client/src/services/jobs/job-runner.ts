@@ -1,0 +1,158 @@
+import { type Clock, dateAt } from '../../base/runtime.js';
+import { type Lease } from '../../lease/lease.js';
+import { type JobLog } from './job-context.js';
+import { type EndRun, type JobLedger, type Occasion } from './job-ledger.js';
+
+/** What has become of a scheduled time in this process. */
+export type RunOutcome =
+  | 'ran'
+  | 'failed'
+  /** This process is not the leader. */
+  | 'following'
+  /** Another instance has claimed this run. */
+  | 'taken'
+  /** An earlier run is still in progress, and the job has `waitForCompletion`. */
+  | 'busy'
+  /** The store did not respond. */
+  | 'unavailable'
+  /** The process came too late to be sure that no other instance has run the job. */
+  | 'missed'
+  /** The application shuts down. */
+  | 'stopping';
+
+/** What a job's function receives. */
+export interface JobRun {
+  /** The scheduled time, also for a run that catches up. For a requested run, the time of the request. */
+  readonly dueAt: Date;
+  /** Aborts when the run should finish: at a shutdown, or when it may no longer be exclusive. */
+  readonly signal: AbortSignal;
+}
+
+export interface RunnerParts {
+  readonly name: string;
+  readonly ttlMs: number;
+  readonly clock: Clock;
+  readonly ledger: Pick<JobLedger, 'claim'>;
+  /** Present for a job with `waitForCompletion`. */
+  readonly markRunning: ((ttlMs: number) => Promise<Lease | null>) | undefined;
+  readonly stopping: AbortSignal;
+  readonly log: JobLog;
+  readonly count: (outcome: RunOutcome) => void;
+}
+
+/** A running marker must survive a failover of the store, even if claims are short-lived. */
+const markerTtlMinMs = 15_000;
+
+/** Claims the runs of one job, and calls its function for those that it wins. */
+export class JobRunner {
+  private isRunning = false;
+
+  constructor(private readonly parts: RunnerParts) {}
+
+  /** Settles like the function, or resolves to undefined if this instance does not call it. */
+  async run(occasion: Occasion, work: (run: JobRun) => Promise<unknown>): Promise<unknown> {
+    const { markRunning, stopping, count } = this.parts;
+    const end = await this.claim(occasion);
+    if (end === undefined) return undefined;
+    const call = (signal: AbortSignal): Promise<unknown> =>
+      recorded(() => work({ dueAt: dateAt(occasion.at), signal }), end, count);
+    if (markRunning === undefined) return call(stopping);
+    // The marker follows the claim, so that a skipped time is also skipped by late instances and earlier SDKs.
+    const marker = await this.mark(markRunning);
+    if (typeof marker !== 'string') return this.runExclusively(marker, call);
+    count(marker);
+    return end(marker === 'busy' ? 'skipped' : 'missed');
+  }
+
+  private async claim(occasion: Occasion): Promise<EndRun | undefined> {
+    const { ledger, clock, ttlMs, log, count } = this.parts;
+    const end = await ledger.claim(occasion).catch((error: unknown) => {
+      log(
+        'error',
+        `${this.title(occasion)} was not run here, and perhaps nowhere: it could not be claimed`,
+        error,
+      );
+      return 'unavailable' as const;
+    });
+    if (typeof end !== 'function') return void count(end ?? 'taken');
+    const lateMs = clock.wall() - occasion.at;
+    // Earlier SDKs rely on the claim alone, which may have expired by then.
+    if (occasion.trigger !== undefined || lateMs < ttlMs / 2) return end;
+    log('error', `${this.title(occasion)} was claimed ${lateMs} ms after it was due, too late to be run`);
+    count('missed');
+    return void (await end('missed'));
+  }
+
+  private async runExclusively(
+    marker: Lease,
+    call: (stop: AbortSignal) => Promise<unknown>,
+  ): Promise<unknown> {
+    const loss = new AbortController();
+    const onLoss = (): void => {
+      this.parts.log(
+        'error',
+        `${this.title()} is still running, but its marker is no longer renewed (${marker.lossReason}), so runs are skipped until it expires, and may overlap this one afterwards; end the run when its signal aborts`,
+      );
+      loss.abort(marker.signal.reason);
+    };
+    marker.signal.addEventListener('abort', onLoss);
+    this.isRunning = true;
+    try {
+      return await call(AbortSignal.any([this.parts.stopping, loss.signal]));
+    } finally {
+      this.isRunning = false;
+      marker.signal.removeEventListener('abort', onLoss);
+      await marker.revoke();
+    }
+  }
+
+  private async mark(
+    markRunning: (ttlMs: number) => Promise<Lease | null>,
+  ): Promise<Lease | 'busy' | 'unavailable'> {
+    const { log } = this.parts;
+    const skipped = `${this.title()} was skipped`;
+    if (this.isRunning) {
+      log(
+        'warn',
+        `${skipped}: its earlier run in this instance has not ended; if that run hangs, restart the instance`,
+      );
+      return 'busy';
+    }
+    const ttlMs = Math.max(this.parts.ttlMs, markerTtlMinMs);
+    try {
+      const marker = await markRunning(ttlMs);
+      if (marker !== null) return marker;
+      log(
+        'warn',
+        `${skipped}: an earlier run is still marked as running; if its instance has stopped, the marker expires within ${ttlMs / 1_000} s`,
+      );
+      return 'busy';
+    } catch (error) {
+      log('error', `${skipped} until its next due time: it could not be marked as running`, error);
+      return 'unavailable';
+    }
+  }
+
+  private title(occasion?: Occasion): string {
+    return `schedule '${this.parts.name}'${occasion === undefined ? '' : `, due ${dateAt(occasion.at).toISOString()},`}`;
+  }
+}
+
+/** Settles like the work, after its result has been counted and passed to `end`. */
+export async function recorded(
+  work: () => Promise<unknown>,
+  end: EndRun,
+  count: (outcome: RunOutcome) => void,
+): Promise<unknown> {
+  let result: unknown;
+  try {
+    result = await work();
+  } catch (error) {
+    count('failed');
+    await end({ error });
+    throw error;
+  }
+  count('ran');
+  await end('succeeded');
+  return result;
+}

@@ -1,0 +1,273 @@
+import { jobRows, withEndedRuns } from '@conclave/config-model';
+import { CronTime } from 'cron';
+import { beforeEach, describe, expect, it } from 'vitest';
+import { FakeWorld } from '../../testing/fake-client.js';
+import { type JobRun } from './job-runner.js';
+import { type JobOptions } from './timed-job.js';
+
+const minute = 60_000;
+const prefix = 'schedules/sync/';
+let world: FakeWorld;
+let runs: string[];
+let zero: number;
+let work: (run: JobRun) => unknown;
+
+beforeEach(() => {
+  world = new FakeWorld();
+  zero = Date.parse('2026-03-01T00:01:00Z') - world.clock.wall();
+  runs = [];
+  work = () => undefined;
+});
+
+const wall = () => world.clock.wall() + zero;
+const hhmm = (ms: number) => new Date(ms).toISOString().slice(11, 16);
+const pass = (minutes: number) => world.clock.advance(minutes * minute);
+const hang = () => new Promise(() => undefined);
+const isWrite = (request: unknown) => (request as { compare: unknown[] }).compare.length > 0;
+
+async function start(options: Partial<JobOptions> = {}, aheadMs = 0) {
+  let isAlive = true;
+  const client = world.client('', {
+    wall: () => wall() + aheadMs,
+    monotonic: () => world.clock.monotonic(),
+    setTimer: (ms, callback) => world.clock.setTimer(ms, () => void (isAlive && callback())),
+  });
+  const run = (given: JobRun) => (runs.push(hhmm(given.dueAt.getTime())), work(given));
+  const schedule = { expression: '*/5 * * * *', timeZone: 'UTC' };
+  const job = client.schedules.job('sync', run, { parser: CronTime, schedule, ...options });
+  await world.clock.settle();
+  return { client, job, kill: () => void (isAlive = false) };
+}
+
+async function stored() {
+  const { kv } = world.client();
+  const active = world.store.keys().flatMap((key) => key.split(jobRows.active.key(prefix))[1] ?? []);
+  return withEndedRuns(jobRows.record.decode((await kv.get(`${prefix}record`))!.text), new Set(active), 0);
+}
+
+async function history() {
+  return (await stored()).entries.map(
+    ({ state, at, until, count, trigger }) =>
+      `${state} ${hhmm(at)}${until ? `-${hhmm(until)} x${count}` : ''}${trigger ? ` ${trigger}` : ''}`,
+  );
+}
+
+const warnings = () => world.warnings.map(({ message }) => message).join('\n');
+
+describe('the record of a job', () => {
+  it('has each run once, with its instance, duration and error, but not the message', async () => {
+    await Promise.all([start(), start(), start()]);
+    await pass(5);
+    work = () =>
+      new Promise((_, reject) =>
+        world.clock.setTimer(700, () => reject(Object.assign(new TypeError('hunter2'), { code: 'E1' }))),
+      );
+    await pass(5);
+    expect(runs).toEqual(['00:05', '00:10']);
+    const record = await stored();
+    expect(record.entries).toMatchObject([
+      { state: 'succeeded', instance: 'host:1' },
+      { state: 'failed', durationMs: 700, error: 'TypeError (E1)' },
+    ]);
+    expect([record.lastSuccess, record.lastFailure]).toEqual(record.entries);
+    expect(hhmm(record.nextAt!)).toBe('00:15');
+    expect(JSON.stringify(record.entries)).not.toContain('hunter2');
+  });
+
+  it('costs two transactions per run, keeps 20 runs, and outlives them with the last failure', async () => {
+    work = () => Promise.reject(new Error('first'));
+    await start();
+    await pass(5);
+    work = () => undefined;
+    await pass(2);
+    const { revision } = world.store;
+    await pass(150);
+    // The third revision is the expiry of the claim.
+    expect(world.store.revision - revision).toBe(30n * 3n);
+    expect(await stored()).toMatchObject({ entries: { length: 20 }, lastFailure: { error: 'Error' } });
+    expect(world.store.keys()).toEqual([`${prefix}record`]);
+  });
+
+  it('shows a run as lost when its instance dies, and never repeats it', async () => {
+    work = hang;
+    const { kill } = await start({ catchUp: '6h' });
+    await pass(4.5);
+    expect(await history()).toEqual(['running 00:05']);
+    kill();
+    await pass(1);
+    await start({ catchUp: '6h' });
+    expect([runs, await history()]).toEqual([['00:05'], ['lost 00:05']]);
+  });
+
+  it('shows a run again that has outlasted an outage, and then its result', async () => {
+    let end = () => undefined as void;
+    work = () => new Promise<void>((resolve) => (end = resolve));
+    await start();
+    await pass(4.5);
+    world.store.partition();
+    await pass(1);
+    world.store.heal();
+    await pass(1);
+    expect(await history()).toEqual(['running 00:05']);
+    world.store.partition();
+    end();
+    await pass(1);
+    world.store.heal();
+    await pass(1);
+    expect(await history()).toEqual(['succeeded 00:05']);
+  });
+
+  it('has one entry for all times that a hung run blocks', async () => {
+    work = hang;
+    await Promise.all([start({ waitForCompletion: true }), start({ waitForCompletion: true })]);
+    await pass(150);
+    expect(await history()).toEqual(['running 00:05', 'skipped 00:10-02:30 x29']);
+  });
+
+  it('keeps a hung run behind 20 later ones', async () => {
+    work = () => (runs.length === 1 ? hang() : undefined);
+    await start();
+    await pass(150);
+    expect((await history()).slice(0, 2)).toEqual(['running 00:05', 'succeeded 00:55']);
+  });
+
+  it('has one entry for a year without an instance', async () => {
+    await (await start()).client.close();
+    zero += 365 * 24 * 60 * minute;
+    await start();
+    expect(await history()).toEqual(['missed 00:05-00:00 xundefined']);
+    expect(warnings()).toContain('missed all runs from 2026-03-01T00:05:00.000Z to 2027-03-01T00:00:00.000Z');
+    expect(runs).toEqual([]);
+  });
+
+  it('runs once when the response to the claim is lost', async () => {
+    await start();
+    world.store.dropAnswers('txn', 1, isWrite);
+    await pass(5);
+    expect([runs, await history()]).toEqual([['00:05'], ['succeeded 00:05']]);
+  });
+
+  it('calls a time unknown that an earlier SDK has claimed', async () => {
+    await start({ catchUp: '6h' });
+    await pass(3.9);
+    expect(await world.client().schedules.claim('sync', new Date('2026-03-01T00:05:00Z'))).toBe(true);
+    await pass(3);
+    expect([runs, await history()]).toEqual([[], ['unknown 00:05']]);
+  });
+
+  it('is not blocked by an instance whose clock was a day ahead', async () => {
+    await start();
+    const { client } = await start({}, 24 * 60 * minute);
+    await pass(5);
+    await client.close();
+    runs = [];
+    await pass(10);
+    expect([runs, hhmm((await stored()).nextAt!)]).toEqual([['00:10', '00:15'], '00:20']);
+  });
+
+  it('follows the newest deployment without a false miss', async () => {
+    const old = await start();
+    await start({ schedule: { expression: '0 * * * *', timeZone: 'UTC' } });
+    await pass(5);
+    await old.client.close();
+    await pass(60);
+    expect(await history()).toEqual(['succeeded 00:05', 'succeeded 01:00']);
+  });
+
+  it('is replaced when it is malformed, and kept when it is newer', async () => {
+    world.store.putKey(`${prefix}record`, '{');
+    await start();
+    expect(await history()).toEqual([]);
+    world.store.putKey(`${prefix}record`, '{"version":2}');
+    await start();
+    await pass(5);
+    expect([runs, (await world.client().kv.get(`${prefix}record`))?.text]).toEqual([
+      ['00:05'],
+      '{"version":2}',
+    ]);
+  });
+});
+
+describe('catchUp', () => {
+  const catchUp = '6h';
+
+  it('runs the newest time of an outage of the store once', async () => {
+    await Promise.all([start({ catchUp }), start({ catchUp })]);
+    world.store.partition();
+    await pass(16);
+    world.store.heal();
+    await pass(1);
+    expect(runs).toEqual(['00:15']);
+    expect(await history()).toEqual(['missed 00:05-00:10 x2', 'succeeded 00:15 catch-up']);
+    expect(warnings()).toContain('missed 3 runs');
+  });
+
+  it('runs a time whose claim was stored although every response was lost', async () => {
+    await start({ catchUp });
+    await pass(3.9);
+    const respond = world.store.holdAnswer('txn', isWrite);
+    await pass(0.11);
+    world.store.partition();
+    await pass(1);
+    respond();
+    world.store.heal();
+    await pass(1);
+    expect([runs, await history()]).toEqual([['00:05'], ['succeeded 00:05 catch-up']]);
+  });
+
+  it.for([
+    ['before it was enabled', {}, { catchUp }],
+    ['too long ago', { catchUp: '90s' }, { catchUp: '90s' }],
+    ['of another schedule', { catchUp }, { catchUp, schedule: { expression: '5 * * * *', timeZone: 'UTC' } }],
+  ] as const)('leaves out a time %s', async ([, before, after]) => {
+    await (await start(before)).client.close();
+    await pass(6);
+    await start(after);
+    await pass(1);
+    expect([runs, await history()]).toEqual([[], ['missed 00:05']]);
+  });
+
+  it.for(['its revision', 'its cluster ID'])(
+    'leaves out the times before a restore, known by %s',
+    async (sign) => {
+      await (await start({ catchUp })).client.close();
+      await pass(11);
+      const header = world.store.header.bind(world.store);
+      const restored = sign === 'its revision' ? { revision: BigInt(wall()) * 1_000n } : { cluster_id: 7n };
+      world.store.header = () => ({ ...header(), ...restored });
+      await start({ catchUp });
+      await pass(1);
+      expect([runs, await history()]).toEqual([[], ['unknown 00:05-00:10 x2']]);
+    },
+  );
+});
+
+describe('a job', () => {
+  it('runs on one instance for a request', async () => {
+    await Promise.all([start(), start()]);
+    world.store.putKey(`${prefix}request`, jobRows.request.encode({ id: 'r', at: wall(), by: 'ann' }));
+    await pass(5);
+    expect(await history()).toEqual(['succeeded 00:01 request', 'succeeded 00:05']);
+    expect([runs.length, (await stored()).entries[0]]).toMatchObject([2, { id: 'r', by: 'ann' }]);
+  });
+
+  it('aborts its run at the close of the client, and records the result', async () => {
+    work = ({ signal }) => new Promise((resolve) => signal.addEventListener('abort', resolve));
+    const { client } = await start();
+    await pass(5);
+    await client.close();
+    await pass(5);
+    expect(await history()).toEqual(['succeeded 00:05']);
+  });
+
+  it.for([
+    [{ schedule: { expression: '61 * * * *' } }, /the schedule of the job 'sync' is invalid/],
+    [{ schedule: { expression: '* * * * *', timeZone: 'Mars/Olympus' } }, /time zone such as/],
+    [{ schedule: { expression: '0 0 30 2 *' } }, /is invalid/],
+    [{ schedule: '* * * * *' }, /must be an object/],
+    [{ parser: undefined }, /CronTime of the package cron/],
+    [{ catchUp: '10s' }, /not longer than the ttl/],
+  ] as const)('rejects %j', async ([options, message]) => {
+    await expect(start(options as never)).rejects.toThrow(message);
+  });
+});

@@ -1,0 +1,123 @@
+import { type JobEntry, type JobRecord, type JobSchedule, withEndedRuns } from '@conclave/config-model';
+import { entryAt, isSameRun, isScheduled, lastTimeOf, withEntry, withRun } from './entries.js';
+import { type StoredJob } from './job-store.js';
+import { type Timetable } from './timetable.js';
+
+/** What an instance writes about itself into every version of the record. */
+export type RecordSettings = Pick<JobRecord, 'kind' | 'app' | 'env' | 'graceMs'>;
+
+export type ScheduleProposal = Pick<JobRecord, 'schedule' | 'configRevision'>;
+
+export interface DraftContext {
+  readonly settings: RecordSettings;
+  readonly nowMs: number;
+  readonly timesOf: (schedule: JobSchedule) => Timetable;
+  /** The periods in which the scheduler itself drops ticks, because a run is in progress. Oldest first. */
+  readonly busy: readonly { readonly from: number; readonly until: number }[];
+}
+
+/**
+ * The next version of a job's record. It does no I/O.
+ *
+ * Invariant: `through` advances only over times that get an entry, so no scheduled time is left out.
+ */
+export class RecordDraft {
+  /** The gaps that this draft has found. */
+  readonly missed: JobEntry[] = [];
+  private record: JobRecord;
+  /** Times up to this one may have had a run that the store no longer knows. */
+  private readonly unknownUntil: number;
+
+  /** @param first the schedule of a new record, and the time at which that begins. */
+  constructor(
+    stored: StoredJob,
+    first: ScheduleProposal & { readonly since: number },
+    private readonly context: DraftContext,
+  ) {
+    const { settings, nowMs } = context;
+    const { clusterId, restoredAt, active } = stored;
+    const known = stored.record ?? { ...first, through: first.since, seenAt: nowMs, clusterId, entries: [] };
+    // etcd's restore shows only in the cluster ID. The grace allows for the clock of the store.
+    const isMoved = known.clusterId !== clusterId && restoredAt < known.seenAt;
+    const replacedAt = isMoved ? nowMs : restoredAt;
+    this.unknownUntil = replacedAt === 0 || isMoved ? replacedAt : replacedAt + settings.graceMs;
+    this.record = withEndedRuns({ ...known, ...settings, clusterId }, active, replacedAt);
+    if (isMoved) this.accountUntil(nowMs);
+    if (isMoved && this.record.catchUpSince !== undefined)
+      this.record = { ...this.record, catchUpSince: nowMs };
+    // An instance whose clock is ahead must not hide the misses until then.
+    if (known.through > nowMs + 2 * settings.graceMs)
+      this.record = { ...this.record, through: nowMs, since: Math.min(known.since, nowMs) };
+  }
+
+  get times(): Timetable {
+    return this.context.timesOf(this.record.schedule);
+  }
+
+  /** True unless the time has been run or skipped, or may have been. */
+  isFree(dueMs: number): boolean {
+    return (entryAt(this.record, dueMs)?.state ?? 'missed') === 'missed';
+  }
+
+  /** True for a time of the stored schedule that has come since it was stored, or that the former one had too. */
+  isDue(dueMs: number): boolean {
+    return this.times.has(dueMs) && (dueMs > this.record.since || entryAt(this.record, dueMs) !== undefined);
+  }
+
+  canCatchUp(dueMs: number): boolean {
+    const { since, catchUpSince = Infinity } = this.record;
+    const isMissed = entryAt(this.record, dueMs)?.state === 'missed';
+    return isMissed && dueMs > Math.max(since, catchUpSince, this.unknownUntil) && this.times.has(dueMs);
+  }
+
+  /** Stores the state of a run of this instance. */
+  put(run: JobEntry): void {
+    const isNew = !this.record.entries.some((each) => isSameRun(each, run));
+    if (isNew && isScheduled(run)) this.accountUntil(run.at - 1);
+    this.record = withRun(this.record, run, this.times);
+  }
+
+  /** Records a time that a client has claimed without writing this record. */
+  putUnknown(dueMs: number): void {
+    if (dueMs <= this.record.since || !this.isFree(dueMs)) return;
+    this.accountUntil(dueMs - 1);
+    this.record = withEntry(this.record, { state: 'unknown', at: dueMs }, this.times);
+  }
+
+  /** Gives an entry to each scheduled time up to `untilMs` that has none. */
+  accountUntil(untilMs: number): void {
+    this.addGap('unknown', Math.min(untilMs, this.unknownUntil));
+    for (const busy of this.context.busy) {
+      this.addGap('missed', Math.min(untilMs, busy.from));
+      this.addGap('skipped', Math.min(untilMs, busy.until));
+    }
+    this.addGap('missed', untilMs);
+  }
+
+  /** Replaces the schedule. The new one has no earlier times, so nothing is caught up. */
+  reschedule({ schedule, configRevision }: ScheduleProposal, atMs: number): void {
+    this.accountUntil(atMs);
+    this.record = { ...this.record, schedule, configRevision, since: atMs };
+  }
+
+  setCatchUp(isEnabled: boolean): void {
+    const catchUpSince = isEnabled ? (this.record.catchUpSince ?? this.context.nowMs) : undefined;
+    this.record = { ...this.record, catchUpSince };
+  }
+
+  result(): JobRecord {
+    const { schedule, through } = this.record;
+    const nextAt = schedule.isEnabled ? this.times.after(through) : undefined;
+    return { ...this.record, nextAt, seenAt: this.context.nowMs };
+  }
+
+  private addGap(state: 'missed' | 'skipped' | 'unknown', untilMs: number): void {
+    const { through, entries } = this.record;
+    if (untilMs <= through) return;
+    const covered = entries.filter((entry) => isScheduled(entry) && entry.at <= untilMs).map(lastTimeOf);
+    const span = this.times.between(Math.max(through, ...covered), untilMs);
+    if (span !== undefined) this.record = withEntry(this.record, { state, ...span }, this.times);
+    if (span !== undefined && state === 'missed') this.missed.push({ state, ...span });
+    this.record = { ...this.record, through: untilMs };
+  }
+}

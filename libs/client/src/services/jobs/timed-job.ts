@@ -1,0 +1,137 @@
+import { type Duration, durationMs } from '../../base/duration.js';
+import { ClosedError, InvalidArgumentError } from '../../base/errors.js';
+import { type Timer } from '../../base/runtime.js';
+import { type MigrationOptions } from '../../concurrency/scopes.js';
+import { leaseTimes } from '../../lease/leases.js';
+import { type ServiceContext } from '../context.js';
+import { type JobLog } from './job-context.js';
+import { type JobLedger, type LedgerOptions, type Occasion } from './job-ledger.js';
+import { type JobRun, JobRunner, type RunnerParts } from './job-runner.js';
+import { type CronSchedule, type ScheduleSource } from './schedule-source.js';
+import { type CronParser } from './timetable.js';
+
+export interface JobOptions<C = unknown> extends MigrationOptions {
+  /** `CronTime` of the package cron, which the application installs. */
+  readonly parser: CronParser;
+  /** When the job runs. With `config`, a function of its value; a release for which it is invalid is rejected. */
+  readonly schedule: CronSchedule | ((config: C) => CronSchedule);
+  /** The result of `client.config.ref`. All instances follow the schedule of the current release. Default: none. */
+  readonly config?: { readonly value: C };
+  /** A run may begin late by half of it. At least 2 s; default: 1 minute. */
+  readonly ttl?: Duration;
+  /** Runs the newest missed time once, if it is at most this long ago. Default: none. */
+  readonly catchUp?: Duration;
+  /** Skips runs while one is in progress on any instance; default false. */
+  readonly waitForCompletion?: boolean;
+}
+
+/** A job of `client.schedules.job`. It keeps the process running until it is stopped. */
+export interface ScheduledJob {
+  /** Begins no more runs, aborts the signals of those in progress, and waits for them. */
+  stop(): Promise<void>;
+}
+
+/** @throws InvalidArgumentError for a duration that cannot work. */
+export function jobTimes({ ttl = '1m', catchUp }: Pick<JobOptions, 'ttl' | 'catchUp'>): {
+  readonly ttlMs: number;
+  readonly catchUpMs: number | undefined;
+} {
+  const ttlMs = 2 * Math.ceil(leaseTimes({ ttl }).ttlMs / 2);
+  const catchUpMs = catchUp === undefined ? undefined : durationMs(catchUp, 'catchUp');
+  if (catchUpMs === undefined || catchUpMs > ttlMs) return { ttlMs, catchUpMs };
+  throw new InvalidArgumentError(
+    `catchUp: ${catchUpMs} ms is not longer than the ttl of ${ttlMs} ms, and a time counts as missed only after half of that; use a value such as '6h'`,
+  );
+}
+
+export interface TimedJobParts
+  extends Pick<RunnerParts, 'name' | 'markRunning'>, ReturnType<typeof jobTimes> {
+  readonly context: ServiceContext;
+  readonly source: ScheduleSource;
+  readonly work: (run: JobRun) => unknown;
+  readonly open: (options: LedgerOptions) => JobLedger;
+}
+
+/** Timers follow the monotonic clock, so they notice neither a jump of the wall clock nor a machine's sleep. */
+const timerMaxMs = 10_000;
+
+/** A job with its own timer, for applications without a scheduler. */
+export class TimedJob implements ScheduledJob {
+  private readonly stopping = new AbortController();
+  private readonly running = new Set<Promise<unknown>>();
+  private readonly ledger: JobLedger;
+  private readonly runner: JobRunner;
+  private readonly release: (() => void) | undefined;
+  private timer: Timer | undefined;
+
+  constructor(private readonly parts: TimedJobParts) {
+    const { context, source, ttlMs, catchUpMs } = parts;
+    const { log } = this;
+    // An instance whose code disables the job leaves it to the others.
+    const isEnabled = source.config !== undefined || source.own().schedule.isEnabled;
+    this.ledger = parts.open({
+      ...{ kind: 'once', source, graceMs: ttlMs / 2, catchUpMs, log },
+      isActive: () => isEnabled && !context.acquiring.aborted,
+      onOccasion: (occasion) => this.run(occasion),
+      onSchedule: () => this.wait(),
+    });
+    const { ledger, stopping } = this;
+    this.runner = new JobRunner({
+      ...parts,
+      ...context,
+      ledger,
+      log,
+      stopping: stopping.signal,
+      count: () => undefined,
+    });
+    this.release = context.host.hold?.();
+    context.open.add(this);
+    ledger.start();
+    if (source.config === undefined) this.wait();
+  }
+
+  async stop(): Promise<void> {
+    if (!this.stopping.signal.aborted) this.release?.();
+    this.stopping.abort(new ClosedError(`the job '${this.parts.name}' is stopping`));
+    this.timer?.cancel();
+    this.ledger.stop();
+    await Promise.all(this.running);
+    this.parts.context.open.delete(this);
+  }
+
+  close(): Promise<void> {
+    return this.stop();
+  }
+
+  private readonly log: JobLog = (_, message, error) => {
+    const cause = error instanceof Error ? `: ${error.message}` : '';
+    this.parts.context.host.warn({ code: 'job-problem', message: message + cause, name: this.parts.name });
+  };
+
+  private wait(afterMs = this.parts.context.clock.wall()): void {
+    const { context, ttlMs } = this.parts;
+    const { times } = this.ledger;
+    const dueMs = times.schedule.isEnabled ? times.after(afterMs) : undefined;
+    this.timer?.cancel();
+    if (dueMs === undefined || this.stopping.signal.aborted) return;
+    const check = (): void => {
+      const nowMs = context.clock.wall();
+      if (nowMs < dueMs)
+        return void (this.timer = context.clock.setTimer(Math.min(dueMs - nowMs, timerMaxMs), check));
+      const at = times.latest(nowMs, ttlMs / 2);
+      if (at !== undefined) this.run({ at });
+      this.wait(nowMs);
+    };
+    check();
+  }
+
+  private run(occasion: Occasion): void {
+    const { context, name, work } = this.parts;
+    if (context.acquiring.aborted) return;
+    const running: Promise<unknown> = this.runner
+      .run(occasion, async (run) => work(run))
+      .catch((error: unknown) => this.log('error', `the job '${name}' has failed`, error))
+      .finally(() => this.running.delete(running));
+    this.running.add(running);
+  }
+}
