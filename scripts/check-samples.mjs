@@ -12,6 +12,7 @@ const nestPages = [
   'docs/getting-started/nest-quickstart.md',
   'docs/guides/nest.md',
   'docs/guides/nest-locks.md',
+  'docs/guides/jobs.md',
   'docs/guides/fencing.md',
   'docs/guides/config-center.md',
 ];

@@ -171,7 +171,7 @@ export interface Progress {
   readonly pending: number;
   /** Includes those that have failed with the release. */
   readonly rejected: number;
-  /** The rejected instances whose handler, resource, restart or health checks have failed. Each of these fields is absent for 0. */
+  /** The rejected instances whose handler, resource, job, restart or health checks have failed. Each of these fields is absent for 0. */
   readonly failed?: number;
   /** The pending instances that are restarting their application. */
   readonly restarting?: number;

@@ -4,6 +4,7 @@ import { freePorts, hasProgram } from '../../members/member-process.js';
 import { hasMariaDb } from '../sdk/mariadb-server.js';
 import { postgresPrograms } from '../sdk/postgres-server.js';
 import { firstSecret, preload, secondSecret, session } from './adoption-fixture.js';
+import { configureJob, PurgeJob } from './job-story.js';
 import { databasePassword, ReferenceApp, sample } from './reference-app.js';
 import { addResources, Logins, traffic } from './rotation-story.js';
 
@@ -140,6 +141,45 @@ describe.runIf(hasServers)(
       await app.release({ QUEUE_URL: app.variables['REDIS_URL'] });
       await check().exits(0);
     });
+
+    it('accounts for each time of its job through a deployment, a kill and an outage', async () => {
+      const periodMs = 10_000;
+      await configureJob(app);
+      await app.release({ PURGE_CRON: '*/10 * * * * *' });
+      const job = new PurgeJob(app);
+      await Promise.all([job.start('old-1'), job.start('old-2')]);
+      const first = await job.has(({ state }) => state === 'succeeded');
+      for (const number of [1, 2])
+        await job.start(`new-${number}`).then(() => job.stop(`old-${number}`, 'SIGTERM'));
+
+      const unlock = await app.lockTable('note');
+      const lockedAt = Date.now();
+      const killed = await job.has(({ state, at }) => state === 'running' && at > lockedAt);
+      await job.stop(killed.instance!, 'SIGKILL');
+      await unlock();
+      await job.stopAll();
+      const stoppedAt = Date.now();
+      await job.has(({ state, id }) => state === 'lost' && id === killed.id);
+
+      const restarted = await job.start('late');
+      const missed = await job.has(
+        ({ state, trigger, at }) => at > stoppedAt && (state === 'missed' || trigger === 'catch-up'),
+      );
+      await expect.poll(() => restarted.output).toContain("schedule 'purge' missed");
+      const runs = (await job.runs()).filter(({ at }) => at >= first.at && at <= missed.at);
+      const times = runs.flatMap(({ at, count = 1 }) =>
+        Array.from({ length: count }, (_, index) => at + index * periodMs),
+      );
+      expect(times.sort()).toEqual(times.map((_, index) => first.at + index * periodMs));
+      expect(runs.filter(({ state, at }) => at < lockedAt - periodMs && state !== 'succeeded')).toEqual([]);
+
+      await app.set({ PURGE_ENABLED: 'false' });
+      await app.conclave('config release shop/env --wait 100%').exits(0);
+      expect((await app.conclave('jobs run purge --env dev --app shop').exits(0)).output).toContain(
+        'succeeded',
+      );
+      await job.stopAll();
+    }, 400_000);
 
     it('keeps two of three instances serving when a restart has a wrong password, and recovers by itself', async () => {
       const ports = await freePorts(3);

@@ -77,14 +77,26 @@ export class ReferenceApp extends AdoptedApp {
 
   /** The first column of a query on the application's own database. */
   async column(sql: string): Promise<unknown[]> {
-    const port = Number(this.variables['DB_PORT']);
-    const client = new Client({ host: '127.0.0.1', port, user: 'shop', password: databasePassword });
-    await client.connect();
+    const client = await this.connect();
     try {
       return (await client.query<unknown[]>({ text: sql, rowMode: 'array' })).rows.map(([value]) => value);
     } finally {
       await client.end();
     }
+  }
+
+  /** Blocks every query of a table, until the result is called. */
+  async lockTable(name: string): Promise<() => Promise<void>> {
+    const client = await this.connect();
+    await client.query(`BEGIN; LOCK TABLE ${name}`);
+    return () => client.end();
+  }
+
+  private async connect(): Promise<Client> {
+    const port = Number(this.variables['DB_PORT']);
+    const client = new Client({ host: '127.0.0.1', port, user: 'shop', password: databasePassword });
+    await client.connect();
+    return client;
   }
 
   /** Earlier steps have killed their instances, which would stay missing for an hour. */

@@ -1,4 +1,7 @@
+import { ConclaveModule } from '@conclave/client/nest';
+import { jobRows } from '@conclave/config-model';
 import { FastifyAdapter, type NestFastifyApplication } from '@nestjs/platform-fastify';
+import { ScheduleModule } from '@nestjs/schedule';
 import { Test } from '@nestjs/testing';
 import { afterEach, describe, expect, it } from 'vitest';
 import { Fixture } from '../client/fixture.js';
@@ -15,6 +18,38 @@ interface Payments {
 const started: { stop(): Promise<unknown> }[] = [];
 afterEach(async () => {
   for (const item of started.splice(0).reverse()) await item.stop();
+});
+
+describe('docs/guides/jobs.md', () => {
+  it.each(targets)('shows jobs that keep a record and run for a request, on %s', async (kind) => {
+    const fixture = await Fixture.start(kind);
+    const files = new PageFiles('docs/guides/jobs.md', kind);
+    started.push({ stop: () => fixture.end() }, { stop: () => Promise.resolve(files.remove()) });
+    files.place();
+    const { Statements } = await files.load<{ Statements: Class<{ days: string[] }> }>('statements.ts');
+    const { Purge, PurgeConfig } = await files.load<{ Purge: Class; PurgeConfig: Class }>('purge.ts');
+    const { startReports } = await files.load<{ startReports: (...given: unknown[]) => unknown }>(
+      'worker.ts',
+    );
+    const connection = ConclaveModule.forRoot({ endpoints: [fixture.address], app: 'shop', cache: false });
+    const imports = [ScheduleModule.forRoot(), connection, ConclaveModule.forFeature([PurgeConfig as never])];
+    const app = await (
+      await Test.createTestingModule({ imports, providers: [Statements, Purge] }).compile()
+    ).init();
+    started.push({ stop: () => app.close() });
+    const client = fixture.client();
+    startReports(client, () => Promise.resolve());
+    for (const name of ['statements', 'purge', 'reports']) {
+      const prefix = `schedules/${name}/`;
+      await client.kv.put(jobRows.request.key(prefix), jobRows.request.encode({ id: 'r', at: 0, by: 'ann' }));
+      const record = async () =>
+        jobRows.record.decode((await client.kv.get(jobRows.record.key(prefix)))!.text);
+      await expect
+        .poll(record)
+        .toMatchObject({ schedule: { expression: '0 3 * * *' }, lastSuccess: { by: 'ann' } });
+    }
+    expect(app.get(Statements).days).toContain('1970-01-01');
+  });
 });
 
 describe('docs/guides/nest-locks.md', () => {
