@@ -25,6 +25,7 @@ export async function configureJob(app: ReferenceApp): Promise<void> {
     ['ScheduleModule.forRoot(),', 'ScheduleModule.forRoot(), ConclaveModule.forFeature([PurgeConfig]),'],
     ["'MAINTENANCE'", ["'MAINTENANCE'", ...variables.map((name) => `'${name}'`)].join(', ')],
   );
+  app.edit('src/app.module.ts', ['liveVariables:', 'instanceId: process.env.POD, liveVariables:']);
   app.edit('.env.example', ['PORT=', `${variables.join('=\n')}=\nPORT=`]);
   await app.shell('npm run build').exits(0);
 }
@@ -36,7 +37,7 @@ export class PurgeJob {
   constructor(private readonly app: ReferenceApp) {}
 
   async start(name: string): Promise<Command> {
-    const instance = this.app.preloaded('dist/main.js', { PORT: '0', CONCLAVE_INSTANCE_ID: name });
+    const instance = this.app.preloaded('dist/main.js', { PORT: '0', POD: name });
     this.instances.set(name, instance);
     await instance.url();
     return instance;
